@@ -3,9 +3,11 @@
  * `encodeSync`.
  */
 import { msgpack } from "../../src/protocol/codec.ts"
+import { EntryWriter } from "../../src/protocol/entryWriter.ts"
 import { checkEntries, PackedEntries } from "../../src/protocol/packedEntries.ts"
 import { asCount, asFlag, asSection, fail } from "../../src/protocol/reading.ts"
 import type { AnyDelta } from "../../src/protocol/replica.ts"
+import { allocate } from "../../src/protocol/slabs.ts"
 import { decodeSync, encodeSync, type SyncMessage } from "./frames.ts"
 
 const DELTAS = 2
@@ -57,33 +59,31 @@ export const packSync = (message: SyncMessage): Uint8Array => {
   return isPacked ? packDeltas(message) : msgpack.encode(encodeSync(message))
 }
 
+const writer = new EntryWriter(1024)
+
 const packDeltas = ({ awaited, complete, deltas, floor }: SyncMessage & { readonly _tag: "Deltas" }): Uint8Array => {
-  const parts: Array<Uint8Array> = [new Uint8Array([FIVE, DELTAS]), header(deltas.length)]
-  for (const { entries, from, section, swept, to } of deltas) {
-    const packed = entries instanceof PackedEntries ? entries : PackedEntries.of(entries)
-    parts.push(
-      new Uint8Array([FIVE]),
-      ...[section, from, to, swept].map(encoded),
-      header(3 * packed.count),
-      packed.bytes
-    )
+  writer.setBack(0)
+  writer.array(5)
+  writer.value(DELTAS)
+  writer.array(deltas.length)
+  // the entries are copied only once, to where they belong between the other fields
+  const gaps = deltas.map(({ entries, from, section, swept, to }) => {
+    const { bytes, count } = entries instanceof PackedEntries ? entries : PackedEntries.of(entries)
+    writer.array(5)
+    for (const field of [section, from, to, swept]) writer.value(field)
+    writer.array(3 * count)
+    return { at: writer.size, bytes }
+  })
+  for (const field of [complete, floor, awaited]) writer.value(field)
+  const frame = allocate(gaps.reduce((sum, { bytes }) => sum + bytes.length, writer.size))
+  const fields = writer.buffer
+  let read = 0
+  let written = 0
+  for (const { at, bytes } of gaps) {
+    while (read < at) frame[written++] = fields[read++]!
+    frame.set(bytes, written)
+    written += bytes.length
   }
-  parts.push(...[complete, floor, awaited].map(encoded))
-  const frame = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) {
-    frame.set(part, at)
-    at += part.length
-  }
+  while (read < writer.size) frame[written++] = fields[read++]!
   return frame
 }
-
-const encoded = (value: unknown): Uint8Array => msgpack.encode(value)
-
-/** The header of an array. */
-const header = (length: number): Uint8Array =>
-  length < 0x10
-    ? new Uint8Array([0x90 | length])
-    : length < 0x10000
-    ? new Uint8Array([0xdc, length >> 8, length])
-    : new Uint8Array([0xdd, length >>> 24, length >>> 16, length >>> 8, length])

@@ -1,5 +1,6 @@
 /** Encodes values as bytes, behind one interface, so that the wire format can be changed in one place. */
 import { MessagePacker } from "./packing.ts"
+import { allocate } from "./slabs.ts"
 import { MessageUnpacker } from "./unpacking.ts"
 
 export interface Codec {
@@ -22,9 +23,9 @@ const ARRAY = 0xdd
 const ARRAY_HEADER = 5
 
 const join = (values: ReadonlyArray<Uint8Array>): Uint8Array => {
-  const joined = new Uint8Array(values.reduce((sum, { byteLength }) => sum + byteLength, ARRAY_HEADER))
+  const joined = allocate(values.reduce((sum, { byteLength }) => sum + byteLength, ARRAY_HEADER))
   joined[0] = ARRAY
-  new DataView(joined.buffer).setUint32(1, values.length)
+  for (let at = 1; at < ARRAY_HEADER; at++) joined[at] = values.length >>> 8 * (ARRAY_HEADER - 1 - at)
   let at = ARRAY_HEADER
   for (const value of values) {
     joined.set(value, at)

@@ -62,6 +62,11 @@ export class EntryWriter {
     return this.#at
   }
 
+  /** The buffer, of which `size` bytes are written. Valid until the next write. */
+  get buffer(): Uint8Array {
+    return this.#bytes
+  }
+
   /** Returns the bytes written after a position. They are valid until the writer is set back. */
   since(size: number): Uint8Array {
     return this.#bytes.subarray(size, this.#at)
@@ -162,11 +167,11 @@ export class EntryWriter {
     this.#number(continuity)
     this.#token(0x94)
     this.#text(spec.type)
-    this.#value(spec.args)
+    this.value(spec.args)
     this.#token(RESTARTS.indexOf(spec.restart))
     this.#token(NIL)
-    this.#value(metadata ?? null)
-    this.#value(groups)
+    this.value(metadata ?? null)
+    this.value(groups)
     this.#token(NIL)
     this.#token(NIL)
     this.#token(NIL)
@@ -174,9 +179,10 @@ export class EntryWriter {
   }
 
   /** Writes a value. Most args are small objects, for which the packer would make a buffer each. */
-  #value(value: unknown): void {
+  value(value: unknown): void {
     this.#reserve(ROOM)
     if (value === null) return this.#token(NIL)
+    if (typeof value === "boolean") return this.#token(value ? 0xc3 : 0xc2)
     if (typeof value === "string" && value.length < 0x100) {
       this.#reserve(value.length + ROOM)
       return this.#text(value)
@@ -186,7 +192,7 @@ export class EntryWriter {
     }
     if (Array.isArray(value) && value.length < 0x10) {
       this.#token(0x90 | value.length)
-      for (let i = 0; i < value.length; i++) this.#value(value[i])
+      for (let i = 0; i < value.length; i++) this.value(value[i])
       return
     }
     if (typeof value !== "object" || Object.getPrototypeOf(value) !== Object.prototype) return this.#encoded(value)
@@ -197,9 +203,18 @@ export class EntryWriter {
     this.#token(keys.length >> 8)
     this.#token(keys.length)
     for (const key of keys) {
-      this.#value(key)
-      this.#value(fields[key])
+      this.value(key)
+      this.value(fields[key])
     }
+  }
+
+  /** Writes the header of an array, whose items follow. */
+  array(length: number): void {
+    this.#reserve(ROOM)
+    if (length < 0x10) return this.#token(0x90 | length)
+    const isLong = length >= 0x10000
+    this.#token(isLong ? 0xdd : 0xdc)
+    for (let shift = isLong ? 24 : 8; shift >= 0; shift -= 8) this.#token(length >>> shift)
   }
 
   #encoded(value: unknown): void {
