@@ -32,11 +32,11 @@ class Arrival {
   part = 0
   /** Deadline for the next part. */
   untilMs = 0
+  late: Late | undefined
 }
 
 export abstract class Arriving extends TimedProcess {
   #arrival: Arrival | undefined
-  #late: Late | undefined
   #casts: CastLog<Numbered> | undefined
 
   /** Marks the copy as prepared from a claim that was offered at this epoch. It serves once the move is committed. */
@@ -91,28 +91,29 @@ export abstract class Arriving extends TimedProcess {
 
   /** Called instead of `start` where the process has to `acquire` what its old copy still holds. */
   startLate(late: Late): Effect.Effect<void, StartFailed> {
-    this.#late = late
+    const arrival = this.#arrival ??= new Arrival()
+    arrival.late = late
     return this.rest(late.state)
   }
 
   /** The deferred start, until the process has started here. */
   get late(): Late | undefined {
-    return this.#late
+    return this.#arrival?.late
   }
 
   /** Called when the process has started, or restarts from another state. */
   protected endLate(): void {
-    this.#late = undefined
+    if (this.#arrival !== undefined) this.#arrival.late = undefined
   }
 
   /** Whether a moved process has yet to start: none of its code has seen its state on this node. */
   get isYetToStart(): boolean {
-    return this.status === "waking" && this.#late !== undefined
+    return this.status === "waking" && this.late !== undefined
   }
 
   /** Records the nodes on which it failed to start, and the deadline for retrying a busy one. */
   triedAt(tried: ReadonlyArray<string>, untilMs: number): void {
-    if (this.#late !== undefined) this.#late = { ...this.#late, tried, untilMs }
+    if (this.#arrival?.late !== undefined) this.#arrival.late = { ...this.#arrival.late, tried, untilMs }
   }
 
   /** Makes a process that failed to start here passive until it is moved again; `false` if it was closed meanwhile. */

@@ -87,15 +87,19 @@ export interface ProcessOwner {
 
 type RestartReason = "Ended" | "Crashed" | "Followed"
 
+/** State of restarts and wake-ups; allocated with the first of them. */
+class LaterStarts {
+  isFollowing = false
+  restarts: Restarts | undefined
+  /** The fiber of the last one. */
+  fiber: Fiber.Fiber<void> | undefined
+}
+
 export class LocalProcess extends Arriving {
   /** `undefined` without the option `snapshot`. */
   readonly snapshots: ProcessSnapshots | undefined
-  protected readonly beforeAnswer: BeforeAnswer | undefined
   readonly #owner: ProcessOwner
-  #isFollowing = false
-  #restarts: Restarts | undefined
-  /** The fiber of a restart or wake-up. */
-  #starting: Fiber.Fiber<void> | undefined
+  #again: LaterStarts | undefined
 
   constructor(owner: ProcessOwner, hosted: Hosted, type: HostedType, name: string, spec: Spec, epoch: number) {
     super(hosted, type, name, spec, epoch)
@@ -103,7 +107,6 @@ export class LocalProcess extends Arriving {
     this.guard = owner.guard?.(hosted)
     const plan = type.hasState || type.hasKeys === true ? this.options.snapshot : undefined
     this.snapshots = plan === undefined ? undefined : new ProcessSnapshots(plan, this)
-    this.beforeAnswer = this.snapshots?.beforeAnswer
   }
 
   // ---- used by the process's own code
@@ -122,6 +125,10 @@ export class LocalProcess extends Arriving {
 
   protected get timings(): Timings {
     return this.#owner.timings
+  }
+
+  protected get beforeAnswer(): BeforeAnswer | undefined {
+    return this.snapshots?.beforeAnswer
   }
 
   protected get storeMs(): number {
@@ -258,15 +265,19 @@ export class LocalProcess extends Arriving {
     this.#startAgain("Crashed", describe(exit))
   }
 
+  get #later(): LaterStarts {
+    return this.#again ??= new LaterStarts()
+  }
+
   /** Whether it restarts because a linked process has failed. */
   get isFollowing(): boolean {
-    return this.#isFollowing
+    return this.#again?.isFollowing === true
   }
 
   /** Restarts the process because a linked one has crashed; `false` if it can't restart now. */
   follow(): boolean {
     if (this.status !== "running" && this.status !== "passive") return false
-    this.#isFollowing = true
+    this.#later.isFollowing = true
     this.#startAgain("Followed", "")
     return true
   }
@@ -286,7 +297,7 @@ export class LocalProcess extends Arriving {
     if (reason === "Ended") this.snapshots?.forget()
     this.forgetEnds()
     this.#owner.serves(this, false)
-    this.#starting = Effect.runForkWith(this.type.context)(this.#restart(reason, detail, kept))
+    this.#later.fiber = Effect.runForkWith(this.type.context)(this.#restart(reason, detail, kept))
   }
 
   #restart(reason: RestartReason, detail: string, kept: GivenState | undefined): Effect.Effect<void> {
@@ -297,13 +308,13 @@ export class LocalProcess extends Arriving {
       this.closing = undefined
       if (this.spec.restart === "temporary" && reason === "Crashed") return this.#owner.ended(this, "Crashed", detail)
       for (let why = detail, counts = reason !== "Followed";; counts = true) {
-        const restarts = this.#restarts ??= new Restarts()
+        const restarts = this.#later.restarts ??= new Restarts()
         if (counts && !(yield* restarts.allow(this.options, this.#owner.nowMs()))) {
           return this.#owner.ended(this, "GivenUp", why)
         }
         const epoch = this.status === "restarting" ? this.#owner.renew(this) : undefined
         if (epoch === undefined) return
-        this.#isFollowing = false
+        this.#later.isFollowing = false
         this.epoch = epoch
         const exit = yield* Effect.exit(this.start(kept))
         if (this.status !== "restarting") return yield* this.closeResources("Superseded")
@@ -350,7 +361,7 @@ export class LocalProcess extends Arriving {
       if (this.late !== undefined && this.#owner.moveOn(this, this.late)) return
       this.#startAgain("Crashed", describe(exit), state)
     })
-    this.#starting = Effect.runForkWith(this.type.context)(wake)
+    this.#later.fiber = Effect.runForkWith(this.type.context)(wake)
   }
 
   // ---- snapshots
@@ -395,13 +406,13 @@ export class LocalProcess extends Arriving {
   freezeNow(): void {
     if (this.status !== "running" && this.status !== "passive" && !this.isYetToStart) return
     this.become("frozen")
-    if (this.late !== undefined) this.#starting?.interruptUnsafe()
+    if (this.late !== undefined) this.#again?.fiber?.interruptUnsafe()
     this.#owner.serves(this, false)
   }
 
   /** Interrupts a restart or wake-up, and waits for an uninterruptible `acquire`, up to the limit, to release its result. */
   #endStart(limitMs = Infinity): Effect.Effect<void> {
-    const starting = this.#starting
+    const starting = this.#again?.fiber
     starting?.interruptUnsafe()
     if (!this.#isOpening) return Effect.void
     const duration = Math.min(limitMs, this.options.shutdownTimeoutMs)
@@ -409,7 +420,8 @@ export class LocalProcess extends Arriving {
   }
 
   get #isOpening(): boolean {
-    return this.isResident && this.#starting !== undefined && this.#starting.pollUnsafe() === undefined
+    const starting = this.#again?.fiber
+    return this.isResident && starting !== undefined && starting.pollUnsafe() === undefined
   }
 
   override get endsAtOnce(): boolean {

@@ -100,6 +100,16 @@ interface Nested {
   readonly fiber: Fiber.Fiber<unknown, unknown>
 }
 
+/** Messages that are handled beside the current one; allocated only for processes that get some. */
+class Concurrent {
+  /** Reentrant calls. */
+  nested: Map<Envelope, Nested> | undefined
+  /** Messages that only read. */
+  reads: Map<Envelope, Fiber.Fiber<unknown, unknown>> | undefined
+  /** Crash of a reentrant call, which takes effect when the waiting handler has ended. */
+  crashAfter: Failed | undefined
+}
+
 export abstract class Mailbox {
   #status: ProcessStatus = "starting"
   /** The process on this node that has a pending call of this one. */
@@ -121,13 +131,8 @@ export abstract class Mailbox {
   #outgoing = 0
   /** Fiber of the current handler, if that needs one. */
   #fiber: Fiber.Fiber<unknown, unknown> | undefined
-  /** Reentrant calls that are being handled. */
-  #nested: Map<Envelope, Nested> | undefined
   #queue: Array<Envelope> | undefined
-  /** Messages that only read and are being handled. */
-  #reads: Map<Envelope, Fiber.Fiber<unknown, unknown>> | undefined
-  /** Crash of a reentrant call, which takes effect when the waiting handler has ended. */
-  #crashAfter: Failed | undefined
+  #concurrent: Concurrent | undefined
   #whenIdle: (() => void) | undefined
 
   get status(): ProcessStatus {
@@ -160,7 +165,7 @@ export abstract class Mailbox {
   /** Called after each message while there are followers. */
   protected abstract publishHandled(): void
   /** Delays replies until the state is replicated; `undefined` without snapshots. */
-  protected abstract beforeAnswer: BeforeAnswer | undefined
+  protected abstract readonly beforeAnswer: BeforeAnswer | undefined
 
   /**
    * Returns the chain for a call made on this fiber; `undefined` unless it is the fiber of a handler. A fiber that a
@@ -168,8 +173,7 @@ export abstract class Mailbox {
    */
   chainOn(fiber: Fiber.Fiber<unknown, unknown>): ReadonlyArray<string> | undefined {
     if (this.#fiber === fiber && this.#current !== undefined) return this.#chain(this.#current, this.#run)
-    if (this.#nested === undefined) return undefined
-    for (const [envelope, nested] of this.#nested) {
+    for (const [envelope, nested] of this.#concurrent?.nested ?? []) {
       if (nested.fiber === fiber) return this.#chain(envelope, nested.run)
     }
     return undefined
@@ -197,13 +201,22 @@ export abstract class Mailbox {
 
   /** Whether no message is being handled. */
   get isFree(): boolean {
-    return this.#current === undefined && (this.#nested === undefined || this.#nested.size === 0)
+    return this.#current === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
   }
 
   /** Clears a pending `stop` or crash before a restart. */
   protected forgetEnds(): void {
     this.stopsAfter = false
-    this.#crashAfter = undefined
+    this.#takeCrash()
+  }
+
+  /** Returns and clears the pending crash of a reentrant call. */
+  #takeCrash(): Failed | undefined {
+    const concurrent = this.#concurrent
+    if (concurrent === undefined) return undefined
+    const { crashAfter } = concurrent
+    concurrent.crashAfter = undefined
+    return crashAfter
   }
 
   /** Ends the process normally after the current message. */
@@ -280,7 +293,7 @@ export abstract class Mailbox {
   #isIn(chain: ReadonlyArray<string>): boolean {
     const { key } = this
     if (this.#current !== undefined && chain.includes(`${key}\n${this.#run}`)) return true
-    for (const { run } of this.#nested?.values() ?? []) if (chain.includes(`${key}\n${run}`)) return true
+    for (const { run } of this.#concurrent?.nested?.values() ?? []) if (chain.includes(`${key}\n${run}`)) return true
     return false
   }
 
@@ -291,7 +304,7 @@ export abstract class Mailbox {
   cancel(envelope: Envelope): boolean {
     const fiber = this.#current === envelope
       ? this.#fiber
-      : this.#nested?.get(envelope)?.fiber ?? this.#reads?.get(envelope)
+      : this.#concurrent?.nested?.get(envelope)?.fiber ?? this.#concurrent?.reads?.get(envelope)
     fiber?.interruptUnsafe()
     const at = fiber === undefined ? this.#queue?.indexOf(envelope) ?? -1 : -1
     if (at < 0) return false
@@ -338,7 +351,7 @@ export abstract class Mailbox {
 
   /** Handles a message that only reads. It neither waits for others nor delays them. */
   #read(envelope: Envelope): void {
-    const reads = this.#reads ??= new Map()
+    const reads = (this.#concurrent ??= new Concurrent()).reads ??= new Map()
     if (reads.size >= this.options.mailboxCapacity) {
       return envelope.answer(callError(this, "MailboxFull", `${reads.size} messages read already`))
     }
@@ -362,7 +375,7 @@ export abstract class Mailbox {
   }
 
   #hasRead(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
-    this.#reads!.delete(envelope)
+    this.#concurrent!.reads!.delete(envelope)
     if (envelope.timing !== undefined) this.#timed(envelope, envelope.timing)
     // it has changed nothing, so its sender may repeat it elsewhere
     const isCut = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
@@ -371,7 +384,7 @@ export abstract class Mailbox {
 
   /** Handles a reentrant call while the handler that waits for its sender is suspended. */
   #handleNested(envelope: Envelope): void {
-    const nested = this.#nested ??= new Map()
+    const nested = (this.#concurrent ??= new Concurrent()).nested ??= new Map()
     if (nested.size >= this.options.mailboxCapacity) {
       return envelope.answer(callError(this, "MailboxFull", `${nested.size} calls of its own are under way`))
     }
@@ -405,12 +418,13 @@ export abstract class Mailbox {
   }
 
   #finishNested(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
-    this.#nested?.delete(envelope)
+    const concurrent = this.#concurrent!
+    concurrent.nested!.delete(envelope)
     // a reentrant call that dies crashes the process too, after the waiting handler has been interrupted
     const isLast = this.#current === undefined
-    if (!isLast) this.#crashAfter ??= crashOf(exit)
+    if (!isLast) concurrent.crashAfter ??= crashOf(exit)
     this.#answer(envelope, exit, isLast ? crashOf(exit) : undefined)
-    if (this.#crashAfter !== undefined) this.#fiber?.interruptUnsafe()
+    if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
     if (this.published !== undefined) this.publishHandled()
     if (this.isFree) this.#whenIdle?.()
     this.pump()
@@ -482,8 +496,8 @@ export abstract class Mailbox {
 
   #finish(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
     this.#current = undefined
-    const crash = crashOf(exit) ?? this.#crashAfter
-    this.#crashAfter = undefined
+    const pending = this.#takeCrash()
+    const crash = crashOf(exit) ?? pending
     if (this.published !== undefined && crash === undefined) this.publishHandled()
     this.#answer(envelope, exit, crash)
     if (this.isFree) this.#whenIdle?.()
@@ -532,9 +546,10 @@ export abstract class Mailbox {
 
   /** The fibers of all running handlers. */
   protected handlers(): Array<Fiber.Fiber<unknown, unknown>> {
-    const fibers = Array.from(this.#nested?.values() ?? [], ({ fiber }) => fiber)
+    const { nested, reads } = this.#concurrent ?? {}
+    const fibers = nested === undefined ? [] : Array.from(nested.values(), ({ fiber }) => fiber)
     if (this.#fiber !== undefined) fibers.push(this.#fiber)
-    if (this.#reads !== undefined) fibers.push(...this.#reads.values())
+    if (reads !== undefined) fibers.push(...reads.values())
     return fibers
   }
 }

@@ -34,8 +34,18 @@ export interface GivenState extends DecodedState {
   readonly ageMs?: number | undefined
 }
 
+type Init = ErasedImplementation["init"]
+type Started = ReturnType<Init>
+
 /** Time limit for interrupted handlers to end. */
 const HANDLER_END_MS = 1000
+
+/** The outcome of `acquire`; allocated only for processes that have one. */
+interface AcquiredValue {
+  held: unknown
+  /** Whether `acquire` is running or has failed: then `stop` is not called. */
+  isAcquiring: boolean
+}
 
 export abstract class Resident extends Mailbox implements Self<unknown, never> {
   readonly hosted: Hosted
@@ -45,15 +55,13 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   /** The same object as in the claim. */
   readonly spec: Spec
   #epoch: number
-  #held: unknown
   #state: Ref.Ref<unknown> | undefined
   /** The state until `state` is first read. Many processes never get a message, and need no `Ref`. */
   #firstState: unknown
   /** The state before the current message, for messages that only read. */
   #finishedState: unknown
   #isResident = false
-  /** Whether `acquire` is running or has failed: then `stop` is not called. */
-  #isAcquiring = false
+  #acquired: AcquiredValue | undefined
   #args: unknown
   #resources: Resources | undefined
   /** Completes when the resources that were closed last are released. */
@@ -93,7 +101,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
 
   /** The result of `acquire`, until it is released. */
   get held(): unknown {
-    return this.#held
+    return this.#acquired?.held
   }
 
   get args(): unknown {
@@ -188,19 +196,25 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     this.#isResident = true
     const snapshotAge = handoff?.ageMs === undefined ? undefined : Duration.millis(handoff.ageMs)
     const context = { args, sworm, name, epoch, handoff: handoff?.state, snapshotAge, timers, held: undefined }
-    this.#isAcquiring = acquire !== undefined
-    let started: ReturnType<typeof init>
+    if (acquire !== undefined) this.#acquired = { held: this.held, isAcquiring: true }
+    let started: Started
     try {
-      started = acquire === undefined ? init(context) : Effect.flatMap(acquire(context), (held) => {
-        this.#held = held
-        this.#isAcquiring = false
-        return init({ ...context, held })
-      })
+      started = acquire === undefined ? init(context) : this.#initWith(acquire(context), init, context)
     } catch (defect) {
       return Exit.succeed(Exit.die(defect))
     }
     // a synchronous `init` needs neither a fiber nor a timeout
-    if (Exit.isExit(started)) return Exit.succeed(started)
+    return Exit.isExit(started) ? Exit.succeed(started) : this.#initInTime(started)
+  }
+
+  #initWith(acquiring: Started, init: Init, context: Parameters<Init>[0]): Started {
+    return Effect.flatMap(acquiring, (held) => {
+      this.#acquired = { held, isAcquiring: false }
+      return init({ ...context, held })
+    })
+  }
+
+  #initInTime(started: Started): Effect.Effect<Exit.Exit<unknown, unknown>> {
     return Effect.provideContext(started, this.context!).pipe(
       Effect.timeoutOrElse({
         duration: this.options.startTimeoutMs,
@@ -217,7 +231,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   #closeScope(exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> {
     return Effect.suspend(() => {
       const resources = this.#release()
-      this.#held = undefined
+      if (this.#acquired !== undefined) this.#acquired.held = undefined
       if (resources === undefined) return Effect.void
       const closed = this.closing = Deferred.makeUnsafe<void>()
       return closeInTime(resources, Effect.void, this.options.shutdownTimeoutMs, closed, exit)
@@ -326,7 +340,9 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   protected closeResourcesNow(reason: StopReason, limitMs: number): Effect.Effect<void> {
     const { shutdownTimeoutMs } = this.options
     const waitMs = Math.min(shutdownTimeoutMs, limitMs)
-    const stop = shutdownTimeoutMs === 0 || this.#isAcquiring ? undefined : this.type.implementation?.stop
+    const stop = shutdownTimeoutMs === 0 || this.#acquired?.isAcquiring === true
+      ? undefined
+      : this.type.implementation?.stop
     const wasResident = this.#isResident
     const resources = stop === undefined ? this.#resources : this.#opened
     this.#release()
@@ -343,7 +359,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     const { held } = this
     const clearHeld = Effect.sync(() => {
       // the process may have restarted meanwhile, and hold something new
-      if (this.#held === held) this.#held = undefined
+      if (this.#acquired !== undefined && this.#acquired.held === held) this.#acquired.held = undefined
     })
     const hook = stop === undefined
       ? clearHeld
