@@ -72,6 +72,7 @@ const isNamed = (rest: AdoptArguments): rest is Exclude<AdoptArguments, readonly
   rest.length > 1
 
 const USUAL_START_MS = 30_000
+const NO_OPTIONS: RegisterOptions = {}
 
 type Methods = Record<string, Method>
 
@@ -125,7 +126,7 @@ export const makeClient = (parts: ClientParts): Erased => {
       type: type.name,
       args: encodeArgs(type, args),
       restart: options.restart ?? types.get(type.name)?.options.restart,
-      options: specOptions(options),
+      options: options === NO_OPTIONS ? undefined : specOptions(options),
       lease: options.lease,
       metadata: metadata.encode(options.metadata)
     }
@@ -134,7 +135,7 @@ export const makeClient = (parts: ClientParts): Erased => {
   /** A registration without options, as most are. */
   const registerPlain = (key: unknown, type: Process.Any, args: unknown): Effect.Effect<ProcessRef, RegisterError> => {
     try {
-      return begun(supervisor.start(requestOf(key, type, args, {})))
+      return begun(supervisor.start(requestOf(key, type, args, NO_OPTIONS)))
     } catch (error) {
       return error instanceof InvalidInput ? Exit.fail(error) : Exit.die(error)
     }

@@ -28,16 +28,18 @@ const withAll = <Item, Read, A, E>(
   act: (all: ReadonlyArray<Read>) => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
 ): Outcomes<A, E | InvalidInput> =>
   Effect.gen(function* () {
-    const all = yield* mapInSlices([...items], (item) => {
+    const valid: Array<Read> = []
+    const all = yield* mapInSlices([...items], (item): { name: unknown; exit?: Exit.Exit<A, E | InvalidInput> } => {
       try {
-        return { name: nameOf(item), read: read(item) }
+        valid.push(read(item))
+        return { name: nameOf(item) }
       } catch (error) {
         return { name: nameOf(item), exit: error instanceof InvalidInput ? Exit.fail(error) : Exit.die(error) }
       }
     })
-    const exits = yield* act(all.flatMap((one) => "read" in one ? [one.read] : []))
+    const exits = yield* act(valid)
     let at = 0
-    return all.map((one) => ({ name: one.name, exit: "read" in one ? exits[at++]! : one.exit }))
+    return yield* mapInSlices(all, ({ exit, name }) => ({ name, exit: exit ?? exits[at++]! }))
   })
 
 export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: ManyParts) => {

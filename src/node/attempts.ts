@@ -119,8 +119,14 @@ export const keptUnlessLost = <A extends WritePosition>(
   operation: string
 ): Effect.Effect<A | typeof AGAIN, Unavailable> => {
   const stored = kept(core, written, operation)
-  if (isDone(stored)) return Exit.succeed(written)
-  const { members } = core.parts
+  return isDone(stored) ? Exit.succeed(written) : unlessLost(core, written, stored)
+}
+
+const unlessLost = <A extends WritePosition>(
+  { parts: { members } }: Core,
+  written: A,
+  stored: Effect.Effect<void, Unavailable>
+): Effect.Effect<A | typeof AGAIN, Unavailable> => {
   const isAway = (): boolean =>
     members.isGone(written.section) || members.member(nodeOf(written.section))?.status === "suspect"
   return Effect.matchEffect(stored, {

@@ -79,7 +79,9 @@ export class Closings {
   /** The node where a copy of the name still closes. */
   at(sworm: string, name: string): string | undefined {
     const { directory } = this.#parts
-    for (const section of directory.closing.of(sworm, name).keys()) {
+    const closing = directory.closing.of(sworm, name)
+    if (closing.size === 0) return undefined
+    for (const section of closing.keys()) {
       if (!directory.isGone(section)) return nodeOf(section)
     }
     return undefined

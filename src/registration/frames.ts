@@ -172,10 +172,15 @@ const writeOutcome = (exit: Exit.Exit<Registered | typeof AGAIN, RegisterError>)
 export const outcomeOf = (made: Effect.Effect<Registered | typeof AGAIN, RegisterError>): Effect.Effect<unknown> =>
   isDone(made) ? Exit.succeed(writeOutcome(made)) : Effect.map(Effect.exit(made), writeOutcome)
 
+/** Decodes an outcome if it is a success. */
+export const readRegistered = (u: unknown): Registered | undefined => {
+  const [kind, section, version, epoch] = asArray(u)
+  return kind === 0 ? { section: asText(section), version: asCount(version), epoch: asCount(epoch) } : undefined
+}
+
 export const readOutcome = (u: unknown): Effect.Effect<Registered | typeof AGAIN, RegisterError> => {
-  const [kind, first, version, epoch] = asArray(u)
-  if (kind === 0) {
-    return Effect.succeed({ section: asText(first), version: asCount(version), epoch: asCount(epoch) })
-  }
-  return kind === 1 ? Effect.fail(decodeRegisterError(first)) : again
+  const made = readRegistered(u)
+  if (made !== undefined) return Effect.succeed(made)
+  const [kind, error] = asArray(u)
+  return kind === 1 ? Effect.fail(decodeRegisterError(error)) : again
 }

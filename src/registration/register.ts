@@ -17,6 +17,7 @@ import { LostAnswers } from "./lostAnswers.ts"
 import {
   checkData,
   readOutcome,
+  readRegistered,
   type Registered,
   registerMillis,
   type RegisterRequest,
@@ -36,6 +37,8 @@ interface Wanted {
   readonly registration: Registration
   /** Created before the first request to another node. */
   lostAnswers: LostAnswers | undefined
+  /** When a single registration began to wait: its retries have what is left of the timeout. */
+  sinceMs: number | undefined
 }
 
 interface Attempts {
@@ -45,6 +48,8 @@ interface Attempts {
   readonly hasLimit: () => boolean
   readonly why: () => string | undefined
 }
+
+const NOTHING_SEEN: RegisterRequest["seen"] = []
 
 const operationOf = ({ registration: { name } }: Wanted): string => `register "${name}"`
 
@@ -70,14 +75,7 @@ export class Registering {
 
   /** Registers a list of names. The first requests to each registrar are sent as one. */
   registerAll(registrations: ReadonlyArray<Registration>): Effect.Effect<ReadonlyArray<RegisterOutcome>> {
-    const { authority, members, node, requests } = this.#core.parts
-    const requestOf = (wanted: Wanted | InvalidInput): Single<RegisterRequest> | undefined => {
-      if (!("reg" in wanted)) return undefined
-      const registrar = this.#registrarOf(wanted.registration.name)
-      return registrar === undefined || registrar === node.id
-        ? undefined
-        : this.#request(registrar, members.view().hash, wanted)
-    }
+    const { authority, requests } = this.#core.parts
     const wantedAll = mapInSlices(registrations, (registration) => this.#want(registration))
     const begun = Effect.flatMap(wantedAll, (all) => {
       // with an external store, each name has a timeout of its own
@@ -86,7 +84,7 @@ export class Registering {
         requests,
         registerRequests,
         all,
-        requestOf,
+        (wanted) => "reg" in wanted ? this.#firstRequest(wanted) : undefined,
         (wanted, responded) => "reg" in wanted ? this.#make(wanted, responded) : Exit.fail(wanted)
       )
       return Effect.flatMap(made, (exits) => this.#keepAll(all, exits))
@@ -100,7 +98,7 @@ export class Registering {
     const invalid = checkName("name", registration.name) ?? checkData(registration, options.deltaBytes)
     if (invalid !== undefined) return invalid
     const reg = registrationId(++this.#lastSeq, node.section)
-    return { reg, registration, lostAnswers: undefined }
+    return { reg, registration, lostAnswers: undefined, sinceMs: undefined }
   }
 
   #lostAnswers(wanted: Wanted): LostAnswers {
@@ -110,32 +108,63 @@ export class Registering {
   #begin(wanted: Wanted | InvalidInput): Effect.Effect<ProcessRef, RegisterError> {
     if (!("reg" in wanted)) return Exit.fail(wanted)
     const { authority } = this.#core.parts
-    const operation = operationOf(wanted)
-    if (authority !== undefined) return authority.unlessAway(operation, Effect.suspend(() => this.#retry(wanted)))
-    const { warming } = this.#core
+    return authority === undefined && this.#core.warming.isHere ? this.#beginHere(wanted) : this.#beginLater(wanted)
+  }
+
+  #beginLater(wanted: Wanted): Effect.Effect<ProcessRef, RegisterError> {
+    const { parts: { authority }, warming } = this.#core
+    if (authority !== undefined) {
+      return authority.unlessAway(operationOf(wanted), Effect.suspend(() => this.#retry(wanted)))
+    }
     // not by retries, which would sleep: a test whose clock stands still would hang
-    if (!warming.isHere) {
-      return Effect.andThen(
-        warming.awaited,
-        Effect.suspend(() => this.#beginHere(wanted, operation))
-      )
-    }
-    return this.#beginHere(wanted, operation)
+    return Effect.andThen(warming.awaited, Effect.suspend(() => this.#beginHere(wanted)))
   }
 
-  #beginHere(wanted: Wanted, operation: string): Effect.Effect<ProcessRef, RegisterError> {
-    // most registrations of a node's own names are over at once
+  /** Makes the first attempt. Nearly all succeed, so nothing is prepared for a retry before one is due. */
+  #beginHere(wanted: Wanted): Effect.Effect<ProcessRef, RegisterError> {
+    const request = this.#firstRequest(wanted)
+    if (request !== undefined) return this.#ask(wanted, request)
     const first = this.#attempt(wanted, undefined)
-    if (isDone(first) && first.value !== AGAIN) {
-      const kept = keptUnlessLost(this.#core, first.value, operation)
-      if (isDone(kept) && kept.value !== AGAIN) return this.#confirm(wanted.registration, kept.value)
-    }
-    return this.#retry(wanted, first)
+    return isDone(first) && first.value !== AGAIN
+      ? this.#keep(wanted, first.value)
+      : this.#retry(wanted, undefined, first)
   }
 
-  /** Registers a name, with as many attempts as it takes. `first`: the first one, if it has begun. */
-  #retry(wanted: Wanted, first?: StartAttempt): Effect.Effect<ProcessRef, RegisterError> {
-    const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, undefined, first)
+  #ask(wanted: Wanted, request: Single<RegisterRequest>): Effect.Effect<ProcessRef, RegisterError> {
+    const { nowMs, requests } = this.#core.parts
+    wanted.sinceMs = nowMs()
+    return Effect.matchEffect(askAlone(requests, registerRequests, request), {
+      onFailure: (error) => this.#retry(wanted, { ...request, response: Exit.fail(error) }),
+      onSuccess: (response) => {
+        const made = readRegistered(response)
+        return made === undefined
+          ? this.#retry(wanted, { ...request, response: Exit.succeed(response) })
+          : this.#keep(wanted, made)
+      }
+    })
+  }
+
+  /** Waits until a claim is replicated. Registers the name again if its node dies before that. */
+  #keep(wanted: Wanted, made: Registered): Effect.Effect<ProcessRef, RegisterError> {
+    const kept = keptUnlessLost(this.#core, made, operationOf(wanted))
+    return isDone(kept) && kept.value !== AGAIN ? this.#confirm(wanted.registration, made) : this.#await(wanted, kept)
+  }
+
+  #await(wanted: Wanted, kept: StartAttempt): Effect.Effect<ProcessRef, RegisterError> {
+    wanted.sinceMs ??= this.#core.parts.nowMs()
+    return Effect.flatMap(
+      kept,
+      (made) => made === AGAIN ? this.#retry(wanted, undefined, again) : this.#confirm(wanted.registration, made)
+    )
+  }
+
+  /** Registers a name, with as many attempts as it takes. The other arguments are those of `#attempts`. */
+  #retry(
+    wanted: Wanted,
+    responded?: Responded<RegisterRequest>,
+    begun?: StartAttempt
+  ): Effect.Effect<ProcessRef, RegisterError> {
+    const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, responded, begun)
     return whenDone(
       retryingUntilKept(this.#core, operation, timeoutMs, attempt, hasLimit, why),
       (made) => this.#confirm(wanted.registration, made)
@@ -144,7 +173,9 @@ export class Registering {
 
   /** Registers a name of a list, without waiting for its replication. */
   #make(wanted: Wanted, responded: Responded<RegisterRequest> | undefined): Effect.Effect<Registered, RegisterError> {
-    const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, responded)
+    const first = this.#attempt(wanted, responded)
+    if (isDone(first) && first.value !== AGAIN) return first as Exit.Success<Registered>
+    const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, undefined, first)
     return retrying(this.#core, operation, timeoutMs, attempt, hasLimit, why)
   }
 
@@ -174,12 +205,12 @@ export class Registering {
   }
 
   /**
-   * The attempts of a registration. `responded`: the first response, if it came with those of other names. `begun`: the
+   * The attempts of a registration. `responded`: the response to the first request, if that was sent. `begun`: the
    * first attempt, if it has begun.
    */
   #attempts(wanted: Wanted, responded?: Responded<RegisterRequest>, begun?: StartAttempt): Attempts {
     const { name, spec, sworm } = wanted.registration
-    const { members, node } = this.#core.parts
+    const { members, node, nowMs } = this.#core.parts
     let first = begun
     let response = responded
     const attempt = (): StartAttempt => {
@@ -192,18 +223,20 @@ export class Registering {
     // a request to another node has a timeout
     const hasLimit = (): boolean => registrarOf(members, name) !== node.id
     const why = (): string | undefined => this.#core.closings.whyNotFree(sworm, name)
-    return { operation: operationOf(wanted), timeoutMs: registerMillis(spec), attempt, hasLimit, why }
+    const passedMs = wanted.sinceMs === undefined ? 0 : nowMs() - wanted.sinceMs
+    const timeoutMs = Math.max(0, registerMillis(spec) - passedMs)
+    return { operation: operationOf(wanted), timeoutMs, attempt, hasLimit, why }
   }
 
   /** Waits until the replicated claim is visible on this node. */
   #confirm({ name, sworm }: Registration, { epoch, section }: Registered): Effect.Effect<ProcessRef, Unavailable> {
-    if (this.#core.parts.directory.isFound(sworm, name, section, epoch)) {
-      return Exit.succeed({ sworm, name, node: nodeOf(section), epoch })
-    }
-    return whenDone(
-      this.#seenHere(sworm, name),
-      () => this.#stillHere(sworm, name) ?? Exit.succeed({ sworm, name, node: nodeOf(section), epoch })
-    )
+    const ref = { sworm, name, node: nodeOf(section), epoch }
+    return this.#core.parts.directory.isFound(sworm, name, section, epoch) ? Exit.succeed(ref) : this.#confirmLater(ref)
+  }
+
+  #confirmLater(ref: ProcessRef): Effect.Effect<ProcessRef, Unavailable> {
+    const { name, sworm } = ref
+    return whenDone(this.#seenHere(sworm, name), () => this.#stillHere(sworm, name) ?? Exit.succeed(ref))
   }
 
   /**
@@ -225,12 +258,25 @@ export class Registering {
 
   #attempt(wanted: Wanted, responded: Responded<RegisterRequest> | undefined): StartAttempt {
     const { reg, registration } = wanted
-    const { members, node, nowMs, requests } = this.#core.parts
+    const { members, node } = this.#core.parts
     const registrar = responded?.node ?? this.#registrarOf(registration.name)
     if (registrar === undefined) return again
     const view = responded?.body.view ?? members.view().hash
     if (registrar === node.id) return this.#registrar.serve(view, reg, registration, node.section)
-    const sinceMs = nowMs()
+    const made = responded?.response._tag === "Success" ? readRegistered(responded.response.value) : undefined
+    return made === undefined ? this.#attemptAt(registrar, view, wanted, responded) : Exit.succeed(made)
+  }
+
+  /** An attempt at another node, whose refusal is checked. */
+  #attemptAt(
+    registrar: string,
+    view: number,
+    wanted: Wanted,
+    responded: Responded<RegisterRequest> | undefined
+  ): StartAttempt {
+    const { registration } = wanted
+    const { nowMs, requests } = this.#core.parts
+    const sinceMs = (responded === undefined ? undefined : wanted.sinceMs) ?? nowMs()
     let first = responded?.response
     const ask = (): Effect.Effect<Registered | typeof AGAIN, RegisterError | NoAnswer> => {
       const response = first ?? Effect.suspend(() => {
@@ -256,6 +302,15 @@ export class Registering {
     return sections.synced && members.self().synced ? registrarOf(members, name) : undefined
   }
 
+  /** The request to the registrar; `undefined` if that is this node, or there is none yet. */
+  #firstRequest(wanted: Wanted): Single<RegisterRequest> | undefined {
+    const { members, node } = this.#core.parts
+    const registrar = this.#registrarOf(wanted.registration.name)
+    return registrar === undefined || registrar === node.id
+      ? undefined
+      : this.#request(registrar, members.view().hash, wanted)
+  }
+
   #request(registrar: string, view: number, wanted: Wanted, passedMs = 0): Single<RegisterRequest> {
     const { reg, registration } = wanted
     const { name, spec, sworm } = registration
@@ -274,6 +329,7 @@ export class Registering {
    */
   #seen(sworm: string, name: string): ReadonlyArray<readonly [SectionId, number]> {
     const { directory, sections } = this.#core.parts
+    if (directory.isUnknown(sworm, name)) return NOTHING_SEEN
     return (directory.slot(sworm, name)?.entries ?? [])
       .map(([section]) => [section, sections.replica.versionOf(section, nameKey(sworm, name))])
   }

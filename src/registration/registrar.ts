@@ -20,6 +20,7 @@
 import { Deferred, Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/ids.ts"
 import { asTexts, encodeSpec } from "../protocol/wire.ts"
+import { beginEach } from "../util/beginEach.ts"
 import { isDone, isOver, whenDone } from "../util/done.ts"
 import { onExitOfBegun } from "../util/immediate.ts"
 import { NameTaken, type RegisterError, type TooManyProcesses, Unavailable, Unregistered } from "../SwormError.ts"
@@ -59,6 +60,16 @@ interface Reserved {
 const givenTo = (reserved: Reserved): Effect.Effect<RegistrationOutcome> =>
   Deferred.await(reserved.outcome ??= Deferred.makeUnsafe())
 
+/** The values of all exits, or the first defect. */
+const valuesOf = <A>(exits: ReadonlyArray<Exit.Exit<A>>): Exit.Exit<ReadonlyArray<A>> => {
+  const values: Array<A> = []
+  for (const exit of exits) {
+    if (exit._tag === "Failure") return Exit.failCause(exit.cause)
+    values.push(exit.value)
+  }
+  return Exit.succeed(values)
+}
+
 const NOBODY: ReadonlyArray<string> = []
 const NOT_FULL: ReadonlyArray<TooManyProcesses> = []
 
@@ -81,12 +92,13 @@ export class Registrar {
     requests.answer(
       Method.registerAll,
       // decodes all requests before it begins with the first: a malformed one starts nothing
-      (_, body) => Effect.forEach(readAllToRegister(body), (one) => this.#onRegister(one), { concurrency: "unbounded" })
+      (_, body) => Effect.flatMap(beginEach(readAllToRegister(body), (one) => this.#onRegister(one)), valuesOf)
     )
     requests.answer(Method.reserved, (_, body) => this.#onReserved(body))
   }
 
   #onRegister({ caller, reg, registration, seen, view }: RegisterRequest): Effect.Effect<unknown> {
+    if (seen.length === 0) return outcomeOf(this.serve(view, reg, registration, caller))
     const serve = () => this.serve(view, reg, registration, caller)
     return outcomeOf(whenDone(this.#catchUp(registration.name, nodeOf(caller), seen), serve))
   }

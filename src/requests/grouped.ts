@@ -85,7 +85,9 @@ export const beginEachAsked = <Item, Body, A, E>(
       Effect.map(
         beginEach(places, (place, i) => {
           const response = responses[i]
-          return begin(items[place]!, response === undefined ? undefined : { ...singles[place]!, response })
+          if (response === undefined) return begin(items[place]!)
+          const { body, node, timeoutMs } = singles[place]!
+          return begin(items[place]!, { node, body, timeoutMs, response })
         }),
         (ended) => ended.forEach((exit, i) => exits[places[i]!] = exit)
       )
@@ -109,7 +111,8 @@ const inGroups = <Body>(singles: ReadonlyArray<Single<Body> | undefined>, groupi
   const rest: Array<number> = []
   const groups: Array<ReadonlyArray<number>> = []
   const filling = new Map<string, { readonly places: Array<number>; bytes: number }>()
-  for (const [place, single] of singles.entries()) {
+  for (let place = 0; place < singles.length; place++) {
+    const single = singles[place]
     if (single === undefined) {
       rest.push(place)
       continue

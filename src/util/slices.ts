@@ -32,7 +32,12 @@ export const inSlices = <A>(items: Iterable<A>, look: (item: A) => void): Effect
 export const mapInSlices = <A, B>(items: ReadonlyArray<A>, make: (item: A) => B): Effect.Effect<Array<B>> =>
   Effect.suspend(() => {
     const made: Array<B> = []
-    return Effect.as(inSlices(items, (item) => void made.push(make(item))), made)
+    const goOn = (): boolean => {
+      const end = Math.min(made.length + SLICE, items.length)
+      while (made.length < end) made.push(make(items[made.length]!))
+      return made.length < items.length
+    }
+    return goOn() ? Effect.as(withBreaks(goOn), made) : Effect.succeed(made)
   })
 
 /**
