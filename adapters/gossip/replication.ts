@@ -16,6 +16,7 @@
  * then dropped; its last version is remembered (`buried`), so that no peer's copy brings it back.
  */
 import { type Effect, Exit } from "effect"
+import type { NameEntry } from "../../src/protocol/claims.ts"
 import { nodeOf, type SectionId, sectionId } from "../../src/protocol/ids.ts"
 import {
   type AnyDelta,
@@ -150,12 +151,21 @@ export class Replication implements Sections {
   /** Writes to the own section; the change is pushed to all peers at the end of this turn. */
   write(key: string, value: unknown): number {
     const version = this.replica.write(key, value)
-    this.#hooks.onWrite?.()
-    if (!this.#flushing) {
-      this.#flushing = true
-      queueMicrotask(() => this.flush())
-    }
+    this.#flushSoon()
     return version
+  }
+
+  writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
+    const version = this.replica.writeCold(sworm, name, entry)
+    if (version !== undefined) this.#flushSoon()
+    return version
+  }
+
+  #flushSoon(): void {
+    this.#hooks.onWrite?.()
+    if (this.#flushing) return
+    this.#flushing = true
+    queueMicrotask(() => this.flush())
   }
 
   /** Pushes pending writes now. Peers at the same version share one encoded frame. */

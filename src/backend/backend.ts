@@ -5,7 +5,7 @@
  */
 import type { Effect, Scope, Stream } from "effect"
 import type { MemberChange } from "../Membership.ts"
-import type { Claim } from "../protocol/claims.ts"
+import type { Claim, NameEntry } from "../protocol/claims.ts"
 import type { SectionId } from "../protocol/ids.ts"
 import type { Arrivals, Replica, VersionVector } from "../protocol/replica.ts"
 import type { Announcement, MemberRecord } from "../protocol/members.ts"
@@ -66,6 +66,8 @@ export interface Sections {
    * Writes into the own section; sent to the others at the end of this turn. `undefined` erases. Returns the new version.
    */
   readonly write: (key: string, value: unknown) => number
+  /** Like `write`, by `Replica.writeCold`. Absent if the backend needs an object for each entry. */
+  readonly writeCold?: ((sworm: string, name: string, entry: NameEntry) => number | undefined) | undefined
   /** Sends pending writes now. */
   readonly flush: () => void
   /** Waits until own writes up to `version` are stored outside this node. */

@@ -58,7 +58,7 @@ export const minorityOf = (core: Core): Minority => {
 export const closeInOrder = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
   const lines = new Map<unknown, Array<LocalProcess>>()
   for (const process of [...processes].reverse()) {
-    const link = core.names.entry(process.sworm, process.name)?.claim?.extras?.link
+    const link = core.names.extras(process.sworm, process.name)?.link
     const line = link === undefined ? process : `${process.sworm}\n${link.names.join("\n")}`
     lines.set(line, [...lines.get(line) ?? [], process])
     const rank = ({ name }: LocalProcess): number => link?.names.indexOf(name) ?? 0

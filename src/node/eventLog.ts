@@ -47,6 +47,8 @@ const IMPORTANT: ReadonlySet<string> = new Set([
 
 export const isUsual = ({ kind }: Pick<LoggedEvent, "kind">): boolean => !IMPORTANT.has(kind)
 
+const isOpen = ({ atMs }: LogEntry, nowMs: number): boolean => Math.abs(nowMs - atMs) < GROUPED_MS
+
 export class EventLog {
   /** Emitted with each event. */
   readonly worked: Signal = new Signal()
@@ -63,9 +65,8 @@ export class EventLog {
     this.#wallMs = wallMs
   }
 
-  add(kind: string, sworm: string, name: string, node = "", detail = ""): void {
+  add(kind: string, sworm: string, name: string, node = "", detail = "", nowMs: number = this.#wallMs()): void {
     this.worked.emit()
-    const nowMs = this.#wallMs()
     const entry = this.#entry(kind, sworm, node, nowMs)
     entry.version = ++this.#version
     entry.untilMs = nowMs
@@ -76,12 +77,11 @@ export class EventLog {
   }
 
   #entry(kind: string, sworm: string, node: string, nowMs: number): LogEntry {
-    const isOpen = ({ atMs }: LogEntry): boolean => Math.abs(nowMs - atMs) < GROUPED_MS
     const last = this.#last
-    if (last?.kind === kind && last.sworm === sworm && last.node === node && isOpen(last)) return last
+    if (last?.kind === kind && last.sworm === sworm && last.node === node && isOpen(last, nowMs)) return last
     const key = `${kind}\n${node}\n${sworm}`
     let entry = this.#open.get(key)
-    if (entry === undefined || !isOpen(entry)) {
+    if (entry === undefined || !isOpen(entry, nowMs)) {
       const id = this.#nextId++
       entry = { id, version: 0, kind, atMs: nowMs, untilMs: nowMs, count: 0, sworm, node, names: [], detail: "" }
       this.#open.set(key, entry)

@@ -2,7 +2,7 @@
  * The driver of `protocol/transitions.ts`, and the only file that writes claims and tombstones of this node. Other rooms
  * send events; the driver checks them, writes the result into this node's section, and lets the process serve.
  */
-import { type Claim, latestEpoch, type NameEntry } from "../protocol/claims.ts"
+import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/claims.ts"
 import { applyChange } from "../protocol/claimExtras.ts"
 import type { SectionId } from "../protocol/ids.ts"
 import { outputOf, type Transition, transition } from "../protocol/transitions.ts"
@@ -36,6 +36,12 @@ export class Names {
   entry(sworm: string, name: string): NameEntry | undefined {
     const { directory, sections } = this.#parts
     return directory.entryAt(sections.replica.own, sworm, name)
+  }
+
+  /** The extras of this node's claim. Faster than `entry`: names in cold storage have none, and are not read. */
+  extras(sworm: string, name: string): Extras | undefined {
+    const { directory, sections } = this.#parts
+    return directory.warmSlot(sworm, name)?.entryOf(sections.replica.own)?.claim?.extras
   }
 
   /** Applies an event that must be valid; returns the version of this node's section that contains the result. */
@@ -107,7 +113,23 @@ export class Names {
       }
     }
     this.#parts.listener.claimed(sworm, name, claim)
-    return this.#parts.sections.write(nameKey(sworm, name), value)
+    const version = before === undefined ? this.#writeCold(sworm, name, entry) : undefined
+    return version ?? this.#parts.sections.write(nameKey(sworm, name), value)
+  }
+
+  /**
+   * Writes the claim of a new process as bytes, if nothing on this node depends on its name. With snapshots, the claim
+   * would change again at once.
+   */
+  #writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
+    const { directory, processes, sections } = this.#parts
+    const { claim } = entry
+    const process = processes.get(sworm, name)
+    if (process?.status !== "starting" || process.snapshots !== undefined) return undefined
+    if (claim === undefined || claim.groups.length > 0 || !directory.mayBeginCold(sworm, name)) return undefined
+    const version = sections.writeCold?.(sworm, name, entry)
+    if (version !== undefined) directory.beganCold(sworm, name, sections.replica.own, claim)
+    return version
   }
 
   /** Reads the clock only for epochs above the last limit, which can only have risen. */

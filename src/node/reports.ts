@@ -28,8 +28,8 @@ export class Reports {
   }
 
   /** Reports the start of a process. The event is created only if somebody listens. */
-  started(sworm: string, name: string, epoch: number): void {
-    this.log.add("Started", sworm, name)
+  started(sworm: string, name: string, epoch: number, atMs?: number): void {
+    this.log.add("Started", sworm, name, "", "", atMs)
     const { events, node } = this.#parts
     if (events.hasSubscribers) events.publish({ _tag: "Started", ref: { sworm, name, node: node.id, epoch } })
   }

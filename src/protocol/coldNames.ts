@@ -7,43 +7,48 @@
  * share are stored once, as a shape.
  *
  * Only plain claims fit: one live registration, without a tombstone or extras. `Replica` keeps all others as objects.
- *
- * A record has a header of seven bytes, and numbers of variable length, most of them as differences:
- *
- * ```text
- *   flags | length | shape | name length | name | version | epoch | start | continuity | registration number |
- *   [ length of the args | ] args | [ metadata | groups | ] padding to four bytes
- * ```
+ * `coldRecords.ts` has the layout of a record.
  */
 import type { Claim, NameEntry, Spec } from "./claims.ts"
 import { msgpack } from "./codec.ts"
-import type { ClaimNumbers, EntryWriter } from "./entryWriter.ts"
+import {
+  copy,
+  dataEnd,
+  isMostlyGaps,
+  isRich,
+  joined,
+  LENGTH_AT,
+  lengthAt,
+  type LogChunk,
+  NAME_AT,
+  NAME_LENGTH_AT,
+  nameEnd,
+  offsetOf,
+  PADDING_SHIFT,
+  placeOf,
+  placesIn,
+  read16,
+  REMOVED,
+  RICH,
+  SHAPE_AT,
+  writeNumber,
+  writeSigned
+} from "./coldRecords.ts"
+import { type ClaimNumbers, EntryWriter } from "./entryWriter.ts"
 import type { SectionId } from "./ids.ts"
 import { type HashKey, keyedHash } from "./keyedHash.ts"
 import { EMPTY, FIRST_PLACE, PlaceIndex } from "./placeIndex.ts"
-import { MAX_NUMBER, nameText, type PlainReader } from "./plainClaims.ts"
+import { type ClaimShape, MAX_NUMBER, nameText, type PlainReader } from "./plainClaims.ts"
 import { type SectionShape, SectionShapes } from "./sectionShapes.ts"
 
 const CHUNK_BYTES = 2 ** 18
 /** Larger records stay objects. */
 const MAX_RECORD_BYTES = 2 ** 12
-/** A place has the number of a chunk in its upper 16 bits, and an offset in units of four bytes in the lower ones. */
-const MAX_CHUNKS = 2 ** 16
+/** A place has 31 bits: the number of a chunk in the upper 15, and an offset in units of four bytes in the lower 16. */
+const MAX_CHUNKS = 2 ** 15
 const MAX_NAME_BYTES = 512
 /** Most bytes of a record besides its name, args and metadata: its header, six numbers and the padding. */
 const MAX_FIXED_BYTES = 7 + 6 * 8 + 3
-
-/** Offsets within a record. Numbers, args, metadata and groups follow the name. */
-const LENGTH_AT = 1
-const SHAPE_AT = 3
-const NAME_LENGTH_AT = 5
-const NAME_AT = 7
-
-/** Flags of a record, its first byte. The two highest bits say how many bytes at its end are padding. */
-const REMOVED = 1
-/** Metadata and groups follow the args. */
-const RICH = 2
-const PADDING_SHIFT = 6
 
 /** A stored claim. */
 export interface ColdName {
@@ -69,15 +74,6 @@ export interface ColdHolder {
   readonly continuity: number
 }
 
-interface LogChunk {
-  readonly bytes: Uint8Array
-  /** Epoch and start of the first record; the records store the differences to these. */
-  readonly epoch: number
-  readonly start: number
-  end: number
-  deadBytes: number
-}
-
 type Plain = Claim & { readonly spec: Spec }
 
 const encoder = new TextEncoder()
@@ -92,12 +88,15 @@ const plainClaim = ({ claim, tombstone }: NameEntry): Plain | undefined => {
   return isUsual && spec !== undefined && spec.options === undefined ? claim as Plain : undefined
 }
 
-/** The parts of a registration id, if it has the usual form. */
-const readRegistration = (id: string): readonly [seq: number, registrant: SectionId] | undefined => {
-  const cut = id.indexOf("/")
-  const seq = Number(id.slice(0, cut))
-  const isUsual = cut > 0 && Number.isInteger(seq) && seq >= 0 && seq < MAX_NUMBER && String(seq) === id.slice(0, cut)
-  return isUsual ? [seq, id.slice(cut + 1)] : undefined
+/** Reads the number of a registration id, which ends at `cut`; -1 unless it is written in the usual form. */
+const sequenceOf = (id: string, cut: number): number => {
+  let seq = 0
+  for (let at = 0; at < cut; at++) {
+    const digit = id.charCodeAt(at) - 0x30
+    if (digit < 0 || digit > 9 || (seq === 0 && at > 0)) return -1
+    seq = seq * 10 + digit
+  }
+  return cut > 0 && seq < MAX_NUMBER ? seq : -1
 }
 
 export class ColdNames {
@@ -108,9 +107,18 @@ export class ColdNames {
   readonly #shapes = new SectionShapes()
   /** Hashes of sworms: equal names of different sworms have different hashes. */
   readonly #salts = new Map<string, number>()
+  /** The last of them, and its sworm. */
+  #salt = 0
+  #salted: string | undefined
   #size = 0
   /** The name that is searched, in UTF-8. */
   readonly #name = new Uint8Array(3 * MAX_NAME_BYTES)
+  /** The same as text, with its length in bytes and its hash: a new name is searched before it is added. */
+  readonly #searched = { sworm: "", name: "", length: 0, hash: 0 }
+  /** Encodes args, metadata and groups. */
+  readonly #data = new EntryWriter(256)
+  /** The shape that was added last: names come in long runs of one shape. */
+  #shape: ClaimShape | undefined
   /** Numbers of the record that is written, or was read last. */
   readonly #numbers: ClaimNumbers = { version: 0, epoch: 0, start: 0, continuity: 0, seq: 0 }
   /** Position of the reader or writer. */
@@ -128,24 +136,35 @@ export class ColdNames {
   /** Stores an entry and returns its place; `undefined` if it does not fit here. The name must not be stored yet. */
   add(section: SectionId, sworm: string, name: string, version: number, entry: NameEntry): number | undefined {
     const claim = plainClaim(entry)
-    const registration = claim === undefined ? undefined : readRegistration(claim.registrations[0]!)
-    if (claim === undefined || registration === undefined) return undefined
-    const length = this.#encodeName(name)
-    if (length === 0) return undefined
-    const { continuity, epoch, groups, metadata, spec: { args, restart, type }, start } = claim
-    const parts = [msgpack.encode(args)]
+    if (claim === undefined) return undefined
+    const { continuity, epoch, groups, metadata, registrations, spec, start } = claim
+    const registration = registrations[0]!
+    const cut = registration.indexOf("/")
+    const seq = sequenceOf(registration, cut)
+    const { hash, length } = this.#prepare(sworm, name)
+    if (seq < 0 || length === 0) return undefined
+    const data = this.#data
+    data.setBack(0)
+    data.value(spec.args)
+    const argsTo = data.size
     if (metadata !== undefined || groups.length > 0) {
-      parts.push(msgpack.encode(metadata ?? null), msgpack.encode(groups))
+      data.value(metadata ?? null)
+      data.value(groups)
     }
-    const data = joined(parts)
     this.#numbers.version = version
     this.#numbers.epoch = epoch
     this.#numbers.start = start
     this.#numbers.continuity = continuity
-    this.#numbers.seq = registration[0]
-    const shape = { sworm, type, restart, registrant: registration[1] }
-    const hash = this.#hash(sworm, this.#name, 0, length)
-    return this.#store(section, shape, hash, this.#name, 0, length, data, 0, parts[0]!.length, data.length)
+    this.#numbers.seq = seq
+    const shape = this.#shapeOf(sworm, spec, registration.slice(cut + 1))
+    return this.#store(section, shape, hash, this.#name, 0, length, data.buffer, 0, argsTo, data.size)
+  }
+
+  #shapeOf(sworm: string, { restart, type }: Spec, registrant: SectionId): ClaimShape {
+    const last = this.#shape
+    const isLast = last?.sworm === sworm && last.type === type && last.restart === restart &&
+      last.registrant === registrant
+    return isLast ? last : this.#shape = { sworm, type, restart, registrant }
   }
 
   /** Stores the claim that was read last from a frame, as `add` does; `undefined` also if its name is stored already. */
@@ -171,9 +190,9 @@ export class ColdNames {
   /** The place of a name; `undefined` if it is not stored. */
   find(sworm: string, name: string): number | undefined {
     if (this.#size === 0) return undefined
-    const length = this.#encodeName(name)
+    const { hash, length } = this.#prepare(sworm, name)
     if (length === 0) return undefined
-    const place = this.#search(this.#hash(sworm, this.#name, 0, length), sworm, this.#name, 0, length)
+    const place = this.#search(hash, sworm, this.#name, 0, length)
     return place === EMPTY ? undefined : place
   }
 
@@ -306,7 +325,7 @@ export class ColdNames {
   /** Stores a claim with the present `#numbers`. */
   #store(
     section: SectionId,
-    shape: Parameters<SectionShapes["idOf"]>[1],
+    shape: ClaimShape,
     hash: number,
     name: Uint8Array,
     nameFrom: number,
@@ -415,6 +434,17 @@ export class ColdNames {
 
   // ---- names
 
+  /** Encodes a name into `#name`, and hashes it. The result is valid until the next call. */
+  #prepare(sworm: string, name: string): { readonly length: number; readonly hash: number } {
+    const searched = this.#searched
+    if (searched.name === name && searched.sworm === sworm) return searched
+    searched.sworm = sworm
+    searched.name = name
+    searched.length = this.#encodeName(name)
+    searched.hash = this.#hash(sworm, this.#name, 0, searched.length)
+    return searched
+  }
+
   /** Encodes a name into `#name`; returns its length, or 0 if it is too long or not well-formed. */
   #encodeName(name: string): number {
     const { length } = name
@@ -428,10 +458,16 @@ export class ColdNames {
   }
 
   #hash(sworm: string, bytes: Uint8Array, from: number, to: number): number {
-    return keyedHash(this.#key, this.#salts.get(sworm) ?? this.#saltOf(sworm), bytes, from, to)
+    if (sworm !== this.#salted) {
+      this.#salted = sworm
+      this.#salt = this.#saltOf(sworm)
+    }
+    return keyedHash(this.#key, this.#salt, bytes, from, to)
   }
 
   #saltOf(sworm: string): number {
+    const known = this.#salts.get(sworm)
+    if (known !== undefined) return known
     const bytes = encoder.encode(sworm)
     const salt = keyedHash(this.#key, 0, bytes, 0, bytes.length)
     // bounded, since peers send the names of sworms
@@ -463,59 +499,3 @@ export class ColdNames {
 }
 
 const NO_GROUPS = new Uint8Array([0x90])
-
-const joined = (parts: ReadonlyArray<Uint8Array>): Uint8Array => {
-  if (parts.length === 1) return parts[0]!
-  const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) at = copy(part, 0, part.length, all, at)
-  return all
-}
-
-const offsetOf = (place: number): number => 4 * (place & 0xffff)
-
-const placeOf = (chunk: number, offset: number): number => chunk * 2 ** 16 + offset / 4
-
-const read16 = (bytes: Uint8Array, at: number): number => bytes[at]! | bytes[at + 1]! << 8
-
-const lengthAt = (bytes: Uint8Array, from: number): number => 4 * read16(bytes, from + LENGTH_AT)
-
-const nameEnd = (bytes: Uint8Array, from: number): number => from + NAME_AT + read16(bytes, from + NAME_LENGTH_AT)
-
-const dataEnd = (bytes: Uint8Array, from: number): number =>
-  from + lengthAt(bytes, from) - (bytes[from]! >>> PADDING_SHIFT)
-
-const isRich = (bytes: Uint8Array, from: number): boolean => (bytes[from]! & RICH) !== 0
-
-const isMostlyGaps = (chunk: LogChunk | undefined): boolean => chunk !== undefined && 2 * chunk.deadBytes > chunk.end
-
-function* placesIn(at: number, chunk: LogChunk): Generator<number> {
-  for (let from = 4 * FIRST_PLACE; from < chunk.end; from += lengthAt(chunk.bytes, from)) {
-    if ((chunk.bytes[from]! & REMOVED) === 0) yield placeOf(at, from)
-  }
-}
-
-/** Copies a few bytes; `set` takes longer for them. Returns where they end. */
-const copy = (from: Uint8Array, start: number, end: number, to: Uint8Array, at: number): number => {
-  if (end - start > 64) {
-    to.set(from.subarray(start, end), at)
-    return at + end - start
-  }
-  let next = at
-  for (let i = start; i < end; i++) to[next++] = from[i]!
-  return next
-}
-
-// ---- numbers of variable length: seven bits in each byte, the lowest first
-
-const writeNumber = (bytes: Uint8Array, at: number, value: number): number => {
-  let rest = value
-  let next = at
-  for (; rest > 0x7fffffff; rest = Math.floor(rest / 128)) bytes[next++] = 128 | rest % 128
-  for (; rest > 127; rest >>>= 7) bytes[next++] = 128 | rest & 127
-  bytes[next++] = rest
-  return next
-}
-
-const writeSigned = (bytes: Uint8Array, at: number, value: number): number =>
-  writeNumber(bytes, at, value < 0 ? -2 * value - 1 : 2 * value)

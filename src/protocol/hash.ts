@@ -36,12 +36,15 @@ export const mix32 = (value: number): number => {
 }
 
 /** Cache of the last text, since a registration hashes its name several times in a row. */
-let last = { text: "", hash: 0 }
+const last = { text: "", hash: 0 }
 
 /** MurmurHash3 of the UTF-8 bytes of `text`, without allocating them. A lone surrogate counts as U+FFFD. */
 export const hash32 = (text: string, seed = 0): number => {
   if (seed !== 0) return hashOf(text, seed)
-  if (last.text !== text) last = { text, hash: hashOf(text, 0) }
+  if (last.text !== text) {
+    last.hash = hashOf(text, 0)
+    last.text = text
+  }
   return last.hash
 }
 
@@ -127,6 +130,7 @@ export const rendezvous = <M extends { readonly id: string; readonly hash: numbe
   keyHash: number,
   members: ReadonlyArray<M>
 ): M | undefined => {
+  if (members.length === 1) return members[0]
   let best: M | undefined
   let bestScore = -1
   for (const member of members) {

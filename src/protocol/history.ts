@@ -1,14 +1,20 @@
 /** The history of a name, merged from what several nodes have observed and from its claim. */
-import type { Claim, Held } from "./claims.ts"
+import type { Claim } from "./claims.ts"
 import { nodeOf, type SectionId } from "./ids.ts"
 import { asArray, asCount, asFlag, asMillis, asText } from "./reading.ts"
 import { stampMillis } from "./stamp.ts"
 
+/** The parts of a `Held` that tell one copy from another. */
+export interface NotedHolder {
+  readonly section: SectionId
+  readonly claim: Pick<Claim, "epoch" | "continuity">
+}
+
 /** A change of a name's holder, as one node has observed it. */
 export interface HolderChange {
   readonly atMs: number
-  readonly before: Held | undefined
-  readonly after: Held | undefined
+  readonly before: NotedHolder | undefined
+  readonly after: NotedHolder | undefined
   readonly endReason: string | undefined
 }
 

@@ -7,7 +7,10 @@
 /** 64 random bits. */
 export type HashKey = readonly [low: number, high: number]
 
-/** Hashes the bytes from `from` to `to`. `salt` tells equal bytes of different kinds apart. */
+/**
+ * Hashes the bytes from `from` to `to`. `salt` tells equal bytes of different kinds apart. The hash is signed: V8 would
+ * allocate an unsigned one on the heap.
+ */
 export const keyedHash = (key: HashKey, salt: number, bytes: Uint8Array, from: number, to: number): number => {
   const low = key[0] ^ salt
   const high = key[1]
@@ -47,7 +50,7 @@ export const keyedHash = (key: HashKey, salt: number, bytes: Uint8Array, from: n
     v1 = (v1 << 13 | v1 >>> 19) ^ v2
     v2 = v2 << 16 | v2 >>> 16
   }
-  return (v1 ^ v3) >>> 0
+  return v1 ^ v3
 }
 
 const lastWord = (bytes: Uint8Array, from: number, to: number): number => {

@@ -12,22 +12,24 @@ export const FIRST_PLACE = 2
 /** With ten million names the largest growth takes a ms. */
 const SEGMENT_BITS = 9
 const SEGMENTS = 2 ** SEGMENT_BITS
+/** The first size of a segment: allocating a table takes longer than filling a small one. */
+const MIN_SLOTS = 64
 
-const NOTHING = new Uint32Array(2)
+const NOTHING = new Int32Array(2)
 
 export class PlaceIndex {
   /** For each segment pairs of a hash and a place, with linear probing. */
-  readonly #tables: Array<Uint32Array> = Array.from({ length: SEGMENTS }, () => NOTHING)
+  readonly #tables: Array<Int32Array> = Array.from({ length: SEGMENTS }, () => NOTHING)
   /** For each segment the number of slots that are not empty, including those of removed records. */
   readonly #used = new Uint32Array(SEGMENTS)
   /** The position of the last search. */
-  #table: Uint32Array = NOTHING
+  #table: Int32Array = NOTHING
   #slot = 0
   #hash = 0
 
   /** The first place with this hash; `EMPTY` if there is none. */
   first(hash: number): number {
-    const table = this.#tables[hash % SEGMENTS]!
+    const table = this.#tables[hash & SEGMENTS - 1]!
     this.#table = table
     this.#hash = hash
     this.#slot = slotOf(hash, table)
@@ -55,7 +57,7 @@ export class PlaceIndex {
   }
 
   add(hash: number, place: number): void {
-    const segment = hash % SEGMENTS
+    const segment = hash & SEGMENTS - 1
     const used = this.#used[segment]!
     if (8 * (used + 1) > 3 * this.#tables[segment]!.length) this.#rebuild(segment)
     const table = this.#tables[segment]!
@@ -86,7 +88,8 @@ export class PlaceIndex {
     const before = this.#tables[segment]!
     let live = 0
     for (let slot = 0; slot < before.length; slot += 2) if (before[slot + 1]! > REMOVED) live++
-    const table = this.#tables[segment] = new Uint32Array(2 * 2 ** Math.ceil(Math.log2(2 * (live + 2))))
+    const slots = Math.max(MIN_SLOTS, 2 ** Math.ceil(Math.log2(2 * (live + 2))))
+    const table = this.#tables[segment] = new Int32Array(2 * slots)
     this.#used[segment] = live
     for (let slot = 0; slot < before.length; slot += 2) {
       if (before[slot + 1]! <= REMOVED) continue
@@ -98,6 +101,6 @@ export class PlaceIndex {
   }
 }
 
-const slotOf = (hash: number, table: Uint32Array): number => ((hash >>> SEGMENT_BITS) << 1) & (table.length - 1)
+const slotOf = (hash: number, table: Int32Array): number => ((hash >>> SEGMENT_BITS) << 1) & (table.length - 1)
 
-const after = (slot: number, table: Uint32Array): number => (slot + 2) & (table.length - 1)
+const after = (slot: number, table: Int32Array): number => (slot + 2) & (table.length - 1)

@@ -254,6 +254,21 @@ export class Replica {
     return version
   }
 
+  /**
+   * Writes the first entry of a name straight to cold storage, without `OnChange`. Returns the section's new version, or
+   * `undefined` if nothing was written: the entry has to be an object. No section may have the name.
+   */
+  writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
+    const section = this.#sections.get(this.own)!
+    if (section.erased > 0 && section.isErased(nameKey(sworm, name))) return undefined
+    const version = section.version + 1
+    const place = this.#cold.add(this.own, sworm, name, version, entry)
+    if (place === undefined) return undefined
+    section.stored(version, place)
+    this.#digestHash = undefined
+    return version
+  }
+
   get(section: SectionId, key: string): unknown {
     const entry = this.#sections.get(section)?.entries.get(key)
     return entry === undefined ? this.#coldEntry(section, key)?.entry : entry.value

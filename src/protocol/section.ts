@@ -34,7 +34,7 @@ export class Section {
     return before?.value
   }
 
-  /** Records a name that went to cold storage as it arrived. */
+  /** Records a name that went straight to cold storage. */
   stored(version: number, place: number): void {
     this.version = version
     this.#log.push(version, place)

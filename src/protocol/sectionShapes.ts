@@ -20,21 +20,17 @@ export class SectionShapes {
   readonly #stored: Array<StoredShape | undefined> = []
   readonly #free: Array<number> = []
   readonly #ids = new Map<string, number>()
-  /** Cached ids, by object, of the section that was requested last. */
-  readonly #recent = new Map<ClaimShape, number>()
-  #recentSection: SectionId | undefined
+  /** Cached ids, by section and object. */
+  readonly #recent = new Map<SectionId, WeakMap<ClaimShape, number>>()
 
   /** The id of a shape, which is stored if it is new; `undefined` if there are too many. */
   idOf(section: SectionId, shape: ClaimShape): number | undefined {
-    if (section !== this.#recentSection) {
-      this.#recent.clear()
-      this.#recentSection = section
-    }
-    const recent = this.#recent.get(shape)
-    if (recent !== undefined) return recent
+    const recent = this.#recent.get(section)
+    const known = recent?.get(shape)
+    if (known !== undefined) return known
     const key = keyOfShape(section, shape)
     const id = this.#ids.get(key) ?? this.#store(key, section, shape)
-    if (id !== undefined && this.#recent.size < 256) this.#recent.set(shape, id)
+    if (id !== undefined) this.#recent.set(section, (recent ?? new WeakMap()).set(shape, id))
     return id
   }
 
@@ -68,7 +64,7 @@ export class SectionShapes {
     this.#stored[id] = undefined
     this.#free.push(id)
     this.#ids.delete(keyOfShape(stored.shape.section, stored.shape))
-    this.#recent.clear()
+    this.#recent.delete(stored.shape.section)
   }
 }
 

@@ -63,8 +63,8 @@ export class WriteLog<A extends object | number> {
   #trim(block: Block<A>): void {
     const { items, versions } = block
     // copies by `slice` have no room to grow
-    block.versions = versions.filter((_, at) => items[at] !== undefined).slice()
-    block.items = items.filter((item) => item !== undefined).slice()
+    block.versions = (block.dropped === 0 ? versions : versions.filter((_, at) => items[at] !== undefined)).slice()
+    block.items = (block.dropped === 0 ? items : items.filter((item) => item !== undefined)).slice()
     block.dropped = 0
   }
 

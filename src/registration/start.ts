@@ -12,6 +12,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"
 import { AGAIN, again } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
+import type { StartFailure } from "../node/launcher.ts"
 import { isAboutToEnd, known } from "./knownOutcome.ts"
 import type { Recall, StoredState } from "../snapshots/recall.ts"
 import { outcomeOf, readRegistration, type Registered, type Registration } from "./frames.ts"
@@ -141,7 +142,15 @@ export class Starter {
   #startFrom(asked: StartCommand, spec: Spec, stored: StoredState | undefined): StartAttempt {
     const { name, sworm } = asked.registration
     const begun = this.#core.launcher.start(sworm, name, spec, this.#above(asked), stored?.recalled)
-    if (isDone(begun)) return this.#started(asked, begun.value, stored)
+    return isDone(begun) ? this.#started(asked, begun.value, stored) : this.#startedLater(asked, begun, stored)
+  }
+
+  #startedLater(
+    asked: StartCommand,
+    begun: Effect.Effect<LocalProcess, StartFailure>,
+    stored: StoredState | undefined
+  ): StartAttempt {
+    const { name } = asked.registration
     return Effect.flatMap(begun, (process) => this.#started(asked, process, stored)).pipe(
       Effect.catchTag("Refused", ({ ref }) => ref === undefined ? again : Effect.fail(new NameTaken({ ref }))),
       // a stored state of this name does not decode here
@@ -192,13 +201,14 @@ export class Starter {
     const core = this.#core
     const { node, stamps, wallMs } = core.parts
     const epoch = Math.max(this.#above(asked), (stored?.epoch ?? 0) + 1, least)
+    const atMs = wallMs()
     const claim: Claim = {
       epoch,
       start,
       registrations: [reg],
       mode: process === undefined ? "adopted" : "live",
       merged: NONE,
-      continuity: stamps.next(wallMs()),
+      continuity: stamps.next(atMs),
       // an adopted name has a spec if it answers messages
       spec: spec ?? core.parts.processes.adopted(sworm, name)?.spec,
       metadata,
@@ -207,7 +217,7 @@ export class Starter {
     }
     const first = process === undefined ? claim : core.names.withEarly(process, claim)
     const version = core.names.apply(sworm, name, { _tag: "Start", claim: first })
-    core.reports.started(sworm, name, epoch)
+    core.reports.started(sworm, name, epoch, atMs)
     const recalled = stored?.recalled
     if (recalled !== undefined) {
       core.reports.emit({ _tag: "Restored", ref: { sworm, name, node: node.id, epoch }, ageMs: recalled.ageMs })

@@ -2,7 +2,7 @@
 import { keyOf } from "../util/keyOf.ts"
 import { Effect, Option } from "effect"
 import type { Arrivals } from "../protocol/replica.ts"
-import { compareClaims, type Held, type NameEntry, type NameView } from "../protocol/claims.ts"
+import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../protocol/claims.ts"
 import { compareText, nodeOf, type SectionId } from "../protocol/ids.ts"
 import {
   type GivenUpEntry,
@@ -19,8 +19,8 @@ import type { Topic } from "../util/topic.ts"
 import { History } from "./history.ts"
 import { Records } from "./records.ts"
 import { entryOf, Slot } from "./nameEntries.ts"
-import type { RestingHolder } from "./recentHolders.ts"
-import { RestingNames, type RestingOptions } from "./restingNames.ts"
+import { RestingHolder } from "./recentHolders.ts"
+import { OWN_SHARE, RestingNames, type RestingOptions } from "./restingNames.ts"
 import { aliasesOf, SwormNames } from "./swormNames.ts"
 import { Watches } from "./watches.ts"
 
@@ -61,6 +61,8 @@ export class Directory {
   readonly #resting: RestingNames
   /** Whether the last name that was looked up is neither here nor in cold storage. */
   #isLastAbsent = false
+  /** The holder of the last name, if that is in cold storage and was read. */
+  #lastHolder: RestingHolder | undefined
   readonly changes: Topic<RegistryChange>
   readonly watches: Watches
   /** Reasons why no node can decode the state of a name. */
@@ -152,11 +154,13 @@ export class Directory {
     if (slot.only !== undefined) this.#resting.changed(slot)
   }
 
-  #hasFewNames(): boolean {
+  /** Whether this node knows fewer names than a share of `coolFrom`. */
+  #hasFewNames(share = 1): boolean {
     const { cold, coolFrom } = this.#options
     let names = cold.size()
+    if (names >= share * coolFrom) return false
     for (const { slots } of this.#sworms.values()) names += slots.size
-    return names < coolFrom
+    return names < share * coolFrom
   }
 
   /** Prepares for names of another node that may go to cold storage as they arrive, without a slot. */
@@ -178,6 +182,25 @@ export class Directory {
         names.arrived(section, arrived)
       }
     }
+  }
+
+  /** Whether the first claim of a name may go straight to cold storage: nothing on this node depends on the name. */
+  mayBeginCold(sworm: string, name: string): boolean {
+    return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_SHARE) &&
+      (this.#watchers.size === 0 || !this.#watchers.has(keyOf(sworm, name))) &&
+      this.watches.watched(sworm)?.(name) !== true && this.#options.isAwaited(sworm)?.(name) !== true
+  }
+
+  /** Indexes a claim that went straight to cold storage. */
+  beganCold(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
+    const holder = new RestingHolder(sworm, name, section, epoch, continuity)
+    this.#sworm(sworm).arrived(section, 1)
+    // the start goes on to ask for this name
+    this.warmSlot(sworm, name)
+    this.#isLastAbsent = false
+    this.#lastHolder = holder
+    this.history.started(sworm, name, { section, claim: holder })
+    if (this.changes.hasSubscribers) this.changes.publish({ sworm, name, ref: holder.found.value, before: undefined })
   }
 
   /** Tells which names of a sworm have to be slots: someone waits for them, or they have entries of several nodes. */
@@ -226,7 +249,7 @@ export class Directory {
 
   /** The slot of a name for reading only: that of a name in cold storage is temporary. */
   #read(sworm: string, name: string): Slot | undefined {
-    const slot = this.#find(sworm, name)
+    const slot = this.warmSlot(sworm, name)
     if (slot !== undefined || this.#isLastAbsent || this.#resting.isEmpty) return slot
     const resting = this.#resting.read(sworm, name)
     if (resting === undefined) this.#isLastAbsent = true
@@ -255,7 +278,7 @@ export class Directory {
 
   /** The slot of a name, which is taken out of cold storage for that. */
   slot(sworm: string, name: string): Slot | undefined {
-    const slot = this.#find(sworm, name)
+    const slot = this.warmSlot(sworm, name)
     if (slot !== undefined || this.#isLastAbsent || this.#resting.isEmpty) return slot
     const names = this.#known(sworm)
     const thawed = names === undefined ? undefined : this.#thaw(names, name)
@@ -263,11 +286,13 @@ export class Directory {
     return thawed
   }
 
-  #find(sworm: string, name: string): Slot | undefined {
+  /** The slot of a name that is not in cold storage. */
+  warmSlot(sworm: string, name: string): Slot | undefined {
     if (name !== this.#lastName || sworm !== this.#lastSworm) {
       this.#lastName = name
       this.#lastSworm = sworm
       this.#isLastAbsent = false
+      this.#lastHolder = undefined
       this.#lastSlot = this.#known(sworm)?.slots.get(name)
     }
     return this.#lastSlot
@@ -279,9 +304,9 @@ export class Directory {
 
   /** Whether no node has an entry of the name, and no process has it as an alias. */
   isUnknown(sworm: string, name: string): boolean {
-    if (this.#find(sworm, name) !== undefined || this.hasAliases(sworm)) return false
+    if (this.warmSlot(sworm, name) !== undefined || this.hasAliases(sworm)) return false
     if (this.#isLastAbsent || this.#resting.isEmpty) return true
-    return this.#isLastAbsent = this.#resting.holder(sworm, name) === undefined
+    return this.#isLastAbsent = this.#options.cold.holder(sworm, name) === undefined
   }
 
   /** This section's entry of a name, without taking it out of cold storage. */
@@ -349,15 +374,16 @@ export class Directory {
 
   /** Whether a look-up of the name finds exactly this copy. */
   isFound(sworm: string, name: string, section: SectionId, epoch: number): boolean {
-    const resting = this.#restingHolder(sworm, name)
-    const top = resting === undefined ? this.#find(sworm, name)?.top : undefined
+    const top = this.warmSlot(sworm, name)?.top
+    // not by the cache of holders: this is asked once for each name
+    const resting = top === undefined ? this.#lastHolder ?? this.#options.cold.holder(sworm, name) : undefined
     return (resting?.section ?? top?.section) === section && (resting?.epoch ?? top?.claim.epoch) === epoch &&
       !this.#options.isGone(section)
   }
 
   /** `ref` as an option that is cached: look-ups allocate nothing. */
   found(sworm: string, name: string): Option.Option<ProcessRef> {
-    const resting = this.#restingHolder(sworm, name)
+    const resting = this.restingHolder(sworm, name)
     if (resting !== undefined) return this.#options.isGone(resting.section) ? Option.none() : resting.found
     const slot = this.resolve(sworm, name)
     const holder = slot?.holder
@@ -365,13 +391,17 @@ export class Directory {
   }
 
   /** The holder of a name that is in cold storage, as most names are. */
-  #restingHolder(sworm: string, name: string): RestingHolder | undefined {
-    if (this.#resting.isEmpty || this.#find(sworm, name) !== undefined || this.#isLastAbsent) return undefined
-    return this.#resting.holder(sworm, name)
+  restingHolder(sworm: string, name: string): RestingHolder | undefined {
+    return this.#resting.recentHolder(sworm, name) ?? this.#readHolder(sworm, name)
+  }
+
+  #readHolder(sworm: string, name: string): RestingHolder | undefined {
+    if (this.#resting.isEmpty || this.warmSlot(sworm, name) !== undefined || this.#isLastAbsent) return undefined
+    return this.#lastHolder ??= this.#resting.readHolder(sworm, name)
   }
 
   find(sworm: string, name: string): Location | undefined {
-    const resting = this.#restingHolder(sworm, name)
+    const resting = this.restingHolder(sworm, name)
     if (resting !== undefined) return this.#options.isGone(resting.section) ? undefined : resting
     const slot = this.resolve(sworm, name)
     const top = slot?.top

@@ -1,47 +1,77 @@
 /** Caches who has resting names, so that those which are looked up often are not read from cold storage each time. */
-import type { Option } from "effect"
+import { Option } from "effect"
 import type { Location } from "../calls/locator.ts"
+import { nodeOf, type SectionId } from "../protocol/ids.ts"
 import type { ProcessRef } from "../SwormError.ts"
+import { LargeMap } from "../util/largeMap.ts"
 
-/** Limit of names in a generation: a larger `Map` would take long to grow. */
-const MAX_NAMES = 65_536
+/** Limit of cached names, which take 30 MB. A cache that is full is emptied. */
+const MAX_NAMES = 2 ** 17
 /** One of so many names that are read is cached: whoever looks up each name once doesn't fill the cache. */
 const SAMPLE = 4
 
-export interface RestingHolder extends Location {
-  readonly found: Option.Option<ProcessRef>
+/** The holder of a name in cold storage. */
+export class RestingHolder implements Location {
+  readonly name: string
+  readonly section: SectionId
+  readonly epoch: number
+  readonly continuity: number
+  readonly isAdopted = false
+  readonly #sworm: string
+  #found: Option.Some<ProcessRef> | undefined
+
+  constructor(sworm: string, name: string, section: SectionId, epoch: number, continuity: number) {
+    this.#sworm = sworm
+    this.name = name
+    this.section = section
+    this.epoch = epoch
+    this.continuity = continuity
+  }
+
+  /** The result of a look-up, created once for all of them. */
+  get found(): Option.Some<ProcessRef> {
+    const { epoch, name, section } = this
+    return this.#found ??= Option.some({ sworm: this.#sworm, name, node: nodeOf(section), epoch }) as Option.Some<
+      ProcessRef
+    >
+  }
 }
 
-type HolderGeneration = Map<string, Map<string, RestingHolder>>
-
 export class RecentHolders {
-  /** Names that were read last, by sworm. */
-  #latest: HolderGeneration = new Map()
-  #latestSize = 0
-  /** Those before them. They are dropped once there are as many later ones. */
-  #earlier: HolderGeneration = new Map()
+  readonly #sworms = new Map<string, LargeMap<RestingHolder>>()
+  /** Caches the last sworm: most programs have few, and ask for the same one many times. */
+  #lastSworm: string | undefined
+  #last: LargeMap<RestingHolder> | undefined
+  #size = 0
   #read = 0
 
   get(sworm: string, name: string): RestingHolder | undefined {
-    return this.#latest.get(sworm)?.get(name) ?? this.#earlier.get(sworm)?.get(name)
+    return this.#namesOf(sworm)?.get(name)
   }
 
   /** A name was read from cold storage. */
   note(sworm: string, name: string, holder: RestingHolder): void {
     if (this.#read++ % SAMPLE !== 0) return
-    if (this.#latestSize >= MAX_NAMES) {
-      this.#earlier = this.#latest
-      this.#latest = new Map()
-      this.#latestSize = 0
+    if (this.#size >= MAX_NAMES) {
+      this.#sworms.clear()
+      this.#lastSworm = undefined
+      this.#size = 0
     }
-    let names = this.#latest.get(sworm)
-    if (names === undefined) this.#latest.set(sworm, names = new Map())
+    let names = this.#namesOf(sworm)
+    if (names === undefined) this.#sworms.set(sworm, this.#last = names = new LargeMap())
     names.set(name, holder)
-    this.#latestSize++
+    this.#size++
   }
 
   delete(sworm: string, name: string): void {
-    if (this.#latest.get(sworm)?.delete(name) === true) this.#latestSize--
-    this.#earlier.get(sworm)?.delete(name)
+    if (this.#namesOf(sworm)?.delete(name) === true) this.#size--
+  }
+
+  #namesOf(sworm: string): LargeMap<RestingHolder> | undefined {
+    if (sworm !== this.#lastSworm) {
+      this.#lastSworm = sworm
+      this.#last = this.#sworms.get(sworm)
+    }
+    return this.#last
   }
 }

@@ -3,13 +3,13 @@
  * replica's cold storage (`protocol/coldNames.ts`), and have no slot here. Reading such a name makes a
  * temporary slot; a change takes the name out of cold storage first.
  */
-import { Context, Option } from "effect"
+import { Context } from "effect"
 import type { ColdHolder, ColdName } from "../protocol/coldNames.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/ids.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { ChangedNames } from "./changedNames.ts"
 import { Slot } from "./nameEntries.ts"
-import { RecentHolders, type RestingHolder } from "./recentHolders.ts"
+import { RecentHolders, RestingHolder } from "./recentHolders.ts"
 
 /** Names that have not changed for this long go to cold storage. */
 export const CoolAfterMs: Context.Reference<number> = Context.Reference("sworm/CoolAfterMs", {
@@ -23,6 +23,12 @@ export const CoolAfterMs: Context.Reference<number> = Context.Reference("sworm/C
 export const CoolFrom: Context.Reference<number> = Context.Reference("sworm/CoolFrom", {
   defaultValue: () => 20_000
 })
+
+/**
+ * New claims of this node go straight to cold storage from this share of `CoolFrom` on. A failover reads the copies on other
+ * nodes, so it is not slower for that.
+ */
+export const OWN_SHARE: number = 1 / 10
 
 /**
  * If more names than this wait, the oldest go at once. When many start, most objects would otherwise be those of names that
@@ -125,14 +131,16 @@ export class RestingNames {
     return slot
   }
 
-  holder(sworm: string, name: string): RestingHolder | undefined {
-    const recent = this.#holders.get(sworm, name)
-    if (recent !== undefined) return recent
+  /** The holder of a name, if it is cached: then the name has no slot. */
+  recentHolder(sworm: string, name: string): RestingHolder | undefined {
+    return this.#holders.get(sworm, name)
+  }
+
+  /** Reads the holder of a name that is not cached. */
+  readHolder(sworm: string, name: string): RestingHolder | undefined {
     const read = this.#options.cold.holder(sworm, name)
     if (read === undefined) return undefined
-    const { continuity, epoch, section } = read
-    const found = Option.some({ sworm, name, node: nodeOf(section), epoch })
-    const holder = { name, section, epoch, continuity, isAdopted: false, found }
+    const holder = new RestingHolder(sworm, name, read.section, read.epoch, read.continuity)
     this.#holders.note(sworm, name, holder)
     return holder
   }

@@ -140,7 +140,7 @@ const ownerWith = (parts: () => OwnerParts, answers: AnswerExpiry): ProcessOwner
       snapshotQueue.forget(process)
       return residency.forget(process)
     }
-    const extras = core.names.entry(process.sworm, process.name)?.claim?.extras
+    const extras = core.names.extras(process.sworm, process.name)
     if (extras === undefined) return
     for (const timer of extras.timers) timers.set(process, timer)
     links.serves(process)

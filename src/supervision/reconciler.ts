@@ -75,7 +75,11 @@ export class Reconciler {
 
   /** An operation on a name has ended: decides about it again. */
   free(sworm: string, name: string): void {
-    const slot = this.#core.parts.directory.slot(sworm, name)
+    const { directory, node, processes } = this.#core.parts
+    const isResting = directory.restingHolder(sworm, name)?.section === node.section
+    // nothing is to decide about a name that only this node has, so it stays in cold storage
+    if (isResting && processes.get(sworm, name)?.status === "running") return
+    const slot = directory.slot(sworm, name)
     if (slot !== undefined) this.look(slot)
   }
 

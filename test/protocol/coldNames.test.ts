@@ -107,6 +107,7 @@ describe("a replica with cold storage", () => {
   })
 
   it("sends the same as one without, through random histories", () => {
+    let writtenCold = 0
     for (let seed = 1; seed <= 40; seed++) {
       const random = seededRandom(seed)
       const below = (limit: number): number => Math.floor(random() * limit)
@@ -126,8 +127,16 @@ describe("a replica with cold storage", () => {
         const value = below(5) === 0 ? undefined : below(6) === 0 ? unusual[below(4)]! : plain(below)
         const at = below(3)
         const writer = others[at]
-        if (writer === undefined) { for (const one of [usual, cooling]) one.write(nameKey("Things", name), value) }
-        else {
+        if (writer === undefined) {
+          const key = nameKey("Things", name)
+          const isNew = value !== undefined && [...usual.sections()].every((id) => usual.get(id, key) === undefined)
+          const version = isNew ? cooling.writeCold("Things", name, value) : undefined
+          if (version !== undefined) {
+            writtenCold++
+            changes[1].push([cooling.own, key, undefined, value])
+          }
+          assert.strictEqual(usual.write(key, value), version ?? cooling.write(key, value))
+        } else {
           writer.write(nameKey("Things", name), value)
           const from = usual.version(writer.own)
           if (below(3) > 0) {
@@ -152,6 +161,7 @@ describe("a replica with cold storage", () => {
       assert.deepStrictEqual(sorted(changes[1]), sorted(changes[0]), `seed ${seed}`)
       assert.deepStrictEqual(said(cooling, names), said(usual, names), `seed ${seed}`)
     }
+    assert.isAbove(writtenCold, 100)
   })
 
   it("discards a large section in steps, and tells of each entry once", () => {

@@ -14,6 +14,7 @@ import {
 } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import { CoolFrom } from "../../src/registry/restingNames.ts"
 import { ProgramMemory, type ReadMemory } from "../../src/util/memory.ts"
 import type { App, ThingsClient } from "./support.ts"
 
@@ -33,6 +34,8 @@ export interface TownOptions {
   readonly idOn?: (host: string) => string
   /** Memory that a node has left. Default: unknown. */
   readonly memory?: (id: string) => ReadMemory
+  /** Number of names from which on nodes keep them in cold storage. Default: as in a program. */
+  readonly coolFrom?: number
   /** Where all nodes store snapshots. */
   readonly store?: SnapshotStore.SnapshotStore
   /** Where a node stores names, of sworms with durable ones. */
@@ -54,6 +57,7 @@ export class Town<Self, Client = ThingsClient> {
     const addresses = Effect.sync(() => [...this.ids].map(VirtualNetwork.addressOf))
     const discovery = options.discovery ?? (() => ({ addresses }))
     const store = options.store === undefined ? Layer.empty : Layer.succeed(SnapshotStore.SnapshotStore)(options.store)
+    const cooling = options.coolFrom === undefined ? Layer.empty : Layer.succeed(CoolFrom)(options.coolFrom)
     const namesOf = (id: string) => {
       const names = typeof options.names === "function" ? options.names(id) : options.names
       return names === undefined ? Layer.empty : Layer.succeed(NameStore.NameStore)(names)
@@ -71,7 +75,7 @@ export class Town<Self, Client = ThingsClient> {
         Layer.provideMerge(
           Gossip.layer(settings).pipe(
             Layer.provide([VirtualNetwork.layerTransportOn(id), Discovery.layer(discovery(id)), store, memory(id)]),
-            Layer.provide(namesOf(id)),
+            Layer.provide([namesOf(id), cooling]),
             Layer.provideMerge(Node.layer({ ...settings, id: options.idOn?.(id) ?? id }))
           )
         )

@@ -1,0 +1,90 @@
+/**
+ * The layout of records in cold storage (`coldNames.ts`), and of the chunks that hold them.
+ *
+ * A record has a header of seven bytes, and numbers of variable length, most of them as differences:
+ *
+ * ```text
+ *   flags | length | shape | name length | name | version | epoch | start | continuity | registration number |
+ *   [ length of the args | ] args | [ metadata | groups | ] padding to four bytes
+ * ```
+ */
+import { FIRST_PLACE } from "./placeIndex.ts"
+
+/** Offsets within a record. Numbers, args, metadata and groups follow the name. */
+export const LENGTH_AT = 1
+export const SHAPE_AT = 3
+export const NAME_LENGTH_AT = 5
+export const NAME_AT = 7
+
+/** Flags of a record, its first byte. The two highest bits say how many bytes at its end are padding. */
+export const REMOVED = 1
+/** Metadata and groups follow the args. */
+export const RICH = 2
+export const PADDING_SHIFT = 6
+
+export interface LogChunk {
+  readonly bytes: Uint8Array
+  /** Epoch and start of the first record; the records store the differences to these. */
+  readonly epoch: number
+  readonly start: number
+  end: number
+  deadBytes: number
+}
+
+export const joined = (parts: ReadonlyArray<Uint8Array>): Uint8Array => {
+  if (parts.length === 1) return parts[0]!
+  const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const part of parts) at = copy(part, 0, part.length, all, at)
+  return all
+}
+
+export const offsetOf = (place: number): number => 4 * (place & 0xffff)
+
+export const placeOf = (chunk: number, offset: number): number => chunk << 16 | offset >>> 2
+
+export const read16 = (bytes: Uint8Array, at: number): number => bytes[at]! | bytes[at + 1]! << 8
+
+export const lengthAt = (bytes: Uint8Array, from: number): number => 4 * read16(bytes, from + LENGTH_AT)
+
+export const nameEnd = (bytes: Uint8Array, from: number): number =>
+  from + NAME_AT + read16(bytes, from + NAME_LENGTH_AT)
+
+export const dataEnd = (bytes: Uint8Array, from: number): number =>
+  from + lengthAt(bytes, from) - (bytes[from]! >>> PADDING_SHIFT)
+
+export const isRich = (bytes: Uint8Array, from: number): boolean => (bytes[from]! & RICH) !== 0
+
+export const isMostlyGaps = (chunk: LogChunk | undefined): boolean =>
+  chunk !== undefined && 2 * chunk.deadBytes > chunk.end
+
+export function* placesIn(at: number, chunk: LogChunk): Generator<number> {
+  for (let from = 4 * FIRST_PLACE; from < chunk.end; from += lengthAt(chunk.bytes, from)) {
+    if ((chunk.bytes[from]! & REMOVED) === 0) yield placeOf(at, from)
+  }
+}
+
+/** Copies a few bytes; `set` takes longer for them. Returns where they end. */
+export const copy = (from: Uint8Array, start: number, end: number, to: Uint8Array, at: number): number => {
+  if (end - start > 64) {
+    to.set(from.subarray(start, end), at)
+    return at + end - start
+  }
+  let next = at
+  for (let i = start; i < end; i++) to[next++] = from[i]!
+  return next
+}
+
+// ---- numbers of variable length: seven bits in each byte, the lowest first
+
+export const writeNumber = (bytes: Uint8Array, at: number, value: number): number => {
+  let rest = value
+  let next = at
+  for (; rest > 0x7fffffff; rest = Math.floor(rest / 128)) bytes[next++] = 128 | rest % 128
+  for (; rest > 127; rest >>>= 7) bytes[next++] = 128 | rest & 127
+  bytes[next++] = rest
+  return next
+}
+
+export const writeSigned = (bytes: Uint8Array, at: number, value: number): number =>
+  writeNumber(bytes, at, value < 0 ? -2 * value - 1 : 2 * value)
