@@ -200,7 +200,8 @@ export class Directory {
     this.#isLastAbsent = false
     this.#lastHolder = holder
     this.history.started(sworm, name, { section, claim: holder })
-    if (this.changes.hasSubscribers) this.changes.publish({ sworm, name, ref: holder.found.value, before: undefined })
+    if (!this.changes.hasSubscribers) return
+    this.changes.publish({ sworm, name, ref: Option.getOrUndefined(holder.found), before: undefined })
   }
 
   /** Tells which names of a sworm have to be slots: someone waits for them, or they have entries of several nodes. */

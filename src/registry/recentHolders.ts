@@ -18,7 +18,7 @@ export class RestingHolder implements Location {
   readonly continuity: number
   readonly isAdopted = false
   readonly #sworm: string
-  #found: Option.Some<ProcessRef> | undefined
+  #found: Option.Option<ProcessRef> | undefined
 
   constructor(sworm: string, name: string, section: SectionId, epoch: number, continuity: number) {
     this.#sworm = sworm
@@ -29,11 +29,9 @@ export class RestingHolder implements Location {
   }
 
   /** The result of a look-up, created once for all of them. */
-  get found(): Option.Some<ProcessRef> {
+  get found(): Option.Option<ProcessRef> {
     const { epoch, name, section } = this
-    return this.#found ??= Option.some({ sworm: this.#sworm, name, node: nodeOf(section), epoch }) as Option.Some<
-      ProcessRef
-    >
+    return this.#found ??= Option.some({ sworm: this.#sworm, name, node: nodeOf(section), epoch })
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Names that rest. A node has an entry for every name of the cluster; those that have not changed for a while move to the
- * replica's cold storage (`protocol/coldNames.ts`), and have no slot here. Reading such a name makes a
- * temporary slot; a change takes the name out of cold storage first.
+ * replica's cold storage (`protocol/coldNames.ts`), and have no slot here. On a node with many names, new ones begin there.
+ * Reading such a name makes a temporary slot; a change takes the name out of cold storage first.
  */
 import { Context } from "effect"
 import type { ColdHolder, ColdName } from "../protocol/coldNames.ts"
