@@ -21,6 +21,12 @@ const NODE_OLD_SHARE = 64 / 67
  * processes that have just started, which will reach the limit once they move to the old space.
  */
 const CLOSE = 0.7
+/** New objects also count if they would fill this share together with the old ones: they may be a quarter of a small heap. */
+const NEARLY_ALL = 0.9
+
+/** The bytes of the heap that count against its limit. */
+export const heapInUse = (oldBytes: number, youngBytes: number, limitBytes: number): number =>
+  oldBytes > CLOSE * limitBytes || oldBytes + youngBytes > NEARLY_ALL * limitBytes ? oldBytes + youngBytes : oldBytes
 
 /** Size limit of the old space, as set by `--max-old-space-size`. */
 export const oldSpaceLimit = (
@@ -46,7 +52,7 @@ const readHeap = (): (() => MemoryUse) | undefined => {
       if (YOUNG.has(space_name)) youngBytes += space_used_size
       else oldBytes += space_used_size
     }
-    return { of: "heap", usedBytes: oldBytes > CLOSE * limitBytes ? oldBytes + youngBytes : oldBytes, limitBytes }
+    return { of: "heap", usedBytes: heapInUse(oldBytes, youngBytes, limitBytes), limitBytes }
   }
   try {
     read()

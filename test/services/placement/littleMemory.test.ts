@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { Supervisor } from "@sworm/sworm"
-import { oldSpaceLimit } from "../../../adapters/websocket/memory.ts"
+import { heapInUse, oldSpaceLimit } from "../../../adapters/websocket/memory.ts"
 import { Memory } from "../../../src/node/memory.ts"
 import type { MemoryUse } from "../../../src/util/memory.ts"
 import { Town, type TownOptions } from "../simulated.ts"
@@ -149,5 +149,13 @@ describe("the free memory of a node", () => {
     assert.strictEqual(limit(322, "--max_old_space_size=500 --max-old-space-size 130"), 130)
     assert.strictEqual(limit(4192, "", true), 4096)
     assert.strictEqual(limit(226, "", true), 130)
+  })
+
+  it("counts new objects where they could end the program by surviving", () => {
+    // a heap of 130 MiB has up to 32 MiB of them
+    assert.strictEqual(heapInUse(60, 32, 130), 60)
+    assert.strictEqual(heapInUse(90, 10, 130), 90)
+    assert.strictEqual(heapInUse(90, 32, 130), 122)
+    assert.strictEqual(heapInUse(95, 10, 130), 105)
   })
 })
