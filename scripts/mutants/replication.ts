@@ -294,10 +294,31 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     id: "forgotten-heard",
     what: "data of a forgotten node is accepted before it has rejoined",
     rule: "R11",
-    edits: edit("adapters/gossip/replication.ts", "if (!this.#view.isAccepted(from.id)) return", ""),
+    edits: [
+      ...edit("adapters/gossip/replication.ts", "if (!this.#view.isAccepted(from.id)) return", ""),
+      ...edit(
+        "adapters/gossip/replication.ts",
+        "peer === undefined || !this.#view.isAccepted(from.id)",
+        "peer === undefined"
+      )
+    ],
     test: [
       "test/services/registration/whenTombsGo.test.ts",
       "[R11] data that a forgotten node has of others is not accepted until it has rejoined"
+    ]
+  },
+  {
+    id: "forgotten-part-merged",
+    what: "a part that waits for its turn is merged though its sender has been forgotten meanwhile",
+    rule: "R11",
+    edits: edit(
+      "adapters/gossip/replication.ts",
+      " || !this.#view.isAccepted(from.id)) return false",
+      ") return false"
+    ),
+    test: [
+      "test/services/registration/whenTombsGo.test.ts",
+      "[R11] a part that waits for its turn is dropped if its sender is forgotten meanwhile"
     ]
   },
   {

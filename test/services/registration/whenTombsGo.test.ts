@@ -143,28 +143,55 @@ it("[R1] the writes of an earlier boot are not acknowledged to the next one", ()
   assert.strictEqual(acknowledged(), 0)
 })
 
-it("[R11] data that a forgotten node has of others is not accepted until it has rejoined", () => {
+/** The replication of "a", to which "b" sends an entry of "c". */
+const hearing = () => {
   const peer = { id: "b", boot: 1 } as Peer
   const transport = { send: () => true, peers: () => [] } as unknown as Transport
   const others = () => ["b"]
-  let isAccepted = false
+  const sender = { isAccepted: false }
   const view = {
     others,
     everyone: others,
     isSyncedPeer: () => true,
-    isAccepted: () => isAccepted,
+    isAccepted: () => sender.isAccepted,
     isKnown: () => true,
     isGone: () => false
   }
-  const replication = new Replication("1/a", transport, view, 1000, () => 0, () => {}, { onChange: () => {} })
+  const turns: Array<() => void> = []
+  const after = (_: number, run: () => void): void => void turns.push(run)
+  const replication = new Replication("1/a", transport, view, 1000, () => 0, after, { onChange: () => {} })
   const delta = { section: "1/c", from: 0, to: 1, swept: 0, entries: [["key", 1, 1]] as const }
-  const deltas = { _tag: "Deltas", deltas: [delta], complete: true, awaited: false, floor: 0 } as const
-  const hear = (): number => {
-    replication.receive(peer, msgpack.encode(encodeSync(deltas)))
-    return replication.replica.version("1/c")
-  }
   replication.linkUp(peer)
-  assert.strictEqual(hear(), 0)
-  isAccepted = true
-  assert.strictEqual(hear(), 1)
+  return {
+    sender,
+    send: (complete: boolean): void => {
+      const deltas = { _tag: "Deltas", deltas: [delta], complete, awaited: false, floor: 0 } as const
+      replication.receive(peer, msgpack.encode(encodeSync(deltas)))
+    },
+    /** The version of "c" after the turns that are due. */
+    stored: (): number => {
+      for (const run of turns.splice(0)) run()
+      return replication.replica.version("1/c")
+    }
+  }
+}
+
+it("[R11] data that a forgotten node has of others is not accepted until it has rejoined", () => {
+  const { send, sender, stored } = hearing()
+  send(true)
+  assert.strictEqual(stored(), 0)
+  sender.isAccepted = true
+  send(true)
+  assert.strictEqual(stored(), 1)
+})
+
+it("[R11] a part that waits for its turn is dropped if its sender is forgotten meanwhile", () => {
+  const { send, sender, stored } = hearing()
+  sender.isAccepted = true
+  send(false)
+  sender.isAccepted = false
+  assert.strictEqual(stored(), 0)
+  sender.isAccepted = true
+  send(false)
+  assert.strictEqual(stored(), 1)
 })
