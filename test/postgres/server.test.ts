@@ -107,6 +107,8 @@ describe.runIf(hasPostgres)("the store in PostgreSQL", () => {
       const server = yield* startServer()
       const administer = yield* session(server)
       yield* administer("create role app login")
+      // PostgreSQL 14 lets everybody create tables there
+      yield* administer("revoke create on schema public from public")
       const url = server.url.replace("postgres@", "app@")
       const refused = yield* Effect.flip((yield* open([url])).keys)
       assert.strictEqual(refused.reason, "PermissionDenied")
