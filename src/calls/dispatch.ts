@@ -126,6 +126,9 @@ export const make: (
         endEvents()
         caller.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
         views.close()
+        // a stream that waits for a slow reader does not notice that its process has closed
+        delivery.streams.lose(() => true)
+        caller.streams.loseAll()
       })
     )
     wake = yield* ticking({

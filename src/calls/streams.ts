@@ -284,9 +284,17 @@ export class InboundStreams {
 
   /** Fails all streams of an unreachable node. */
   lose(node: string): void {
+    this.#fail((holder) => holder === node, `the stream's node "${node}" was lost`)
+  }
+
+  /** Fails all streams when this node has left: nothing more arrives, and their readers may outlive it. */
+  loseAll(): void {
+    this.#fail(() => true, "this node has left")
+  }
+
+  #fail(isLost: (holder: string | undefined) => boolean, detail: string): void {
     for (const inbound of this.#streams.values()) {
-      if (inbound.end !== undefined || inbound.holder !== node) continue
-      const detail = `the stream's node "${node}" was lost`
+      if (inbound.end !== undefined || !isLost(inbound.holder)) continue
       inbound.end = Exit.fail(new CallError({ name: "", reason: "OutcomeUnknown", detail }))
       inbound.resume?.()
     }

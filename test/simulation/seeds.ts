@@ -58,6 +58,24 @@ const failingTogether = (atMs: number): Array<Step> => [
 
 export const regressions: ReadonlyArray<Plan & { readonly what: string }> = [
   {
+    what: "a stream that waited for its slow reader was never closed when its node left",
+    ...plan(2_008_844, 5, [
+      ...start(0, "n1", "n2", "n3"),
+      register(1500, "n2", "Roamers", "lynx"),
+      ask(4779, "n3", {
+        _tag: "Read",
+        sworm: "Roamers",
+        name: "lynx",
+        message: 5,
+        count: 40,
+        takes: 41,
+        everyMs: 5,
+        pauseMs: 20
+      }),
+      on(5059, "Leave", "n2")
+    ])
+  },
+  {
     what: "requests that nodes sent each other at the same times repeated for ever, since each round found new ones",
     ...plan(9_000_410, 5, [
       ...start(0, "n1", "n2", "n4", "n5"),

@@ -62,7 +62,10 @@ const missed = (oracle: Oracle, link: Link): ReadonlyArray<string> =>
   link.names.flatMap((failed) => {
     const failures = failuresOf(copiesOf(oracle, link.sworm, failed, link.asked.endedMs!))
     return link.names.filter((name) => follows(link, name, failed)).flatMap((name) => {
-      const born = copiesOf(oracle, link.sworm, name, 0).findLast(({ isNew }) => isNew)?.sinceMs ?? 0
+      const copies = copiesOf(oracle, link.sworm, name, 0)
+      // a process that runs nowhere, as without a quorum, can't restart
+      if (copies.every(({ endedMs }) => endedMs !== undefined)) return []
+      const born = copies.findLast(({ isNew }) => isNew)?.sinceMs ?? 0
       return failures.some((atMs) => atMs > born) ? [`link: ${link.sworm}/${name} did not follow ${failed}`] : []
     })
   })
