@@ -46,6 +46,11 @@ export interface Transport {
    * queued, because the peer can't be reached, is too slow, or the frame is too large. Best effort, never blocks.
    */
   readonly send: (to: string, channel: number, body: Uint8Array, lane: Lane) => boolean
+  /**
+   * Returns room for a frame of this size, whose memory the transport uses again after it has sent it. The caller overwrites
+   * all of it, passes it to `send` once, and doesn't use it afterwards. `undefined` or absent: the caller allocates the frame.
+   */
+  readonly lend?: ((bytes: number) => Uint8Array | undefined) | undefined
   /** Opens a connection to an address, or answers the peer of one that is open. */
   readonly connect: (address: string) => Effect.Effect<Peer, TransportError>
   /** Receives the frames of a channel, which has one receiver. The returned function ends that. */

@@ -21,7 +21,7 @@ import { TransportError } from "../../src/SwormError.ts"
 import type { Lane, Peer, Transport, TransportEvents } from "../../src/Transport.ts"
 import { type AcceptContext, greetDialler } from "./accepting.ts"
 import { parseAddress } from "./address.ts"
-import { closeSocket, Code, Connection, reasonOf, toBuffer, unpack } from "./connection.ts"
+import { closeSocket, Code, Connection, lend, reasonOf, toBuffer, unpack } from "./connection.ts"
 import { Dial, type DialContext, DialFailure, type Dialled } from "./dialling.ts"
 import { makeHello } from "./handshake.ts"
 import { Heartbeats } from "./heartbeats.ts"
@@ -147,6 +147,8 @@ export class WebSockets implements Transport {
   }
 
   // ---- Transport
+
+  readonly lend: Transport["lend"] = lend
 
   readonly send = (to: string, channel: number, body: Uint8Array, lane: Lane): boolean => {
     if (this.#closed || to === this.#self.id || body.byteLength > this.maxFrameBytes) return false

@@ -7,12 +7,18 @@ import { Buffer } from "node:buffer"
 import type { WebSocket } from "ws"
 import { asLine, firstBytes } from "../../src/protocol/text.ts"
 import type { Lane, Peer } from "../../src/Transport.ts"
+import { LentFrames } from "./lentFrames.ts"
 import type { Pulse } from "./pulse.ts"
 import type { Traffic } from "./traffic.ts"
 
 const HEADER = 5
 /** Maximum size of a batch: a longer one would delay frames that are queued meanwhile. */
 export const BATCH_BYTES = 256 * 1024
+
+/** One pool for all nodes of a program. */
+const lent = new LentFrames(HEADER)
+
+export const lend = (bytes: number): Uint8Array | undefined => lent.lend(bytes)
 
 interface ChannelFrame {
   readonly channel: number
@@ -80,16 +86,28 @@ export class Connection {
     this.#user = []
     this.#queuedBytes = 0
     for (let from = 0; from < frames.length;) {
-      let to = from
-      let bytes = 0
-      while (to < frames.length && (to === from || bytes + frames[to]!.body.byteLength + HEADER <= BATCH_BYTES)) {
-        bytes += frames[to++]!.body.byteLength + HEADER
+      const first = frames[from]!
+      const isLent = lent.isLent(first.body)
+      let to = from + 1
+      let bytes = HEADER + first.body.byteLength
+      while (!isLent && to < frames.length && fitsAfter(bytes, frames[to]!)) {
+        bytes += HEADER + frames[to++]!.body.byteLength
       }
       const ping = this.pulse.beforeSend(bytes)
       if (ping !== undefined) this.socket.ping(ping)
-      this.socket.send(pack(frames, from, to, bytes))
+      if (isLent) this.#sendLent(first)
+      else this.socket.send(pack(frames, from, to, bytes))
       from = to
     }
+  }
+
+  /** Sends a frame in the buffer that it was written into, as a message of its own. */
+  #sendLent(frame: ChannelFrame): void {
+    const buffer = lent.take(frame.body)
+    writeHeader(buffer, 0, frame)
+    this.socket.send(buffer.subarray(0, HEADER + frame.body.byteLength), (error) => {
+      if (!error) lent.release(buffer)
+    })
   }
 
   /** Sends what is queued, then closes the socket. */
@@ -101,13 +119,20 @@ export class Connection {
   }
 }
 
+const fitsAfter = (bytes: number, { body }: ChannelFrame): boolean =>
+  bytes + HEADER + body.byteLength <= BATCH_BYTES && !lent.isLent(body)
+
+const writeHeader = (message: Buffer, at: number, { body, channel }: ChannelFrame): void => {
+  message.writeUInt32BE(body.byteLength, at)
+  message[at + 4] = channel
+}
+
 const pack = (frames: ReadonlyArray<ChannelFrame>, from: number, to: number, bytes: number): Uint8Array => {
   const message = Buffer.allocUnsafe(bytes)
   let at = 0
   for (let i = from; i < to; i++) {
-    const { body, channel } = frames[i]!
-    message.writeUInt32BE(body.byteLength, at)
-    message[at + 4] = channel
+    const { body } = frames[i]!
+    writeHeader(message, at, frames[i]!)
     message.set(body, at + HEADER)
     at += HEADER + body.byteLength
   }

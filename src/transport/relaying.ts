@@ -145,6 +145,7 @@ export const make: (self: string, direct: Transport) => Effect.Effect<Transport,
           perform(outputs)
           return isQueued
         },
+        lend: direct.lend,
         connect: (address) =>
           Effect.suspend(() => {
             const id = ids.get(address)

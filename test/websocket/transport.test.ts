@@ -403,6 +403,33 @@ describe("frames", () => {
       assert.deepStrictEqual(texts(b).slice(1000), later)
     }))
 
+  it.live("in lent buffers arrive unchanged and in order, while the buffers are used again", () =>
+    Effect.gen(function* () {
+      const [a, b] = yield* two()
+      yield* a.transport.connect(b.address)
+      for (const size of [100, 1024 * 1024]) assert.isUndefined(a.transport.lend?.(size))
+      // the side that has dialled masks its messages, the other doesn't
+      for (const [from, to, id] of [[a, b, "b"], [b, a, "a"]] as const) {
+        const sent: Array<string> = []
+        const buffers = new Set<ArrayBufferLike>()
+        for (let round = 0; round < 20; round++) {
+          for (let at = 0; at < 6; at++) {
+            const text = `${round}.${at} `.repeat(at % 3 === 0 ? 1 : 2500 * at)
+            const lent = from.transport.lend?.(text.length)
+            assert.strictEqual(lent !== undefined, at % 3 !== 0)
+            lent?.set(bytes(text))
+            if (lent !== undefined) buffers.add(lent.buffer)
+            assert.isTrue(from.transport.send(id, CHANNEL, lent ?? bytes(text), "protocol"))
+            sent.push(text)
+          }
+          // every other round is sent while the one before is under way
+          yield* round % 2 === 0 ? Effect.yieldNow : waitUntil("all arrive", () => to.received.length === sent.length)
+        }
+        assert.isTrue(texts(to).every((text, at) => text === sent[at]))
+        assert.isAtMost(buffers.size, 32)
+      }
+    }))
+
   it.live("arrive unchanged, whatever their bytes", () =>
     Effect.gen(function* () {
       const [a, b] = yield* two()
