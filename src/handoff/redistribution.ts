@@ -7,6 +7,7 @@ import { Effect, Exit, Latch } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { debug, warn } from "../util/log.ts"
 import type { HandoffFailure } from "../SwormError.ts"
+import { BalancedSworms } from "./balancedSworms.ts"
 import type { Budget } from "./budget.ts"
 import type { Core } from "../node/core.ts"
 import type { Hosted } from "../Hosted.ts"
@@ -28,7 +29,7 @@ const MAX_CHOSEN = 4000
 const neverMoves: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]
 
 export interface Redistribution {
-  /** Schedules a round, after a change that may affect placement. */
+  /** Schedules a round that looks at all processes. */
   readonly look: () => void
   /** Called when a process begins to serve here: its placement may have changed while it could not be moved. */
   readonly arrived: (process: LocalProcess, how: "started" | "moved") => void
@@ -116,11 +117,14 @@ export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budge
   /** Misplaced processes that the last round has skipped, since they did not serve yet. */
   const passedOver = new WeakSet<LocalProcess>()
 
+  const balanced = new BalancedSworms(core)
+
   const misplaced = (process: LocalProcess): boolean => {
-    const isUnserved = process.status === "starting" || process.status === "prepared"
-    if ((!isUnserved && !mayMove(process)) || target(process) === undefined) return false
-    if (isUnserved) passedOver.add(process)
-    return !isUnserved
+    if (process.hosted.redistribution !== "active" || target(process) === undefined) return false
+    // also if it can't move now: a later round has to find it
+    balanced.delete(process.sworm)
+    if (process.status === "starting" || process.status === "prepared") passedOver.add(process)
+    return mayMove(process)
   }
 
   /** Whether this node is the only one that hosts a sworm, and has nowhere to move its processes. */
@@ -132,10 +136,11 @@ export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budge
    * move may know more than this node: the process stays, unless a round has skipped it before.
    */
   const arrived: Redistribution["arrived"] = (process, how) => {
-    if (isOnlyHost(process.sworm)) return
+    if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
     const isLookedAt = passedOver.has(process) || how === "started"
-    const to = isLookedAt && mayMove(process) ? target(process) : undefined
-    if (to === undefined) return
+    const to = isLookedAt ? target(process) : undefined
+    if (to !== undefined || !isLookedAt) balanced.delete(process.sworm)
+    if (to === undefined || !mayMove(process)) return
     if (isFull(process, to)) awaitRoom()
     else wanted.openUnsafe()
   }
@@ -209,13 +214,29 @@ export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budge
   const { endAway, stopMinority } = minorityOf(core)
 
   let failures = 0
-  const look = (): void => {
+  const onChange = (): void => {
     failures = 0
+    balanced.refresh()
     // at once: the store has given the names away, even if it accepts this node again a moment later
     if (core.parts.authority?.holds() === false) endAway()
     changed.openUnsafe()
     wanted.openUnsafe()
   }
+
+  const look = (): void => {
+    balanced.clear()
+    onChange()
+  }
+
+  /** The processes that have to move, of the sworms that are not known to be balanced. */
+  const allMisplaced: Effect.Effect<ReadonlyArray<LocalProcess>> = Effect.suspend(() => {
+    const skipped = balanced.begin()
+    const all: Array<LocalProcess> = []
+    const search = inSlices(processes.all((sworm) => skipped.has(sworm) || isOnlyHost(sworm)), (process) => {
+      if (misplaced(process)) all.push(process)
+    })
+    return Effect.as(search, all)
+  }).pipe(Effect.onError(() => Effect.sync(() => balanced.clear())))
 
   const round = Effect.gen(function* () {
     yield* wanted.await
@@ -224,10 +245,7 @@ export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budge
     yield* wanted.close
     yield* stopMinority
     if (members.self().status !== "alive" || budget.isPaused) return
-    const all: Array<LocalProcess> = []
-    yield* inSlices(processes.all(isOnlyHost), (process) => {
-      if (misplaced(process)) all.push(process)
-    })
+    const all = yield* allMisplaced
     const [moving, restMs] = yield* ripe(all)
     const [excess, excessRestMs] = yield* ripe(all.length > 0 ? [] : yield* surplus)
     const moved = (yield* moveInTurn(moving, { mayGo: turn })) +
@@ -248,7 +266,7 @@ export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budge
     yield* Effect.sleep(SETTLE_MS)
     yield* stopMinority
   })
-  core.parts.changed.listen(look)
+  core.parts.changed.listen(onChange)
   for (const loop of [round, minority]) {
     yield* Effect.forkScoped(Effect.forever(
       Effect.catchCause(

@@ -166,6 +166,46 @@ it("nothing moves between pause and resume, on this node or another", async () =
   }
 }, TIMEOUT_MS)
 
+describe("a node that hosts nothing of a sworm", () => {
+  /** Forms "a" and "b" with 20 processes, and counts how often placement is asked from then on. */
+  const counting = async (placement: Placement.Placement) => {
+    let picks = 0
+    const counted = Placement.make("counted", (name, candidates) => (picks++, placement.pick(name, candidates)))
+    const app = thingsOf(new Stage(), { placement: counted })
+    const town = new Town<Things>((id) => id === "web" ? { ...app, layer: app.service.layerClient } : app)
+    await town.form("a", "b")
+    await register(town, "a", numbered(20, "c"))
+    await town.pass(1000)
+    picks = 0
+    return { town, picks: () => picks }
+  }
+
+  const joinWeb = async (town: Town<Things>): Promise<void> => {
+    town.start("web")
+    await town.until("a knows it", () => town.syncedOn("a").includes("web"))
+    await town.pass(1000)
+  }
+
+  it("joins and leaves without a look at any process; a host that joins gets its share", async () => {
+    const { picks, town } = await counting(steer)
+    await joinWeb(town)
+    await town.leave("web")
+    await town.pass(1000)
+    assert.strictEqual(picks(), 0)
+    town.start("c")
+    await town.until("all are there", () => town.running("c").length === 20)
+  }, TIMEOUT_MS)
+
+  it("doesn't keep `resume` from asking the placement again", async () => {
+    let home = "a"
+    const { town } = await counting(Placement.make("table", (_, all) => all.find(({ id }) => id === home)))
+    await joinWeb(town)
+    home = "b"
+    await handoff(town, "a", "resume")
+    await town.until("all are there", () => town.running("b").length === 20)
+  }, TIMEOUT_MS)
+})
+
 describe("changed labels", () => {
   const setLabels = (town: Town<Things>, asked: string, labels: Readonly<Record<string, string>>) =>
     town.ask(asked, () => Effect.flatMap(Membership.Membership, (membership) => membership.setLabels(labels)))

@@ -1,0 +1,49 @@
+/**
+ * Remembers the sworms whose processes are all where their placement wants them. A round of redistribution skips these: it
+ * takes seconds for a million processes, and most changes of a cluster leave the hosts of a sworm as they are.
+ */
+import type { Hosted } from "../Hosted.ts"
+import type { Core } from "../node/core.ts"
+
+export class BalancedSworms {
+  readonly #core: Core
+  /** For each balanced sworm, everything besides names that its placement depends on. */
+  readonly #inputs = new Map<string, string>()
+
+  constructor(core: Core) {
+    this.#core = core
+  }
+
+  /**
+   * Begins a round, and returns the sworms that it may skip. All others count as balanced from now on, until a misplaced
+   * process is found or their hosts change: a change during the round is noticed, too.
+   */
+  begin(): ReadonlySet<string> {
+    this.refresh()
+    const balanced = new Set(this.#inputs.keys())
+    for (const hosted of this.#core.parts.processes.sworms()) this.#inputs.set(hosted.id, this.#inputsOf(hosted))
+    return balanced
+  }
+
+  delete(sworm: string): void {
+    this.#inputs.delete(sworm)
+  }
+
+  clear(): void {
+    this.#inputs.clear()
+  }
+
+  /** Drops the sworms whose hosts or quorum have changed. */
+  refresh(): void {
+    for (const [sworm, inputs] of this.#inputs) {
+      const hosted = this.#core.parts.processes.hosted(sworm)
+      if (hosted === undefined || this.#inputsOf(hosted) !== inputs) this.#inputs.delete(sworm)
+    }
+  }
+
+  #inputsOf(hosted: Hosted): string {
+    const { hosts, parts: { directory }, quorum } = this.#core
+    const members = hosts.of(hosted.id).map(({ isCordoned, labels, section }) => [section, isCordoned, labels])
+    return JSON.stringify([directory.generation(hosted.id), quorum.mayStart(hosted), members])
+  }
+}
