@@ -56,6 +56,7 @@ export const makeBackend = (given: GossipOptions) =>
       {
         isVisitor: transport.isVisitor,
         peers: () => transport.peers(),
+        lend: transport.lend,
         send: (to, channel, body, lane) => !members.isOutside() && transport.send(to, channel, body, lane)
       },
       {

@@ -4,10 +4,11 @@
  */
 import { msgpack } from "../../src/protocol/codec.ts"
 import { EntryWriter } from "../../src/protocol/entryWriter.ts"
-import { checkEntries, PackedEntries } from "../../src/protocol/packedEntries.ts"
+import { PackedEntries } from "../../src/protocol/packedEntries.ts"
 import { asCount, asFlag, asSection, fail } from "../../src/protocol/reading.ts"
-import type { AnyDelta } from "../../src/protocol/replica.ts"
+import type { AnyDelta } from "../../src/protocol/deltas.ts"
 import { allocate } from "../../src/protocol/slabs.ts"
+import type { Transport } from "../../src/Transport.ts"
 import { decodeSync, encodeSync, type SyncMessage } from "./frames.ts"
 
 const DELTAS = 2
@@ -42,9 +43,10 @@ const readDeltas = (frame: Uint8Array): SyncMessage => {
     const swept = asCount(next())
     const items = length()
     if (items % 3 !== 0) fail("keys with versions and values")
-    const { end, entries, last } = checkEntries(frame, at, items / 3, from)
+    const entries = PackedEntries.check(frame.subarray(at), items / 3, from)
+    const last = entries.count === 0 ? from : entries.versionAt(entries.count - 1)
     if (to < last) fail("a delta that ends at its last version")
-    at = end
+    at += entries.bytes.length
     deltas.push({ section, from, to, swept, entries })
   }
   const complete = asFlag(next())
@@ -54,14 +56,18 @@ const readDeltas = (frame: Uint8Array): SyncMessage => {
   return { _tag: "Deltas", deltas, complete, floor, awaited }
 }
 
-export const packSync = (message: SyncMessage): Uint8Array => {
+/** Encodes a message. With `lend` the frame may belong to the transport, and must be sent once only. */
+export const packSync = (message: SyncMessage, lend?: Transport["lend"]): Uint8Array => {
   const isPacked = message._tag === "Deltas" && message.deltas.some(({ entries }) => entries instanceof PackedEntries)
-  return isPacked ? packDeltas(message) : msgpack.encode(encodeSync(message))
+  return isPacked ? packDeltas(message, lend) : msgpack.encode(encodeSync(message))
 }
 
 const writer = new EntryWriter(1024)
 
-const packDeltas = ({ awaited, complete, deltas, floor }: SyncMessage & { readonly _tag: "Deltas" }): Uint8Array => {
+const packDeltas = (
+  { awaited, complete, deltas, floor }: SyncMessage & { readonly _tag: "Deltas" },
+  lend: Transport["lend"]
+): Uint8Array => {
   writer.setBack(0)
   writer.array(5)
   writer.value(DELTAS)
@@ -75,7 +81,8 @@ const packDeltas = ({ awaited, complete, deltas, floor }: SyncMessage & { readon
     return { at: writer.size, bytes }
   })
   for (const field of [complete, floor, awaited]) writer.value(field)
-  const frame = allocate(gaps.reduce((sum, { bytes }) => sum + bytes.length, writer.size))
+  const size = gaps.reduce((sum, { bytes }) => sum + bytes.length, writer.size)
+  const frame = lend?.(size) ?? allocate(size)
   const fields = writer.buffer
   let read = 0
   let written = 0

@@ -5,7 +5,7 @@
 import { decodeValue, encodeValue } from "../../src/protocol/entries.ts"
 import type { Status, Update } from "../../src/protocol/members.ts"
 import { asArray, asCount, asFlag, asIndexOf, asSection, asText, asTexts, fail } from "../../src/protocol/reading.ts"
-import type { AnyDelta, Delta } from "../../src/protocol/replica.ts"
+import type { AnyDelta, Delta } from "../../src/protocol/deltas.ts"
 import type { SwimMessage } from "./swim/messages.ts"
 
 // ---- replication
@@ -22,6 +22,8 @@ export type SyncMessage =
     readonly synced: boolean
     readonly floor: number
     readonly wants: boolean
+    /** Number of keys that the sender stores. Absent in earlier releases. */
+    readonly keys?: number | undefined
   }
   /**
    * `complete`: nothing was left out to bound the frame's size. `awaited`: the sender waits for the acknowledgement;
@@ -50,7 +52,8 @@ export const encodeSync = (message: SyncMessage): ReadonlyArray<unknown> => {
         message.synced,
         message.floor,
         message.wants,
-        [...message.buried].flat()
+        [...message.buried].flat(),
+        ...message.keys === undefined ? [] : [message.keys]
       ]
     case "Deltas":
       return [
@@ -85,7 +88,8 @@ export const decodeSync = (u: unknown): SyncMessage => {
         synced: asFlag(message[2]),
         floor: asCount(message[3]),
         wants: asFlag(message[4]),
-        buried: decodeVersions(message[5])
+        buried: decodeVersions(message[5]),
+        ...message.length > 6 ? { keys: asCount(message[6]) } : {}
       }
     case 2:
       return {

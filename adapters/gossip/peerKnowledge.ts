@@ -4,7 +4,8 @@
  */
 import type { SectionId } from "../../src/protocol/ids.ts"
 import type { Visitor } from "../../src/protocol/visitors.ts"
-import type { Replica, VersionVector } from "../../src/protocol/replica.ts"
+import type { VersionVector } from "../../src/protocol/deltas.ts"
+import type { Replica } from "../../src/protocol/replica.ts"
 
 export interface PeerState {
   /** Set for a visitor: it receives data, and its reports about others are ignored. */

@@ -18,13 +18,8 @@
 import { type Effect, Exit } from "effect"
 import type { NameEntry } from "../../src/protocol/claims.ts"
 import { nodeOf, type SectionId, sectionId } from "../../src/protocol/ids.ts"
-import {
-  type AnyDelta,
-  type OnChange,
-  Replica,
-  type ReplicaOptions,
-  type VersionVector
-} from "../../src/protocol/replica.ts"
+import type { AnyDelta, VersionVector } from "../../src/protocol/deltas.ts"
+import { type OnChange, Replica } from "../../src/protocol/replica.ts"
 import { packSync, unpackSync } from "./deltaFrames.ts"
 import type { SyncMessage } from "./frames.ts"
 import { shownTo } from "../../src/protocol/visitors.ts"
@@ -32,7 +27,7 @@ import { BadFrame, Channel } from "../../src/protocol/wire.ts"
 import type { After } from "../../src/util/alarms.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import type { Peer, Transport } from "../../src/Transport.ts"
-import type { Sections } from "../../src/backend/backend.ts"
+import type { EngineEvents, Sections } from "../../src/backend/backend.ts"
 import { ArrivedParts, PART_BYTES, PARTS_UNDER_WAY } from "./parts.ts"
 import { highestEpoch, reportedVersion } from "./plausibility.ts"
 import { ReplicationWaits } from "./waits.ts"
@@ -56,13 +51,13 @@ const entriesOf = ({ deltas }: Deltas): number =>
   deltas.reduce((sum, { entries }) => sum + ("count" in entries ? entries.count : entries.length), 0)
 
 /** The part of a transport that replication uses. */
-export type ReplicationTransport = Pick<Transport, "send" | "peers" | "isVisitor">
+export type ReplicationTransport = Pick<Transport, "send" | "lend" | "peers" | "isVisitor">
 
 /** Callbacks; each is optional. */
 export interface ReplicationHooks {
   readonly onChange: OnChange
   /** Prepares for many names of another node, of which `onChange` is not told. */
-  readonly arrivals?: ReplicaOptions["arrivals"]
+  readonly arrivals?: EngineEvents["arrivals"] | undefined
   /** Called when this node changes its own section. */
   readonly onWrite?: () => void
   /** Called after each message from a peer. */
@@ -102,6 +97,8 @@ export class Replication implements Sections {
   readonly #parts: ArrivedParts
   /** When a peer last sent a part of what this node lacks, with more to follow. */
   #partAtMs = -Infinity
+  /** Number of keys that a synced peer has reported: this node receives as many when it joins. */
+  #expectedKeys = 0
   /** The own version that all members had stored at `sinceMs`. */
   #seenByAll = { version: 0, sinceMs: 0 }
 
@@ -116,7 +113,7 @@ export class Replication implements Sections {
   ) {
     this.replica = new Replica(own, hooks.onChange, {
       hashKey: [...crypto.getRandomValues(new Uint32Array(2))] as [number, number],
-      arrivals: hooks.arrivals
+      arrivals: (section, sworm) => hooks.arrivals?.(section, sworm, this.synced ? 0 : this.#expectedKeys)
     })
     this.#hooks = hooks
     this.#after = after
@@ -435,6 +432,7 @@ export class Replication implements Sections {
   #digestArrived(from: Peer, peer: PeerState, digest: SyncMessage & { readonly _tag: "Digest" }): void {
     if (peer.visitor === undefined) {
       this.floor = Math.max(this.floor, digest.floor)
+      if (digest.synced) this.#expectedKeys = digest.keys ?? 0
       for (const [section, version] of digest.versions) {
         if (version > (this.replica.buried.get(section) ?? Infinity)) this.replica.exhume(section)
       }
@@ -541,11 +539,12 @@ export class Replication implements Sections {
   }
 
   #digest(wants: boolean): SyncMessage {
-    const { buried } = this.replica
-    return { _tag: "Digest", versions: this.replica.versions(), buried, synced: this.synced, floor: this.floor, wants }
+    const { floor, replica, synced } = this
+    const { buried, size: keys } = replica
+    return { _tag: "Digest", versions: replica.versions(), buried, synced, floor, wants, keys }
   }
 
   #send(to: string, message: SyncMessage): void {
-    this.#transport.send(to, Channel.sync, packSync(message), "protocol")
+    this.#transport.send(to, Channel.sync, packSync(message, this.#transport.lend), "protocol")
   }
 }

@@ -2,9 +2,20 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const replica = "src/protocol/replica.ts"
+const deltas = "src/protocol/deltas.ts"
 const replication = "adapters/gossip/replication.ts"
 const garbageCollector = "src/registration/garbageCollector.ts"
 const collection = "src/protocol/garbage.ts"
+
+/** An edit of `deltas.ts` that can tell the node's own section from the others. */
+const inOthers = (before: string, after: string): Mutant["edits"] => [
+  ...edit(
+    replica,
+    "this.#sections.set(own, new Section(0))",
+    "this.#sections.set(own, Object.assign(new Section(0), { isOwn: true }))"
+  ),
+  ...edit(deltas, before, after)
+]
 
 export const replicationMutants: ReadonlyArray<Mutant> = [
   {
@@ -21,14 +32,14 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R12",
     edits: [
       ...edit(
-        replica,
-        "for (const [key, entry] of this.#written(section, from)) {",
-        "for (const [key, entry] of [...this.#written(section, from)].reverse()) {"
+        deltas,
+        "let left = room\n  for (const item of section.since(from)) {",
+        "let left = room\n  for (const item of [...section.since(from)].reverse()) {"
       ),
       ...edit(
-        replica,
-        "for (const item of section.since(from)) {",
-        "for (const item of [...section.since(from)].reverse()) {"
+        deltas,
+        "let to = from\n    for (const item of section.since(from)) {",
+        "let to = from\n    for (const item of [...section.since(from)].reverse()) {"
       )
     ],
     seeds: [1],
@@ -74,11 +85,10 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     id: "relayed-without-tombs",
     what: "tombstones of other nodes are not passed on",
     rule: "R12, H11",
-    edits: edit(
-      replica,
-      "        if (writer.size - begin > room && (count > 0 || !isFirst)) {",
+    edits: inOthers(
+      "      if (writer.size - begin > room && (count > 0 || !isFirst)) {",
       `        const { tombstone } = Object(typeof item === "number" ? undefined : item.value) as { tombstone?: unknown }
-        if (section !== this.#sections.get(this.own) && tombstone !== undefined) {
+        if (!("isOwn" in section) && tombstone !== undefined) {
           writer.setBack(size)
           to = version
           continue
@@ -92,11 +102,10 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     id: "covered-not-relayed",
     what: "claims of other nodes are not passed on",
     rule: "R12, H11",
-    edits: edit(
-      replica,
-      "        if (writer.size - begin > room && (count > 0 || !isFirst)) {",
+    edits: inOthers(
+      "      if (writer.size - begin > room && (count > 0 || !isFirst)) {",
       `        const { claim } = Object(typeof item === "number" ? { claim: item } : item.value) as { claim?: unknown }
-        if (section !== this.#sections.get(this.own) && claim !== undefined) {
+        if (!("isOwn" in section) && claim !== undefined) {
           writer.setBack(size)
           to = version
           continue

@@ -7,7 +7,9 @@ import type { Effect, Scope, Stream } from "effect"
 import type { MemberChange } from "../Membership.ts"
 import type { Claim, NameEntry } from "../protocol/claims.ts"
 import type { SectionId } from "../protocol/ids.ts"
-import type { Arrivals, Replica, VersionVector } from "../protocol/replica.ts"
+import type { Arrivals } from "../protocol/arrivals.ts"
+import type { VersionVector } from "../protocol/deltas.ts"
+import type { Replica } from "../protocol/replica.ts"
 import type { Announcement, MemberRecord } from "../protocol/members.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
@@ -188,8 +190,11 @@ export interface EngineEvents {
   readonly onChange: (member: MemberRecord, before: MemberRecord | undefined) => void
   /** An entry of a section has changed. */
   readonly onEntry: (section: SectionId, key: string, value: unknown) => void
-  /** Prepares for many names of another node: those that nothing here depends on are stored without `onEntry`. */
-  readonly arrivals: (section: SectionId, sworm: string) => Arrivals | undefined
+  /**
+   * Prepares for many names of another node: those that nothing here depends on are stored without `onEntry`. `expected`:
+   * the number of keys that this node is about to receive, while it joins.
+   */
+  readonly arrivals: (section: SectionId, sworm: string, expected?: number) => Arrivals | undefined
   /** This node has caught up with the cluster. */
   readonly onCaughtUp: () => void
   /** Decisions may differ now: sections are settled, or the store has granted a lease. */

@@ -37,8 +37,9 @@ import {
 import { type ClaimNumbers, EntryWriter } from "./entryWriter.ts"
 import type { SectionId } from "./ids.ts"
 import { type HashKey, keyedHash } from "./keyedHash.ts"
+import type { PackedEntries } from "./packedEntries.ts"
 import { EMPTY, FIRST_PLACE, PlaceIndex } from "./placeIndex.ts"
-import { type ClaimShape, MAX_NUMBER, nameText, type PlainReader } from "./plainClaims.ts"
+import { type ClaimShape, MAX_NUMBER, nameText, type PlainClaim, plainEntry } from "./plainClaims.ts"
 import { type SectionShape, SectionShapes } from "./sectionShapes.ts"
 
 const CHUNK_BYTES = 2 ** 18
@@ -49,6 +50,17 @@ const MAX_CHUNKS = 2 ** 15
 const MAX_NAME_BYTES = 512
 /** Most bytes of a record besides its name, args and metadata: its header, six numbers and the padding. */
 const MAX_FIXED_BYTES = 7 + 6 * 8 + 3
+
+/** Number of names whose slots of the index are loaded together. */
+export const PREFETCHED = 64
+
+/** Hashes of the names of some entries. */
+interface Prefetched {
+  readonly entries: PackedEntries | undefined
+  readonly from: number
+  readonly to: number
+  readonly hashes: Int32Array
+}
 
 /** A stored claim. */
 export interface ColdName {
@@ -121,6 +133,7 @@ export class ColdNames {
   #shape: ClaimShape | undefined
   /** Numbers of the record that is written, or was read last. */
   readonly #numbers: ClaimNumbers = { version: 0, epoch: 0, start: 0, continuity: 0, seq: 0 }
+  #prefetched: Prefetched = { entries: undefined, from: 0, to: 0, hashes: new Int32Array(PREFETCHED) }
   /** Position of the reader or writer. */
   #at = 0
 
@@ -167,12 +180,32 @@ export class ColdNames {
     return isLast ? last : this.#shape = { sworm, type, restart, registrant }
   }
 
-  /** Stores the claim that was read last from a frame, as `add` does; `undefined` also if its name is stored already. */
-  take(section: SectionId, read: PlainReader): number | undefined {
-    const { argsFrom, argsTo, bytes, metadataFrom, metadataTo, nameFrom, nameTo } = read
-    const shape = read.shape!
+  /**
+   * Prepares `take` for up to `PREFETCHED` entries: hashes their names, and loads their slots of the index. With many names
+   * each slot is a cache miss, and the processor overlaps only those that follow each other closely.
+   */
+  prefetch(entries: PackedEntries, from: number, to: number): void {
+    const { hashes } = this.#prefetched
+    for (let index = from; index < to; index++) {
+      const claim = entries.claimAt(index)
+      if (claim !== undefined) hashes[index - from] = this.#hashOf(entries, claim)
+    }
+    this.#index.prefetch(hashes, to - from)
+    this.#prefetched = { entries, from, to, hashes }
+  }
+
+  #hashOf({ bytes }: PackedEntries, { nameFrom, nameTo, shape }: PlainClaim): number {
+    return this.#hash(shape.sworm, bytes, nameFrom, nameTo)
+  }
+
+  /** Stores `read`, the claim at an index of the entries, as `add` does; `undefined` also if its name is stored already. */
+  take(section: SectionId, entries: PackedEntries, index: number, read: PlainClaim): number | undefined {
+    const { argsFrom, argsTo, metadataFrom, metadataTo, nameFrom, nameTo, shape } = read
+    const { bytes } = entries
     if (nameTo - nameFrom > MAX_NAME_BYTES) return undefined
-    const hash = this.#hash(shape.sworm, bytes, nameFrom, nameTo)
+    const ahead = this.#prefetched
+    const isPrefetched = ahead.entries === entries && index >= ahead.from && index < ahead.to
+    const hash = isPrefetched ? ahead.hashes[index - ahead.from]! : this.#hashOf(entries, read)
     if (this.#search(hash, shape.sworm, bytes, nameFrom, nameTo) !== EMPTY) return undefined
     const numbers = this.#numbers
     numbers.version = read.version
@@ -205,35 +238,22 @@ export class ColdNames {
   read(place: number): ColdName {
     const { bytes } = this.#chunkOf(place)
     const from = offsetOf(place)
-    const { registrant, restart, section, sworm, type } = this.#shapeAt(bytes, from)
+    const shape = this.#shapeAt(bytes, from)
     const name = nameText(bytes, from + NAME_AT, nameEnd(bytes, from))
     this.#readNumbers(place)
-    const { continuity, epoch, seq, start, version } = this.#numbers
     if (isRich(bytes, from)) this.#read(bytes)
     // a copy: decoded values may refer to the bytes that they come from
     const data = bytes.slice(this.#at, dataEnd(bytes, from))
     const [args, metadataAt] = msgpack.decodePart(data, 0)
     let metadata: unknown
-    let groups: ReadonlyArray<string> = []
+    let groups: ReadonlyArray<string> | undefined
     if (isRich(bytes, from)) {
       const [value, groupsAt] = msgpack.decodePart(data, metadataAt)
       metadata = value ?? undefined
       groups = msgpack.decodePart(data, groupsAt)[0] as ReadonlyArray<string>
     }
-    const claim: Claim = {
-      epoch,
-      start,
-      registrations: [`${seq}/${registrant}`],
-      mode: "live",
-      merged: [],
-      continuity,
-      spec: { type, args, restart },
-      metadata,
-      groups,
-      successor: undefined,
-      extras: undefined
-    }
-    return { section, sworm, name, version, entry: { claim, tombstone: undefined } }
+    const entry = plainEntry(shape, this.#numbers, args, metadata, groups)
+    return { section: shape.section, sworm: shape.sworm, name, version: this.#numbers.version, entry }
   }
 
   /** The name of a record. */

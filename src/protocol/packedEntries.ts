@@ -1,111 +1,165 @@
-/** Encoded entries of a section, as frames carry them: key, version, value, key, … Large deltas are merged in this form. */
+/**
+ * Encoded entries of a section, as frames carry them: key, version, value, key, … They are read once, when they are checked.
+ * That yields a table with the positions and numbers of the plain claims, from which they are merged without an object for each.
+ */
 import { msgpack } from "./codec.ts"
 import type { NameEntry } from "./claims.ts"
-import { decodeValue } from "./entries.ts"
+import { decodeValue, nameKey } from "./entries.ts"
 import { EntryWriter } from "./entryWriter.ts"
-import { PlainReader } from "./plainClaims.ts"
+import { type ClaimShape, nameText, PlainClaim, plainEntry, PlainReader } from "./plainClaims.ts"
 import { asCount, asText, fail } from "./reading.ts"
 
 export type DecodedEntry = readonly [key: string, version: number, value: unknown]
 
-interface Decoded {
-  readonly entry: DecodedEntry
+interface EntryTable {
+  /** For each entry the shape of its claim, or the entry itself if it is no plain claim. */
+  readonly rows: ReadonlyArray<ClaimShape | DecodedEntry>
+  /** `FIELDS` numbers for each entry. The first is its version; the others are set for plain claims only. */
+  readonly fields: ReadonlyArray<number>
+  readonly highestEpoch: number
+  /** Number of bytes that the entries take. */
   readonly end: number
 }
+
+const FIELDS = 11
+/** Limit of entries for which room is reserved in advance: a peer may announce more than it has sent. */
+const MAX_RESERVED = 2048
 
 export class PackedEntries {
   readonly bytes: Uint8Array
   readonly count: number
-  readonly highestEpoch: number
-  /** Entries that were decoded when they were checked, by their offset. */
-  readonly #decoded: ReadonlyMap<number, Decoded>
+  /** Entries that are only sent are never read. */
+  #read: EntryTable | undefined
 
-  constructor(
-    bytes: Uint8Array,
-    count: number,
-    highestEpoch: number,
-    decoded: ReadonlyMap<number, Decoded> = new Map()
-  ) {
+  constructor(bytes: Uint8Array, count: number) {
     this.bytes = bytes
     this.count = count
-    this.highestEpoch = highestEpoch
-    this.#decoded = decoded
   }
 
   /** Packs entries. */
   static of(entries: ReadonlyArray<DecodedEntry>): PackedEntries {
     const writer = new EntryWriter(1024)
     for (const [key, version, value] of entries) writer.entry(key, version, value)
-    return new PackedEntries(writer.since(0), entries.length, Math.max(0, ...entries.map(epochOf)))
+    return new PackedEntries(writer.since(0), entries.length)
   }
 
-  /** Decodes the entry that begins at an offset. */
-  at(offset: number): Decoded {
-    return this.#decoded.get(offset) ?? decodeAt(this.bytes, offset)
+  /**
+   * Checks entries that a peer has sent; other bytes may follow them. Throws if one is malformed, or versions do not rise
+   * from `after`.
+   */
+  static check(bytes: Uint8Array, count: number, after: number): PackedEntries {
+    const table = readTable(bytes, count, after)
+    const entries = new PackedEntries(bytes.subarray(0, table.end), count)
+    entries.#read = table
+    return entries
+  }
+
+  get #table(): EntryTable {
+    return this.#read ??= readTable(this.bytes, this.count, 0)
+  }
+
+  get highestEpoch(): number {
+    return this.#table.highestEpoch
+  }
+
+  versionAt(index: number): number {
+    return this.#table.fields[FIELDS * index]!
+  }
+
+  /** The entry at an index, if it is a plain claim. The result is valid until the next call, of any list of entries. */
+  claimAt(index: number): PlainClaim | undefined {
+    const { fields, rows } = this.#table
+    const row = rows[index]!
+    if (isDecoded(row)) return undefined
+    const at = FIELDS * index
+    claim.shape = row
+    claim.version = fields[at]!
+    claim.epoch = fields[at + 1]!
+    claim.start = fields[at + 2]!
+    claim.continuity = fields[at + 3]!
+    claim.seq = fields[at + 4]!
+    claim.nameFrom = fields[at + 5]! | 0
+    claim.nameTo = fields[at + 6]! | 0
+    claim.argsFrom = fields[at + 7]! | 0
+    claim.argsTo = fields[at + 8]! | 0
+    claim.metadataFrom = fields[at + 9]! | 0
+    claim.metadataTo = fields[at + 10]! | 0
+    return claim
+  }
+
+  /** Decodes the entry at an index. */
+  entryAt(index: number): DecodedEntry {
+    const plain = this.claimAt(index)
+    if (plain === undefined) return this.#table.rows[index] as DecodedEntry
+    const { bytes } = this
+    const { argsFrom, metadataFrom, metadataTo, nameFrom, nameTo, shape, version } = plain
+    const [args] = msgpack.decodePart(bytes, argsFrom)
+    const metadata = metadataTo === metadataFrom ? undefined : msgpack.decodePart(bytes, metadataFrom)[0]
+    const key = nameKey(shape.sworm, nameText(bytes, nameFrom, nameTo))
+    return [key, version, plainEntry(shape, plain, args, metadata)]
   }
 
   /** Decodes all entries. */
   *[Symbol.iterator](): Generator<DecodedEntry> {
-    let at = 0
-    for (let i = 0; i < this.count; i++) {
-      const { end, entry } = this.at(at)
-      yield entry
-      at = end
-    }
+    for (let index = 0; index < this.count; index++) yield this.entryAt(index)
   }
 }
 
-const decodeAt = (bytes: Uint8Array, from: number): Decoded => {
-  const [keyPart, versionAt] = msgpack.decodePart(bytes, from)
+const isDecoded = (row: ClaimShape | DecodedEntry): row is DecodedEntry => Array.isArray(row)
+
+const claim = new PlainClaim()
+const reader = new PlainReader()
+
+const readTable = (bytes: Uint8Array, count: number, after: number): EntryTable => {
+  const rows: Array<ClaimShape | DecodedEntry> = []
+  const fields = new Array<number>(FIELDS * Math.min(count, MAX_RESERVED))
+  let highestEpoch = 0
+  let last = after
+  reader.open(bytes)
+  for (let at = 0; at < FIELDS * count; at += FIELDS) {
+    const plain = reader.next()
+    if (plain === undefined) {
+      const entry = decodeNext(bytes)
+      rows.push(entry)
+      fields[at] = entry[1]
+      highestEpoch = Math.max(highestEpoch, epochOf(entry))
+    } else {
+      rows.push(plain.shape)
+      writeFields(plain, fields, at)
+      highestEpoch = Math.max(highestEpoch, plain.epoch)
+    }
+    if (fields[at]! <= last) fail("rising versions")
+    last = fields[at]!
+  }
+  return { rows, fields, highestEpoch, end: reader.at }
+}
+
+const writeFields = (plain: PlainClaim, fields: Array<number>, at: number): void => {
+  fields[at] = plain.version
+  fields[at + 1] = plain.epoch
+  fields[at + 2] = plain.start
+  fields[at + 3] = plain.continuity
+  fields[at + 4] = plain.seq
+  fields[at + 5] = plain.nameFrom
+  fields[at + 6] = plain.nameTo
+  fields[at + 7] = plain.argsFrom
+  fields[at + 8] = plain.argsTo
+  fields[at + 9] = plain.metadataFrom
+  fields[at + 10] = plain.metadataTo
+}
+
+/** Decodes the entry at which the reader has stopped, and moves the reader behind it. */
+const decodeNext = (bytes: Uint8Array): DecodedEntry => {
+  const [keyPart, versionAt] = msgpack.decodePart(bytes, reader.at)
   const [version, valueAt] = msgpack.decodePart(bytes, versionAt)
   const [value, end] = msgpack.decodePart(bytes, valueAt)
   const key = asText(keyPart)
-  return { entry: [key, asCount(version), decodeValue(key, value)], end }
+  reader.at = end
+  return [key, asCount(version), decodeValue(key, value)]
 }
 
 const epochOf = ([key, , value]: DecodedEntry): number => {
   if (key[0] !== "n" || value === undefined) return 0
   const { claim, tombstone } = value as NameEntry
   return Math.max(claim?.epoch ?? 0, tombstone?.epoch ?? 0)
-}
-
-const reader = new PlainReader()
-
-/**
- * Checks entries that a peer has sent, and returns them with their end and their last version. Throws if one is
- * malformed, or versions do not rise from `after`.
- */
-export const checkEntries = (
-  bytes: Uint8Array,
-  from: number,
-  count: number,
-  after: number
-): { readonly entries: PackedEntries; readonly end: number; readonly last: number } => {
-  const decoded = new Map<number, Decoded>()
-  let highestEpoch = 0
-  let last = after
-  // the end is not known yet
-  const rest = bytes.subarray(from)
-  reader.open(rest)
-  for (let i = 0; i < count; i++) {
-    const { at } = reader
-    let version: number
-    if (reader.next()) {
-      version = reader.version
-      highestEpoch = Math.max(highestEpoch, reader.epoch)
-    } else {
-      const other = decodeAt(rest, at)
-      decoded.set(at, other)
-      reader.at = other.end
-      version = other.entry[1]
-      highestEpoch = Math.max(highestEpoch, epochOf(other.entry))
-    }
-    if (version <= last) fail("rising versions")
-    last = version
-  }
-  return {
-    entries: new PackedEntries(rest.subarray(0, reader.at), count, highestEpoch, decoded),
-    end: from + reader.at,
-    last
-  }
 }

@@ -16,6 +16,7 @@ const SEGMENTS = 2 ** SEGMENT_BITS
 const MIN_SLOTS = 64
 
 const NOTHING = new Int32Array(2)
+const SINK = new Int32Array(1)
 
 export class PlaceIndex {
   /** For each segment pairs of a hash and a place, with linear probing. */
@@ -34,6 +35,17 @@ export class PlaceIndex {
     this.#hash = hash
     this.#slot = slotOf(hash, table)
     return this.#search()
+  }
+
+  /** Loads the slots of the first `count` hashes into the processor's cache. */
+  prefetch(hashes: Int32Array, count: number): void {
+    let loaded = 0
+    for (let at = 0; at < count; at++) {
+      const table = this.#tables[hashes[at]! & SEGMENTS - 1]!
+      loaded ^= table[slotOf(hashes[at]!, table)]!
+    }
+    // the compiler would remove loads whose result is not used
+    SINK[0] = loaded
   }
 
   /** The next place with the hash of the last search. */

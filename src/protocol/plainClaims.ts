@@ -4,7 +4,8 @@
  *
  * What is accepted here can be decoded later: the bytes come from peers, and are checked as thoroughly as by `entries.ts`.
  */
-import type { Spec } from "./claims.ts"
+import type { NameEntry, Spec } from "./claims.ts"
+import type { ClaimNumbers } from "./entryWriter.ts"
 import type { SectionId } from "./ids.ts"
 
 /** Fields that many claims share. */
@@ -37,15 +38,11 @@ const NIL = 0xc0
 const encoder = new TextEncoder()
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
-export class PlainReader {
-  #bytes: Uint8Array = new Uint8Array(0)
-  #view: DataView = new DataView(new ArrayBuffer(0))
-  #end = 0
-  #at = 0
-  readonly #shapes: Array<KnownShape | undefined> = Array.from({ length: KNOWN_SHAPES }, () => undefined)
+const NO_SHAPE: ClaimShape = { sworm: "", type: "", restart: "permanent", registrant: "" }
 
-  // the claim that was read last: its name, args and metadata are bytes of the frame
-  shape: ClaimShape | undefined
+/** A plain claim in a frame. Its name, args and metadata are given by their positions in the bytes. */
+export class PlainClaim implements ClaimNumbers {
+  shape: ClaimShape = NO_SHAPE
   nameFrom = 0
   nameTo = 0
   version = 0
@@ -58,10 +55,42 @@ export class PlainReader {
   /** Equal to `metadataTo` if there is no metadata. */
   metadataFrom = 0
   metadataTo = 0
+}
 
-  get bytes(): Uint8Array {
-    return this.#bytes
-  }
+/** Shared by all claims: few have merged copies or groups. */
+const NONE: ReadonlyArray<never> = []
+
+/** Makes the object of a plain claim. */
+export const plainEntry = (
+  { registrant, restart, type }: ClaimShape,
+  { continuity, epoch, seq, start }: ClaimNumbers,
+  args: unknown,
+  metadata: unknown,
+  groups: ReadonlyArray<string> = NONE
+): NameEntry => ({
+  claim: {
+    epoch,
+    start,
+    registrations: [`${seq}/${registrant}`],
+    mode: "live",
+    merged: NONE,
+    continuity,
+    spec: { type, args, restart },
+    metadata,
+    groups,
+    successor: undefined,
+    extras: undefined
+  },
+  tombstone: undefined
+})
+
+export class PlainReader {
+  #bytes: Uint8Array = new Uint8Array(0)
+  #view: DataView = new DataView(new ArrayBuffer(0))
+  #end = 0
+  #at = 0
+  readonly #shapes: Array<KnownShape | undefined> = Array.from({ length: KNOWN_SHAPES }, () => undefined)
+  readonly #claim = new PlainClaim()
 
   /** Where the next entry begins. */
   get at(): number {
@@ -79,47 +108,46 @@ export class PlainReader {
     this.#at = 0
   }
 
-  /** The name that was read last. */
-  get name(): string {
-    return nameText(this.#bytes, this.nameFrom, this.nameTo)
-  }
-
-  /** Reads the next entry if it is a plain claim. Otherwise stays where it is, and returns `false`. */
-  next(): boolean {
+  /**
+   * Reads the next entry if it is a plain claim; the result is valid until the next call. Otherwise stays where it is, and
+   * returns `undefined`.
+   */
+  next(): PlainClaim | undefined {
     const from = this.#at
-    if (this.#read()) return true
+    if (this.#read()) return this.#claim
     this.#at = from
-    return false
+    return undefined
   }
 
   /** Reads `[key, version, [[epoch, start, [registration], 0, [], continuity, spec, metadata, [], null, null], null]]`. */
   #read(): boolean {
+    const claim = this.#claim
     const key = this.#text()
     const keyEnd = this.#at
     if (key < 0 || this.#bytes[key] !== NAME) return false
-    this.version = this.#count()
-    if (this.version < 0 || !this.#is(0x92) || !this.#is(0x9b)) return false
-    this.epoch = this.#count()
-    this.start = this.#count()
-    if (this.epoch < 0 || this.start < 0 || !this.#is(0x91)) return false
+    claim.version = this.#count()
+    if (claim.version < 0 || !this.#is(0x92) || !this.#is(0x9b)) return false
+    claim.epoch = this.#count()
+    claim.start = this.#count()
+    if (claim.epoch < 0 || claim.start < 0 || !this.#is(0x91)) return false
     const registration = this.#text()
     const registrationEnd = this.#at
     const registrant = registration < 0 ? -1 : this.#sequence(registration, registrationEnd)
     if (registrant < 0 || !this.#is(0) || !this.#is(0x90)) return false
-    this.continuity = this.#count()
-    if (this.continuity < 0 || !this.#is(0x94)) return false
+    claim.continuity = this.#count()
+    if (claim.continuity < 0 || !this.#is(0x94)) return false
     const type = this.#text()
     const typeEnd = this.#at
     if (type < 0) return false
-    this.argsFrom = typeEnd
+    claim.argsFrom = typeEnd
     if (!this.#skip(0)) return false
-    this.argsTo = this.#at
+    claim.argsTo = this.#at
     const restart = this.#bytes[this.#at++]!
     if (!(restart < RESTARTS.length) || !this.#is(NIL)) return false
     const metadata = this.#at
     if (!this.#skip(0)) return false
-    this.metadataFrom = metadata
-    this.metadataTo = this.#bytes[metadata] === NIL ? metadata : this.#at
+    claim.metadataFrom = metadata
+    claim.metadataTo = this.#bytes[metadata] === NIL ? metadata : this.#at
     if (!this.#is(0x90) || !this.#is(NIL) || !this.#is(NIL) || !this.#is(NIL)) return false
     return this.#named(key + 1, keyEnd, registrant, registrationEnd, type, typeEnd, restart)
   }
@@ -154,10 +182,11 @@ export class PlainReader {
       if (known === undefined) return false
       this.#shapes[slot] = known
     }
-    this.shape = known!.shape
-    this.nameFrom = key + known!.sworm.length + 1
-    this.nameTo = keyEnd
-    return this.nameFrom <= keyEnd && this.#isText(this.nameFrom, keyEnd)
+    const claim = this.#claim
+    claim.shape = known!.shape
+    claim.nameFrom = key + known!.sworm.length + 1
+    claim.nameTo = keyEnd
+    return claim.nameFrom <= keyEnd && this.#isText(claim.nameFrom, keyEnd)
   }
 
   #shapeOf(sworm: Uint8Array, type: Uint8Array, registrant: Uint8Array, restart: number): KnownShape | undefined {
@@ -198,7 +227,7 @@ export class PlainReader {
       if (digit < 0 || digit > 9 || (seq === 0 && at > from)) return -1
       seq = seq * 10 + digit
     }
-    this.seq = seq
+    this.#claim.seq = seq
     return at > from && at < to && seq < MAX_NUMBER ? at + 1 : -1
   }
 

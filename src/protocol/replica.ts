@@ -15,7 +15,8 @@
  * A section has one writer, so there are no conflicts: the higher version wins, and copies converge. Deltas are
  * contiguous: a copy refuses a delta that begins above its own version, so no copy ever has a gap.
  *
- * Names that rest on other nodes are kept as bytes (`coldNames.ts`), and are merged and sent without an object for each.
+ * Names that rest on other nodes are kept as bytes (`coldNames.ts`), and are merged (`arrivals.ts`) and sent
+ * (`deltas.ts`) without an object for each.
  *
  * An erased key leaves a mark until every node has it (`sweep`). The section of a dead node is dropped when no node
  * needs it any more (`bury`).
@@ -23,63 +24,30 @@
  * After scuttlebutt reconciliation: van Renesse et al., "Efficient Reconciliation and Flow Control for Anti-Entropy
  * Protocols", 2008.
  */
+import { type ArrivalsOf, mergePacked, type MergeTarget } from "./arrivals.ts"
 import type { NameEntry } from "./claims.ts"
 import { type ColdHolder, type ColdKey, type ColdName, ColdNames } from "./coldNames.ts"
+import { type AnyDelta, decodedCut, type Delta, lacking, packedCut, type VersionVector } from "./deltas.ts"
 import { nameKey, parseKey } from "./entries.ts"
 import { EntryWriter } from "./entryWriter.ts"
 import { hash32, mix32 } from "./hash.ts"
 import { compareText, type SectionId } from "./ids.ts"
 import type { HashKey } from "./keyedHash.ts"
 import { type DecodedEntry, PackedEntries } from "./packedEntries.ts"
-import { type ClaimShape, PlainReader } from "./plainClaims.ts"
 import { Section } from "./section.ts"
-import { weigh } from "./weigh.ts"
-
-/** The last write of a key in a section. */
-interface Versioned {
-  readonly version: number
-  readonly value: unknown
-}
 
 interface WrittenKey {
   readonly key: string
   readonly version: number
 }
 
-/** Part of a section: every entry whose version is in (`from`, `to`], oldest first. */
-export interface Delta<Entries = ReadonlyArray<DecodedEntry>> {
-  readonly section: SectionId
-  readonly from: number
-  readonly to: number
-  /** Every node has the marks of keys that were erased up to this version: they may be dropped. */
-  readonly swept: number
-  readonly entries: Entries
-}
-
-export type AnyDelta = Delta<ReadonlyArray<DecodedEntry> | PackedEntries>
-
-export type VersionVector = ReadonlyMap<SectionId, number>
-
 /** Receives each change of a copy: the old and the new value of a key in a section. */
 export type OnChange = (section: SectionId, key: string, before: unknown, after: unknown) => void
-
-/** Callbacks for names that go to cold storage as they arrive, without `OnChange`. */
-export interface Arrivals {
-  /** Whether something on this node depends on the name, so that `OnChange` has to report it. */
-  readonly isNeeded: ((name: string) => boolean) | undefined
-  /** `false` if `isNeeded` certainly is, for a name in UTF-8; saves making a string of it. */
-  readonly mayBeNeeded?: ((bytes: Uint8Array, from: number, to: number) => boolean) | undefined
-  /** Called for each name that was stored. */
-  readonly onStored: ((name: string, epoch: number) => void) | undefined
-  /** Called with the number of names that were stored. */
-  readonly count: (names: number) => void
-}
 
 export interface ReplicaOptions {
   /** Makes hashes of names unpredictable. */
   readonly hashKey?: HashKey
-  /** Returns the callbacks for a sworm's claims from a section; `undefined` if `OnChange` has to report all of them. */
-  readonly arrivals?: ((section: SectionId, sworm: string) => Arrivals | undefined) | undefined
+  readonly arrivals?: ArrivalsOf | undefined
 }
 
 /** Number of entries of a dropped section that are discarded at once, which takes a few ms. */
@@ -99,15 +67,14 @@ export class Replica {
   /** The last name that came back from cold storage because it is about to change, for `thaw`. */
   #thawed: ColdName | undefined
 
-  readonly #reader = new PlainReader()
   readonly #writer = new EntryWriter(1024)
-  readonly #arrivals: ReplicaOptions["arrivals"]
+  readonly #target: MergeTarget
 
   constructor(own: SectionId, onChange: OnChange, options: ReplicaOptions = {}) {
     this.#own = own
     this.#onChange = onChange
     this.#cold = new ColdNames(options.hashKey ?? [hash32(own), 0])
-    this.#arrivals = options.arrivals
+    this.#target = { cold: this.#cold, arrivals: options.arrivals, change: this.#change.bind(this) }
     this.#sections.set(own, new Section(0))
   }
 
@@ -292,6 +259,13 @@ export class Replica {
     return { keys: (section?.entries.size ?? 0) + (section?.coldSize ?? 0) - erased, erased }
   }
 
+  /** The number of keys with a value, in all sections. */
+  get size(): number {
+    let keys = 0
+    for (const id of this.#sections.keys()) keys += this.sizeOf(id).keys
+    return keys
+  }
+
   sections(): IterableIterator<SectionId> {
     return this.#sections.keys()
   }
@@ -335,96 +309,26 @@ export class Replica {
     return this.#digestHash
   }
 
-  /**
-   * Returns what a peer with these versions lacks: about `maxBytes` of it, or one larger entry. A section may be cut
-   * off, but nothing within it is skipped, so the delta is contiguous. Sections that the peer has dropped are left out.
-   */
+  /** Returns what a peer with these versions lacks, of all sections or of `only` one: see `lacking`. */
   deltasFor(have: VersionVector, maxBytes: number, only?: SectionId, buried?: VersionVector): Array<Delta> {
-    return this.#lacking(have, maxBytes, only, buried, (section, from, room, isFirst) => {
-      const entries: Array<DecodedEntry> = []
-      let left = room
-      for (const [key, entry] of this.#written(section, from)) {
-        const size = key.length + 16 + weigh(entry.value)
-        if (size > left && (entries.length > 0 || !isFirst)) {
-          return { entries, to: entries.at(-1)?.[1] ?? from, left: 0 }
-        }
-        entries.push([key, entry.version, entry.value])
-        left -= size
-      }
-      return { entries, to: section.version, left }
-    })
+    return lacking(this.#selected(only), have, buried, maxBytes, decodedCut(this.#cold))
   }
 
-  /** Like `deltasFor`, but encoded: the bytes are valid until the next call. Creates no object for names in cold storage. */
+  /** Like `deltasFor`, but encoded: the bytes are valid until the next call. */
   packedFor(
     have: VersionVector,
     maxBytes: number,
     only?: SectionId,
     buried?: VersionVector
   ): Array<Delta<PackedEntries>> {
-    const writer = this.#writer
-    writer.setBack(0)
-    return this.#lacking(have, maxBytes, only, buried, (section, from, room, isFirst) => {
-      const begin = writer.size
-      let count = 0
-      const packed = (): PackedEntries => new PackedEntries(writer.since(begin), count, 0)
-      let to = from
-      for (const item of section.since(from)) {
-        const { size } = writer
-        let version: number
-        if (typeof item === "number") version = this.#cold.write(item, writer)
-        else {
-          version = item.version
-          if (item.sworm === undefined) writer.entry(item.name, version, item.value)
-          else writer.name(item.sworm, item.name, version, item.value)
-        }
-        if (writer.size - begin > room && (count > 0 || !isFirst)) {
-          writer.setBack(size)
-          return { entries: packed(), to, left: 0 }
-        }
-        to = version
-        count++
-      }
-      return { entries: packed(), to: section.version, left: room - (writer.size - begin) }
-    })
+    this.#writer.setBack(0)
+    return lacking(this.#selected(only), have, buried, maxBytes, packedCut(this.#cold, this.#writer))
   }
 
-  #lacking<Entries>(
-    have: VersionVector,
-    maxBytes: number,
-    only: SectionId | undefined,
-    buried: VersionVector | undefined,
-    read: (section: Section, from: number, room: number, isFirst: boolean) => {
-      readonly entries: Entries
-      readonly to: number
-      readonly left: number
-    }
-  ): Array<Delta<Entries>> {
-    const deltas: Array<Delta<Entries>> = []
-    let room = maxBytes
-    for (const [id, section] of only === undefined ? this.#sections : this.#only(only)) {
-      const from = have.get(id) ?? 0
-      if (section.version <= from || room <= 0 || (buried?.get(id) ?? -1) >= section.version) continue
-      const { entries, left, to } = read(section, from, room, deltas.length === 0)
-      room = left
-      if (to > from) deltas.push({ section: id, from, to, swept: section.swept, entries })
-    }
-    return deltas
-  }
-
-  /** The entries of a section that were written after a version, oldest first. */
-  *#written(section: Section, version: number): Generator<readonly [key: string, entry: Versioned]> {
-    for (const item of section.since(version)) {
-      if (typeof item === "number") {
-        const { entry: value, name, sworm, version } = this.#cold.read(item)
-        yield [nameKey(sworm, name), { version, value }]
-      } else yield [item.key, item]
-    }
-  }
-
-  *#only(id: SectionId): Generator<readonly [SectionId, Section]> {
-    const section = this.#sections.get(id)
-    if (section !== undefined) yield [id, section]
+  #selected(only: SectionId | undefined): Iterable<readonly [SectionId, Section]> {
+    if (only === undefined) return this.#sections
+    const section = this.#sections.get(only)
+    return section === undefined ? [] : [[only, section]]
   }
 
   /** Merges a delta of another node's section. `false` if it would leave a gap: then nothing of it is stored. */
@@ -451,7 +355,7 @@ export class Replica {
     if (section === undefined) this.#sections.set(delta.section, section = new Section(delta.swept))
     this.#digestHash = undefined
     if (delta.entries instanceof PackedEntries) {
-      if (!this.#merge(delta.section, section, delta.entries, most)) return "some"
+      if (!mergePacked(this.#target, delta.section, section, delta.entries, most)) return "some"
     } else for (const entry of delta.entries) if (entry[1] > have) this.#change(delta.section, section, entry)
     section.version = delta.to
     section.sweep(Math.min(delta.swept, delta.to))
@@ -462,62 +366,6 @@ export class Replica {
     this.#thawFor(id, key, value)
     const before = section.write(key, version, value)
     if (before !== undefined || value !== undefined) this.#onChange(id, key, before, value)
-  }
-
-  /**
-   * Merges entries as they were sent. Names that nothing here depends on go to cold storage without an object. Returns
-   * `false` if it has stopped after `most` others.
-   */
-  #merge(id: SectionId, section: Section, entries: PackedEntries, most: number): boolean {
-    const have = section.version
-    const reader = this.#reader
-    let shape: ClaimShape | undefined
-    let arrivals: Arrivals | undefined
-    let stored = 0
-    let changed = 0
-    let i = 0
-    reader.open(entries.bytes)
-    for (; i < entries.count && changed < most; i++) {
-      const { at } = reader
-      if (!reader.next()) {
-        const { end, entry } = entries.at(at)
-        if (entry[1] > have) {
-          changed++
-          this.#change(id, section, entry)
-        }
-        reader.at = end
-        continue
-      }
-      if (reader.version <= have) continue
-      if (reader.shape!.sworm !== shape?.sworm) {
-        if (stored > 0) arrivals?.count(stored)
-        stored = 0
-        shape = reader.shape
-        arrivals = this.#arrivals?.(id, shape!.sworm)
-      }
-      const place = arrivals === undefined || this.#isNeeded(section, arrivals)
-        ? undefined
-        : this.#cold.take(id, reader)
-      if (place === undefined) {
-        changed++
-        this.#change(id, section, entries.at(at).entry)
-        continue
-      }
-      section.stored(reader.version, place)
-      stored++
-      arrivals!.onStored?.(reader.name, reader.epoch)
-    }
-    if (stored > 0) arrivals?.count(stored)
-    return i === entries.count
-  }
-
-  /** Whether the claim that was read last has to be an object. */
-  #isNeeded(section: Section, { isNeeded, mayBeNeeded }: Arrivals): boolean {
-    if (isNeeded === undefined && section.erased === 0) return false
-    const { bytes, nameFrom, nameTo } = this.#reader
-    if (section.erased === 0 && mayBeNeeded?.(bytes, nameFrom, nameTo) === false) return false
-    const { name, shape } = this.#reader
-    return isNeeded?.(name) === true || section.isErased(nameKey(shape!.sworm, name))
   }
 
   /** Drops the section of a dead node that nothing depends on any more, and remembers its version (R9). */

@@ -4,7 +4,7 @@
  */
 import { CALL, CAST } from "./callFrames.ts"
 import { parseKey, parseUndecodableKey } from "./entries.ts"
-import type { Delta } from "./replica.ts"
+import type { Delta } from "./deltas.ts"
 
 /** Rights of a visitor: to look up names, or also to call processes. */
 export type Right = "find" | "call"

@@ -1,7 +1,7 @@
 /** The index over all replicated entries: who has which name, the groups, and the hosts of each sworm. */
 import { keyOf } from "../util/keyOf.ts"
 import { Effect, Option } from "effect"
-import type { Arrivals } from "../protocol/replica.ts"
+import type { Arrivals } from "../protocol/arrivals.ts"
 import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../protocol/claims.ts"
 import { compareText, nodeOf, type SectionId } from "../protocol/ids.ts"
 import {
@@ -163,10 +163,14 @@ export class Directory {
     return names < share * coolFrom
   }
 
-  /** Prepares for names of another node that may go to cold storage as they arrive, without a slot. */
-  arrivals(section: SectionId, sworm: string): Arrivals | undefined {
+  /**
+   * Prepares for names of another node that may go to cold storage as they arrive, without a slot. `expected`: the number
+   * of keys that a joining node is about to receive.
+   */
+  arrivals(section: SectionId, sworm: string, expected = 0): Arrivals | undefined {
+    const { coolFrom, isGone } = this.#options
     // the reconciler looks at the names of a dead node
-    if (this.#options.isGone(section) || this.#hasFewNames()) return undefined
+    if (isGone(section) || (expected < coolFrom && this.#hasFewNames())) return undefined
     const names = this.#sworm(sworm)
     const { changes } = this
     const isNeeded = this.#needed(names)

@@ -187,7 +187,7 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
     fork: inScope,
     lookAgain: changed.emit,
     onEntry: (section, key, value) => directory.apply(section, key, value),
-    arrivals: (section, sworm) => directory.arrivals(section, sworm),
+    arrivals: (section, sworm, expected) => directory.arrivals(section, sworm, expected),
     onCaughtUp: () => {
       const { reconciler } = late
       if (reconciler === undefined || reconciler.mayTakeOver) return

@@ -1,13 +1,15 @@
 // A node that joins a large cluster gets its state in parts, and does other things between them.
 import { assert, describe, it } from "@effect/vitest"
 import { ArrivedParts } from "../../adapters/gossip/parts.ts"
-import { Replication } from "../../adapters/gossip/replication.ts"
+import { Replication, type ReplicationHooks } from "../../adapters/gossip/replication.ts"
+import { nameKey } from "../../src/protocol/entries.ts"
 import type { Peer, Transport } from "../../src/Transport.ts"
+import { claim, entry } from "../protocol/support.ts"
 
 const KEYS = 20_000
 
 /** Two nodes on a queue of frames; `later` has what each does in a turn of its own. */
-const pair = () => {
+const pair = (arrivals?: ReplicationHooks["arrivals"]) => {
   const nodes = new Map<string, Replication>()
   const frames: Array<() => void> = []
   const later: Array<() => void> = []
@@ -27,7 +29,8 @@ const pair = () => {
       isAccepted: () => true
     }
     const after = (millis: number, run: () => void) => void (millis === 0 && later.push(run))
-    nodes.set(id, new Replication(`1/${id}`, transport, view, 256 * 1024, () => 0, after, { onChange: () => {} }))
+    const hooks = { onChange: () => {}, arrivals }
+    nodes.set(id, new Replication(`1/${id}`, transport, view, 256 * 1024, () => 0, after, hooks))
   }
   return { a: nodes.get("a")!, b: nodes.get("b")!, frames, later }
 }
@@ -57,6 +60,28 @@ describe("the full state", () => {
     assert.isAtLeast(turns, KEYS / 64)
     assert.isTrue(b.synced)
     assert.strictEqual(b.replica.digestHash(), a.replica.digestHash())
+  })
+
+  it("is announced with its number of keys, so that the first names need no objects either", () => {
+    const expected: Array<number | undefined> = []
+    const { a, b, frames, later } = pair((_section, _sworm, keys) => void expected.push(keys))
+    const run = (): void => {
+      while (frames.length + later.length > 0) (frames.shift() ?? later.shift())!()
+    }
+    const spec = { type: "Thing", args: null, restart: "permanent" } as const
+    const write = (at: number) => a.write(nameKey("Things", `thing-${at}`), entry(claim(1, [`${at}/1/a`], { spec })))
+    for (let at = 1; at <= 2000; at++) write(at)
+    a.synced = true
+    a.linkUp({ id: "b", boot: 1 } as Peer)
+    b.linkUp({ id: "a", boot: 1 } as Peer)
+    b.catchUpWith("a")
+    run()
+    assert.isTrue(b.synced)
+    assert.deepStrictEqual(new Set(expected.splice(0)), new Set([2000]))
+    write(2001)
+    a.flush()
+    run()
+    assert.deepStrictEqual(expected, [0])
   })
 
   it("delays later messages of its sender, and nobody else's", () => {

@@ -5,8 +5,10 @@ import { decodeSync, encodeSync, type SyncMessage } from "../../adapters/gossip/
 import type { Claim, NameEntry } from "../../src/protocol/claims.ts"
 import { msgpack } from "../../src/protocol/codec.ts"
 import { nameKey, parseKey } from "../../src/protocol/entries.ts"
+import { PackedEntries } from "../../src/protocol/packedEntries.ts"
 import { seededRandom } from "../../src/protocol/random.ts"
-import { type AnyDelta, Replica } from "../../src/protocol/replica.ts"
+import type { AnyDelta } from "../../src/protocol/deltas.ts"
+import { Replica } from "../../src/protocol/replica.ts"
 import { claim, entry, prepared, released, tombstone } from "./support.ts"
 
 const BOOT = 1_797_000_000_000
@@ -159,6 +161,32 @@ describe("entries as bytes", () => {
     }
     assert.isAbove(frames, 5)
     assert.deepStrictEqual(sent(copy), sent(writer))
+  })
+
+  it("that are announced but missing are refused", () => {
+    const frame = packSync(deltas(filled(5, 60).packedFor(new Map(), Infinity)))
+    const message = unpackSync(frame)
+    const entries = message._tag === "Deltas" ? message.deltas[0]!.entries : undefined
+    if (!(entries instanceof PackedEntries)) return assert.fail("no packed entries")
+    assert.strictEqual(PackedEntries.check(entries.bytes, entries.count, 0).count, entries.count)
+    for (const count of [entries.count + 1, 2 ** 30]) assert.throws(() => PackedEntries.check(entries.bytes, count, 0))
+  })
+
+  it("are merged in steps with the same result as at once", () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const writer = filled(seed, 3000)
+      const message = unpackSync(packSync(deltas(writer.packedFor(new Map(), Infinity))))
+      if (message._tag !== "Deltas") return assert.fail("another message")
+      const [whole, stepped] = [taking(), taking()]
+      whole.apply(message.deltas[0]!)
+      let steps = 0
+      while (stepped.applySome(message.deltas[0]!, seed) === "some") steps++
+      assert.isAbove(steps, 10, `seed ${seed}`)
+      assert.strictEqual(stepped.stored(), whole.stored(), `seed ${seed}`)
+      assert.deepStrictEqual(sent(stepped), sent(whole), `seed ${seed}`)
+      // each name is found by its hash, which was computed ahead
+      for (const key of whole.keysOf(SECTION)) assert.isDefined(stepped.get(SECTION, key), key)
+    }
   })
 
   it("that are damaged are refused, or read as their objects are; what was stored can be read", () => {

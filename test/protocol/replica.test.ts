@@ -1,7 +1,8 @@
 // PROTOCOL R12: copies converge, whatever is lost, cut, repeated or late, and only the owner writes a section.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { type Delta, Replica } from "../../src/protocol/replica.ts"
+import type { Delta } from "../../src/protocol/deltas.ts"
+import { Replica } from "../../src/protocol/replica.ts"
 import { weigh } from "../../src/protocol/weigh.ts"
 import { int, list } from "./support.ts"
 

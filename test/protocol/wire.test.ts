@@ -217,8 +217,10 @@ describe("encoded and decoded unchanged", () => {
     [list(Schema.Tuple([section, count]), 0, 4), Schema.Boolean, count, Schema.Boolean],
     ([pairs, synced, floor, wants]) => {
       const [versions, buried] = [new Map(pairs), new Map(pairs.slice(0, 2))]
-      const message: SyncMessage = { _tag: "Digest", versions, buried, synced, floor, wants }
-      assert.deepStrictEqual(decodeSync(throughBytes(encodeSync(message))), message)
+      const released: SyncMessage = { _tag: "Digest", versions, buried, synced, floor, wants }
+      for (const message of [released, { ...released, keys: floor }]) {
+        assert.deepStrictEqual(decodeSync(throughBytes(encodeSync(message))), message)
+      }
     }
   )
 

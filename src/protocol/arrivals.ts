@@ -1,0 +1,82 @@
+/** Merges entries as they were sent. Names that nothing on this node depends on go to cold storage, without an object. */
+import { type ColdNames, PREFETCHED } from "./coldNames.ts"
+import { nameKey } from "./entries.ts"
+import type { SectionId } from "./ids.ts"
+import type { DecodedEntry, PackedEntries } from "./packedEntries.ts"
+import { nameText, type PlainClaim } from "./plainClaims.ts"
+import type { Section } from "./section.ts"
+
+/** Callbacks for names that go to cold storage as they arrive, without `OnChange`. */
+export interface Arrivals {
+  /** Whether something on this node depends on the name, so that `OnChange` has to report it. */
+  readonly isNeeded: ((name: string) => boolean) | undefined
+  /** `false` if `isNeeded` certainly is, for a name in UTF-8; saves making a string of it. */
+  readonly mayBeNeeded?: ((bytes: Uint8Array, from: number, to: number) => boolean) | undefined
+  /** Called for each name that was stored. */
+  readonly onStored: ((name: string, epoch: number) => void) | undefined
+  /** Called with the number of names that were stored. */
+  readonly count: (names: number) => void
+}
+
+/** Returns the callbacks for a sworm's claims from a section; `undefined` if `OnChange` has to report all of them. */
+export type ArrivalsOf = (section: SectionId, sworm: string) => Arrivals | undefined
+
+export interface MergeTarget {
+  readonly cold: ColdNames
+  readonly arrivals: ArrivalsOf | undefined
+  /** Stores an entry as an object, and reports it. */
+  readonly change: (id: SectionId, section: Section, entry: DecodedEntry) => void
+}
+
+/** Merges the entries that a section lacks. Returns `false` if it has stopped after `most` that became objects. */
+export const mergePacked = (
+  target: MergeTarget,
+  id: SectionId,
+  section: Section,
+  entries: PackedEntries,
+  most: number
+): boolean => {
+  const { cold } = target
+  const { bytes, count } = entries
+  let sworm: string | undefined
+  let arrivals: Arrivals | undefined
+  let stored = 0
+  let changed = 0
+  let prefetchedTo = 0
+  let index = 0
+  while (index < count && entries.versionAt(index) <= section.version) index++
+  for (; index < count && changed < most; index++) {
+    if (arrivals !== undefined && index >= prefetchedTo) {
+      prefetchedTo = Math.min(count, index + PREFETCHED)
+      cold.prefetch(entries, index, prefetchedTo)
+    }
+    const claim = entries.claimAt(index)
+    if (claim !== undefined && claim.shape.sworm !== sworm) {
+      if (stored > 0) arrivals?.count(stored)
+      stored = 0
+      sworm = claim.shape.sworm
+      arrivals = target.arrivals?.(id, sworm)
+    }
+    const mayRest = claim !== undefined && arrivals !== undefined && !isNeeded(section, arrivals, bytes, claim)
+    const place = mayRest ? cold.take(id, entries, index, claim) : undefined
+    if (claim === undefined || place === undefined) {
+      changed++
+      target.change(id, section, entries.entryAt(index))
+      continue
+    }
+    section.stored(claim.version, place)
+    stored++
+    arrivals?.onStored?.(nameText(bytes, claim.nameFrom, claim.nameTo), claim.epoch)
+  }
+  if (stored > 0) arrivals?.count(stored)
+  return index === count
+}
+
+/** Whether a claim has to be an object. */
+const isNeeded = (section: Section, arrivals: Arrivals, bytes: Uint8Array, claim: PlainClaim): boolean => {
+  const { nameFrom, nameTo, shape } = claim
+  const isUnneeded = arrivals.isNeeded === undefined || arrivals.mayBeNeeded?.(bytes, nameFrom, nameTo) === false
+  if (isUnneeded && section.erased === 0) return false
+  const name = nameText(bytes, nameFrom, nameTo)
+  return arrivals.isNeeded?.(name) === true || section.isErased(nameKey(shape.sworm, name))
+}

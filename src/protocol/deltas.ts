@@ -1,0 +1,104 @@
+/** Deltas: the parts of sections that one node sends to another, and how they are cut from a section. */
+import type { ColdNames } from "./coldNames.ts"
+import { nameKey } from "./entries.ts"
+import type { EntryWriter } from "./entryWriter.ts"
+import type { SectionId } from "./ids.ts"
+import { type DecodedEntry, PackedEntries } from "./packedEntries.ts"
+import type { Section } from "./section.ts"
+import type { StoredEntry } from "./sectionEntries.ts"
+import { weigh } from "./weigh.ts"
+
+/** Part of a section: every entry whose version is in (`from`, `to`], oldest first. */
+export interface Delta<Entries = ReadonlyArray<DecodedEntry>> {
+  readonly section: SectionId
+  readonly from: number
+  readonly to: number
+  /** Every node has the marks of keys that were erased up to this version: they may be dropped. */
+  readonly swept: number
+  readonly entries: Entries
+}
+
+export type AnyDelta = Delta<ReadonlyArray<DecodedEntry> | PackedEntries>
+
+export type VersionVector = ReadonlyMap<SectionId, number>
+
+/**
+ * Reads the entries of a section after the version `from`, as many as fit into `room` bytes. The first entry of a frame is
+ * read even if it is larger. `left` is the room that remains for other sections.
+ */
+export type Cut<Entries> = (section: Section, from: number, room: number, isFirst: boolean) => {
+  readonly entries: Entries
+  readonly to: number
+  readonly left: number
+}
+
+/** Cuts entries as objects. */
+export const decodedCut = (cold: ColdNames): Cut<ReadonlyArray<DecodedEntry>> => (section, from, room, isFirst) => {
+  const entries: Array<DecodedEntry> = []
+  let left = room
+  for (const item of section.since(from)) {
+    const entry = decoded(cold, item)
+    const size = entry[0].length + 16 + weigh(entry[2])
+    if (size > left && (entries.length > 0 || !isFirst)) return { entries, to: entries.at(-1)?.[1] ?? from, left: 0 }
+    entries.push(entry)
+    left -= size
+  }
+  return { entries, to: section.version, left }
+}
+
+const decoded = (cold: ColdNames, item: StoredEntry | number): DecodedEntry => {
+  if (typeof item !== "number") return [item.key, item.version, item.value]
+  const { entry, name, sworm, version } = cold.read(item)
+  return [nameKey(sworm, name), version, entry]
+}
+
+/** Cuts entries as bytes of the writer, without an object for names in cold storage. */
+export const packedCut =
+  (cold: ColdNames, writer: EntryWriter): Cut<PackedEntries> => (section, from, room, isFirst) => {
+    const begin = writer.size
+    let count = 0
+    let to = from
+    for (const item of section.since(from)) {
+      const { size } = writer
+      const version = write(cold, item, writer)
+      if (writer.size - begin > room && (count > 0 || !isFirst)) {
+        writer.setBack(size)
+        return { entries: new PackedEntries(writer.since(begin), count), to, left: 0 }
+      }
+      to = version
+      count++
+    }
+    const entries = new PackedEntries(writer.since(begin), count)
+    return { entries, to: section.version, left: room - (writer.size - begin) }
+  }
+
+/** Writes an entry, and returns its version. */
+const write = (cold: ColdNames, item: StoredEntry | number, writer: EntryWriter): number => {
+  if (typeof item === "number") return cold.write(item, writer)
+  if (item.sworm === undefined) writer.entry(item.name, item.version, item.value)
+  else writer.name(item.sworm, item.name, item.version, item.value)
+  return item.version
+}
+
+/**
+ * Returns what a peer with these versions lacks: about `maxBytes` of it, or one larger entry. A section may be cut off, but
+ * nothing within it is skipped, so each delta is contiguous. Sections that the peer has dropped are left out.
+ */
+export const lacking = <Entries>(
+  sections: Iterable<readonly [SectionId, Section]>,
+  have: VersionVector,
+  buried: VersionVector | undefined,
+  maxBytes: number,
+  cut: Cut<Entries>
+): Array<Delta<Entries>> => {
+  const deltas: Array<Delta<Entries>> = []
+  let room = maxBytes
+  for (const [id, section] of sections) {
+    const from = have.get(id) ?? 0
+    if (section.version <= from || room <= 0 || (buried?.get(id) ?? -1) >= section.version) continue
+    const { entries, left, to } = cut(section, from, room, deltas.length === 0)
+    room = left
+    if (to > from) deltas.push({ section: id, from, to, swept: section.swept, entries })
+  }
+  return deltas
+}
