@@ -1,20 +1,22 @@
 import { Effect, Exit } from "effect"
 
-const success: unknown = Object.getPrototypeOf(Exit.void)
-const failure: unknown = Object.getPrototypeOf(Exit.fail(undefined))
+/** A stand-in for the class of an exit, which Effect does not export. */
+const classOf = (exit: Exit.Exit<unknown, unknown>): new () => unknown =>
+  Object.assign(function () {}, { prototype: Object.getPrototypeOf(exit) }) as unknown as new () => unknown
+
+const Success = classOf(Exit.void)
+const Failure = classOf(Exit.fail(undefined))
 
 /**
- * Whether an effect is a successful exit, so that its continuation needs no fiber. Compares the prototype, which takes a
- * tenth of the time of `Exit.isExit`. An exit of another copy of Effect is run like any effect.
+ * Whether an effect is a successful exit, so that its continuation needs no fiber. V8 inlines `instanceof`, while
+ * `Object.getPrototypeOf` takes ten times as long, and `Exit.isExit` longer still. An exit of another copy of Effect is run
+ * like any effect.
  */
-export const isDone = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Success<A, E> =>
-  Object.getPrototypeOf(effect) === success
+export const isDone = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Success<A, E> => effect instanceof Success
 
 /** Whether an effect is an exit. */
-export const isOver = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Exit<A, E> => {
-  const made: unknown = Object.getPrototypeOf(effect)
-  return made === success || made === failure
-}
+export const isOver = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Exit<A, E> =>
+  effect instanceof Success || (effect as unknown) instanceof Failure
 
 /** `Effect.flatMap` that runs synchronously if the effect is a successful exit. */
 export const whenDone = <A, E, B, E2>(
