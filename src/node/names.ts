@@ -10,6 +10,7 @@ import { BadFrame, nameKey, parseKey } from "../protocol/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { fault } from "../util/log.ts"
+import { OrderedMap } from "../util/orderedMap.ts"
 import type { CoreParts } from "./parts.ts"
 
 /** The age of a tombstone of this node. */
@@ -26,7 +27,7 @@ const NO_FAILURES = { answered: 0, failed: 0 }
 export class Names {
   readonly #parts: CoreParts
   /** Names with a tombstone in this node's section, oldest first. */
-  readonly tombs = new Map<string, Aging>()
+  readonly tombs: OrderedMap<Aging> = new OrderedMap()
   #latestEpoch = 0
 
   constructor(parts: CoreParts) {
@@ -109,7 +110,7 @@ export class Names {
       const key = keyOf(sworm, name)
       if (tombstone === undefined) this.tombs.delete(key)
       else if (!this.tombs.has(key)) {
-        this.tombs.set(key, { sworm, name, sinceMs: this.#parts.nowMs(), last: tombstone.registrations.at(-1) })
+        this.tombs.add(key, { sworm, name, sinceMs: this.#parts.nowMs(), last: tombstone.registrations.at(-1) })
       }
     }
     this.#parts.listener.claimed(sworm, name, claim)

@@ -1,6 +1,6 @@
 /** The processes of this node, by sworm and name, and the sworms that it hosts. */
 import { keyOf } from "../util/keyOf.ts"
-import { LargeMap } from "../util/largeMap.ts"
+import { LargeMap } from "../protocol/largeMap.ts"
 import type { AdoptedProcess } from "./adoptedProcess.ts"
 import type { Hosted } from "../Hosted.ts"
 import type { LocalProcess } from "./localProcess.ts"

@@ -157,7 +157,9 @@ export const idOf = (held: Held): ClaimId => claimId(held.claim.epoch, held.sect
 export const includesAll = (all: ReadonlyArray<string>, some: ReadonlyArray<string>): boolean =>
   some.every((item) => all.includes(item))
 
-export const union = (...lists: ReadonlyArray<ReadonlyArray<string>>): Array<string> => [...new Set(lists.flat())]
+export const union = (...lists: ReadonlyArray<ReadonlyArray<string>>): Array<string> =>
+  // nearly all claims have one registration, and `flat` is slow
+  lists.length === 1 && lists[0]!.length === 1 ? [lists[0]![0]!] : [...new Set(lists.flat())]
 
 /** Whether `a` makes `b` obsolete: it precedes `b`, and has all of its registrations. */
 export const supersedes = (a: Held, b: Held): boolean =>

@@ -35,7 +35,7 @@ export class LargeMap<A extends object> {
     const whole = this.#whole
     if (whole !== undefined) {
       whole.set(name, value)
-      if (whole.size >= COPIED_FROM) this.#copySome(whole, name, value)
+      if (this.#parts !== undefined || whole.size >= COPIED_FROM) this.#copySome(whole, name, value)
       return
     }
     const part = this.#parts![partOf(name)]!

@@ -423,8 +423,9 @@ export class Replica {
     }
   }
 
-  /** Goes on with large sections that were dropped; called until it returns `false`. */
+  /** Goes on with large sections that were dropped, and with large sweeps; called until it returns `false`. */
   discardMore(): boolean {
+    for (const section of this.#sections.values()) if (section.sweepMore()) return true
     const [id] = this.#discarded.keys()
     if (id !== undefined) this.#discardSome(id, MAX_DISCARDED)
     return this.#discarded.size > 0

@@ -6,14 +6,18 @@ import type { ColdName } from "./coldNames.ts"
 import { SectionEntries, type StoredEntry } from "./sectionEntries.ts"
 import { WriteLog } from "./writeLog.ts"
 
+/** Number of marks that are dropped at once, which takes about a ms. */
+const MAX_SWEPT = 1000
+
 export class Section {
   /** Version up to which marks of erased keys had been dropped when this copy was created: it never had those keys. */
   readonly begunAt: number
   version = 0
   swept = 0
   readonly entries = new SectionEntries()
-  /** Versions of the erased keys, oldest first. */
-  readonly #erased = new Map<string, number>()
+  /** The marks of erased keys. They are among the entries, and in the log, too. */
+  readonly #marks = new WriteLog<StoredEntry>()
+  #erased = 0
   /** Entries, and places of names in cold storage. */
   readonly #log = new WriteLog<StoredEntry | number>()
   /** Number of names in cold storage. */
@@ -28,8 +32,11 @@ export class Section {
     const { before, entry } = this.entries.set(key, version, value)
     if (before !== undefined) this.#log.drop(before.version)
     this.version = version
-    if (this.#erased.size > 0) this.#erased.delete(key)
-    if (value === undefined) this.#erased.set(key, version)
+    if (before !== undefined && before.value === undefined) this.#unmark(before)
+    if (value === undefined) {
+      this.#marks.push(version, entry)
+      this.#erased++
+    }
     this.#log.push(version, entry)
     return before?.value
   }
@@ -66,23 +73,36 @@ export class Section {
   }
 
   get erased(): number {
-    return this.#erased.size
+    return this.#erased
   }
 
   isErased(key: string): boolean {
-    return this.#erased.size > 0 && this.#erased.has(key)
+    const entry = this.#erased === 0 ? undefined : this.entries.get(key)
+    return entry !== undefined && entry.value === undefined
   }
 
-  /** Drops the marks of keys that were erased up to a version. */
+  /** Drops the marks of keys that were erased up to a version. If they are many, `sweepMore` drops the rest. */
   sweep(version: number): void {
     if (version <= this.swept) return
     this.swept = version
-    for (const [key, at] of this.#erased) {
-      if (at > version) break
-      this.#erased.delete(key)
-      this.entries.delete(key)
-      this.#log.drop(at)
+    this.sweepMore()
+  }
+
+  /** Drops some marks that are due; returns whether more may be. */
+  sweepMore(): boolean {
+    const due: Array<StoredEntry> = []
+    for (const mark of this.#marks.since(0)) if (mark.version > this.swept || due.push(mark) === MAX_SWEPT) break
+    for (const mark of due) {
+      this.#unmark(mark)
+      this.entries.delete(mark.key)
+      this.#log.drop(mark.version)
     }
+    return due.length === MAX_SWEPT
+  }
+
+  #unmark({ version }: StoredEntry): void {
+    this.#marks.drop(version)
+    this.#erased--
   }
 
   /** The writes after a version: entries, and places of names in cold storage. */

@@ -1,5 +1,6 @@
 /** The entries of a section. Those of names are found by sworm and name, so that a change of a name builds no key. */
 import { nameKey, parseKey } from "./entries.ts"
+import { LargeMap } from "./largeMap.ts"
 
 /** A stored value; `undefined` marks an erased key, until every node has the erasure. */
 export class StoredEntry {
@@ -23,11 +24,11 @@ export class StoredEntry {
 }
 
 export class SectionEntries {
-  readonly #names = new Map<string, Map<string, StoredEntry>>()
-  readonly #others = new Map<string, StoredEntry>()
+  readonly #names = new Map<string, LargeMap<StoredEntry>>()
+  readonly #others = new LargeMap<StoredEntry>()
   /** Caches the last sworm: most programs have few, and change many names of one. */
   #lastSworm: string | undefined
-  #last: Map<string, StoredEntry> | undefined
+  #last: LargeMap<StoredEntry> | undefined
   #size = 0
 
   get size(): number {
@@ -69,7 +70,7 @@ export class SectionEntries {
     for (const names of this.#names.values()) yield* names.values()
   }
 
-  #namesOf(sworm: string): Map<string, StoredEntry> | undefined {
+  #namesOf(sworm: string): LargeMap<StoredEntry> | undefined {
     if (sworm !== this.#lastSworm) {
       this.#lastSworm = sworm
       this.#last = this.#names.get(sworm)
@@ -77,8 +78,8 @@ export class SectionEntries {
     return this.#last
   }
 
-  #add(sworm: string): Map<string, StoredEntry> {
-    const names = new Map<string, StoredEntry>()
+  #add(sworm: string): LargeMap<StoredEntry> {
+    const names = new LargeMap<StoredEntry>()
     this.#names.set(sworm, names)
     return this.#last = names
   }

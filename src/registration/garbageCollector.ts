@@ -10,9 +10,10 @@ import type { SectionId } from "../protocol/ids.ts"
 import type { VersionVector } from "../protocol/deltas.ts"
 import { type GivenUpEntry, type MetaEntry, nameKey, parseKey } from "../protocol/wire.ts"
 import type { Core } from "../node/core.ts"
+import type { Aging } from "../node/names.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { SLICE, withBreaks } from "../util/slices.ts"
+import { inSlices, SLICE, withBreaks } from "../util/slices.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 
 /** Timeout of one round, after which it starts again with the current state. */
@@ -33,8 +34,8 @@ const DEAD_TOMB_AGES = 2
 interface Round {
   readonly sinceMs: number
   readonly versions: VersionVector
-  /** Number of changes of each slot at that time. */
-  readonly tombs: ReadonlyMap<Slot, number>
+  /** Slots, with the number of their changes until then. */
+  readonly tombs: ReadonlyArray<readonly [Slot, changes: number]>
 }
 
 /** A look at all keys of a dead section, for those that only it has. */
@@ -59,6 +60,8 @@ export class GarbageCollector {
   /** Since when each section has been dead. */
   readonly #deadSinceMs = new Map<SectionId, number>()
   #round: Round | undefined
+  /** Whether many tombstones are being looked at or dropped, in the background. */
+  #isCollecting = false
   /** Searches of large sections, which are under way. */
   readonly #searches = new Map<SectionId, SectionSearch>()
   /** Whether a search makes the changes itself. */
@@ -255,24 +258,42 @@ export class GarbageCollector {
   // ---- tombstones
 
   #collectTombs(): void {
-    const { convergence, members, nowMs, options, sections } = this.#core.parts
-    const now = nowMs()
+    const { convergence, members, nowMs } = this.#core.parts
     const round = this.#round
-    if (round !== undefined) {
-      const isLiving = (section: SectionId): boolean => !members.isGone(section)
-      if (convergence?.haveAll(round.versions, round.sinceMs, isLiving) ?? true) {
-        this.#round = undefined
-        for (const [slot, changes] of round.tombs) this.#drop(slot, changes)
-      } else if (now - round.sinceMs > Math.max(ROUND_MS, this.#turnsMs())) this.#round = undefined
-      return
+    if (this.#isCollecting) return
+    if (round === undefined) return this.#beginRound()
+    const isLiving = (section: SectionId): boolean => !members.isGone(section)
+    if (convergence?.haveAll(round.versions, round.sinceMs, isLiving) ?? true) {
+      this.#round = undefined
+      this.#collectInSlices(inSlices(round.tombs, ([slot, changes]) => this.#drop(slot, changes)))
+    } else if (nowMs() - round.sinceMs > Math.max(ROUND_MS, this.#turnsMs())) this.#round = undefined
+  }
+
+  /** Finds the tombstones that are old and spent. The round begins after that, so it covers all of them. */
+  #beginRound(): void {
+    const { names, parts: { directory, nowMs, options, sections } } = this.#core
+    if (names.tombs.size === 0) return
+    const tombs: Array<readonly [Slot, number]> = []
+    const search = inSlices(this.#writtenUntil(nowMs() - options.tombAgeMs), ({ name, sworm }) => {
+      const slot = directory.slot(sworm, name)
+      if (slot !== undefined && this.#isSpent(slot)) tombs.push([slot, slot.changes])
+    })
+    this.#collectInSlices(Effect.map(search, () => {
+      if (tombs.length > 0) this.#round = { sinceMs: nowMs(), versions: sections.replica.versions(), tombs }
+    }))
+  }
+
+  #collectInSlices(slices: Effect.Effect<void>): void {
+    this.#isCollecting = true
+    this.#core.parts.fork(Effect.ensuring(slices, Effect.sync(() => void (this.#isCollecting = false))))
+  }
+
+  /** Tombstones of this node that were written until a time, oldest first. */
+  *#writtenUntil(untilMs: number): Generator<Aging> {
+    for (const tomb of this.#core.names.tombs.values()) {
+      if (tomb.sinceMs > untilMs) return
+      yield tomb
     }
-    const tombs = new Map<Slot, number>()
-    for (const { name, sinceMs, sworm } of this.#core.names.tombs.values()) {
-      if (now - sinceMs < options.tombAgeMs) break
-      const slot = this.#core.parts.directory.slot(sworm, name)
-      if (slot !== undefined && this.#isSpent(slot)) tombs.set(slot, slot.changes)
-    }
-    if (tombs.size > 0) this.#round = { sinceMs: now, versions: sections.replica.versions(), tombs }
   }
 
   #turnsMs(): number {
@@ -315,8 +336,9 @@ export class GarbageCollector {
    */
   #makeRoom(): void {
     const { convergence, members, options: { maxTombs, tombAgeMs } } = this.#core.parts
-    const kept = this.#kept()
     const share = maxTombs / members.view().present.length
+    if (this.#core.names.tombs.size <= share || !members.everyone().some(({ status }) => status === "dead")) return
+    const kept = this.#kept(DEAD_TOMB_AGES * share)
     if (kept <= share) return
     const forgotten = convergence?.forgetLongestDead(
       tombAgeMs * Math.max(1, DEAD_TOMB_AGES * share / kept)
@@ -324,19 +346,15 @@ export class GarbageCollector {
     if (forgotten === undefined) return
     this.#core.reports.warn(
       `Node "${forgotten}" was evicted before forgetAfter was over: because of dead nodes, this node keeps the ` +
-        `tombstones of ${kept} names (maxTombs: ${maxTombs})`
+        `tombstones of ${this.#kept(Infinity)} names (maxTombs: ${maxTombs})`
     )
   }
 
-  /** Tombstones of this node that could be dropped if no member were dead. */
-  #kept(): number {
+  /** Counts the tombstones of this node that could be dropped if no member were dead, until there are more than `enough`. */
+  #kept(enough: number): number {
     const { nowMs, options } = this.#core.parts
-    const dueMs = nowMs() - options.tombAgeMs - this.#turnsMs()
     let kept = 0
-    for (const { sinceMs } of this.#core.names.tombs.values()) {
-      if (sinceMs > dueMs) break
-      kept++
-    }
+    for (const _ of this.#writtenUntil(nowMs() - options.tombAgeMs - this.#turnsMs())) if (++kept > enough) break
     return kept
   }
 }

@@ -15,7 +15,7 @@ export class NameFilter {
   /** Number of names that may still be added. */
   #room: number
 
-  constructor(names: ReadonlySet<string> | ReadonlyMap<string, unknown>) {
+  constructor(names: { readonly size: number; readonly keys: () => Iterable<string> }) {
     const bits = Math.min(MAX_BITS, Math.max(MIN_BITS, 2 ** Math.ceil(Math.log2(SPACIOUS * names.size))))
     this.#bits = new Uint32Array(bits / 32)
     this.#mask = bits - 1

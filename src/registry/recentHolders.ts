@@ -3,7 +3,7 @@ import { Option } from "effect"
 import type { Location } from "../calls/locator.ts"
 import { nodeOf, type SectionId } from "../protocol/ids.ts"
 import type { ProcessRef } from "../SwormError.ts"
-import { LargeMap } from "../util/largeMap.ts"
+import { LargeMap } from "../protocol/largeMap.ts"
 
 /** Limit of cached names, which take 30 MB. A cache that is full is emptied. */
 const MAX_NAMES = 2 ** 17

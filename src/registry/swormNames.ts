@@ -1,6 +1,7 @@
 /** The index of one sworm: its names, aliases, groups and hosts, and how many names each node has. */
 import type { Held } from "../protocol/claims.ts"
 import type { SectionId } from "../protocol/ids.ts"
+import { LargeMap } from "../protocol/largeMap.ts"
 import type { Offer } from "../protocol/wire.ts"
 import type { Slot } from "./nameEntries.ts"
 import { NameFilter } from "./nameFilter.ts"
@@ -11,7 +12,7 @@ const MAX_FILTERED = 50_000
 
 export class SwormNames {
   readonly id: string
-  readonly slots = new Map<string, Slot>()
+  readonly slots: LargeMap<Slot> = new LargeMap()
   /** Has the names of all slots, and of some earlier ones. */
   #filter: NameFilter | undefined
   readonly aliases = new Map<string, Set<Slot>>()

@@ -168,7 +168,7 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   const inScope = (effect: Effect.Effect<unknown>): void =>
     void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
   let isCooling = false
-  /** Moves some resting names to cold storage, and discards some of dropped sections. */
+  /** Moves some resting names to cold storage, and discards some entries that were dropped. */
   const coolSome = (): boolean => {
     const isDiscarding = sections.replica.discardMore()
     return directory.cool() || isDiscarding

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { LargeMap } from "../../../src/util/largeMap.ts"
+import { LargeMap } from "../../src/protocol/largeMap.ts"
 
 interface Item {
   readonly turn: number
@@ -37,6 +37,15 @@ describe("a large map", () => {
     compare()
     set("again", 0)
     compare()
+  })
+
+  it("keeps a value that is replaced while it is being divided, and has shrunk again", () => {
+    const map = new LargeMap<Item>()
+    for (let turn = 0; turn < 50_000; turn++) map.set(`name ${turn}`, { turn })
+    for (let turn = 40_000; turn < 50_000; turn++) map.delete(`name ${turn}`)
+    map.set("name 0", { turn: -1 })
+    for (let turn = 50_000; turn < 80_000; turn++) map.set(`name ${turn}`, { turn })
+    assert.deepStrictEqual(map.get("name 0"), { turn: -1 })
   })
 
   it("is complete for whoever goes through it while it grows", () => {

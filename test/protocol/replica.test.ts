@@ -257,6 +257,23 @@ describe("Replica", () => {
     assert.strictEqual(b!.replica.get("1/a", "early"), 4)
   })
 
+  it("drops very many marks in steps, and keeps keys that are written again meanwhile", () => {
+    const [a, b] = copies("1/a", "1/b")
+    for (const value of [1, undefined]) for (let at = 0; at < 3500; at++) a!.replica.write(`key ${at}`, value)
+    pull(b!, a!)
+    a!.replica.sweep(a!.replica.version("1/a"))
+    a!.replica.write("key 3000", 2)
+    a!.replica.write("key 3001", undefined)
+    pull(b!, a!)
+    for (const { replica } of [a!, b!]) {
+      const left = [replica.sizeOf("1/a").erased]
+      while (replica.discardMore()) left.push(replica.sizeOf("1/a").erased)
+      assert.deepStrictEqual(left, [2499, 1499, 499])
+      assert.deepStrictEqual(replica.sizeOf("1/a"), { keys: 1, erased: 1 })
+      assert.strictEqual(replica.get("1/a", "key 3000"), 2)
+    }
+  })
+
   /** The marks of erased keys that a copy would pass on. */
   const marks = (copy: Copy): ReadonlyArray<string> =>
     copy.replica.deltasFor(new Map(), 1e9).flatMap(({ entries }) =>

@@ -46,6 +46,17 @@ describe("a tombstone", () => {
     await town.until("nothing of it is left", () => ["a", "b"].every((id) => tombsAt(town, id) === 0))
     assert.isAbove(await register(), last)
   }, TIMEOUT_MS)
+
+  it("[R10] is dropped with thousands of others, which take several slices", async () => {
+    const town = townOf()
+    await town.form("a", "b")
+    const names = Array.from({ length: 2000 }, (_, at) => `thing-${at}@a`)
+    await town.get("a", (things) => things.registerAll(Thing, names.map((name) => ({ name, args: { start: 0 } }))))
+    await town.get("a", (things) => things.unregisterAll(names))
+    assert.strictEqual(tombsAt(town, "a"), names.length)
+    await town.until("none is left", () => ["a", "b"].every((id) => tombsAt(town, id) === 0))
+    assert.deepStrictEqual(town.running(), [])
+  }, TIMEOUT_MS)
 })
 
 it("[R12] [H11] the mark of an erased key is kept until all nodes have seen it", () => {
