@@ -18,23 +18,22 @@
 import { type Effect, Exit } from "effect"
 import type { NameEntry } from "../../src/protocol/claims.ts"
 import { nodeOf, type SectionId, sectionId } from "../../src/protocol/ids.ts"
-import type { AnyDelta, VersionVector } from "../../src/protocol/deltas.ts"
+import type { VersionVector } from "../../src/protocol/deltas.ts"
 import { type OnChange, Replica } from "../../src/protocol/replica.ts"
 import { packSync, unpackSync } from "./deltaFrames.ts"
 import type { SyncMessage } from "./frames.ts"
-import { shownTo } from "../../src/protocol/visitors.ts"
 import { BadFrame, Channel } from "../../src/protocol/wire.ts"
 import type { After } from "../../src/util/alarms.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import type { Peer, Transport } from "../../src/Transport.ts"
 import type { EngineEvents, Sections } from "../../src/backend/backend.ts"
+import { deltasFor, IN_FLIGHT_MS, nextPart } from "./lacking.ts"
 import { ArrivedParts, PART_BYTES, PARTS_UNDER_WAY } from "./parts.ts"
 import { highestEpoch, reportedVersion } from "./plausibility.ts"
 import { ReplicationWaits } from "./waits.ts"
 import { PeerKnowledge, type PeerState, type ReplicationView } from "./peerKnowledge.ts"
 
 const NONE: VersionVector = new Map()
-const IN_FLIGHT_MS = 500
 const SWEEP_AFTER_MS = 60_000
 const ACKNOWLEDGE_MS = 20
 /**
@@ -178,7 +177,7 @@ export class Replication implements Sections {
       const isShared = typeof (peer.visitor?.may ?? "find") === "string"
       let cut = isShared ? frames.get(peer.sent) : undefined
       if (cut === undefined) {
-        const deltas = this.#lacking(peer, new Map([[own, peer.sent]]), this.#deltaBytes, own)
+        const deltas = deltasFor(this.replica, peer, new Map([[own, peer.sent]]), this.#deltaBytes, own)
         const frame = packSync({ _tag: "Deltas", deltas, complete: true, awaited, floor: this.floor })
         cut = [deltas[0]?.to ?? version, frame]
         if (isShared) frames.set(peer.sent, cut)
@@ -446,52 +445,14 @@ export class Replication implements Sections {
     peer.awaitingAck = false
     if (this.#sendsState && (digest.synced || digest.wants)) {
       // each part that has arrived is followed by another one
-      let parts = peer.inFlight.size === 0 ? PARTS_UNDER_WAY : 1
-      while (parts > 0 && this.#sendLacking(from.id, peer, digest)) parts--
+      for (let parts = peer.inFlight.size === 0 ? PARTS_UNDER_WAY : 1; parts > 0; parts--) {
+        const part = nextPart(this.replica, peer, digest, Math.min(PART_BYTES, this.#deltaBytes), this.#nowMs())
+        if (part !== undefined) this.#send(from.id, { _tag: "Deltas", ...part, awaited: true, floor: this.floor })
+        if (part?.complete !== false) break
+      }
     }
     if (digest.wants) this.#send(from.id, this.#digest(false))
     if (digest.synced && !this.#isBehind(digest.versions)) this.caughtUp()
-  }
-
-  /** Sends what a peer lacks, besides what is on its way. Returns whether that was a part, with more to follow. */
-  #sendLacking(to: string, peer: PeerState, digest: SyncMessage & { readonly _tag: "Digest" }): boolean {
-    const have = this.#expectedVersions(peer, digest.versions)
-    const deltas = this.#lacking(peer, have, Math.min(PART_BYTES, this.#deltaBytes), undefined, digest.buried)
-    if (deltas.length === 0) return false
-    const complete = deltas.every(({ section, to }) => to >= this.replica.version(section)) &&
-      [...this.replica.versions()].every(([id, version]) =>
-        (have.get(id) ?? 0) >= version || (digest.buried.get(id) ?? -1) >= version ||
-        deltas.some(({ section }) => section === id)
-      )
-    this.#send(to, { _tag: "Deltas", deltas, complete, awaited: true, floor: this.floor })
-    for (const { section, to } of deltas) peer.inFlight.set(section, to)
-    peer.inFlightSinceMs = this.#nowMs()
-    const own = deltas.find(({ section }) => section === this.replica.own)
-    if (own !== undefined) peer.sent = own.to
-    peer.awaitingAck = !complete
-    return !complete
-  }
-
-  /** The deltas that a peer with these versions lacks; for a visitor, only those that it may see. */
-  #lacking(
-    { visitor }: PeerState,
-    have: VersionVector,
-    maxBytes: number,
-    only?: SectionId,
-    buried?: VersionVector
-  ): ReadonlyArray<AnyDelta> {
-    return visitor === undefined || typeof visitor.may === "string"
-      ? this.replica.packedFor(have, maxBytes, only, buried)
-      : shownTo(visitor, this.replica.deltasFor(have, maxBytes, only, buried))
-  }
-
-  /** The versions that a peer will have once recent deltas have arrived: its digest may have crossed them. */
-  #expectedVersions(peer: PeerState, versions: VersionVector): VersionVector {
-    if (this.#nowMs() - peer.inFlightSinceMs > IN_FLIGHT_MS) peer.inFlight.clear()
-    if (peer.inFlight.size === 0) return versions
-    const have = new Map(versions)
-    for (const [section, to] of peer.inFlight) have.set(section, Math.max(to, have.get(section) ?? 0))
-    return have
   }
 
   #deltasArrived(from: Peer, message: Deltas): void {
