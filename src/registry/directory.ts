@@ -1,5 +1,4 @@
 /** The index over all replicated entries: who has which name, the groups, and the hosts of each sworm. */
-import { keyOf } from "../util/keyOf.ts"
 import { Effect, Option } from "effect"
 import type { Arrivals } from "../protocol/arrivals.ts"
 import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../protocol/claims.ts"
@@ -19,6 +18,7 @@ import type { Topic } from "../util/topic.ts"
 import { History } from "./history.ts"
 import { Records } from "./records.ts"
 import { entryOf, Slot } from "./nameEntries.ts"
+import { NameWaiters } from "./nameWaiters.ts"
 import { RestingHolder } from "./recentHolders.ts"
 import { OWN_SHARE, RestingNames, type RestingOptions } from "./restingNames.ts"
 import { aliasesOf, SwormNames } from "./swormNames.ts"
@@ -53,7 +53,7 @@ export class Directory {
   readonly #sworms = new Map<string, SwormNames>()
   /** Caches the last sworm: most programs have few, and ask for the same one many times. */
   #last: SwormNames | undefined
-  readonly #watchers = new Map<string, Set<() => void>>()
+  readonly #waiters = new NameWaiters()
   /** Caches the last lookup: a registration asks for the same name ten times. */
   #lastName: string | undefined
   #lastSworm = ""
@@ -124,7 +124,7 @@ export class Directory {
         return this.#options.onGivenUp(parsed.sworm, parsed.name)
       case "Closing":
         this.closing.set(parsed.sworm, parsed.name, section, value)
-        return this.#wake(parsed.sworm, parsed.name)
+        return this.#waiters.wake(parsed.sworm, parsed.name)
       case "Name":
         return this.#applyName(sworm, parsed.name, section, value as NameEntry | undefined)
     }
@@ -191,7 +191,7 @@ export class Directory {
   /** Whether the first claim of a name may go straight to cold storage: nothing on this node depends on the name. */
   mayBeginCold(sworm: string, name: string): boolean {
     return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_SHARE) &&
-      (this.#watchers.size === 0 || !this.#watchers.has(keyOf(sworm, name))) &&
+      !this.#waiters.has(sworm, name) &&
       this.watches.watched(sworm)?.(name) !== true && this.#options.isAwaited(sworm)?.(name) !== true
   }
 
@@ -213,13 +213,13 @@ export class Directory {
     const { aliases, id, slots } = names
     const isWatched = this.watches.watched(id)
     const isAwaited = this.#options.isAwaited(id)
-    const watchers = this.#watchers
-    const areSlotsOnly = aliases.size + watchers.size === 0 && isWatched === undefined && isAwaited === undefined
+    const waiters = this.#waiters
+    const areSlotsOnly = aliases.size === 0 && waiters.isEmpty && isWatched === undefined && isAwaited === undefined
     if (areSlotsOnly && slots.size === 0) return undefined
     const filter = areSlotsOnly ? names.updatedFilter() : undefined
     return {
       byText: (name) =>
-        slots.has(name) || aliases.has(name) || (watchers.size > 0 && watchers.has(keyOf(id, name))) ||
+        slots.has(name) || aliases.has(name) || waiters.has(id, name) ||
         isWatched?.(name) === true || isAwaited?.(name) === true,
       byBytes: filter === undefined ? undefined : (bytes, from, to) => filter.mayHave(bytes, from, to)
     }
@@ -264,19 +264,10 @@ export class Directory {
   #notify(slot: Slot, before: Held | undefined, after: Held | undefined): void {
     if (isSameCopy(before, after)) return
     const { name, sworm } = slot
-    this.#wake(sworm, name)
+    this.#waiters.wake(sworm, name)
     if (!this.changes.hasSubscribers) return
     const ref = after === undefined ? undefined : slot.ref
     this.changes.publish({ sworm, name, ref, before: before === undefined ? undefined : slot.refOf(before) })
-  }
-
-  #wake(sworm: string, name: string): void {
-    if (this.#watchers.size === 0) return
-    const key = keyOf(sworm, name)
-    const watchers = this.#watchers.get(key)
-    if (watchers === undefined) return
-    this.#watchers.delete(key)
-    for (const watcher of watchers) watcher()
   }
 
   // ---- one name
@@ -517,14 +508,7 @@ export class Directory {
 
   /** Calls `watcher` once, at the next such change; the returned function cancels that. */
   watch(sworm: string, name: string, watcher: () => void): () => void {
-    const key = keyOf(sworm, name)
-    let watchers = this.#watchers.get(key)
-    if (watchers === undefined) this.#watchers.set(key, watchers = new Set())
-    watchers.add(watcher)
-    return () => {
-      watchers.delete(watcher)
-      if (watchers.size === 0 && this.#watchers.get(key) === watchers) this.#watchers.delete(key)
-    }
+    return this.#waiters.add(sworm, name, watcher)
   }
 }
 
