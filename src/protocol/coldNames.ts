@@ -9,7 +9,7 @@
  * Only plain claims fit: one live registration, without a tombstone or extras. `Replica` keeps all others as objects.
  * `coldRecords.ts` has the layout of a record.
  */
-import type { Claim, NameEntry, Spec } from "./claims.ts"
+import type { NameEntry, Spec } from "./claims.ts"
 import { msgpack } from "./codec.ts"
 import {
   copy,
@@ -36,10 +36,11 @@ import {
 } from "./coldRecords.ts"
 import { type ClaimNumbers, EntryWriter } from "./entryWriter.ts"
 import type { SectionId } from "./ids.ts"
-import { type HashKey, keyedHash } from "./keyedHash.ts"
+import type { HashKey } from "./keyedHash.ts"
+import { MAX_NAME_BYTES, NameHashes } from "./nameHashes.ts"
 import type { PackedEntries } from "./packedEntries.ts"
 import { EMPTY, FIRST_PLACE, PlaceIndex } from "./placeIndex.ts"
-import { type ClaimShape, MAX_NUMBER, nameText, type PlainClaim, plainEntry } from "./plainClaims.ts"
+import { type ClaimShape, nameText, type PlainClaim, plainClaim, plainEntry, sequenceOf } from "./plainClaims.ts"
 import { type SectionShape, SectionShapes } from "./sectionShapes.ts"
 
 const CHUNK_BYTES = 2 ** 18
@@ -47,9 +48,11 @@ const CHUNK_BYTES = 2 ** 18
 const MAX_RECORD_BYTES = 2 ** 12
 /** A place has 31 bits: the number of a chunk in the upper 15, and an offset in units of four bytes in the lower 16. */
 const MAX_CHUNKS = 2 ** 15
-const MAX_NAME_BYTES = 512
 /** Most bytes of a record besides its name, args and metadata: its header, six numbers and the padding. */
 const MAX_FIXED_BYTES = 7 + 6 * 8 + 3
+
+/** Number of records that are moved at once, which takes about a ms. */
+const MAX_COMPACTED = 500
 
 /** Number of names whose slots of the index are loaded together. */
 export const PREFETCHED = 64
@@ -86,47 +89,13 @@ export interface ColdHolder {
   readonly continuity: number
 }
 
-type Plain = Claim & { readonly spec: Spec }
-
-const encoder = new TextEncoder()
-
-/** The claim of an entry, if it can be stored here. */
-const plainClaim = ({ claim, tombstone }: NameEntry): Plain | undefined => {
-  if (claim === undefined || tombstone !== undefined || claim.mode !== "live") return undefined
-  const { extras, merged, registrations, spec, successor } = claim
-  const isUsual = merged.length === 0 && registrations.length === 1 && extras === undefined &&
-    successor === undefined &&
-    Math.max(claim.epoch, claim.start, claim.continuity) < MAX_NUMBER
-  return isUsual && spec !== undefined && spec.options === undefined ? claim as Plain : undefined
-}
-
-/** Reads the number of a registration id, which ends at `cut`; -1 unless it is written in the usual form. */
-const sequenceOf = (id: string, cut: number): number => {
-  let seq = 0
-  for (let at = 0; at < cut; at++) {
-    const digit = id.charCodeAt(at) - 0x30
-    if (digit < 0 || digit > 9 || (seq === 0 && at > 0)) return -1
-    seq = seq * 10 + digit
-  }
-  return cut > 0 && seq < MAX_NUMBER ? seq : -1
-}
-
 export class ColdNames {
-  readonly #key: HashKey
+  readonly #hashes: NameHashes
   readonly #chunks: Array<LogChunk | undefined> = []
   #current = -1
   readonly #index = new PlaceIndex()
   readonly #shapes = new SectionShapes()
-  /** Hashes of sworms: equal names of different sworms have different hashes. */
-  readonly #salts = new Map<string, number>()
-  /** The last of them, and its sworm. */
-  #salt = 0
-  #salted: string | undefined
   #size = 0
-  /** The name that is searched, in UTF-8. */
-  readonly #name = new Uint8Array(3 * MAX_NAME_BYTES)
-  /** The same as text, with its length in bytes and its hash: a new name is searched before it is added. */
-  readonly #searched = { sworm: "", name: "", length: 0, hash: 0 }
   /** Encodes args, metadata and groups. */
   readonly #data = new EntryWriter(256)
   /** The shape that was added last: names come in long runs of one shape. */
@@ -137,9 +106,8 @@ export class ColdNames {
   /** Position of the reader or writer. */
   #at = 0
 
-  /** `key` is secret, so that no one can choose names that collide. */
   constructor(key: HashKey) {
-    this.#key = key
+    this.#hashes = new NameHashes(key)
   }
 
   get size(): number {
@@ -154,7 +122,7 @@ export class ColdNames {
     const registration = registrations[0]!
     const cut = registration.indexOf("/")
     const seq = sequenceOf(registration, cut)
-    const { hash, length } = this.#prepare(sworm, name)
+    const { bytes, hash, length } = this.#hashes.ofText(sworm, name)
     if (seq < 0 || length === 0) return undefined
     const data = this.#data
     data.setBack(0)
@@ -170,7 +138,7 @@ export class ColdNames {
     this.#numbers.continuity = continuity
     this.#numbers.seq = seq
     const shape = this.#shapeOf(sworm, spec, registration.slice(cut + 1))
-    return this.#store(section, shape, hash, this.#name, 0, length, data.buffer, 0, argsTo, data.size)
+    return this.#store(section, shape, hash, bytes, 0, length, data.buffer, 0, argsTo, data.size)
   }
 
   #shapeOf(sworm: string, { restart, type }: Spec, registrant: SectionId): ClaimShape {
@@ -195,7 +163,7 @@ export class ColdNames {
   }
 
   #hashOf({ bytes }: PackedEntries, { nameFrom, nameTo, shape }: PlainClaim): number {
-    return this.#hash(shape.sworm, bytes, nameFrom, nameTo)
+    return this.#hashes.ofBytes(shape.sworm, bytes, nameFrom, nameTo)
   }
 
   /** Stores `read`, the claim at an index of the entries, as `add` does; `undefined` also if its name is stored already. */
@@ -223,9 +191,9 @@ export class ColdNames {
   /** The place of a name; `undefined` if it is not stored. */
   find(sworm: string, name: string): number | undefined {
     if (this.#size === 0) return undefined
-    const { hash, length } = this.#prepare(sworm, name)
+    const { bytes, hash, length } = this.#hashes.ofText(sworm, name)
     if (length === 0) return undefined
-    const place = this.#search(hash, sworm, this.#name, 0, length)
+    const place = this.#search(hash, sworm, bytes, 0, length)
     return place === EMPTY ? undefined : place
   }
 
@@ -308,15 +276,17 @@ export class ColdNames {
   }
 
   /**
-   * Empties one chunk that is mostly gaps, if there is one. `moved` is called with the section, version and new place of
-   * each record that was in it.
+   * Moves some records out of a chunk that is mostly gaps, and frees it once it is empty. `moved` is called with the section,
+   * version and new place of each. Returns whether to call it again.
    */
-  compact(moved: (section: SectionId, version: number, place: number) => void): void {
+  compact(moved: (section: SectionId, version: number, place: number) => void): boolean {
     const at = this.#chunks.findIndex((chunk, at) => at !== this.#current && isMostlyGaps(chunk))
     const chunk = this.#chunks[at]
-    if (chunk === undefined) return
+    if (chunk === undefined) return false
     const { bytes } = chunk
+    let count = 0
     for (const place of placesIn(at, chunk)) {
+      if (count++ === MAX_COMPACTED) return true
       const from = offsetOf(place)
       this.#readNumbers(place)
       const argsBytes = isRich(bytes, from) ? this.#read(bytes) : dataEnd(bytes, from) - this.#at
@@ -331,13 +301,14 @@ export class ColdNames {
         dataEnd(bytes, from)
       )
       // without room for another chunk this one stays
-      if (to === undefined) return
+      if (to === undefined) return false
       this.#index.move(this.#hashAt(place), place, to)
       bytes[from] = bytes[from]! | REMOVED
       chunk.deadBytes += lengthAt(bytes, from)
       moved(this.#shapeAt(bytes, from).section, this.#numbers.version, to)
     }
     this.#chunks[at] = undefined
+    return true
   }
 
   // ---- records
@@ -454,52 +425,10 @@ export class ColdNames {
 
   // ---- names
 
-  /** Encodes a name into `#name`, and hashes it. The result is valid until the next call. */
-  #prepare(sworm: string, name: string): { readonly length: number; readonly hash: number } {
-    const searched = this.#searched
-    if (searched.name === name && searched.sworm === sworm) return searched
-    searched.sworm = sworm
-    searched.name = name
-    searched.length = this.#encodeName(name)
-    searched.hash = this.#hash(sworm, this.#name, 0, searched.length)
-    return searched
-  }
-
-  /** Encodes a name into `#name`; returns its length, or 0 if it is too long or not well-formed. */
-  #encodeName(name: string): number {
-    const { length } = name
-    if (length > MAX_NAME_BYTES) return 0
-    for (let at = 0; at < length; at++) {
-      const code = name.charCodeAt(at)
-      if (code > 127) return name.isWellFormed() ? encoder.encodeInto(name, this.#name).written : 0
-      this.#name[at] = code
-    }
-    return length
-  }
-
-  #hash(sworm: string, bytes: Uint8Array, from: number, to: number): number {
-    if (sworm !== this.#salted) {
-      this.#salted = sworm
-      this.#salt = this.#saltOf(sworm)
-    }
-    return keyedHash(this.#key, this.#salt, bytes, from, to)
-  }
-
-  #saltOf(sworm: string): number {
-    const known = this.#salts.get(sworm)
-    if (known !== undefined) return known
-    const bytes = encoder.encode(sworm)
-    const salt = keyedHash(this.#key, 0, bytes, 0, bytes.length)
-    // bounded, since peers send the names of sworms
-    if (this.#salts.size >= 1024) this.#salts.clear()
-    this.#salts.set(sworm, salt)
-    return salt
-  }
-
   #hashAt(place: number): number {
     const { bytes } = this.#chunkOf(place)
     const from = offsetOf(place)
-    return this.#hash(this.#shapeAt(bytes, from).sworm, bytes, from + NAME_AT, nameEnd(bytes, from))
+    return this.#hashes.ofBytes(this.#shapeAt(bytes, from).sworm, bytes, from + NAME_AT, nameEnd(bytes, from))
   }
 
   #search(hash: number, sworm: string, name: Uint8Array, from: number, to: number): number {

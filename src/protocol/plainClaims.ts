@@ -4,7 +4,7 @@
  *
  * What is accepted here can be decoded later: the bytes come from peers, and are checked as thoroughly as by `entries.ts`.
  */
-import type { NameEntry, Spec } from "./claims.ts"
+import type { Claim, NameEntry, Spec } from "./claims.ts"
 import type { ClaimNumbers } from "./entryWriter.ts"
 import type { SectionId } from "./ids.ts"
 
@@ -28,7 +28,7 @@ const KNOWN_SHAPES = 256
 const MAX_DEPTH = 32
 const RESTARTS = ["permanent", "transient", "temporary"] as const
 /** Differences of smaller numbers can be written exactly. Stamps reach this in the year 2109. */
-export const MAX_NUMBER: number = 2 ** 52
+const MAX_NUMBER = 2 ** 52
 
 const NAME = 0x6e
 const NEWLINE = 0x0a
@@ -55,6 +55,29 @@ export class PlainClaim implements ClaimNumbers {
   /** Equal to `metadataTo` if there is no metadata. */
   metadataFrom = 0
   metadataTo = 0
+}
+
+type SpecifiedClaim = Claim & { readonly spec: Spec }
+
+/** The claim of an entry, if it is plain, or has groups besides. */
+export const plainClaim = ({ claim, tombstone }: NameEntry): SpecifiedClaim | undefined => {
+  if (claim === undefined || tombstone !== undefined || claim.mode !== "live") return undefined
+  const { extras, merged, registrations, spec, successor } = claim
+  const isUsual = merged.length === 0 && registrations.length === 1 && extras === undefined &&
+    successor === undefined &&
+    Math.max(claim.epoch, claim.start, claim.continuity) < MAX_NUMBER
+  return isUsual && spec !== undefined && spec.options === undefined ? claim as SpecifiedClaim : undefined
+}
+
+/** Reads the number of a registration id, which ends at `cut`; -1 unless it is written in the usual form. */
+export const sequenceOf = (id: string, cut: number): number => {
+  let seq = 0
+  for (let at = 0; at < cut; at++) {
+    const digit = id.charCodeAt(at) - 0x30
+    if (digit < 0 || digit > 9 || (seq === 0 && at > 0)) return -1
+    seq = seq * 10 + digit
+  }
+  return cut > 0 && seq < MAX_NUMBER ? seq : -1
 }
 
 /** Shared by all claims: few have merged copies or groups. */

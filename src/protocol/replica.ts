@@ -153,9 +153,9 @@ export class Replica {
     return keys
   }
 
-  /** Reclaims memory of names that have left cold storage; called periodically. */
-  compactCold(): void {
-    this.#cold.compact((section, version, place) => this.#holding(section)!.moved(version, place))
+  /** Reclaims some memory of names that have left cold storage; called until it returns `false`. */
+  compactCold(): boolean {
+    return this.#cold.compact((section, version, place) => this.#holding(section)!.moved(version, place))
   }
 
   /** The section that a stored name belongs to, even if it is being discarded. */

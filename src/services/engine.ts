@@ -168,14 +168,13 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   const inScope = (effect: Effect.Effect<unknown>): void =>
     void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
   let isCooling = false
-  /** Moves some resting names to cold storage, and discards some entries that were dropped. */
+  /** Moves some resting names to cold storage, and frees the memory of some entries that were dropped. */
   const coolSome = (): boolean => {
-    const isDiscarding = sections.replica.discardMore()
+    const isDiscarding = sections.replica.discardMore() || sections.replica.compactCold()
     return directory.cool() || isDiscarding
   }
   /** The same for all; large numbers in the background, with breaks for everything else. */
   const cool = (): void => {
-    sections.replica.compactCold()
     if (isCooling || !coolSome()) return
     isCooling = true
     const batches = Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(coolSome)), {

@@ -76,6 +76,24 @@ describe("cold storage of names", () => {
     assert.strictEqual(cold.size, 1)
   })
 
+  it("is compacted in steps of 500 records, between which names are found and removed", () => {
+    const cold = new ColdNames([1, 1])
+    const names = Array.from({ length: 30_000 }, (_, at) => `name ${at}`)
+    const places = names.map((name, at) => cold.add(sections[0]!, "Things", name, at + 1, entry(claim(5, ["1/1/a"])))!)
+    const kept = new Set(names.filter((_, at) => at % 3 === 0))
+    for (const [at, name] of names.entries()) if (!kept.has(name)) cold.remove(places[at]!)
+    const moved: Array<number> = []
+    for (let isMore = true; isMore;) {
+      let count = 0
+      isMore = cold.compact(() => count++)
+      const name = names[3 * 400 * moved.push(count)]
+      if (name !== undefined && kept.delete(name)) cold.remove(cold.find("Things", name)!)
+    }
+    assert.strictEqual(Math.max(...moved), 500)
+    assert.isAbove(moved.length, 10)
+    assert.deepStrictEqual(names.filter((name) => cold.find("Things", name) !== undefined), [...kept])
+  })
+
   it("has room for new boots of nodes, however many there were", () => {
     const cold = new ColdNames([1, 1])
     for (let boot = 1; boot <= 70_000; boot++) {

@@ -1,0 +1,71 @@
+/** Hashes of names for the index of cold storage. Equal names of different sworms have different hashes. */
+import { type HashKey, keyedHash } from "./keyedHash.ts"
+
+/** Longer names stay objects. */
+export const MAX_NAME_BYTES = 512
+/** Limit of cached salts, since peers send the names of sworms. */
+const MAX_SALTS = 1024
+
+/** A name in UTF-8, with its hash. `length` is 0 if the name is too long or not well-formed. */
+export interface HashedName {
+  readonly bytes: Uint8Array
+  readonly length: number
+  readonly hash: number
+}
+
+const encoder = new TextEncoder()
+
+export class NameHashes {
+  readonly #key: HashKey
+  readonly #salts = new Map<string, number>()
+  /** The last salt, and its sworm. */
+  #salt = 0
+  #salted: string | undefined
+  /** Caches the last name: a new one is searched before it is added. */
+  readonly #last = { sworm: "", name: "", bytes: new Uint8Array(3 * MAX_NAME_BYTES), length: 0, hash: 0 }
+
+  /** `key` is secret, so that no one can choose names that collide. */
+  constructor(key: HashKey) {
+    this.#key = key
+  }
+
+  /** Encodes and hashes a name. The result is valid until the next call. */
+  ofText(sworm: string, name: string): HashedName {
+    const last = this.#last
+    if (last.name === name && last.sworm === sworm) return last
+    last.sworm = sworm
+    last.name = name
+    last.length = encode(name, last.bytes)
+    last.hash = this.ofBytes(sworm, last.bytes, 0, last.length)
+    return last
+  }
+
+  ofBytes(sworm: string, bytes: Uint8Array, from: number, to: number): number {
+    if (sworm !== this.#salted) {
+      this.#salted = sworm
+      this.#salt = this.#saltOf(sworm)
+    }
+    return keyedHash(this.#key, this.#salt, bytes, from, to)
+  }
+
+  #saltOf(sworm: string): number {
+    const known = this.#salts.get(sworm)
+    if (known !== undefined) return known
+    const bytes = encoder.encode(sworm)
+    const salt = keyedHash(this.#key, 0, bytes, 0, bytes.length)
+    if (this.#salts.size >= MAX_SALTS) this.#salts.clear()
+    this.#salts.set(sworm, salt)
+    return salt
+  }
+}
+
+const encode = (name: string, to: Uint8Array): number => {
+  const { length } = name
+  if (length > MAX_NAME_BYTES) return 0
+  for (let at = 0; at < length; at++) {
+    const code = name.charCodeAt(at)
+    if (code > 127) return name.isWellFormed() ? encoder.encodeInto(name, to).written : 0
+    to[at] = code
+  }
+  return length
+}
