@@ -11,8 +11,8 @@ const collection = "src/protocol/garbage.ts"
 const inOthers = (before: string, after: string): Mutant["edits"] => [
   ...edit(
     replica,
-    "this.#sections.set(own, new Section(0))",
-    "this.#sections.set(own, Object.assign(new Section(0), { isOwn: true }))"
+    "this.#sections.set(own, new Section(0, this.#seed))",
+    "this.#sections.set(own, Object.assign(new Section(0, this.#seed), { isOwn: true }))"
   ),
   ...edit(deltas, before, after)
 ]

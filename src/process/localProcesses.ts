@@ -1,6 +1,7 @@
 /** The processes of this node, by sworm and name, and the sworms that it hosts. */
 import { keyOf } from "../util/keyOf.ts"
 import { LargeMap } from "../protocol/largeMap.ts"
+import { HASH_SEED } from "../util/hashSeed.ts"
 import type { AdoptedProcess } from "./adoptedProcess.ts"
 import type { Hosted } from "../Hosted.ts"
 import type { LocalProcess } from "./localProcess.ts"
@@ -79,8 +80,8 @@ export class LocalProcesses {
 
   add(process: LocalProcess): void {
     let names = this.#namesOf(process.sworm)
-    if (names === undefined) this.#processes.set(process.sworm, this.#names = names = new LargeMap())
-    names.set(process.name, process)
+    if (names === undefined) this.#processes.set(process.sworm, this.#names = names = new LargeMap(HASH_SEED))
+    names.set(process)
     if (process.snapshots !== undefined) this.#snapshotted++
     this.#lastName = process.name
     this.#lastSworm = process.sworm

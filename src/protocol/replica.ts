@@ -64,6 +64,8 @@ export class Replica {
   readonly #discarded = new Map<SectionId, { readonly section: Section; readonly steps: Iterator<void> }>()
   #digestHash: number | undefined
   readonly #cold: ColdNames
+  /** For the maps of the sections. */
+  readonly #seed: number
   /** The last name that came back from cold storage because it is about to change, for `thaw`. */
   #thawed: ColdName | undefined
 
@@ -73,9 +75,11 @@ export class Replica {
   constructor(own: SectionId, onChange: OnChange, options: ReplicaOptions = {}) {
     this.#own = own
     this.#onChange = onChange
-    this.#cold = new ColdNames(options.hashKey ?? [hash32(own), 0])
+    const hashKey = options.hashKey ?? [hash32(own), 0]
+    this.#cold = new ColdNames(hashKey)
+    this.#seed = hashKey[0] ^ hashKey[1]
     this.#target = { cold: this.#cold, arrivals: options.arrivals, change: this.#change.bind(this) }
-    this.#sections.set(own, new Section(0))
+    this.#sections.set(own, new Section(0, this.#seed))
   }
 
   // ---- names in cold storage
@@ -352,7 +356,7 @@ export class Replica {
     }
     if (delta.from > have) return "gap"
     if (delta.to <= have) return "all"
-    if (section === undefined) this.#sections.set(delta.section, section = new Section(delta.swept))
+    if (section === undefined) this.#sections.set(delta.section, section = new Section(delta.swept, this.#seed))
     this.#digestHash = undefined
     if (delta.entries instanceof PackedEntries) {
       if (!mergePacked(this.#target, delta.section, section, delta.entries, most)) return "some"

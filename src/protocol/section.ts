@@ -14,7 +14,7 @@ export class Section {
   readonly begunAt: number
   version = 0
   swept = 0
-  readonly entries = new SectionEntries()
+  readonly entries: SectionEntries
   /** The marks of erased keys. They are among the entries, and in the log, too. */
   readonly #marks = new WriteLog<StoredEntry>()
   #erased = 0
@@ -23,7 +23,8 @@ export class Section {
   /** Number of names in cold storage. */
   coldSize = 0
 
-  constructor(begunAt: number) {
+  constructor(begunAt: number, seed: number) {
+    this.entries = new SectionEntries(seed)
     this.begunAt = begunAt
   }
 

@@ -25,11 +25,18 @@ export class StoredEntry {
 
 export class SectionEntries {
   readonly #names = new Map<string, LargeMap<StoredEntry>>()
-  readonly #others = new LargeMap<StoredEntry>()
+  readonly #others: LargeMap<StoredEntry>
+  readonly #seed: number
   /** Caches the last sworm: most programs have few, and change many names of one. */
   #lastSworm: string | undefined
   #last: LargeMap<StoredEntry> | undefined
   #size = 0
+
+  /** `seed`: that of `NameMap`. */
+  constructor(seed: number) {
+    this.#others = new LargeMap(seed)
+    this.#seed = seed
+  }
 
   get size(): number {
     return this.#size
@@ -53,7 +60,7 @@ export class SectionEntries {
     const before = entries.get(name)
     if (before === undefined) this.#size++
     const entry = new StoredEntry(isName ? parsed.sworm : undefined, name, version, value)
-    entries.set(name, entry)
+    entries.set(entry)
     return { before, entry }
   }
 
@@ -79,7 +86,7 @@ export class SectionEntries {
   }
 
   #add(sworm: string): LargeMap<StoredEntry> {
-    const names = new LargeMap<StoredEntry>()
+    const names = new LargeMap<StoredEntry>(this.#seed)
     this.#names.set(sworm, names)
     return this.#last = names
   }

@@ -15,12 +15,12 @@ export class NameFilter {
   /** Number of names that may still be added. */
   #room: number
 
-  constructor(names: { readonly size: number; readonly keys: () => Iterable<string> }) {
-    const bits = Math.min(MAX_BITS, Math.max(MIN_BITS, 2 ** Math.ceil(Math.log2(SPACIOUS * names.size))))
+  constructor(names: ReadonlyArray<string>) {
+    const bits = Math.min(MAX_BITS, Math.max(MIN_BITS, 2 ** Math.ceil(Math.log2(SPACIOUS * names.length))))
     this.#bits = new Uint32Array(bits / 32)
     this.#mask = bits - 1
     this.#room = 8 * bits / SPACIOUS
-    for (const name of names.keys()) this.add(name)
+    for (const name of names) this.add(name)
   }
 
   /** Whether it has more names than it was made for, and is of little use. */

@@ -3,12 +3,19 @@ import { Option } from "effect"
 import type { Location } from "../calls/locator.ts"
 import { nodeOf, type SectionId } from "../protocol/ids.ts"
 import type { ProcessRef } from "../SwormError.ts"
-import { LargeMap } from "../protocol/largeMap.ts"
 
 /** Limit of cached names, which take 30 MB. A cache that is full is emptied. */
 const MAX_NAMES = 2 ** 17
 /** One of so many names that are read is cached: whoever looks up each name once doesn't fill the cache. */
 const SAMPLE = 4
+/** The cache is divided, so that each part grows within a few ms. */
+const PARTS = 8
+
+/** Plain maps, unlike those of `LargeMap`: they are faster for strings that are looked up again and again. */
+type Holders = ReadonlyArray<Map<string, RestingHolder>>
+
+const partOf = (name: string): number =>
+  (name.charCodeAt(name.length - 1) + name.charCodeAt(name.length >> 1)) & PARTS - 1
 
 /** The holder of a name in cold storage. */
 export class RestingHolder implements Location {
@@ -36,19 +43,19 @@ export class RestingHolder implements Location {
 }
 
 export class RecentHolders {
-  readonly #sworms = new Map<string, LargeMap<RestingHolder>>()
+  readonly #sworms = new Map<string, Holders>()
   /** Caches the last sworm: most programs have few, and ask for the same one many times. */
   #lastSworm: string | undefined
-  #last: LargeMap<RestingHolder> | undefined
+  #last: Holders | undefined
   #size = 0
   #read = 0
 
   get(sworm: string, name: string): RestingHolder | undefined {
-    return this.#namesOf(sworm)?.get(name)
+    return this.#namesOf(sworm)?.[partOf(name)]!.get(name)
   }
 
   /** A name was read from cold storage. */
-  note(sworm: string, name: string, holder: RestingHolder): void {
+  note(sworm: string, holder: RestingHolder): void {
     if (this.#read++ % SAMPLE !== 0) return
     if (this.#size >= MAX_NAMES) {
       this.#sworms.clear()
@@ -56,16 +63,21 @@ export class RecentHolders {
       this.#size = 0
     }
     let names = this.#namesOf(sworm)
-    if (names === undefined) this.#sworms.set(sworm, this.#last = names = new LargeMap())
-    names.set(name, holder)
+    if (names === undefined) {
+      this.#sworms.set(
+        sworm,
+        this.#last = names = Array.from({ length: PARTS }, () => new Map())
+      )
+    }
+    names[partOf(holder.name)]!.set(holder.name, holder)
     this.#size++
   }
 
   delete(sworm: string, name: string): void {
-    if (this.#namesOf(sworm)?.delete(name) === true) this.#size--
+    if (this.#namesOf(sworm)?.[partOf(name)]!.delete(name) === true) this.#size--
   }
 
-  #namesOf(sworm: string): LargeMap<RestingHolder> | undefined {
+  #namesOf(sworm: string): Holders | undefined {
     if (sworm !== this.#lastSworm) {
       this.#lastSworm = sworm
       this.#last = this.#sworms.get(sworm)

@@ -141,7 +141,7 @@ export class RestingNames {
     const read = this.#options.cold.holder(sworm, name)
     if (read === undefined) return undefined
     const holder = new RestingHolder(sworm, name, read.section, read.epoch, read.continuity)
-    this.#holders.note(sworm, name, holder)
+    this.#holders.note(sworm, holder)
     return holder
   }
 

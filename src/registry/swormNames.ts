@@ -2,6 +2,7 @@
 import type { Held } from "../protocol/claims.ts"
 import type { SectionId } from "../protocol/ids.ts"
 import { LargeMap } from "../protocol/largeMap.ts"
+import { HASH_SEED } from "../util/hashSeed.ts"
 import type { Offer } from "../protocol/wire.ts"
 import type { Slot } from "./nameEntries.ts"
 import { NameFilter } from "./nameFilter.ts"
@@ -12,7 +13,7 @@ const MAX_FILTERED = 50_000
 
 export class SwormNames {
   readonly id: string
-  readonly slots: LargeMap<Slot> = new LargeMap()
+  readonly slots: LargeMap<Slot> = new LargeMap(HASH_SEED)
   /** Has the names of all slots, and of some earlier ones. */
   #filter: NameFilter | undefined
   readonly aliases = new Map<string, Set<Slot>>()
@@ -41,13 +42,15 @@ export class SwormNames {
   }
 
   add(slot: Slot): void {
-    this.slots.set(slot.name, slot)
+    this.slots.set(slot)
     this.#filter?.add(slot.name)
   }
 
   /** A filter for the names of the slots; `undefined` if it would take long to make. */
   updatedFilter(): NameFilter | undefined {
-    if (this.#filter?.isFull !== false && this.slots.size <= MAX_FILTERED) this.#filter = new NameFilter(this.slots)
+    if (this.#filter?.isFull !== false && this.slots.size <= MAX_FILTERED) {
+      this.#filter = new NameFilter(Array.from(this.slots.values(), ({ name }) => name))
+    }
     return this.#filter
   }
 

@@ -1,7 +1,10 @@
 /** A `LargeMap` that keeps the order in which its entries were added, in a doubly linked list. */
 import { LargeMap } from "../protocol/largeMap.ts"
+import { HASH_SEED } from "./hashSeed.ts"
 
 interface ListNode<A> {
+  /** The key. */
+  readonly name: string
   readonly value: A
   previous: ListNode<A> | undefined
   /** A deleted node keeps it, so that an iteration that stands there continues. */
@@ -10,7 +13,7 @@ interface ListNode<A> {
 }
 
 export class OrderedMap<A> {
-  #nodes = new LargeMap<ListNode<A>>()
+  #nodes = new LargeMap<ListNode<A>>(HASH_SEED)
   #first: ListNode<A> | undefined
   #last: ListNode<A> | undefined
 
@@ -28,8 +31,8 @@ export class OrderedMap<A> {
 
   /** Appends an entry. The key must be new. */
   add(key: string, value: A): void {
-    const node: ListNode<A> = { value, previous: this.#last, next: undefined, isDeleted: false }
-    this.#nodes.set(key, node)
+    const node: ListNode<A> = { name: key, value, previous: this.#last, next: undefined, isDeleted: false }
+    this.#nodes.set(node)
     if (this.#last === undefined) this.#first = node
     else this.#last.next = node
     this.#last = node
@@ -49,7 +52,7 @@ export class OrderedMap<A> {
 
   clear(): void {
     for (let node = this.#first; node !== undefined; node = node.next) node.isDeleted = true
-    this.#nodes = new LargeMap()
+    this.#nodes = new LargeMap(HASH_SEED)
     this.#first = this.#last = undefined
   }
 

@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { LargeMap } from "../../src/protocol/largeMap.ts"
 
 interface Item {
+  readonly name: string
   readonly turn: number
 }
 
@@ -10,18 +11,18 @@ const SIZES = [10, 50_000, 52_000, 120_000]
 
 describe("a large map", () => {
   it.each(SIZES)("has the same entries as a Map, while %i names come, change and go", (size) => {
-    const map = new LargeMap<Item>()
+    const map = new LargeMap<Item>(1)
     const usual = new Map<string, Item>()
     const compare = (): void => {
       assert.strictEqual(map.size, usual.size)
-      assert.deepStrictEqual([...map.keys()].sort(), [...usual.keys()].sort())
+      assert.deepStrictEqual(Array.from(map.values(), ({ name }) => name).sort(), [...usual.keys()].sort())
       const expected = new Set(usual.values())
       assert.strictEqual(new Set(map.values()).size, expected.size)
       for (const item of map.values()) if (!expected.has(item)) assert.fail(`it has an old item of turn ${item.turn}`)
     }
     const set = (name: string, turn: number): void => {
-      const item = { turn }
-      map.set(name, item)
+      const item = { name, turn }
+      map.set(item)
       usual.set(name, item)
     }
     const drop = (name: string): void => assert.strictEqual(map.delete(name), usual.delete(name))
@@ -40,22 +41,22 @@ describe("a large map", () => {
   })
 
   it("keeps a value that is replaced while it is being divided, and has shrunk again", () => {
-    const map = new LargeMap<Item>()
-    for (let turn = 0; turn < 50_000; turn++) map.set(`name ${turn}`, { turn })
+    const map = new LargeMap<Item>(1)
+    for (let turn = 0; turn < 50_000; turn++) map.set({ name: `name ${turn}`, turn })
     for (let turn = 40_000; turn < 50_000; turn++) map.delete(`name ${turn}`)
-    map.set("name 0", { turn: -1 })
-    for (let turn = 50_000; turn < 80_000; turn++) map.set(`name ${turn}`, { turn })
-    assert.deepStrictEqual(map.get("name 0"), { turn: -1 })
+    map.set({ name: "name 0", turn: -1 })
+    for (let turn = 50_000; turn < 80_000; turn++) map.set({ name: `name ${turn}`, turn })
+    assert.strictEqual(map.get("name 0")?.turn, -1)
   })
 
   it("is complete for whoever goes through it while it grows", () => {
-    const map = new LargeMap<Item>()
-    for (let turn = 0; turn < 49_000; turn++) map.set(`name ${turn}`, { turn })
+    const map = new LargeMap<Item>(1)
+    for (let turn = 0; turn < 49_000; turn++) map.set({ name: `name ${turn}`, turn })
     const seen: Array<number> = []
     let added = 49_000
     for (const { turn } of map.values()) {
       if (turn < 49_000) seen.push(turn)
-      if (added < 90_000) map.set(`name ${added}`, { turn: added++ })
+      if (added < 90_000) map.set({ name: `name ${added}`, turn: added++ })
     }
     assert.deepStrictEqual(seen, Array.from({ length: 49_000 }, (_, turn) => turn))
     assert.strictEqual(map.size, added)

@@ -11,7 +11,7 @@ describe("the entries of a section", () => {
     for (let seed = 1; seed <= 5; seed++) {
       const random = seededRandom(seed)
       const below = (limit: number): number => Math.floor(random() * limit)
-      const entries = new SectionEntries()
+      const entries = new SectionEntries(1)
       const plain = new Map<string, readonly [version: number, value: unknown]>()
       for (let version = 1; version <= 3000; version++) {
         const key = KINDS[below(KINDS.length)]!(`Sworm${below(3)}`, `name ${below(200)}`)

@@ -8,7 +8,7 @@ it("a filter of names knows each that was added, and rejects nearly all others",
   const nameOf = (at: number): string =>
     `${texts[Math.floor(random() * texts.length)]}${at}-${Math.floor(random() * 1e9)}`
   const names = Array.from({ length: 50_000 }, (_, at) => nameOf(at))
-  const filter = new NameFilter(new Set(names.slice(0, 10_000)))
+  const filter = new NameFilter(names.slice(0, 10_000))
   for (const name of names.slice(10_000)) filter.add(name)
   const has = (name: string): boolean => {
     const bytes = new TextEncoder().encode(`before${name}after`)

@@ -1,0 +1,73 @@
+/**
+ * A map of things by their names, whose keys are hashes of the names. V8 14.6 internalizes each string that is looked up in a
+ * `Map`. That takes 0.2 to 0.4 µs for a new name, and the runtime's table of such strings grows in one pause: 100 ms or more
+ * with a million names.
+ */
+
+export interface Named {
+  readonly name: string
+}
+
+export class NameMap<A extends Named> {
+  readonly #seed: number
+  /** By hash, or by name if another entry had the same hash. */
+  readonly #entries = new Map<number | string, A>()
+  /** For each hash, the number of entries that are stored by name. */
+  readonly #collisions = new Map<number, number>()
+
+  /** `seed` is secret, so that no one can choose names that fall into one bucket. The order of entries doesn't depend on it. */
+  constructor(seed: number) {
+    this.#seed = seed
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  get(name: string): A | undefined {
+    const hash = nameHash(this.#seed, name)
+    const found = this.#entries.get(hash)
+    if (found !== undefined && found.name === name) return found
+    return this.#hasCollided(hash) ? this.#entries.get(name) : undefined
+  }
+
+  /** Adds a value, or replaces that of the same name. */
+  set(value: A): void {
+    const { name } = value
+    const hash = nameHash(this.#seed, name)
+    const found = this.#entries.get(hash)
+    const isByHash = found === undefined ? !this.#hasCollided(hash) : found.name === name
+    if (!isByHash && !this.#entries.has(name)) this.#countCollision(hash, 1)
+    this.#entries.set(isByHash ? hash : name, value)
+  }
+
+  delete(name: string): boolean {
+    const hash = nameHash(this.#seed, name)
+    if (this.#entries.get(hash)?.name === name) return this.#entries.delete(hash)
+    const isDeleted = this.#hasCollided(hash) && this.#entries.delete(name)
+    if (isDeleted) this.#countCollision(hash, -1)
+    return isDeleted
+  }
+
+  /** All values, in the order in which their names were added. Entries may change meanwhile, as those of a `Map`. */
+  values(): IterableIterator<A> {
+    return this.#entries.values()
+  }
+
+  #hasCollided(hash: number): boolean {
+    return this.#collisions.size > 0 && this.#collisions.has(hash)
+  }
+
+  #countCollision(hash: number, by: number): void {
+    const count = (this.#collisions.get(hash) ?? 0) + by
+    if (count === 0) this.#collisions.delete(hash)
+    else this.#collisions.set(hash, count)
+  }
+}
+
+/** FNV-1a from a seed, mixed. It has 30 bits, so that no runtime allocates it on the heap. */
+export const nameHash = (seed: number, name: string): number => {
+  let hash = seed | 0
+  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
+  return Math.imul(hash ^ hash >>> 15, 0x85ebca6b) >> 2
+}
