@@ -8,7 +8,7 @@ import type { PeerState } from "./peerKnowledge.ts"
 /** Time after which a part that was not acknowledged counts as lost. */
 export const IN_FLIGHT_MS = 500
 
-export interface Part {
+export interface StatePart {
   readonly deltas: ReadonlyArray<AnyDelta>
   /** Whether the peer has everything after it. */
   readonly complete: boolean
@@ -34,7 +34,7 @@ export const nextPart = (
   { buried, versions }: { readonly versions: VersionVector; readonly buried: VersionVector },
   maxBytes: number,
   nowMs: number
-): Part | undefined => {
+): StatePart | undefined => {
   const have = expectedVersions(peer, versions, nowMs)
   const deltas = deltasFor(replica, peer, have, maxBytes, undefined, buried)
   if (deltas.length === 0) return undefined

@@ -3,14 +3,14 @@
  * 80 ms with 500,000 of them, and 350 ms with two million. Here large numbers are divided among many maps, which grow one at
  * a time. The entries are copied there a few at a time, before the first map would grow once more.
  */
-import { type Named, NameMap } from "./nameMap.ts"
+import { type HasName, NameMap } from "./nameMap.ts"
 
 const PARTS = 256
 /** Number of entries at which copying begins, and how many are copied with each new one: it ends before 2^16, when a `Map` grows. */
 const COPIED_FROM = 3 * 2 ** 14
 const COPIED_AT_ONCE = 8
 
-export class LargeMap<A extends Named> {
+export class LargeMap<A extends HasName> {
   readonly #seed: number
   /** Has all entries until `#parts` does. */
   #whole: NameMap<A> | undefined

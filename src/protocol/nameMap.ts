@@ -4,11 +4,11 @@
  * with a million names.
  */
 
-export interface Named {
+export interface HasName {
   readonly name: string
 }
 
-export class NameMap<A extends Named> {
+export class NameMap<A extends HasName> {
   readonly #seed: number
   /** By hash, or by name if another entry had the same hash. */
   readonly #entries = new Map<number | string, A>()

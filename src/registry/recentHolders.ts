@@ -51,7 +51,7 @@ export class RecentHolders {
   #read = 0
 
   get(sworm: string, name: string): RestingHolder | undefined {
-    return this.#namesOf(sworm)?.[partOf(name)]!.get(name)
+    return this.#namesOf(sworm)?.[partOf(name)]?.get(name)
   }
 
   /** A name was read from cold storage. */
@@ -74,7 +74,7 @@ export class RecentHolders {
   }
 
   delete(sworm: string, name: string): void {
-    if (this.#namesOf(sworm)?.[partOf(name)]!.delete(name) === true) this.#size--
+    if (this.#namesOf(sworm)?.[partOf(name)]?.delete(name) === true) this.#size--
   }
 
   #namesOf(sworm: string): Holders | undefined {

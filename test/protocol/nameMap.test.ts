@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { type Named, nameHash, NameMap } from "../../src/protocol/nameMap.ts"
+import { type HasName, nameHash, NameMap } from "../../src/protocol/nameMap.ts"
 import { seededRandom } from "../../src/protocol/random.ts"
 
 const SEED = 7
@@ -25,8 +25,8 @@ describe("a map of names", () => {
   it("has the entries of a Map in the same order, through random histories of names whose hashes collide", () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = seededRandom(seed)
-      const map = new NameMap<Named & { readonly turn: number }>(SEED)
-      const usual = new Map<string, Named & { readonly turn: number }>()
+      const map = new NameMap<HasName & { readonly turn: number }>(SEED)
+      const usual = new Map<string, HasName & { readonly turn: number }>()
       for (let turn = 0; turn < 150; turn++) {
         const name = names[Math.floor(random() * names.length)]!
         if (random() < 0.45) assert.strictEqual(map.delete(name), usual.delete(name))
