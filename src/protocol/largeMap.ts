@@ -12,8 +12,8 @@ const COPIED_AT_ONCE = 8
 
 export class LargeMap<A extends HasName> {
   readonly #seed: number
-  /** Has all entries until `#parts` does. */
-  #whole: NameMap<A> | undefined
+  /** Has all entries until `#parts` does. A plain map is faster for names that are looked up again and again. */
+  #whole: Map<string, A> | undefined = new Map()
   /** The copy, while it is made; then the map itself. */
   #parts: ReadonlyArray<NameMap<A>> | undefined
   /** The entries that are still to be copied. */
@@ -23,7 +23,6 @@ export class LargeMap<A extends HasName> {
   /** `seed`: that of `NameMap`. */
   constructor(seed: number) {
     this.#seed = seed
-    this.#whole = new NameMap(seed)
   }
 
   get size(): number {
@@ -42,7 +41,7 @@ export class LargeMap<A extends HasName> {
   set(value: A): void {
     const whole = this.#whole
     if (whole !== undefined) {
-      whole.set(value)
+      whole.set(value.name, value)
       if (this.#parts !== undefined || whole.size >= COPIED_FROM) this.#copySome(whole, value)
       return
     }
@@ -52,7 +51,7 @@ export class LargeMap<A extends HasName> {
     this.#size += part.size - size
   }
 
-  #copySome(whole: NameMap<A>, value: A): void {
+  #copySome(whole: Map<string, A>, value: A): void {
     const parts = this.#parts ??= Array.from({ length: PARTS }, () => new NameMap<A>(this.#seed))
     const uncopied = this.#uncopied ??= whole.values()
     // its former value may have been copied
@@ -73,7 +72,7 @@ export class LargeMap<A extends HasName> {
     const isCopied = this.#parts !== undefined && this.#parts[partOf(name)]!.delete(name)
     if (this.#whole !== undefined) return this.#whole.delete(name)
     if (isCopied && --this.#size === 0) {
-      this.#whole = new NameMap(this.#seed)
+      this.#whole = new Map()
       this.#parts = undefined
     }
     return isCopied

@@ -289,7 +289,7 @@ export class Directory {
       this.#lastSworm = sworm
       this.#isLastAbsent = false
       this.#lastHolder = undefined
-      this.#lastSlot = this.#known(sworm)?.slots.get(name)
+      this.#lastSlot = this.#known(sworm)?.slot(name)
     }
     return this.#lastSlot
   }

@@ -1,5 +1,5 @@
 /**
- * Tells from the bytes of a name that it is none of some others, without a string and a look-up. Most names that arrive from
+ * Tells that a name is none of some others, without a look-up, and from its bytes without a string. Most names that arrive from
  * other nodes are new here. After Bloom, "Space/Time Trade-offs in Hash Coding with Allowable Errors", 1970, with one hash.
  */
 
@@ -30,10 +30,13 @@ export class NameFilter {
 
   add(name: string): void {
     this.#room--
-    let hash = name.length
-    for (let at = 0; at < name.length; at++) hash = mixed(hash, name.charCodeAt(at))
-    const bit = (hash ^ hash >>> 15) & this.#mask
+    const bit = this.#bitOf(hashOf(name))
     this.#bits[bit >>> 5]! |= 1 << (bit & 31)
+  }
+
+  /** Whether a name may be one of those that were added. */
+  mayHaveText(name: string): boolean {
+    return this.#isSet(this.#bitOf(hashOf(name)))
   }
 
   /** Whether a name in UTF-8 may be one of those that were added. Always `true` for a name that is not plain ASCII. */
@@ -45,9 +48,22 @@ export class NameFilter {
       all |= byte
       hash = mixed(hash, byte)
     }
-    const bit = (hash ^ hash >>> 15) & this.#mask
-    return all > 127 || (this.#bits[bit >>> 5]! >>> (bit & 31) & 1) === 1
+    return all > 127 || this.#isSet(this.#bitOf(hash))
   }
+
+  #bitOf(hash: number): number {
+    return (hash ^ hash >>> 15) & this.#mask
+  }
+
+  #isSet(bit: number): boolean {
+    return (this.#bits[bit >>> 5]! >>> (bit & 31) & 1) === 1
+  }
+}
+
+const hashOf = (name: string): number => {
+  let hash = name.length
+  for (let at = 0; at < name.length; at++) hash = mixed(hash, name.charCodeAt(at))
+  return hash
 }
 
 // FNV-1a, whose low bits are the weakest

@@ -10,12 +10,15 @@ import { NameFilter } from "./nameFilter.ts"
 const NONE: ReadonlyArray<string> = []
 /** A filter for this many names is made in a few ms. */
 const MAX_FILTERED = 50_000
+const FILTERED_FROM = 50_000
 
 export class SwormNames {
   readonly id: string
   readonly slots: LargeMap<Slot> = new LargeMap(HASH_SEED)
   /** Has the names of all slots, and of some earlier ones. */
   #filter: NameFilter | undefined
+  /** Number of names that have gone straight to cold storage. */
+  #arrived = 0
   readonly aliases = new Map<string, Set<Slot>>()
   readonly groups = new Map<string, Set<string>>()
   /** Number of names, by section. */
@@ -41,6 +44,12 @@ export class SwormNames {
     reindex(this.aliases, aliasesBefore, aliasesOf(slot), slot)
   }
 
+  /** The slot of a name. With many names in cold storage most have none, which the filter tells faster than the map. */
+  slot(name: string): Slot | undefined {
+    const isAbsent = this.#arrived >= FILTERED_FROM && this.updatedFilter()?.mayHaveText(name) === false
+    return isAbsent ? undefined : this.slots.get(name)
+  }
+
   add(slot: Slot): void {
     this.slots.set(slot)
     this.#filter?.add(slot.name)
@@ -56,6 +65,7 @@ export class SwormNames {
 
   /** Names of a section went to cold storage as they arrived. */
   arrived(section: SectionId, names: number): void {
+    this.#arrived += names
     change(this.counts, section, names)
     change(this.loads, section, names)
   }

@@ -1,6 +1,8 @@
 import { assert, it } from "@effect/vitest"
 import { seededRandom } from "../../src/protocol/random.ts"
+import { Slot } from "../../src/registry/nameEntries.ts"
 import { NameFilter } from "../../src/registry/nameFilter.ts"
+import { SwormNames } from "../../src/registry/swormNames.ts"
 
 it("a filter of names knows each that was added, and rejects nearly all others", () => {
   const random = seededRandom(1)
@@ -18,4 +20,17 @@ it("a filter of names knows each that was added, and rejects nearly all others",
   assert.isFalse(filter.isFull)
   const others = Array.from({ length: 20_000 }, (_, at) => `name-${at}`)
   assert.isBelow(others.filter(has).length, 1000)
+})
+
+it("a sworm with many names in cold storage finds each of its slots, while they come and go", () => {
+  const sworm = new SwormNames("Things")
+  const slots = Array.from({ length: 3000 }, (_, at) => new Slot("Things", `größe ${at}`))
+  for (const [at, slot] of slots.entries()) {
+    if (at === 100) sworm.arrived("1/a", 1e6)
+    assert.isUndefined(sworm.slot(slot.name))
+    sworm.add(slot)
+    assert.strictEqual(sworm.slot(slot.name), slot)
+    if (at % 2 === 1) sworm.slots.delete(slot.name)
+  }
+  for (const [at, slot] of slots.entries()) assert.strictEqual(sworm.slot(slot.name), at % 2 === 0 ? slot : undefined)
 })
