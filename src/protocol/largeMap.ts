@@ -1,7 +1,7 @@
 /**
- * A map of things by their names that never holds the event loop for long. A `Map` copies all its entries when it grows, which takes
- * 80 ms with 500,000 of them, and 350 ms with two million. Here large numbers are divided among many maps, which grow one at
- * a time. The entries are copied there a few at a time, before the first map would grow once more.
+ * A map of things by their names that never holds the event loop for long. A `Map` copies all its entries when it grows, which
+ * takes 80 ms with 500,000 of them, and 350 ms with two million. Here large numbers are divided among many maps, which grow one
+ * at a time. The entries are copied there a few at a time, before the first map would grow once more.
  */
 import { type HasName, NameMap } from "./nameMap.ts"
 

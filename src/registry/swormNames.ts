@@ -10,6 +10,7 @@ import { NameFilter } from "./nameFilter.ts"
 const NONE: ReadonlyArray<string> = []
 /** A filter for this many names is made in a few ms. */
 const MAX_FILTERED = 50_000
+/** From this many names in cold storage on, a look-up asks the filter first. */
 const FILTERED_FROM = 50_000
 
 export class SwormNames {
