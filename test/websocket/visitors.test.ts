@@ -2,7 +2,18 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Logger, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Discovery, Handoff, Membership, NameStore, Process, Registry, Sworm, SwormError, View } from "@sworm/sworm"
+import {
+  Discovery,
+  Handoff,
+  Membership,
+  NameStore,
+  Process,
+  Registry,
+  Sworm,
+  SwormError,
+  Transport,
+  View
+} from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { encodeSwim, encodeSync } from "../../adapters/gossip/frames.ts"
@@ -56,23 +67,22 @@ const run = Effect.fnUntraced(function* <A>(app: Layer.Layer<A, never, Sworm.Bac
     Layer.fresh
   ))
   yield* Context.get(services, Membership.Membership).awaitSynced
-  return { services, log }
+  return { services, log, address: Context.get(services, Transport.Transport).address }
 })
 
 const seeds = (addresses: ReadonlyArray<string>): Discovery.Discovery => Discovery.seeds(addresses)
 
-let ports = 0
-const port = (): string => `127.0.0.1:${24_700 + ports++}`
+const ANY_PORT = "127.0.0.1:0"
 
 /** Two members with a counter in each sworm. */
 const cluster = Effect.gen(function* () {
-  const [first, second] = [port(), port()]
-  const common: Options = { secret: "the members'", visitors, discovery: seeds([first, second]) }
-  const a = yield* run(Hosting, { ...common, id: "a", listen: first })
-  const b = yield* run(Hosting, { ...common, id: "b", listen: second })
+  const member: Options = { secret: "the members'", visitors, listen: ANY_PORT }
+  const a = yield* run(Hosting, { ...member, id: "a" })
+  const common: Options = { ...member, discovery: seeds([a.address]) }
+  const b = yield* run(Hosting, { ...common, id: "b" })
   yield* Context.get(a.services, Open).register("count", Counter, {})
   yield* Context.get(a.services, Hidden).register("secret", Counter, {})
-  return { a, b, first, second, common }
+  return { a, b, first: a.address, common }
 })
 
 const idsOf = (services: Context.Context<Membership.Membership>): Effect.Effect<ReadonlyArray<string>> =>
@@ -119,7 +129,7 @@ describe("a visitor", () => {
 
       assert.deepStrictEqual(yield* idsOf(a.services), ["a", "b"])
       assert.deepStrictEqual(yield* idsOf(shop.services), ["a", "b"])
-      const c = yield* run(Hosting, { ...common, id: "c", listen: port() })
+      const c = yield* run(Hosting, { ...common, id: "c" })
       yield* waitUntil("it hears of a third", Effect.map(idsOf(shop.services), (ids) => ids.includes("c")))
       yield* Context.get(c.services, Membership.Membership).leave
       yield* waitUntil("and that it has left", Effect.map(idsOf(shop.services), (ids) => !ids.includes("c")))
@@ -131,17 +141,16 @@ describe("a visitor", () => {
       const Room = Process.make("Room", { protocol: [Rpc.make("Enter")], idleTimeout: "50 millis" })
       class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], names: "durable" }) {}
       const RoomLayer = Rooms.toLayer(Room, { init: () => Effect.void, handlers: { Enter: () => Effect.void } })
-      const first = port()
       const member = yield* run(Layer.provide(Rooms.layer, RoomLayer), {
         id: "a",
-        listen: first,
+        listen: ANY_PORT,
         secret: "the members'",
         visitors
       })
       const rooms = Context.get(member.services, Rooms)
       yield* rooms.register("kitchen", Room, {})
       yield* waitUntil("it is asleep", Effect.map(rooms.count(), (count) => count === 0))
-      const visitor = { id: "web", visitor: true, secret: "the caller's", discovery: seeds([first]) }
+      const visitor = { id: "web", visitor: true, secret: "the caller's", discovery: seeds([member.address]) }
       const visiting = Context.get((yield* run(Rooms.layerClient, visitor)).services, Rooms)
       assert.deepStrictEqual((yield* Stream.runCollect(visiting.stored())).map(({ name }) => name), ["kitchen"])
       assert.strictEqual((yield* visiting.explain("kitchen")).status, "passive")
@@ -163,7 +172,7 @@ describe("a visitor", () => {
         ),
         Own.layer.pipe(
           Layer.provide(Own.toLayer(Counter, implementation)),
-          Layer.provide(joined({ secret: "its own", cluster: "own", listen: port() }))
+          Layer.provide(joined({ secret: "its own", cluster: "own", listen: ANY_PORT }))
         )
       ))
       const own = Context.get(both, Own)
