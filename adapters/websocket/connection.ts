@@ -15,7 +15,7 @@ const HEADER = 5
 /** Maximum size of a batch: a longer one would delay frames that are queued meanwhile. */
 export const BATCH_BYTES = 256 * 1024
 
-/** One pool for all nodes of a program. */
+/** The pool of buffers is shared by all nodes of a program. */
 const lent = new LentFrames(HEADER)
 
 export const lend = (bytes: number): Uint8Array | undefined => lent.lend(bytes)
