@@ -36,13 +36,17 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     id: "latest-failure-only",
     what: "of two linked processes that fail at the same time, the others follow the one whose clock is ahead",
     rule: "links",
-    edits: edit(
-      "src/protocol/claimExtras.ts",
-      "(isValid ? answers.stamps.get(other) : undefined)",
-      "undefined"
-    ),
+    edits: edit("src/protocol/claimExtras.ts", "isCurrent ? stamp :", "isCurrent ? link.answered :"),
     seeds: [],
     test: ["test/protocol/claimExtras.test.ts", "restarts for each failure that it learns of"]
+  },
+  {
+    id: "late-link-followed-again",
+    what: "a process that is linked late, after an unlink, restarts again for a failure that it has followed",
+    rule: "links",
+    edits: edit("src/protocol/claimExtras.ts", ": Math.max(stamp, link.answered)", ": link.answered"),
+    seeds: [],
+    test: ["test/protocol/claimExtras.test.ts", "follows no failure again under an older link"]
   },
   {
     id: "declared-as-failure",

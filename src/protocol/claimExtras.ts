@@ -115,9 +115,11 @@ export interface AnsweredFailures {
 }
 
 const answeredOf = (link: Link, answers: AnsweredFailures | undefined, other: string): number => {
-  const isValid = answers !== undefined && answers.link.answered === link.answered &&
-    answers.link.strategy === link.strategy && isSameLink(answers.link, link)
-  return (isValid ? answers.stamps.get(other) : undefined) ?? link.answered
+  const stamp = answers?.stamps.get(other)
+  if (answers === undefined || stamp === undefined || !isSameLink(answers.link, link)) return link.answered
+  const isCurrent = answers.link.answered === link.answered && answers.link.strategy === link.strategy
+  // a link that arrives late, after an `unlink`, can be older than failures that the process has followed
+  return isCurrent ? stamp : Math.max(stamp, link.answered)
 }
 
 /**

@@ -277,6 +277,18 @@ describe("mustFollow", () => {
     })
   })
 
+  it("follows no failure again under an older link, which arrives after an unlink", () => {
+    const failedAt = (b: number) => (name: string): number => name === "b" ? b : 0
+    const followed = answerAll("a", link(names, 10), failedAt(90), undefined, undefined)
+    const late = link(names, 50)
+    assert.isFalse(mustFollow("a", late, failedAt(90), followed))
+    assert.isTrue(mustFollow("a", late, failedAt(91), followed))
+    assert.isFalse(
+      mustFollow("a", late, failedAt(90), answeredWith(late, stampsOf(late, followed)!)),
+      "nor after a move"
+    )
+  })
+
   // ---- many processes, each with its own clock, and late and unordered knowledge of the others
 
   interface Linked {

@@ -395,6 +395,29 @@ export const regressions: ReadonlyArray<Plan & { readonly what: string }> = [
     ...plan(7, 5, [...failingTogether(13_270), move(13_239, "n5", "Cells", "hen", "n3")].sort(byTime))
   },
   {
+    what: "a link that arrived after an unlink made a process restart again for a failure that it had followed",
+    ...plan(2, 5, [
+      ...start(227, "n2"),
+      ...start(550, "n3"),
+      ...start(600, "n4"),
+      ...start(683, "n5"),
+      ...start(1324, "n1"),
+      fault(3799, {
+        _tag: "Weather",
+        weather: { delay: { minMs: 0.2, maxMs: 250 }, loss: 0, duplication: 0, reordering: 0 }
+      }),
+      register(6209, "n5", "Cells", "hen"),
+      register(6209, "n4", "Cells", "kite"),
+      register(6209, "n5", "Cells", "ibis"),
+      link(6501, "n1", "Cells", "hen", "kite", "ibis"),
+      on(12_577, "Hold", "n5"),
+      link(13_938, "n3", "Cells", "hen", "kite", "ibis"),
+      move(14_228, "n2", "Cells", "ibis", "n5"),
+      ask(14_472, "n2", { _tag: "Unlink", sworm: "Cells", name: "ibis" }),
+      on(17_577, "Release", "n5")
+    ])
+  },
+  {
     what: "with a quorum, the next copy began below the epochs of restarts on the side of a split that had to stop",
     ...plan(2182, 5, [
       ...start(275, "n3"),
