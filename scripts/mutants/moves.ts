@@ -17,6 +17,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/services/registration/acknowledgedIsKept.test.ts", "[H7]"]
   },
   {
+    id: "leave-without-timers",
+    what: "a node leaves in a scope that is closing, where no timer runs",
+    rule: "R6",
+    edits: edit("src/services/engine.ts", "Scope.fork(yield* Effect.scope)", "Effect.scope"),
+    seeds: [],
+    test: ["test/services/handoff/leaving.test.ts", "ends at once if many changes of another node arrive meanwhile"]
+  },
+  {
     id: "prepared-never-goes-live",
     what: "a prepared copy whose source is gone waits for its commit for ever",
     rule: "R6",

@@ -21,7 +21,7 @@
  * Faults take the same way: if a node dies, or a partition heals, the members or the claims change, and the reconciler looks
  * at the names that this affects. The backend is gossip, or an external store, which then also decides who has a name.
  */
-import { Clock, Effect, Option, Random, type Scope } from "effect"
+import { Clock, Effect, Option, Random, Scope } from "effect"
 import * as Dispatching from "../calls/dispatch.ts"
 import type { Move } from "../Handoff.ts"
 import { Node } from "../Node.ts"
@@ -111,9 +111,25 @@ export interface Engine {
   readonly leave: Effect.Effect<void>
 }
 
+type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
+
+/** Starts an engine, which leaves the cluster when the scope closes. */
 export const makeEngine = Effect.fnUntraced(function* <E, R>(
   given: EngineOptions,
-  makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
+  makeBackend: MakeBackend<E, R>
+): Effect.fn.Return<Engine, E, R | Node | Transport | Scope.Scope> {
+  // The parts have a scope of their own, which closes after the leave. A closing scope starts no fiber, and the leave needs
+  // timers, retries and the handlers of requests.
+  const partsScope = yield* Scope.fork(yield* Effect.scope)
+  const engine = yield* Effect.provideService(makeParts(given, makeBackend), Scope.Scope, partsScope)
+  yield* Effect.addFinalizer(() => engine.leave)
+  if (!engine.core.parts.isVisitor) yield* Effect.forkScoped(engine.recorder.run)
+  return engine
+})
+
+const makeParts = Effect.fnUntraced(function* <E, R>(
+  given: EngineOptions,
+  makeBackend: MakeBackend<E, R>
 ): Effect.fn.Return<Engine, E, R | Node | Transport | Scope.Scope> {
   // copied, since its boot may rise (R15) while other backends of the program keep theirs
   const node = { ...yield* Node }
@@ -358,10 +374,8 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   if (memory.isWatched) yield* Effect.forkScoped(memory.watch)
   yield* backend.begin
   const leave = makeLeave(core, redistribution.giveAway, keeper)
-  yield* Effect.addFinalizer(() => leave)
   const draining = new Draining(core, mover)
   const recorder = new Recorder(core)
-  if (!isVisitor) yield* Effect.forkScoped(recorder.run)
   const { givenUps } = owned
   const { takeovers } = reconciler
   return {

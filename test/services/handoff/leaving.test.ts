@@ -74,6 +74,20 @@ describe("a node that leaves", () => {
     assert.isBelow(town.nowMs - since, 20_000)
   })
 
+  it("ends at once if many changes of another node arrive meanwhile", { timeout: TIMEOUT_MS }, async () => {
+    const town = new Town(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
+    await town.form("a", "b")
+    // too many for one turn: the node that leaves merges them on a timer, and the acknowledgement of its last write follows them
+    const many = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}@b`, args: { start: 0 } }))
+    town.world.hold("a", true)
+    town.begin("b", (things) => things.registerAll(Thing, many))
+    await town.until("b has started its share", () => town.names("b").length > 256)
+    town.world.hold("a", false)
+    const since = town.nowMs
+    await town.leave("a")
+    assert.isBelow(town.nowMs - since, 1000)
+  })
+
   it("hands over first what exists nowhere else", { timeout: TIMEOUT_MS }, async () => {
     const order: Array<string> = []
     const town = new Town({ service: Boxes, layer: boxesOf(order) })
