@@ -1,13 +1,15 @@
 /**
- * Writes figures of the stored run, `bench/results/reference.jsonl`, into the docs: `node bench/quote.ts`. A test
- * compares the two.
+ * Writes figures of the stored runs, `reference.jsonl` and `busy.jsonl` in `bench/results`, into the docs:
+ * `node bench/quote.ts`. A test compares the two.
  */
 import { readFileSync, writeFileSync } from "node:fs"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
 import { runtimeNames } from "../scripts/runtimes.ts"
 import { readRun } from "./compare.ts"
+import { goalOf, goals, goalText } from "./goals.ts"
 import type { Line } from "./measure.ts"
+import { summaries, type Summary } from "./table.ts"
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
 
@@ -41,7 +43,7 @@ export const timesAsFast = ({ ratio, unit }: Line): string | undefined => {
   return times >= 10 ? times.toFixed(0) : times.toPrecision(2)
 }
 
-/** Figures that the README quotes; `docs/performance.md` has all. */
+/** Figures whose ratios the README quotes; `docs/performance.md` has all. */
 const headlines: ReadonlyArray<string> = [
   "call.local",
   "call.remote.effect-cluster",
@@ -49,35 +51,93 @@ const headlines: ReadonlyArray<string> = [
   "call.remote.100"
 ]
 
-/** The table, in Markdown. */
-const quote = (
-  lines: ReadonlyArray<Line>,
-  { date, machine, versions }: About,
-  rows: typeof quoted
-): string => {
-  const row = ([id, what, beside]: typeof quoted[number]): string => {
-    const cells = runtimeNames.map((runtime) => {
-      const line = lines.find((one) => one.id === id && one.runtime === runtime)
-      return line === undefined ? "" : timesAsFast(line) ?? ""
-    })
-    return `| ${[what, beside, ...cells].join(" | ")} |`
-  }
-  return [
+/** Figures whose values the README quotes. */
+const headlineValues: ReadonlyArray<readonly [id: string, what: string]> = [
+  ["lookup.10k", "look-ups among 10,000 names"],
+  ["start.local", "processes started on one node"],
+  ["start.cluster", "processes started on three nodes"],
+  ["failover.1k", "one of three nodes is killed: until 1,000 names answer again"],
+  ["handoff.leave10k", "one of three nodes leaves: until 10,000 names answer, with their states"],
+  ["memory.million", "a node with a million processes"]
+]
+
+const tableRow = (cells: ReadonlyArray<string>): string => `| ${cells.join(" | ")} |`
+
+const RUNTIME_TITLES = runtimeNames.map((name) => name[0]!.toUpperCase() + name.slice(1))
+const RUNTIME_ALIGNMENTS = runtimeNames.map(() => "---:")
+
+/** A cell for each runtime, empty where the figure was not measured. */
+const cellsOf = (lines: ReadonlyArray<Line>, id: string, show: (line: Line) => string | undefined): Array<string> =>
+  runtimeNames.map((runtime) => {
+    const line = lines.find((one) => one.id === id && one.runtime === runtime)
+    return line === undefined ? "" : show(line) ?? ""
+  })
+
+const ratioTable = (lines: ReadonlyArray<Line>, { date, machine, versions }: About, rows: typeof quoted): string =>
+  [
     `How many times as fast Sworm is as the system beside it, in the same run of \`npm run bench\` (${date}, ${machine}, ${versions}):`,
     "",
-    `| | beside | ${runtimeNames.map((name) => name[0]!.toUpperCase() + name.slice(1)).join(" | ")} |`,
-    `| --- | --- |${runtimeNames.map(() => " ---: |").join("")}`,
-    ...rows.map(row)
+    `| | beside | ${RUNTIME_TITLES.join(" | ")} |`,
+    tableRow(["---", "---", ...RUNTIME_ALIGNMENTS]),
+    ...rows.map(([id, what, beside]) => tableRow([what, beside, ...cellsOf(lines, id, timesAsFast)]))
+  ].join("\n")
+
+/** Formats a value with two significant digits, since runs differ in the second one. */
+const rounded = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 2 })
+
+const amount = (value: number, unit: Line["unit"]): string =>
+  unit === "ops/s" ? `${rounded(value)}/s` : `${rounded(value)} ${unit === "us" ? "µs" : unit}`
+
+/** A value, with its ratio if the goal is one. */
+export const valueText = (line: Line): string => {
+  const text = amount(line.value, line.unit)
+  return goalOf(line)?.of === "ratio" && line.ratio !== undefined ? `${text} (${rounded(line.ratio)} ×)` : text
+}
+
+/** All yardsticks that were measured in the rounds of a line. */
+export const besideText = (lines: ReadonlyArray<Line>, { id, runtime, unit }: Line): string =>
+  lines.flatMap((line) => {
+    const { yardstick, yardstickValue } = line
+    const isBeside = line.runtime === runtime && (line.id === id || line.id === `${id}.${yardstick}`)
+    return isBeside && yardstickValue !== undefined ? [`${yardstick}: ${amount(yardstickValue, unit)}`] : []
+  }).join("; ")
+
+/** The best runtime's value of a figure. */
+const bestText = (lines: ReadonlyArray<Line>, id: string): string =>
+  summaries(lines.filter((line) => line.id === id)).map(({ best }) => valueText(best)).join()
+
+const headlineTable = (quiet: ReadonlyArray<Line>, busy: ReadonlyArray<Line>): string =>
+  [
+    "| on the best runtime | quiet host | busy host |",
+    "| --- | ---: | ---: |",
+    ...headlineValues.map(([id, what]) => tableRow([what, bestText(quiet, id), bestText(busy, id)]))
+  ].join("\n")
+
+const goalTable = (quiet: ReadonlyArray<Line>, busy: ReadonlyArray<Line>): string => {
+  const row = ({ best }: Summary): string => {
+    const { id } = best
+    const cells = [bestText(quiet, id), ...cellsOf(busy, id, valueText), besideText(busy, best)]
+    return tableRow([`\`${id}\``, goalText(goals[id]!), ...cells])
+  }
+  const onBusyHost = RUNTIME_TITLES.map((title) => `busy host: ${title}`)
+  return [
+    tableRow(["figure", "goal", "quiet host: best runtime", ...onBusyHost, "beside the best of these"]),
+    tableRow(["---", "---", "---:", ...RUNTIME_ALIGNMENTS, "---"]),
+    ...summaries(busy.filter(({ id }) => id in goals)).map(row)
   ].join("\n")
 }
 
+const stored = (file: string): string => readFileSync(at(`bench/results/${file}`), "utf8")
+
 /** The pages that quote figures, and the text between their marks. */
 export const readQuotes = (): Readonly<Record<string, string>> => {
-  const lines = readRun(readFileSync(at("bench/results/reference.jsonl"), "utf8"))
-  const about = JSON.parse(readFileSync(at("bench/results/reference.json"), "utf8")) as About
+  const quiet = readRun(stored("reference.jsonl"))
+  const busy = readRun(stored("busy.jsonl"))
+  const about = JSON.parse(stored("reference.json")) as About
+  const headlineRatios = quoted.filter(([id]) => headlines.includes(id))
   return {
-    "README.md": quote(lines, about, quoted.filter(([id]) => headlines.includes(id))),
-    "docs/performance.md": quote(lines, about, quoted)
+    "README.md": `${ratioTable(quiet, about, headlineRatios)}\n\n${headlineTable(quiet, busy)}`,
+    "docs/performance.md": `${ratioTable(quiet, about, quoted)}\n\n${goalTable(quiet, busy)}`
   }
 }
 

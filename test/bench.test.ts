@@ -6,7 +6,7 @@ import { compare, readRun, worse } from "../bench/compare.ts"
 import { families } from "../bench/families.ts"
 import { goalOf, goals, verdictOf } from "../bench/goals.ts"
 import { eachWanted, type Line, lineOf, linesOf, median, randomIndexes, readLine, spreadOf } from "../bench/measure.ts"
-import { quotedIn, readQuotes, timesAsFast } from "../bench/quote.ts"
+import { besideText, quotedIn, readQuotes, timesAsFast, valueText } from "../bench/quote.ts"
 import { row, summaries, summaryText } from "../bench/table.ts"
 import { currentRuntimeName } from "../scripts/runtimes.ts"
 
@@ -170,6 +170,21 @@ describe("the docs", () => {
     expect(timesAsFast(line({ unit: "us", ratio: 0.333 }))).toBe("3.0")
     expect(timesAsFast(line({ ratio: 0.214 }))).toBe("0.21")
     expect(timesAsFast(line({ ratio: 0 }))).toBeUndefined()
+  })
+
+  it("round a value, and add the ratio if the goal is one", () => {
+    expect(valueText(line({ value: 1_066_966 }))).toBe("1,100,000/s")
+    expect(valueText(line({ id: "call.remote", unit: "us", value: 153, ratio: 1.68 }))).toBe("150 µs (1.7 ×)")
+  })
+
+  it("name the yardsticks of the same figure and runtime only", () => {
+    const lines = [
+      line(),
+      line({ id: "call.local.nact", yardstick: "nact", yardstickValue: 216 }),
+      line({ id: "call.local.100", yardstickValue: 7 }),
+      line({ runtime: "node", yardstickValue: 8 })
+    ]
+    expect(besideText(lines, line())).toBe("effect-cluster: 100/s; nact: 220/s")
   })
 })
 
