@@ -52,7 +52,8 @@ describe("a node that gets a new lease at once after losing one", () => {
           const ref = Option.getOrUndefined(yield* bells.whereis("bell"))
           return Exit.isSuccess(rung) && ref !== undefined && ref.epoch > epoch ? ref : undefined
         })
-        const next = yield* waitUntil(`it rings again, the ${time}. time`, rings)
+        // below the default limit: a process that continues by mistake is replaced, too, but only after about a minute
+        const next = yield* waitUntil(`it rings again, the ${time}. time`, rings, "30 seconds")
         assert.isAbove(next.epoch, epoch)
         epoch = next.epoch
       }
