@@ -157,7 +157,7 @@ export type CallFailure =
   | "OutcomeUnknown"
   /** The handler died; the process is restarted as its policy says. */
   | "Crashed"
-  /** The process ended before it handled the call. */
+  /** The process ended before it handled the call, or its node has lost the quorum or its lease. */
   | "Stopped"
   /** The process called itself, directly or through other processes. */
   | "Reentrant"

@@ -68,6 +68,8 @@ export interface Envelope {
 // microtask: a long chain would overflow the stack.
 const MAX_DEPTH = 32
 const MAX_CHAIN = 32
+const FENCED =
+  "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
 /** The chain of a message for which no process waits. */
 export const NO_CHAIN: ReadonlyArray<string> = []
 let depth = 0
@@ -229,7 +231,7 @@ export abstract class Mailbox {
   receive(envelope: Envelope): void {
     if (envelope.message.untimed! > 0) envelope.message.untimed!--
     else this.#time(envelope)
-    if (this.guard !== undefined && !this.guard()) return envelope.answer(callError(this, "Stopped", ""))
+    if (this.guard !== undefined && !this.guard()) return envelope.answer(callError(this, "Stopped", FENCED))
     if (envelope.message.isRead === true) {
       if (envelope.message.view !== undefined) return this.show(envelope, envelope.message.view)
       if (this.status === "running" && !this.stopsAfter) return this.#read(envelope)
@@ -513,7 +515,7 @@ export abstract class Mailbox {
       if (this.guard === undefined || this.guard()) {
         if (envelope.message.isRead === true) this.#read(envelope)
         else this.#handle(envelope)
-      } else envelope.answer(callError(this, "Stopped", ""))
+      } else envelope.answer(callError(this, "Stopped", FENCED))
     }
   }
 

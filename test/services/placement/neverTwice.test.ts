@@ -1,6 +1,6 @@
 // PROTOCOL H20: a sworm with a quorum never runs a name twice, also if a node was suspended unnoticed.
 import { assert, it } from "@effect/vitest"
-import { Exit } from "effect"
+import { Effect, Exit } from "effect"
 import { Placement } from "@sworm/sworm"
 import { Town } from "../simulated.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
@@ -48,3 +48,16 @@ it(
   },
   TIMEOUT_MS
 )
+
+it("a call that arrives as the quorum is lost fails with an error that says so", async () => {
+  const app = thingsOf(new Stage(), { placement: Placement.quorum(2, steer) })
+  const town = new Town<Things>(app, { settings: { stopWithin: "400 millis" } })
+  await town.form("a", "b")
+  await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+  town.world.network.partition(["a"], ["b"])
+  const error = await town.get(
+    "a",
+    (things) => Effect.flip(Effect.forever(Effect.delay(things.client(Thing, "one@a").Get(), "1 millis")))
+  )
+  assert.include(error.message, "(Stopped): its node has lost the quorum")
+}, TIMEOUT_MS)
