@@ -8,6 +8,9 @@ import { Conformance, VirtualNetwork } from "@sworm/sworm/testing"
 const caseTimeout_ms = 240_000
 const MAX_LINES = 200
 
+/** Cases run concurrently on one event loop and stall each other. A stall longer than this costs a node its quorum. */
+export const stopWithin = "5 seconds"
+
 const variables = (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env ?? {}
 
 /** Slow cases run when SWORM_SLOW is set. */
@@ -79,6 +82,7 @@ export const memoryHarness = (
       Layer.build(
         Memory.layerNode({
           formDelay: seeds.length === 0 ? 0 : "200 millis",
+          stopWithin,
           ...options,
           id,
           seeds: seeds.map((seed) => seed.id)

@@ -5,7 +5,7 @@ import * as Gossip from "@sworm/sworm/gossip"
 import type { Conformance } from "@sworm/sworm/testing"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { currentRuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
-import { conformance } from "./suite.ts"
+import { conformance, stopWithin } from "./suite.ts"
 
 const addressOf = ({ services }: Conformance.BackendNode) =>
   Effect.map(Context.get(services, Membership.Membership).self, ({ address }) => address)
@@ -25,7 +25,11 @@ const start: Conformance.Harness["start"] = ({ id, seeds }) =>
       })),
       sockets
     )
-    const gossip = Gossip.layer({ formDelay: seeds.length === 0 ? 0 : "200 millis", shutdownTimeout: "5 seconds" })
+    const gossip = Gossip.layer({
+      formDelay: seeds.length === 0 ? 0 : "200 millis",
+      shutdownTimeout: "5 seconds",
+      stopWithin
+    })
     const services = yield* Layer.build(Layer.fresh(gossip).pipe(Layer.provide(Layer.succeedContext(transport))))
     return { id, services, kill: Scope.close(sockets, Exit.void) }
   })
