@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { SwormError } from "@sworm/sworm"
 import type { Checker } from "./checkers/checker.ts"
+import { guarded } from "./checkers/guarded.ts"
 import { leases } from "./checkers/leases.ts"
 import { links } from "./checkers/links.ts"
 import { open } from "./checkers/open.ts"
@@ -44,6 +45,30 @@ describe("the checker of the surviving copy", () => {
   it("requires the copy with the higher epoch", () => {
     assert.strictEqual(found(settledOf(3, 2)), 0)
     assert.strictEqual(found(settledOf(2, 3)), 1)
+  })
+})
+
+describe("the checker of guarded names", () => {
+  /** Of five nodes, n4 handles a message at epoch 3, and n1 a later one at epoch 2; these nodes end at this time. */
+  const fallen = (atMs: number, ...ended: ReadonlyArray<string>): number => {
+    const oracle = new Oracle(5)
+    oracle.ticks.push({ name: "ant", node: "n4", epoch: 3, atMs: 100 }, {
+      name: "ant",
+      node: "n1",
+      epoch: 2,
+      atMs: 300
+    })
+    for (const node of ended) oracle.loses(node, atMs)
+    return foundBy(guarded, oracle)
+  }
+
+  it("accepts a lower epoch only if the earlier copy was lost in between, together with a quorum", () => {
+    assert.strictEqual(fallen(200, "n2", "n4", "n5"), 0)
+    assert.strictEqual(fallen(200), 1)
+    assert.strictEqual(fallen(200, "n4", "n5", "n4"), 1)
+    assert.strictEqual(fallen(200, "n2", "n3", "n5"), 1)
+    assert.strictEqual(fallen(50, "n2", "n4", "n5"), 1)
+    assert.strictEqual(fallen(400, "n2", "n4", "n5"), 1)
   })
 })
 

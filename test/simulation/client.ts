@@ -1,6 +1,6 @@
 /** Executes the operations of clients, and checks their immediate results. */
 import { Cause, Effect, Exit, Option, Stream } from "effect"
-import { Handoff, Membership } from "@sworm/sworm"
+import { Handoff, Membership, type SwormError } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
 import { others } from "./expected.ts"
 import { performExtra } from "./extras.ts"
@@ -26,6 +26,13 @@ const findsOwn = (client: Client, oracle: Oracle, asked: Asked) =>
     oracle.violation(`read-your-writes: "${name}" was ${what} at "${node.id}", which still thinks otherwise`)
   })
 
+/** Like `findsOwn`, unless the process's node has died before `register` returned: the name then awaits its failover. */
+const findsRegistered = (client: Client, oracle: Oracle, asked: Asked, { node }: SwormError.ProcessRef) =>
+  Effect.gen(function* () {
+    const members = yield* (yield* Membership.Membership).members
+    if (members.some(({ id, status }) => id === node && status !== "dead")) yield* findsOwn(client, oracle, asked)
+  })
+
 const perform = (operation: Exclude<Operation, Together>, oracle: Oracle, asked: Asked) =>
   Effect.gen(function* () {
     const client = yield* sworm(operation.sworm)
@@ -34,7 +41,7 @@ const perform = (operation: Exclude<Operation, Together>, oracle: Oracle, asked:
     switch (operation._tag) {
       case "Register": {
         const ref = yield* client.register(name, type, { asked: asked.id }, { metadata: asked.id })
-        yield* findsOwn(client, oracle, asked)
+        yield* findsRegistered(client, oracle, asked, ref)
         return ref.epoch
       }
       case "Unregister": {
@@ -131,11 +138,8 @@ const performTogether = (does: Together["does"], all: ReadonlyArray<Asked>, orac
     if (does === "Register") {
       const wanted = all.map(({ id, operation: { name } }) => ({ name, args: { asked: id }, metadata: id }))
       const outcomes = yield* client.registerAll(typeOf(id), wanted)
-      const members = yield* (yield* Membership.Membership).members
-      const isGone = (node: string): boolean => members.every(({ id, status }) => id !== node || status === "dead")
       for (const [i, { exit }] of outcomes.entries()) {
-        // the node of one may die while another name takes its time
-        if (Exit.isSuccess(exit) && !isGone(exit.value.node)) yield* findsOwn(client, oracle, all[i]!)
+        if (Exit.isSuccess(exit)) yield* findsRegistered(client, oracle, all[i]!, exit.value)
       }
       return outcomes.map(({ exit }) => Exit.map(exit, ({ epoch }) => epoch))
     }

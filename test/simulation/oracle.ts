@@ -41,6 +41,9 @@ export interface Execution {
   readonly history: ReadonlyArray<number>
 }
 
+/** A message that a process with a quorum has handled. */
+export type Tick = Pick<Execution, "name" | "node" | "epoch" | "atMs">
+
 /** A message that a client has cast, and when its node sent it: between two moments of the oracle. */
 export interface Cast {
   /** The run of the node. */
@@ -135,7 +138,7 @@ export class Oracle {
   readonly copies: Array<Copy> = []
   readonly executions: Array<Execution> = []
   /** Messages handled by processes with a quorum, in the order of events. */
-  readonly ticks: Array<Pick<Execution, "name" | "node" | "epoch" | "atMs">> = []
+  readonly ticks: Array<Tick> = []
   readonly asked: Array<Asked> = []
   /** Messages whose calls have succeeded. */
   readonly answered = new Set<number>()

@@ -430,5 +430,19 @@ export const regressions: ReadonlyArray<Plan & { readonly what: string }> = [
       ask(14_243, "n2", { _tag: "Crash", sworm: "Guarded", name: "ibis" }),
       fault(23_832, { _tag: "Heal" })
     ])
+  },
+  {
+    what: "a name whose node died before `register` returned awaited its failover, which counted as a stale read",
+    ...plan(5_005_108, 5, [
+      ...start(14, "n5"),
+      ...start(107, "n1"),
+      ...start(135, "n3"),
+      ...start(460, "n4"),
+      cut(3311, "n5", "n4"),
+      register(3489, "n4", "Cells", "dog"),
+      cut(11_029, "n1", "n3"),
+      on(13_216, "Crash", "n5"),
+      on(22_131, "Start", "n5")
+    ])
   }
 ]
