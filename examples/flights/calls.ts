@@ -65,5 +65,5 @@ export class Calls {
 }
 
 /** The call may have been executed. */
-const isUnknown = (error: unknown): boolean =>
+export const isUnknown = (error: unknown): boolean =>
   error instanceof SwormError.CallError && (error.reason === "OutcomeUnknown" || error.reason === "Timeout")

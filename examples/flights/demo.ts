@@ -14,11 +14,12 @@ import * as Gossip from "@sworm/sworm/gossip"
 import * as Observe from "@sworm/sworm/observe"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { findRuntimes, type Runtime, type RuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
-import { Calls } from "./calls.ts"
+import { Calls, isUnknown } from "./calls.ts"
 import { type Child, ChildFailed, start } from "./children.ts"
 import { type Progress, show } from "./display.ts"
 import { Airport, Flights, nothing, Route, SNAPSHOT_VARIABLE, type Totals } from "./flights.ts"
 import { type FlightRecord, readRecords, recount, routeOf } from "./records.ts"
+import { gossipTimeouts, transportTimeouts } from "./timeouts.ts"
 
 const { values: flags } = parseArgs({
   options: {
@@ -92,8 +93,9 @@ const runDemo = Effect.gen(function* () {
   )
   const children: Array<Child> = [first, ...others]
   const driver = Flights.layerClient.pipe(
-    Layer.provideMerge(Gossip.layer()),
+    Layer.provideMerge(Gossip.layer(gossipTimeouts)),
     Layer.provide(WebSocketTransport.layer({
+      ...transportTimeouts,
       id: "driver",
       listen: "127.0.0.1:0",
       secret,
@@ -181,7 +183,8 @@ const runDemo = Effect.gen(function* () {
     const verdict = { wrongTotals: 0, lostState: 0, notAlive: 0 }
     yield* Effect.forEach(expected, ([name, totals]) => {
       const type = routes.has(name) ? Route : Airport
-      return Effect.map(Effect.exit(flights.client(type, name, patient).Totals()), (exit) => {
+      const read = Effect.retry(flights.client(type, name, patient).Totals(), { times: REPEATS, while: isUnknown })
+      return Effect.map(Effect.exit(read), (exit) => {
         if (Exit.isFailure(exit)) verdict.notAlive++
         else if (!same(exit.value, totals) && ++verdict.wrongTotals <= 3) {
           process.stderr.write(

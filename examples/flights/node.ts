@@ -12,6 +12,7 @@ import { Discovery, Handoff, Membership } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { AirportLayer, Flights, RouteLayer } from "./flights.ts"
+import { gossipTimeouts, transportTimeouts } from "./timeouts.ts"
 
 const { values: flags } = parseArgs({
   options: {
@@ -23,8 +24,8 @@ const { values: flags } = parseArgs({
   }
 })
 
-// on a busy machine, handing off all processes takes longer than the default
-const backend = Gossip.layer({ shutdownTimeout: "25 seconds" }).pipe(Layer.provideMerge(WebSocketTransport.layer({
+const backend = Gossip.layer(gossipTimeouts).pipe(Layer.provideMerge(WebSocketTransport.layer({
+  ...transportTimeouts,
   id: flags.id,
   listen: flags.listen,
   secret: flags.secret ?? process.env["SWORM_SECRET"],

@@ -61,6 +61,9 @@ const resultOf = (demo: Demo): Record<string, unknown> => {
   return JSON.parse(lines[0]!)
 }
 
+/** The result and the log, without the lines of progress. */
+const reportOf = (demo: Demo): string => demo.stdout() + demo.stderr().replace(/^[█░].*\n/gm, "")
+
 /** The three nodes of the demo. */
 const nodesOf = (demo: Demo) =>
   waitUntil("the demo has started its three nodes", () => {
@@ -76,7 +79,7 @@ describe(`the demo ${where}`, () => {
         const demo = yield* startDemo("--json")
         const { code } = yield* endOf(demo)
         const { moved, seconds, ...rest } = resultOf(demo)
-        assert.strictEqual(code, 0, demo.stderr())
+        assert.strictEqual(code, 0, reportOf(demo))
         assert.deepStrictEqual(Object.keys(resultOf(demo)), [
           "records",
           "processes",
@@ -113,7 +116,7 @@ describe(`the demo ${where}`, () => {
         const { moved, perSecond, processes, repeatedCalls, seconds, snapshotBytes, snapshots, ...rest } = resultOf(
           demo
         )
-        assert.strictEqual(code, 0, demo.stderr())
+        assert.strictEqual(code, 0, reportOf(demo))
         assert.deepStrictEqual(rest, {
           records,
           nodes: 3,
