@@ -373,8 +373,8 @@ export interface Implementation<
   /**
    * Merges two states after a split: `mine` belongs to the copy that stays, `theirs` to the one that ends. By default
    * the state with the longer unbroken life is kept, so that a copy restarted from its args never replaces the real
-   * state. With snapshots, the same change can arrive twice, through a third copy that was lost: a union is safe then,
-   * a sum is not.
+   * state; of two that continue an `"eachCall"` snapshot, the changed one is kept if the other is unchanged. With
+   * snapshots, the same change can arrive twice, through a third copy that was lost: a union is safe then, a sum is not.
    */
   readonly resolveConflict?: ((mine: State, theirs: State, context: ConflictContext) => State) | undefined
   /** Runs before the process's scope closes. */

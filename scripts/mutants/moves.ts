@@ -299,13 +299,27 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H6",
     edits: edit(
       "src/snapshots/mergeStates.ts",
-      "return theirs.continuity < mine.continuity ? theirs : mine",
-      "return theirs.continuity > mine.continuity ? theirs : mine"
+      "isBehind : theirs.continuity < mine.continuity",
+      "isBehind : theirs.continuity > mine.continuity"
     ),
     test: [
       "test/services/supervision/split.test.ts",
       "[D1] leaves one copy of each name, the one that has existed for longer"
     ]
+  },
+  {
+    id: "no-fast-forward",
+    what: "within one lineage, a copy that has changed nothing replaces one with acknowledged changes",
+    rule: "R7",
+    edits: edit("src/snapshots/mergeStates.ts", "mine.continuity ? isBehind :", "mine.continuity ? false :"),
+    test: ["test/services/snapshots/fastForward.test.ts", "if the other side has only read it"]
+  },
+  {
+    id: "fast-forward-over-changes",
+    what: "a copy counts as behind another one, though it has acknowledged changes of its own",
+    rule: "R7",
+    edits: edit("src/process/takeSnapshots.ts", "if (isChanged) this.#changedAt = this.#lastId", ""),
+    test: ["test/services/snapshots/fastForward.test.ts", "has the changes of the other side"]
   },
   {
     id: "groups-not-merged",

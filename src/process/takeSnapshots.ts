@@ -19,10 +19,9 @@
  */
 import { Cause, Effect, Exit, type Fiber, type Ref, Semaphore } from "effect"
 import type { MovedCall } from "../protocol/calls.ts"
-import type { Claim } from "../protocol/claims.ts"
 import { textOf } from "../protocol/failures.ts"
 import type { ClaimId, SectionId } from "../protocol/ids.ts"
-import { afterAll, type SnapshotId } from "../protocol/snapshots.ts"
+import { afterCopy, areAllIn, type CopyHistory, isIn, type SnapshotId } from "../protocol/snapshots.ts"
 import type { HostedType, SnapshotPlan } from "../Hosted.ts"
 import { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
@@ -101,6 +100,8 @@ export class ProcessSnapshots {
   /** When `#last` was taken. */
   #lastMs = 0
   #lastId: SnapshotId | undefined
+  /** The first snapshot with the state of `#last`; `undefined` while that is the state with which the process started. */
+  #changedAt: SnapshotId | undefined
   /** Whether the present replicas have `#last`, under the present epoch of the process. */
   #isCurrent = false
   /** Number of calls of `expire`. If it changes while a snapshot is being sent, that snapshot is not current either. */
@@ -199,9 +200,17 @@ export class ProcessSnapshots {
   }
 
   /** Records that the state of another copy, and all that it included, was merged into this one. */
-  follow(holder: SectionId, { epoch, extras, merged }: Pick<Claim, "epoch" | "extras" | "merged">): void {
-    const before = [...this.#after, ...extras?.replicas?.after ?? [], ...merged]
-    this.#after = afterAll(before, [{ holder, epoch, seq: Infinity }])
+  follow(holder: SectionId, claim: CopyHistory): void {
+    this.#after = afterCopy(this.#after, holder, claim)
+  }
+
+  /**
+   * Whether a state with the list `after` includes every change that this copy, held by `holder`, has acknowledged. Only
+   * `"eachCall"` tracks that.
+   */
+  isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
+    if (!this.isEachCall || !areAllIn(after, this.#after)) return false
+    return this.#changedAt === undefined || isIn(after, { ...this.#changedAt, holder })
   }
 
   /** The state from which the process restarts after a crash, decoded, with its age. */
@@ -270,7 +279,8 @@ export class ProcessSnapshots {
     answered: ReadonlyArray<MovedCall>
   ): Effect.Effect<StorageOutcome> {
     if (number < this.#lastTaken) return Effect.succeed("kept")
-    if (this.#isCurrent && this.#last !== undefined && equal(state, this.#last)) {
+    const isChanged = this.#last === undefined || !equal(state, this.#last)
+    if (this.#isCurrent && !isChanged) {
       this.#lastTaken = number
       return Effect.succeed("kept")
     }
@@ -286,6 +296,7 @@ export class ProcessSnapshots {
       this.#lastTaken = number
       this.#lastMs = takenMs
       this.#lastId = { epoch, seq: taken.seq }
+      if (isChanged) this.#changedAt = this.#lastId
       this.#isCurrent = this.#process.epoch === epoch && this.#expired === expired
       this.#process.stored()
       return outcome

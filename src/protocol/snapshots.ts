@@ -68,6 +68,10 @@ export const isIn = (after: ReadonlyArray<ClaimId>, { epoch, holder, seq }: Hold
     return gone.epoch === epoch ? gone.seq >= seq : gone.epoch > epoch && (gone.seq > 0 || seq === 0)
   })
 
+/** Whether a state with the list `after` includes all states of another such list. */
+export const areAllIn = (after: ReadonlyArray<ClaimId>, other: ReadonlyArray<ClaimId>): boolean =>
+  other.map(readGone).every((gone) => gone.seq === 0 || isIn(after, gone))
+
 /** Limit of remembered holders: no node keeps anything that is older than the last ones. */
 const MAX_AFTER = 16
 
@@ -88,6 +92,21 @@ export const afterAll = (after: ReadonlyArray<ClaimId>, more: Iterable<HolderSta
   for (const gone of more) note(writeGone(gone), gone)
   return [...latest.values()].slice(-MAX_AFTER)
 }
+
+/** The parts of a claim that say which states its copy includes. */
+export interface CopyHistory {
+  readonly epoch: number
+  readonly merged: ReadonlyArray<ClaimId>
+  readonly extras?: { readonly replicas: Pick<Snapshot, "after"> | undefined } | undefined
+}
+
+/** Adds to a list `after` the state of a live copy, and all that it includes. */
+export const afterCopy = (
+  after: ReadonlyArray<ClaimId>,
+  holder: SectionId,
+  { epoch, extras, merged }: CopyHistory
+): ReadonlyArray<ClaimId> =>
+  afterAll([...after, ...extras?.replicas?.after ?? [], ...merged], [{ holder, epoch, seq: Infinity }])
 
 /** Returns the newest snapshot of each holder, without those whose state another one includes. */
 export const lineages = (found: ReadonlyArray<Snapshot>): ReadonlyArray<Snapshot> => {

@@ -21,9 +21,18 @@ const sideOf = ({ continuity, epoch, section }: Side): ConflictSide => ({
   since: new Date(stampMillis(continuity))
 })
 
+type Lineage = Pick<Side, "continuity">
+
 /**
- * Merges `theirs` into `mine` by the process type's `resolveConflict`. Without one, or if it throws, returns the side
- * with the longer state lineage, `mine` or `theirs` itself.
+ * The default conflict resolution: whether `theirs` replaces `mine`. The older lineage wins. Within one lineage it
+ * fast-forwards if `mine` is behind, which means that `theirs` includes all of its acknowledged changes.
+ */
+export const replaces = (theirs: Lineage, mine: Lineage, isBehind: boolean): boolean =>
+  theirs.continuity === mine.continuity ? isBehind : theirs.continuity < mine.continuity
+
+/**
+ * Merges `theirs` into `mine` by the process type's `resolveConflict`. Without one, or if it throws, returns `mine` or
+ * `theirs` itself, as `replaces` decides.
  */
 export const mergeStates = (
   core: Core,
@@ -31,7 +40,8 @@ export const mergeStates = (
   sworm: string,
   name: string,
   mine: Side,
-  theirs: Side
+  theirs: Side,
+  isBehind = false
 ): Side => {
   const resolve = type.implementation?.resolveConflict
   if (resolve !== undefined) {
@@ -57,5 +67,5 @@ export const mergeStates = (
       )
     }
   }
-  return theirs.continuity < mine.continuity ? theirs : mine
+  return replaces(theirs, mine, isBehind) ? theirs : mine
 }

@@ -30,7 +30,7 @@ import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { applyHandled, decodeHandled } from "../calls/handledMessages.ts"
 import { sectionOf } from "../backend/views.ts"
-import { mergeStates, type Side } from "./mergeStates.ts"
+import { mergeStates, replaces, type Side } from "./mergeStates.ts"
 import { Method } from "../requests/requests.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { isLeft } from "./keptForOthers.ts"
@@ -348,17 +348,14 @@ export class Recall {
 
   /** Returns the lineage of the merged state. */
   #mergeInto(process: LocalProcess, { continuity, epoch }: Claim, others: ReadonlyArray<Snapshot>): number {
-    const { name, sworm, type } = process
-    let side: Side = {
-      section: this.#core.parts.node.section,
-      epoch,
-      continuity,
-      ...stateOf(process)
-    }
+    const { name, snapshots, sworm, type } = process
+    const own: Side = { section: this.#core.parts.node.section, epoch, continuity, ...stateOf(process) }
+    let side = own
     for (const other of others) {
       const theirs = decodeSide(type, other, momentOf(this.#core.parts))
-      if (!isUndecodableSide(theirs)) side = mergeStates(this.#core, type, sworm, name, side, theirs)
-      else if (type.implementation?.resolveConflict !== undefined || other.continuity < side.continuity) {
+      const isBehind = side === own && snapshots?.isIncludedIn(afterAll(other.after, [other]), own.section) === true
+      if (!isUndecodableSide(theirs)) side = mergeStates(this.#core, type, sworm, name, side, theirs, isBehind)
+      else if (type.implementation?.resolveConflict !== undefined || replaces(other, side, isBehind)) {
         const ref = { sworm, name, node: process.node, epoch }
         const detail = `this copy continues without what "${nodeOf(other.holder)}" had: ${theirs.undecodable}`
         this.#core.reports.emit({ _tag: "StateLost", ref, detail })

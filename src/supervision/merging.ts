@@ -7,7 +7,7 @@ import { type Claim, compareClaims, type Held, union } from "../protocol/claims.
 import { mergedExtras } from "../protocol/claimExtras.ts"
 import { claimId, nodeOf, type SectionId } from "../protocol/ids.ts"
 import { KeyedAnswers } from "../protocol/keyedAnswers.ts"
-import { isIn } from "../protocol/snapshots.ts"
+import { afterCopy, isIn } from "../protocol/snapshots.ts"
 import { asArray, asBytes, asCount, asFlag, asText, decodeClaim, optional } from "../protocol/wire.ts"
 import { describe } from "../util/describe.ts"
 import { attempted, isDone, isOver, whenDone } from "../util/done.ts"
@@ -16,7 +16,7 @@ import { answersOf, momentOf, setAnswers } from "../process/keyedCalls.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import { applyHandled, decodeHandled, type Floors, readFloors } from "../calls/handledMessages.ts"
-import { mergeStates } from "../snapshots/mergeStates.ts"
+import { mergeStates, replaces } from "../snapshots/mergeStates.ts"
 import { Method } from "../requests/requests.ts"
 
 export const settled = Metric.counter("sworm_conflicts_settled", {
@@ -80,7 +80,7 @@ export class Merging {
       if (claim.merged.includes(id)) return this.#kept(process)
       if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(NOT_NOW)
       const undecodable = asFlag(withState) && process !== undefined
-        ? this.#whyUndecodable(process, claim, theirs.claim, state)
+        ? this.#whyUndecodable(process, claim, theirs, state)
         : undefined
       const isRaised = process !== undefined && this.#raised.get(process)?.has(theirs.section) === true
       if (undecodable !== undefined && !isRaised) return Exit.succeed([false, 0, undecodable])
@@ -126,11 +126,17 @@ export class Merging {
   }
 
   /** The decoding error of the superseded copy's state, if the merge needs that state. */
-  #whyUndecodable(process: LocalProcess, mine: Claim, theirs: Claim, encoded: unknown): string | undefined {
+  #whyUndecodable(process: LocalProcess, mine: Claim, theirs: Held, encoded: unknown): string | undefined {
     const { state, implementation } = process.type
-    const isNeeded = implementation?.resolveConflict !== undefined || theirs.continuity < mine.continuity
+    const isNeeded = implementation?.resolveConflict !== undefined ||
+      replaces(theirs.claim, mine, this.#isBehind(process, theirs))
     const decoded = isNeeded ? state.decode(encoded) : undefined
     return decoded?._tag === "Failure" ? describe(decoded) : undefined
+  }
+
+  /** Whether the other copy has every change that this one has acknowledged. */
+  #isBehind({ snapshots }: LocalProcess, { claim, section }: Held): boolean {
+    return snapshots?.isIncludedIn(afterCopy([], section, claim), this.#core.parts.node.section) === true
   }
 
   /**
@@ -163,7 +169,7 @@ export class Merging {
     const own = { section, epoch: mine.epoch, continuity: mine.continuity, ...stateOf(process) }
     const { continuity, epoch } = theirs.claim
     const other = { section: theirs.section, epoch, continuity, ...decoded.value, answers }
-    const merged = mergeStates(this.#core, type, sworm, name, own, other)
+    const merged = mergeStates(this.#core, type, sworm, name, own, other, this.#isBehind(process, theirs))
     Effect.runSync(Ref.set(process.state, merged.state))
     setUnknownFields(process, merged.unknownFields)
     setAnswers(process, merged.answers)

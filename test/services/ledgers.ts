@@ -43,17 +43,20 @@ const append = ({ state }: State, op: string): Effect.Effect<number> =>
 export interface LedgerOptions extends Omit<Sworm.SwormOptions<ReadonlyArray<never>>, "processes"> {
   readonly run?: ((self: State) => Effect.Effect<unknown>) | undefined
   readonly resolved?: ((mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => void) | undefined
+  /** `false`: the types have no `resolveConflict`. */
+  readonly merges?: boolean | undefined
 }
 
-const appOf = ({ resolved, run, ...sworm }: LedgerOptions) => {
+const appOf = ({ merges = true, resolved, run, ...sworm }: LedgerOptions) => {
   class Service extends Sworm.Service<Ledgers>()("Ledgers", { ...sworm, processes: [Once, Twice, Often] }) {}
+  const resolveConflict = (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => {
+    resolved?.(mine, theirs)
+    return [...mine, ...theirs.filter((op) => !mine.includes(op))]
+  }
   const implementation = {
     init: () => Effect.succeed([] as ReadonlyArray<string>),
     run,
-    resolveConflict: (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => {
-      resolved?.(mine, theirs)
-      return [...mine, ...theirs.filter((op) => !mine.includes(op))]
-    },
+    resolveConflict: merges ? resolveConflict : undefined,
     handlers: {
       Add: ({ op }: { readonly op: string }, self: State) => append(self, op),
       Slow: ({ millis, op }: { readonly op: string; readonly millis: number }, self: State) =>
