@@ -7,9 +7,12 @@ import process from "node:process"
 import { Memory, Registry } from "@sworm/sworm"
 import { Conformance, VirtualNetwork } from "@sworm/sworm/testing"
 
+/** Cases run concurrently on one event loop and stall each other. A stall longer than `stopWithin` costs a node its quorum. */
+const timeouts = { shutdownTimeout: "5 seconds", stopWithin: "5 seconds" } as const
+
 const harness = Effect.map(VirtualNetwork.make(), (network): Conformance.Harness => ({
   start: ({ id, seeds }) =>
-    Memory.layerNode({ id, seeds: seeds.map((seed) => seed.id), shutdownTimeout: "5 seconds" }).pipe(
+    Memory.layerNode({ id, seeds: seeds.map((seed) => seed.id), ...timeouts }).pipe(
       Layer.provide(Layer.succeed(VirtualNetwork.VirtualNetwork)(network)),
       Layer.fresh,
       Layer.build,
