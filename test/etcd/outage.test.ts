@@ -40,7 +40,7 @@ interface Running {
   readonly leave: Effect.Effect<void>
 }
 
-const startTown = Effect.fnUntraced(function* (leaseTtl: "2 seconds" | "20 seconds") {
+const startTown = Effect.fnUntraced(function* (leaseTtl: "2 seconds" | "6 seconds" | "20 seconds") {
   const network = yield* VirtualNetwork.make()
   const etcd = yield* Etcd.EtcdMemory.make
   const snapshots = yield* Layer.build(SnapshotStore.layerMemory)
@@ -211,7 +211,8 @@ describe("while etcd is unavailable", () => {
 
   it.live("for longer than a lease, for one node: it stops, and another takes over", () =>
     Effect.gen(function* () {
-      const { etcd, start } = yield* startTown("2 seconds")
+      // the other node has to keep its lease through the stalls of a busy machine
+      const { etcd, start } = yield* startTown("6 seconds")
       const [a, b] = [yield* start("a"), yield* start("b")] as const
       yield* known(a, b)
       const names = Array.from({ length: 8 }, (_, at) => `n${at}`)

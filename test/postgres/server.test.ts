@@ -272,7 +272,9 @@ describe.runIf(hasPostgres)("the store in PostgreSQL", () => {
       Effect.gen(function* () {
         const server = yield* startServer()
         const pooler = yield* startPooler(server)
-        const [a, b] = [yield* open([pooler]), yield* open([pooler])]
+        // a request that times out would end the watch
+        const patient = open([pooler], { requestTimeout: "10 seconds" })
+        const [a, b] = [yield* patient, yield* patient]
         yield* waitUntil("it says so", () =>
           logged.some((line) => line.includes("No notification of PostgreSQL arrives")))
         const seen: Array<number> = []
