@@ -1,9 +1,10 @@
 // A node that loses its lease, and gets a new one at once.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Option, Random, References } from "effect"
+import { Clock, Context, Duration, Effect, Exit, Layer, Option, Random, References } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
+import { SETTLE_MS } from "../../src/handoff/stopping.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { harnessOn } from "./nodes.ts"
 
@@ -40,6 +41,14 @@ const start = Effect.gen(function* () {
  */
 const hasty: Random.Random = { nextDoubleUnsafe: () => 0, nextIntUnsafe: () => 0 }
 
+/** Prolongs the pause between two checks for processes that must stop, so that a lease is lost and regained within one. */
+const withRareChecks = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+  Clock.clockWith((clock) => {
+    const sleep: Clock.Clock["sleep"] = (pause) =>
+      clock.sleep(Duration.toMillis(pause) === SETTLE_MS ? Duration.seconds(1) : pause)
+    return Effect.provideService(effect, Clock.Clock, Object.assign(Object.create(clock), { sleep }))
+  })
+
 describe("a node that gets a new lease at once after losing one", () => {
   it.live("starts its processes again at higher epochs", () =>
     Effect.gen(function* () {
@@ -52,13 +61,14 @@ describe("a node that gets a new lease at once after losing one", () => {
           const ref = Option.getOrUndefined(yield* bells.whereis("bell"))
           return Exit.isSuccess(rung) && ref !== undefined && ref.epoch > epoch ? ref : undefined
         })
-        // below the default limit: a process that continues by mistake is replaced, too, but only after about a minute
-        const next = yield* waitUntil(`it rings again, the ${time}. time`, rings, "30 seconds")
+        // below the default limit: a process that continues by mistake is replaced, too, but only much later
+        const next = yield* waitUntil(`it rings again, the ${time}. time`, rings, "15 seconds")
         assert.isAbove(next.epoch, epoch)
         epoch = next.epoch
       }
     }).pipe(
       Effect.scoped,
+      withRareChecks,
       Effect.provideService(Random.Random, hasty),
       Effect.provideService(References.MinimumLogLevel, "None")
     ), 240_000)
