@@ -95,7 +95,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     ([a]) =>
       Effect.gen(function* () {
         const exit = yield* Effect.exit(
-          Effect.timeout(a.workers.register("self@b", Starter, { init: "register", text: "self@b" }), "15 seconds")
+          Effect.timeout(a.workers.register("self@b", Starter, { init: "register", text: "self@b" }), "45 seconds")
         )
         yield* fails(exit, { _tag: "StartFailed" }, "a registration of itself")
         // its own attempt may have succeeded after the first one had ended

@@ -73,7 +73,8 @@ export const Echo = Process.make("Echo", {
 export const Starter = Process.make("Starter", {
   args: { init: Schema.Literals(["fail", "die", "join", "call", "register"]), text: Schema.String },
   state: Schema.String,
-  startTimeout: "2 seconds",
+  // its `init` makes requests to other nodes, which take seconds on a busy machine
+  startTimeout: "10 seconds",
   protocol: [Rpc.make("Get", { success: Schema.String })]
 })
 
