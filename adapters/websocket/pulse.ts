@@ -78,9 +78,15 @@ export class Pulse {
     return this.#hasProven || nowMs - this.#provenAtMs < this.#timeoutMs * PROVEN
   }
 
-  /** Whether a pong is overdue, so that another connection should be tried. */
+  /** Whether a pong is overdue, so that another connection should be tried. Data that explains the delay ends the doubt. */
   get isDoubted(): boolean {
-    return this.#isDoubted && !this.#hasProven
+    return this.#isDoubted && !this.#hasProven && this.#overdueMs() >= this.#timeoutMs * SUSPECT_AFTER
+  }
+
+  /** How long the oldest pending ping had waited at the last tick, without the time to transfer what precedes its pong. */
+  #overdueMs(): number {
+    const bytes = (this.#pending[0]?.bytesAhead ?? 0) + this.#bytesArriving
+    return this.#tickedAtMs - this.#pendingSinceMs - bytes / SLOWEST_BYTES_PER_MS
   }
 
   /** Call before sending a message. Returns the payload of the ping that must precede it, if the message is large. */
@@ -149,16 +155,14 @@ export class Pulse {
     if (this.#hasReceived) this.#ticksWithoutReply = 0
     else if (this.#hasSent || this.#ticksWithoutReply > 0) this.#ticksWithoutReply++
     this.#hasReceived = this.#hasSent = false
-    const [first] = this.#pending
-    if (first === undefined) {
+    if (this.#pending.length === 0) {
       const isUnanswered = this.#ticksWithoutReply * this.#intervalMs >= this.#timeoutMs * PING_AFTER
       return isUnanswered || nowMs - this.#pingedAtMs >= this.#idleMs ? "ping" : "well"
     }
-    const bytesMs = (first.bytesAhead + this.#bytesArriving) / SLOWEST_BYTES_PER_MS
-    const silentMs = nowMs - this.#pendingSinceMs - bytesMs
-    if (silentMs >= this.#timeoutMs * CLOSE_AFTER) return "silent"
-    if (this.#isDoubted || silentMs < this.#timeoutMs * SUSPECT_AFTER) return "well"
-    this.#isDoubted = true
-    return "doubted"
+    const overdueMs = this.#overdueMs()
+    if (overdueMs >= this.#timeoutMs * CLOSE_AFTER) return "silent"
+    const wasDoubted = this.#isDoubted
+    this.#isDoubted = overdueMs >= this.#timeoutMs * SUSPECT_AFTER
+    return this.#isDoubted && !wasDoubted ? "doubted" : "well"
   }
 }

@@ -167,6 +167,24 @@ describe("the health check of a connection", () => {
     }
     link.run(300_000)
     assert.isUndefined(link.a.silentAt ?? link.b.silentAt)
+    assert.notInclude([...link.a.verdicts, ...link.b.verdicts], "doubted")
+  })
+
+  it("ends a doubt when a large message explains the delay, and doubts again if that doesn't arrive", () => {
+    const link = new Link()
+    link.a.out.bytesPerMs = link.b.out.bytesPerMs = 256
+    link.b.busyUntil = 1000
+    link.a.send(1024 * 1024)
+    link.run(950)
+    assert.isTrue(link.a.pulse.isDoubted)
+    // the pong is queued behind this message
+    link.b.send(1024 * 1024)
+    link.run(STEP)
+    assert.isFalse(link.a.pulse.isDoubted)
+    link.b.out.isCut = true
+    link.run(8500)
+    assert.isTrue(link.a.pulse.isDoubted)
+    assert.lengthOf(link.a.verdicts.filter((verdict) => verdict === "doubted"), 2)
   })
 
   it("reads what has arrived during a suspension before it decides", () => {

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { connect, createServer } from "node:net"
 import type { AddressInfo } from "node:net"
 import { setTimeout } from "node:timers"
-import { makeNetwork, silentAddress } from "../cluster/proxy.ts"
+import { freeAddress, makeNetwork, silentAddress } from "../cluster/proxy.ts"
 import { bytes, CHANNEL, type Listening, open, waitUntil } from "./support.ts"
 
 const silenceTimeout = "800 millis"
@@ -114,9 +114,11 @@ const slowly = (to: string, bytesPerSecond: number) =>
 describe("a slow connection", () => {
   it.live("stays open with much data in flight in both directions, for many times the timeout", () =>
     Effect.gen(function* () {
-      const a = yield* open({ id: "a", silenceTimeout })
-      const b = yield* open({ id: "b", silenceTimeout })
-      yield* a.transport.connect(yield* slowly(b.address, 256 * 1024))
+      // the proxy is the only way: after a stall of the machine, a direct connection would rightly replace the slow one
+      const listen = yield* freeAddress
+      const a = yield* open({ id: "a", listen: false, silenceTimeout })
+      const b = yield* open({ id: "b", listen, advertise: yield* silentAddress, silenceTimeout })
+      yield* a.transport.connect(yield* slowly(listen, 256 * 1024))
       yield* waitUntil("both are up", () => b.reported.up.length === 1)
       // small, since nodes and proxy share an event loop: a busy one would delay the first pong
       const frame = new Uint8Array(64 * 1024)
