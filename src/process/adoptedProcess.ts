@@ -9,6 +9,7 @@ import type { Answering, Hosted, HostedType, PlainCodec } from "../Hosted.ts"
 import { describe } from "../util/describe.ts"
 import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
 import { warn } from "../util/log.ts"
+import { withScheduler } from "../util/scheduler.ts"
 import type { Failed } from "./mailbox.ts"
 
 /** Replaces the codecs of args and state, which an adopted object doesn't have even if its type declares them. */
@@ -28,7 +29,7 @@ const typeOf = ({ context, handlers, type }: Answering): HostedType => ({
     resolveConflict: undefined,
     stop: undefined
   },
-  context
+  context: withScheduler(context)
 })
 
 const hostedOf = (sworm: string, type: HostedType): Hosted => ({

@@ -5,6 +5,7 @@ import type { ErasedImplementation, HostedType, Message, PlainCodec } from "../H
 import type * as Process from "../Process.ts"
 import { compiled, plainCodec } from "../schemas/plainCodec.ts"
 import { orderedSchema } from "../schemas/plainSchema.ts"
+import { withScheduler } from "../util/scheduler.ts"
 import { hasKey, isRead, isUninterruptible } from "./annotations.ts"
 import { resolveOptions } from "./options.ts"
 
@@ -63,7 +64,7 @@ export const compileType = (
     messages,
     options: resolveOptions(type.options, defaults),
     implementation,
-    context,
+    context: withScheduler(context),
     declared: type
   }
 }

@@ -13,6 +13,7 @@ import { makeStoreBackend, type StoreHints } from "../store/storeBackend.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { Transport } from "../Transport.ts"
 import { usable } from "../util/numericOptions.ts"
+import { onScheduler } from "../util/scheduler.ts"
 import { announced } from "./announcing.ts"
 import { makeEngine } from "./engine.ts"
 import { makeServices, type Services } from "./services.ts"
@@ -28,7 +29,7 @@ export const layer = <E, R>(
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> =>
   Layer.effectContext(announced(Effect.gen(function* () {
     const checked = yield* Effect.orDie(usable("the backend", options, engineRules))
-    const services = makeServices(yield* makeEngine(checked, makeBackend))
+    const services = makeServices(yield* onScheduler(makeEngine(checked, makeBackend)))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
   })))
 

@@ -1,5 +1,6 @@
 import { Effect, Exit, FiberSet, Latch } from "effect"
 import { attempted, isOver } from "./done.ts"
+import { onScheduler } from "./scheduler.ts"
 
 /** Number of items that begin without a break. */
 const STRETCH = 250
@@ -39,4 +40,4 @@ export const beginEach = <T, A, E>(
     }
     yield* FiberSet.awaitEmpty(waiting)
     return exits
-  }))
+  })).pipe(onScheduler)

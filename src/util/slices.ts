@@ -1,5 +1,6 @@
 /** Goes through many items without holding the event loop. */
 import { Effect, FiberSet } from "effect"
+import { onScheduler } from "./scheduler.ts"
 
 /** Number of items that are looked at in one go, which takes about a ms. */
 export const SLICE = 500
@@ -19,7 +20,7 @@ const slicesOf = <A>(items: Iterable<A>, look: (item: A) => void): () => boolean
 
 /** Runs `goOn` until it returns `false`. Everything else gets its turn before each run. */
 export const withBreaks = (goOn: () => boolean): Effect.Effect<unknown> =>
-  Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(goOn)), { until: (isMore) => !isMore })
+  onScheduler(Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(goOn)), { until: (isMore) => !isMore }))
 
 /** Calls `look` for each item, with a break after each slice. The items may change meanwhile. */
 export const inSlices = <A>(items: Iterable<A>, look: (item: A) => void): Effect.Effect<void> =>

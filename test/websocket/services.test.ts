@@ -3,9 +3,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Discovery, Membership, Node, Process, Sworm, type SwormError, Transport } from "@sworm/sworm"
-import * as Gossip from "@sworm/sworm/gossip"
-import { type Listening, open, waitUntil } from "./support.ts"
+import { Membership, Process, Sworm, type SwormError } from "@sworm/sworm"
+import { build, open, waitUntil } from "./support.ts"
 
 const timeout_ms = 240_000
 /** Far longer than a test waits: whatever ends sooner did not end by its timeout. */
@@ -54,24 +53,6 @@ const OtherThing = Process.make("Thing", {
 const Unknown = Process.make("Unknown", { protocol: [Rpc.make("Echo", { success: Schema.String })] })
 
 class OtherThings extends Sworm.Service<OtherThings>()("Things", { processes: [OtherThing, Unknown] }) {}
-
-const build = <A, E>(
-  node: Listening,
-  id: string,
-  seeds: ReadonlyArray<string>,
-  app: Layer.Layer<A, E, Sworm.Backend>
-) =>
-  Layer.build(
-    app.pipe(
-      Layer.provideMerge(Gossip.layer({ shutdownTimeout: "200 millis" })),
-      Layer.provide([
-        Layer.succeed(Transport.Transport)(node.transport),
-        Discovery.layer(Discovery.seeds(seeds)),
-        Node.layer({ id })
-      ]),
-      Layer.fresh
-    )
-  )
 
 /** A node that hosts things, and one that only calls them: so every message crosses a socket. */
 const clients = Effect.gen(function* () {

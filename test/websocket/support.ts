@@ -1,7 +1,8 @@
 /** Transports on ports of this machine, with a record of all their events. */
 import { Context, Effect, Layer, Logger, Metric, type Scope } from "effect"
-import type { SwormError, Transport } from "@sworm/sworm"
-import { Transport as TransportModule } from "@sworm/sworm"
+import type { Sworm, SwormError, Transport } from "@sworm/sworm"
+import { Discovery, Node, Transport as TransportModule } from "@sworm/sworm"
+import * as Gossip from "@sworm/sworm/gossip"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 
 export { NeverCame, waitUntil } from "../cluster/wait.ts"
@@ -56,6 +57,25 @@ export const open = (
       return { transport, address: transport.address, reported, log, received }
     })
   })
+
+/** Starts a node with these sworms on an open transport. */
+export const build = <A, E>(
+  node: Listening,
+  id: string,
+  seeds: ReadonlyArray<string>,
+  app: Layer.Layer<A, E, Sworm.Backend>
+) =>
+  Layer.build(
+    app.pipe(
+      Layer.provideMerge(Gossip.layer({ shutdownTimeout: "200 millis" })),
+      Layer.provide([
+        Layer.succeed(TransportModule.Transport)(node.transport),
+        Discovery.layer(Discovery.seeds(seeds)),
+        Node.layer({ id })
+      ]),
+      Layer.fresh
+    )
+  )
 
 const rejected = Metric.counter("sworm_transport_rejected", {
   description: "Connections and frames refused because the other side broke the protocol or did not prove itself"

@@ -1,0 +1,97 @@
+/**
+ * The scheduler of a node's fibers on Deno.
+ *
+ * Effect yields with `setImmediate`. Node and Bun read their sockets between two immediates. Deno reads them when no
+ * immediate is pending, or else after 61 turns (Tokio's `event_interval`), while its timers go on firing. A node that works
+ * through a queue in turns of 30 ms would be deaf for two seconds, and be declared dead. So a busy node pauses now and then.
+ */
+import { Clock, Context, Effect, Scheduler } from "effect"
+
+/** Longest time of consecutive turns without a pause. A pause takes a ms or two. */
+export const MAX_BUSY_MS = 20
+
+/** The parts of a runtime's event loop that `TaskQueue` uses. */
+export interface EventLoop {
+  readonly nowMs: () => number
+  readonly setImmediate: (run: () => void) => unknown
+  /** Runs a function after the event loop has polled for I/O. */
+  readonly afterPoll: (run: () => void) => unknown
+}
+
+/** Runs tasks in the next turn of the event loop, and pauses for I/O when turns have followed each other for long. */
+export class TaskQueue {
+  readonly #loop: EventLoop
+  readonly #tasks = new Set<() => void>()
+  /** Start of the consecutive turns; `undefined` while no turn is pending. */
+  #busySinceMs: number | undefined
+
+  constructor(loop: EventLoop) {
+    this.#loop = loop
+  }
+
+  /** Returns a function that cancels the task. */
+  readonly schedule = (task: () => void): () => void => {
+    this.#tasks.add(task)
+    if (this.#busySinceMs === undefined) {
+      this.#busySinceMs = this.#loop.nowMs()
+      this.#loop.setImmediate(this.#turn)
+    }
+    return () => void this.#tasks.delete(task)
+  }
+
+  readonly #turn = (): void => {
+    if (this.#tasks.size === 0) this.#busySinceMs = undefined
+    else if (this.#loop.nowMs() - this.#busySinceMs! < MAX_BUSY_MS) this.#runTasks()
+    else this.#loop.afterPoll(this.#resume)
+  }
+
+  readonly #resume = (): void => {
+    this.#busySinceMs = this.#loop.nowMs()
+    this.#runTasks()
+  }
+
+  #runTasks(): void {
+    // only an empty turn ends the busy time: tasks may continue in microtasks, and schedule the next ones from there
+    this.#loop.setImmediate(this.#turn)
+    for (const task of [...this.#tasks]) if (this.#tasks.delete(task)) task()
+  }
+}
+
+const { Deno, setImmediate } = globalThis as { readonly Deno?: unknown } & Partial<Pick<EventLoop, "setImmediate">>
+
+/** Shared by all nodes of a program, since a pause only helps if all of them take it. */
+let shared: Scheduler.Scheduler | undefined
+
+const isDefault = <A>(context: Context.Context<never>, reference: Context.Reference<A>): boolean =>
+  Context.get(context, reference) === Context.get(Context.empty(), reference)
+
+/**
+ * The scheduler that replaces Effect's, on Deno. A scheduler or a clock of the program's own is respected: tests in virtual
+ * time must not depend on real time.
+ */
+const schedulerFor = (context: Context.Context<never>): Scheduler.Scheduler | undefined => {
+  // early releases of Deno 2 have no global `setImmediate`, and Effect yields with timers there
+  if (Deno === undefined || setImmediate === undefined) return undefined
+  if (!isDefault(context, Scheduler.Scheduler) || !isDefault(context, Clock.Clock)) return undefined
+  return shared ??= new Scheduler.MixedScheduler(
+    "async",
+    new TaskQueue({
+      nowMs: () => performance.now(),
+      setImmediate: (run) => setImmediate(run),
+      afterPoll: (run) => setTimeout(run, 0)
+    }).schedule
+  )
+}
+
+/** Adds that scheduler to the context of a process's fibers. */
+export const withScheduler = (context: Context.Context<never>): Context.Context<never> => {
+  const scheduler = schedulerFor(context)
+  return scheduler === undefined ? context : Context.add(context, Scheduler.Scheduler, scheduler)
+}
+
+/** Runs an effect and its forks on that scheduler: an engine, or a long loop in a caller's fiber. */
+export const onScheduler = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.withFiber(({ context }) => {
+    const scheduler = schedulerFor(context)
+    return scheduler === undefined ? effect : Effect.provideService(effect, Scheduler.Scheduler, scheduler)
+  })
