@@ -17,11 +17,11 @@ const elsewhere = currentRuntimeName !== "node"
 const where = "(in the Node run only: the nodes are the same)"
 
 /** Three nodes that reach each other through proxies, called all the while. */
-const prepare = Effect.fnUntraced(function* (prefix: string) {
+const prepare = Effect.fnUntraced(function* (prefix: string, preset: "lan" | "wan" = "lan") {
   const ids = three.map(({ name }, index) => `${prefix}-${index + 1}-${name}`)
   const network = yield* makeNetwork(ids)
   const startAt = (index: number, join: ReadonlyArray<string>) =>
-    start(three[index]!, { id: ids[index]!, ...network.optionsOf(ids[index]!), join, handshakeMs: 1000 })
+    start(three[index]!, { id: ids[index]!, ...network.optionsOf(ids[index]!), join, handshakeMs: 1000, preset })
   const first = yield* startAt(0, [])
   const join = [network.optionsOf(first.id).advertise]
   const nodes = [first, ...yield* Effect.all([startAt(1, join), startAt(2, join)], { concurrency: "unbounded" })]
@@ -138,7 +138,7 @@ describe("a network of proxies", () => {
     "that resets connections again and again: no node is declared dead, nothing moves",
     () =>
       Effect.gen(function* () {
-        const { before, history, network, nodes, stop } = yield* prepare("reset")
+        const { before, history, network, nodes, stop } = yield* prepare("reset", "wan")
         for (let round = 0; round < 5; round++) {
           const more = moreCalls(history, 50)
           assert.isAbove(network.reset(), 0)

@@ -85,6 +85,8 @@ const expectedOf = (log: ReadonlyArray<Logged>): ReadonlyMap<string, Expected> =
     const room = rooms.get(name) ?? { exists: false, lines: new Set<string>() }
     rooms.set(name, room)
     const changes = what === "register" || what === "unregister"
+    // this may begin a new registration, even if its program is killed before the answer
+    if (what === "register" && is === "begun" && room.exists !== true) room.lines.clear()
     if (is === "begun") room.exists = changes && room.exists !== (what === "register") ? "perhaps" : room.exists
     else if (is === "NameTaken") room.exists = true
     else if (is === "NotRegistered") room.exists = false

@@ -64,7 +64,8 @@ const main = (folder: string, file: string, id: string, round: string): void => 
     discovery,
     secret: "the secret of these tests"
   })
-  const backend = Gossip.layer({ preset: "local", expect: 3 }).pipe(
+  // all nodes die together, so none needs to be detected; a stall that is taken for a death would be a split
+  const backend = Gossip.layer({ preset: "wan", expect: 3 }).pipe(
     Layer.provideMerge(transport),
     Layer.provide(Sql.layerSqlite({ file }))
   )

@@ -10,6 +10,8 @@ import { freeAddress } from "./proxy.ts"
 import { waitUntil } from "./wait.ts"
 
 const common = named("common", 25)
+/** No node dies here, and none may be taken for dead on a busy machine. */
+const settings = { preset: "wan", redialMs: 300 } as const
 
 /** Two clusters of two, each with names of its own and the common ones; theirs have counted to 107 here, to 130 there. */
 const formApart = Effect.fnUntraced(function* (seedsOfSecond: ReadonlyArray<string>) {
@@ -21,8 +23,8 @@ const formApart = Effect.fnUntraced(function* (seedsOfSecond: ReadonlyArray<stri
   ) =>
     Effect.gen(function* () {
       const [one, other] = indices.map((index) => three[index]!) as [typeof three[0], typeof three[0]]
-      const first = yield* start(one, { id: `${prefix}-1-${one.name}`, redialMs: 300, ...options })
-      const second = yield* start(other, { id: `${prefix}-2-${other.name}`, join: [first.address()], redialMs: 300 })
+      const first = yield* start(one, { id: `${prefix}-1-${one.name}`, ...settings, ...options })
+      const second = yield* start(other, { id: `${prefix}-2-${other.name}`, join: [first.address()], ...settings })
       yield* seeEachOther([first, second])
       return [first, second] as const
     })
@@ -61,7 +63,11 @@ describe("two clusters that were formed separately", () => {
   it.live("become one when a node joins both", () =>
     Effect.gen(function* () {
       const { history, left, own, right } = yield* formApart([])
-      const bridge = yield* start(three[2], { id: "bridge", join: [left[0].address(), right[0].address()] })
+      const bridge = yield* start(three[2], {
+        id: "bridge",
+        preset: "wan",
+        join: [left[0].address(), right[0].address()]
+      })
       const nodes = [...left, ...right, bridge]
       yield* seeEachOther(nodes)
       const refs = yield* settle(nodes, history)
@@ -80,7 +86,7 @@ describe("two clusters that were formed separately", () => {
       const { stop } = yield* load(history, { nodes: () => left, names: own.left })
       const more = yield* load(history, { nodes: () => right, names: own.right })
       yield* waitUntil("calls are answered", moreCalls(history, 200))
-      const late = yield* start(three[0], { id: "late", listen: seed, join: [left[1].address()] })
+      const late = yield* start(three[0], { id: "late", preset: "wan", listen: seed, join: [left[1].address()] })
       const nodes = [...left, ...right, late]
       yield* seeEachOther(nodes)
       yield* waitUntil("calls are answered", moreCalls(history, 200))

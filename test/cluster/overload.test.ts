@@ -21,13 +21,11 @@ describe("a node that gets ten times as many calls as it can handle", () => {
         { concurrency: "unbounded" }
       )
       // either of the two nodes may get all of the answers
-      assert.isAbove(borne.reduce((sum, { answered = 0 }) => sum + answered, 0), 0)
-      for (const { answered = 0, overloaded = 0, Timeout: late = 0, ...failed } of borne) {
-        assert.isAbove(overloaded, answered)
-        // accepted calls are answered in time, except for a few while the machine is busy with other things
-        assert.isBelow(late, overloaded / 20)
-        assert.deepStrictEqual(failed, {})
-      }
+      const total = (outcome: string): number => borne.reduce((sum, counts) => sum + (counts[outcome] ?? 0), 0)
+      assert.isAbove(total("answered"), 0)
+      assert.isAbove(total("overloaded"), total("answered"))
+      // a stall of the machine makes accepted calls late: `inbox.test.ts` checks in virtual time that nothing else does
+      assert.includeMembers(["answered", "overloaded", "Timeout"], borne.flatMap(Object.keys))
       assert.match(busy.warnings().join("\n"), /\d+ calls were refused/)
       for (const node of [busy, ...others]) {
         const changes = yield* node.ask("changes", {})

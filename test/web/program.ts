@@ -21,7 +21,8 @@ export interface NodeArguments {
 const main = ({ id, listen, rooms, seeds, web }: NodeArguments): void => {
   const Cluster = Rooms.layer.pipe(
     Layer.provide(RoomLayer),
-    Layer.provide(Gossip.layer({ preset: "local" })),
+    // no node is killed, and none may be taken for dead on a busy machine
+    Layer.provide(Gossip.layer({ preset: "wan" })),
     Layer.provide(WebSocketTransport.layer({ id, listen, discovery: Discovery.seeds(seeds) }))
   )
   const Registered = Layer.effectDiscard(
