@@ -203,7 +203,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "group-waits-for-slow",
     what: "a process with a slow init delays those that move with it",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", " && !launcher.slow.has(type)", ""),
+    edits: edit("src/handoff/packing.ts", " && !core.launcher.slow.has(type)", ""),
     test: ["test/services/handoff/together.test.ts", "isn't delayed by a process whose init never ends on the target"]
   },
   {

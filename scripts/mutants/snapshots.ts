@@ -5,6 +5,7 @@ const table = "src/protocol/snapshots.ts"
 const when = "src/process/takeSnapshots.ts"
 const where = "src/snapshots/ownSnapshots.ts"
 const recall = "src/snapshots/recall.ts"
+const catchUp = "test/services/snapshots/catchUp.test.ts"
 const tests = "test/services/snapshots/snapshots.test.ts"
 
 export const snapshotMutants: ReadonlyArray<Mutant> = [
@@ -117,5 +118,44 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23, R7",
     edits: edit("src/snapshots/keptForOthers.ts", "? this.#takeIn(sworm, name, unmerged)", "? Effect.void"),
     test: ["test/services/snapshots/faults.test.ts", "returns it although it was declared dead when it was asked"]
+  },
+  {
+    id: "outdated-copy-overwrites",
+    what: "a copy whose epoch has risen overwrites the stored changes of another copy",
+    rule: "H23",
+    edits: edit(
+      "src/snapshots/catchUp.ts",
+      "stored === undefined || !this.#isAhead(stored, process, claim)",
+      "stored !== null"
+    ),
+    test: [catchUp, "when restarts have raised its epoch"]
+  },
+  {
+    id: "moved-copy-not-checked",
+    what: "the target of a move trusts that its source was not outdated",
+    rule: "H23",
+    edits: edit(when, "    this.#checkedEpoch = undefined\n", ""),
+    test: [catchUp, "when moves have raised it"]
+  },
+  {
+    id: "moved-on-before-stored",
+    what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
+    rule: "H23",
+    edits: edit("src/snapshots/catchUp.ts", "isFirstDue === true", "isFirstDue === undefined"),
+    test: [catchUp, "however quickly it moves on"]
+  },
+  {
+    id: "failover-ignores-store",
+    what: "a failover prefers an outdated copy's snapshot to the stored one",
+    rule: "H23",
+    edits: edit(recall, "? storedFirst(usable, stored) :", "? usable :"),
+    test: [catchUp, "finds an outdated snapshot above the stored one"]
+  },
+  {
+    id: "answers-without-state",
+    what: "a failover repeats answers of a snapshot whose state it has dropped",
+    rule: "H23",
+    edits: edit(recall, "withAnswers: taken.includes(one)", "withAnswers: true"),
+    test: [catchUp, "drops a snapshot with the answer"]
   }
 ]

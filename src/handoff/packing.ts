@@ -8,6 +8,7 @@ import { encodeState } from "../process/encodedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { HandoffError, type HandoffFailure } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
+import { storesBeforeMove } from "../snapshots/catchUp.ts"
 import { bytesAbove, weigh } from "../protocol/weigh.ts"
 
 export interface Packed {
@@ -32,9 +33,9 @@ export class Packer {
   /** Freezes the process and encodes its state. It serves again if that fails. */
   pack(process: LocalProcess, target: string): Effect.Effect<Packed, HandoffError> {
     const { handoffTimeoutMs } = this.#core.parts.options
-    if (isPackedAtOnce(process)) return this.#packAtOnce(process, target)
+    if (isPackedAtOnce(this.#core, process)) return this.#packAtOnce(process, target)
     const packing = Effect.andThen(
-      process.freeze(),
+      this.#freeze(process),
       Effect.suspend((): Effect.Effect<Packed, HandoffError> => {
         if (!process.isFrozen || process.isEnding) return this.#notPacked(process, target)
         return Effect.flatMap(this.#ask(process), (answer) => this.#encode(process, target, answer))
@@ -51,6 +52,13 @@ export class Packer {
       ),
       Effect.onError(() => Effect.sync(() => process.status === "frozen" && process.serve(process.epoch)))
     )
+  }
+
+  /** The move goes on even if the snapshot fails: the store may be away. */
+  #freeze(process: LocalProcess): Effect.Effect<unknown> {
+    return storesBeforeMove(this.#core, process)
+      ? Effect.andThen(process.freeze(), process.snapshots!.keep)
+      : process.freeze()
   }
 
   #packAtOnce(process: LocalProcess, target: string): Exit.Exit<Packed, HandoffError> {
@@ -103,10 +111,10 @@ export class Packer {
 }
 
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
-export const goesAtOnce = ({ launcher }: Core, process: LocalProcess): boolean => {
+export const goesAtOnce = (core: Core, process: LocalProcess): boolean => {
   const { late, status, type } = process
-  return (status === "running" || status === "passive") && late === undefined && isPackedAtOnce(process) &&
-    process.endsAtOnce && !launcher.slow.has(type)
+  return (status === "running" || status === "passive") && late === undefined && isPackedAtOnce(core, process) &&
+    process.endsAtOnce && !core.launcher.slow.has(type)
 }
 
 /** Whether the state is too large for a batch. This is an estimate, made without encoding it. */
@@ -114,7 +122,8 @@ export const isLarge = ({ parts: { options } }: Core, { state, type }: LocalProc
   type.hasState && weigh(Ref.getUnsafe(state)) > options.deltaBytes
 
 /** Whether packing has nothing to wait for, as with most processes: then it needs no timer and no fiber. */
-const isPackedAtOnce = (process: LocalProcess): boolean => process.freezesAtOnce && asked(process) === undefined
+const isPackedAtOnce = (core: Core, process: LocalProcess): boolean =>
+  process.freezesAtOnce && asked(process) === undefined && !storesBeforeMove(core, process)
 
 /** The type's `beginHandoff`. With `acquire` it is called only while the process holds its resource. */
 const asked = ({ isResident, late, type: { implementation } }: LocalProcess): ErasedImplementation["beginHandoff"] =>

@@ -21,7 +21,15 @@ import { Cause, Effect, Exit, type Fiber, type Ref, Semaphore } from "effect"
 import type { MovedCall } from "../protocol/calls.ts"
 import { textOf } from "../protocol/failures.ts"
 import type { ClaimId, SectionId } from "../protocol/ids.ts"
-import { afterCopy, areAllIn, type CopyHistory, isIn, type SnapshotId } from "../protocol/snapshots.ts"
+import {
+  afterAll,
+  afterCopy,
+  areAllIn,
+  type CopyHistory,
+  type HolderState,
+  isIn,
+  type SnapshotId
+} from "../protocol/snapshots.ts"
 import type { HostedType, SnapshotPlan } from "../Hosted.ts"
 import { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
@@ -121,6 +129,10 @@ export class ProcessSnapshots {
   /** Serializes replication: a later snapshot must not overtake an earlier one. */
   readonly #turn = Semaphore.makeUnsafe(1)
   #after: ReadonlyArray<ClaimId> = []
+  /** The claims in `#after` from whose states this one descends. The states of the others have lost a conflict. */
+  #origin: ReadonlyArray<ClaimId> = []
+  readonly #firstEpoch: number
+  #checkedEpoch: number | undefined
   /** Whether a periodic snapshot became due while a message was being handled. */
   #isDue = false
   #storeMs = 0
@@ -132,6 +144,8 @@ export class ProcessSnapshots {
   constructor(plan: SnapshotPlan, process: KeptProcess) {
     this.plan = plan
     this.#process = process
+    // a start reads the store
+    this.#checkedEpoch = this.#firstEpoch = process.epoch
   }
 
   get isEachCall(): boolean {
@@ -194,14 +208,35 @@ export class ProcessSnapshots {
     return this.#after
   }
 
-  /** Replaces the list of claims whose states this one includes. */
-  comesAfter(claims: ReadonlyArray<ClaimId>): void {
-    this.#after = claims
+  /** Whether the state of this copy, held by `holder`, descends from a snapshot. */
+  descendsFrom(snapshot: HolderState, holder: SectionId): boolean {
+    return (snapshot.holder === holder && snapshot.epoch >= this.#firstEpoch) || isIn(this.#origin, snapshot)
   }
 
-  /** Records that the state of another copy, and all that it included, was merged into this one. */
-  follow(holder: SectionId, claim: CopyHistory): void {
-    this.#after = afterCopy(this.#after, holder, claim)
+  /** Records that the states of these claims were merged into this one. `isTaken`: this one descends from them. */
+  comesAfter(claims: ReadonlyArray<ClaimId>, isTaken: boolean): void {
+    this.#after = afterAll([...this.#after, ...claims], [])
+    if (isTaken) this.#origin = afterAll([...this.#origin, ...claims], [])
+  }
+
+  /** Called at the target of a move, whose source may be an outdated copy. */
+  movedFrom(source: SectionId, claim: CopyHistory): void {
+    this.comesAfter(afterCopy([], source, claim), true)
+    this.#checkedEpoch = undefined
+  }
+
+  /** Whether the process has started from a given state, and has not replicated that yet. */
+  get isFirstDue(): boolean {
+    return this.#last !== undefined && this.#lastId === undefined
+  }
+
+  /** The last epoch under which the snapshot store had no change that this copy lacks (`snapshots/catchUp.ts`). */
+  get checkedEpoch(): number | undefined {
+    return this.#checkedEpoch
+  }
+
+  checked(epoch: number): void {
+    this.#checkedEpoch = epoch
   }
 
   /**

@@ -120,6 +120,17 @@ export const lineages = (found: ReadonlyArray<Snapshot>): ReadonlyArray<Snapshot
   return all.filter((one) => !all.some((other) => isNewer(other, one) && isIn(other.after, one)))
 }
 
+/**
+ * Puts the lineage that contains the stored snapshot first. With a store, only that one has acknowledged its last changes,
+ * though an outdated copy may have left a snapshot with a higher epoch on its replicas.
+ */
+export const storedFirst = (all: ReadonlyArray<Snapshot>, stored: Snapshot | undefined): ReadonlyArray<Snapshot> => {
+  const first = stored?.isComplete === true
+    ? all.find((one) => one.holder === stored.holder || isIn(one.after, stored))
+    : undefined
+  return first === undefined ? all : [first, ...all.filter((one) => one !== first)]
+}
+
 const asByte = (u: unknown): number => asCount(u) < 256 ? asCount(u) : fail("a byte")
 
 const asBytes = (u: unknown): Uint8Array =>

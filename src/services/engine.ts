@@ -327,7 +327,12 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     options.snapshotBytes,
     (sworm, name, owed) => recall.takeIn(sworm, name, owed)
   )
-  const snapshots = new Snapshots(core, stored, keeper.table)
+  const snapshots = new Snapshots(
+    core,
+    stored,
+    keeper.table,
+    (process, epoch, to) => recall.fastForward(process, epoch, to)
+  )
   const recall: Recall = new Recall(core, keeper.table, stored)
   const outdated = new OutdatedCopies(core, ends, recall)
   const leavingMemory = new LeavingMemory(core, durable, waking)

@@ -18,6 +18,7 @@ import { keyOf } from "../util/keyOf.ts"
 import { Review } from "../util/slices.ts"
 import type { Host } from "../placement/hosts.ts"
 import { encodeHandled, type Floors } from "../calls/handledMessages.ts"
+import { CatchUp, type FastForward } from "./catchUp.ts"
 import { type Sending, sendingOf, SnapshotSender } from "./sending.ts"
 import type { Stored } from "./stored.ts"
 
@@ -52,6 +53,7 @@ interface Avoided {
 export class Snapshots {
   readonly #core: Core
   readonly #stored: Stored
+  readonly #catchUp: CatchUp
   /** Snapshots that this node keeps for others. */
   readonly #table: SnapshotTable
   readonly #avoided = new Map<string, Avoided>()
@@ -61,8 +63,9 @@ export class Snapshots {
 
   readonly #review: Review<LocalProcess>
 
-  constructor(core: Core, stored: Stored, table: SnapshotTable) {
+  constructor(core: Core, stored: Stored, table: SnapshotTable, fastForward: FastForward) {
     this.#stored = stored
+    this.#catchUp = new CatchUp(core, stored, fastForward)
     this.#core = core
     this.#sender = new SnapshotSender(core.parts.requests)
     this.#table = table
@@ -81,6 +84,12 @@ export class Snapshots {
       const claim = this.#claimOf(process)
       // a partition side without quorum acknowledges nothing
       if (claim === undefined || !this.#core.quorum.isBigEnough(hosted)) return Effect.succeed("not kept")
+      if (this.#catchUp.isDue(process)) {
+        return Effect.flatMap(
+          this.#catchUp.check(process, claim),
+          (outcome) => outcome === undefined ? this.keep(process, taken) : Effect.succeed(outcome)
+        )
+      }
       const { node } = this.#core.parts
       // with its state only where that is sent or stored whole
       const snapshot: Snapshot = {

@@ -14,7 +14,8 @@ import {
   keptBySource,
   lineages,
   type Snapshot,
-  type SnapshotTable
+  type SnapshotTable,
+  storedFirst
 } from "../protocol/snapshots.ts"
 import type { Moment } from "../protocol/keyedAnswers.ts"
 import { joinedBytes } from "../protocol/patchedBytes.ts"
@@ -56,8 +57,8 @@ export interface Recalled extends GivenState {
   readonly after: ReadonlyArray<ClaimId>
   /** Offers of moves whose source had kept this state: they count as merged. */
   readonly merged: ReadonlyArray<ClaimId>
-  /** Deduplication tables of the merged copies. */
-  readonly handledTables: ReadonlyArray<unknown>
+  /** Deduplication tables of the merged copies. Answers count only if the state has the changes that they acknowledge. */
+  readonly handledTables: ReadonlyArray<{ readonly table: unknown; readonly withAnswers: boolean }>
 }
 
 /** A state exists, but does not decode here: the reason. */
@@ -72,6 +73,12 @@ export const isUndecodable = (found: Recalled | UndecodableSnapshot | undefined)
 export interface StoredState {
   readonly epoch: number
   readonly recalled: Recalled | undefined
+}
+
+/** The snapshots of a name that were found; `stored` is one of them. */
+interface Gathered {
+  readonly found: ReadonlyArray<Snapshot>
+  readonly stored?: Snapshot | undefined
 }
 
 const NOTHING: ReadonlyArray<never> = []
@@ -118,7 +125,7 @@ export class Recall {
     const asked = this.#mayBeAnywhere(slot, spec) ? this.#others() : this.#leftBy(slot)
     return Effect.map(
       this.#gather(slot, epoch, asked),
-      (found) => this.#combine(sworm, name, spec.type, found, held, anyway)
+      (gathered) => this.#combine(sworm, name, spec.type, gathered, held, anyway)
     )
   }
 
@@ -143,7 +150,7 @@ export class Recall {
     return Effect.matchEffect(this.#stored.get(sworm, name), {
       onFailure: ({ detail }) => Effect.fail(new Unavailable({ operation, detail })),
       onSuccess: (found): Effect.Effect<StoredState, Unavailable> => {
-        const recalled = this.#combine(sworm, name, spec.type, found === undefined ? [] : [found], [])
+        const recalled = this.#combine(sworm, name, spec.type, { found: found === undefined ? [] : [found] }, [])
         if (!isUndecodable(recalled)) return Effect.succeed({ epoch: found?.epoch ?? 0, recalled })
         const detail = `${recalled.undecodable}. To start afresh, remove it from the snapshot store`
         return Effect.fail(new Unavailable({ operation, detail }))
@@ -171,7 +178,7 @@ export class Recall {
   }
 
   /** Collects the snapshots of a name from these nodes, this one and the store. */
-  #gather(slot: Slot, epoch: number, asked: ReadonlyArray<SectionId>): Effect.Effect<ReadonlyArray<Snapshot>> {
+  #gather(slot: Slot, epoch: number, asked: ReadonlyArray<SectionId>): Effect.Effect<Gathered> {
     const { name, sworm, view } = slot
     const { node, nowMs, options } = this.#core.parts
     const listed = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
@@ -190,7 +197,7 @@ export class Recall {
         const last = Exit.isFailure(stored) && found.length === 0
           ? this.#storedBefore(sworm, name, epoch, untilMs)
           : Effect.succeed(Exit.isSuccess(stored) ? stored.value : undefined)
-        return Effect.map(last, (one) => one === undefined ? found : [...found, one])
+        return Effect.map(last, (one) => ({ found: one === undefined ? found : [...found, one], stored: one }))
       })
     })
   }
@@ -239,7 +246,7 @@ export class Recall {
     sworm: string,
     name: string,
     type: string,
-    found: ReadonlyArray<Snapshot>,
+    { found, stored }: Gathered,
     held: ReadonlyArray<Held>,
     anyway = false
   ): Recalled | UndecodableSnapshot | undefined {
@@ -249,11 +256,17 @@ export class Recall {
     const hosted = this.#typeOf(sworm, type)
     if (hosted === undefined) return undefined
     let merged: Side | undefined
+    let taken: ReadonlyArray<Snapshot> = []
     let undecodable: UndecodableSnapshot | undefined
-    for (const one of usable) {
+    // within one lineage, the default conflict resolution keeps the first
+    for (const one of hosted.implementation?.resolveConflict === undefined ? storedFirst(usable, stored) : usable) {
       const side = decodeSide(hosted, one, momentOf(this.#core.parts))
       if (isUndecodableSide(side)) undecodable ??= side
-      else merged = merged === undefined ? side : mergeStates(this.#core, hosted, sworm, name, merged, side)
+      else {
+        const next: Side = merged === undefined ? side : mergeStates(this.#core, hosted, sworm, name, merged, side)
+        taken = next === merged ? taken : next === side ? [one] : [...taken, one]
+        merged = next
+      }
     }
     const [newest] = usable
     if (undecodable !== undefined && (!anyway || merged === undefined)) return undecodable
@@ -268,7 +281,7 @@ export class Recall {
       isComplete: newest.isComplete,
       after: afterAll(newest.after, accountedBy(usable, held)),
       merged: usable.flatMap(keptBySource),
-      handledTables: usable.map(({ handled: table }) => table)
+      handledTables: usable.map((one) => ({ table: one.handled, withAnswers: taken.includes(one) }))
     }
   }
 
@@ -314,57 +327,97 @@ export class Recall {
   /** Merges the snapshots of dead duplicates into the process. */
   merge(slot: Slot, unmergedStates: ReadonlyArray<Held>): Effect.Effect<void> {
     const { name, sworm } = slot
-    const core = this.#core
-    const { node, options, processes } = core.parts
+    const { names, parts: { members, node, processes } } = this.#core
     const process = processes.get(sworm, name)
     if (process?.snapshots === undefined) return Effect.void
     const { snapshots } = process
+    const gathered = Effect.suspend(() => this.#gather(slot, names.nextEpoch(sworm, name), this.#others()))
+    return this.#whileFrozen(process, gathered, ({ found }, claim) => {
+      const after = [...snapshots.after, ...claim.merged]
+      // duplicates on living nodes are merged by conflict resolution
+      const others = lineages(found).filter((one) =>
+        one.holder !== node.section && one.type === process.type.name && one.epoch > slot.view.endedEpoch &&
+        isLeft(slot.view, one.holder, members.isGone(one.holder)) && !isIn(after, one)
+      )
+      const ahead = others.filter((other) => snapshots.isIncludedIn(afterAll(other.after, [other]), node.section))
+      snapshots.comesAfter(afterAll([], accountedBy(others, unmergedStates)), false)
+      this.#mergeInto(process, claim, others, ahead)
+    })
+  }
+
+  /** Replaces the state of the process by the stored one (`catchUp.ts`), if the process still has this epoch. */
+  fastForward(process: LocalProcess, epoch: number, stored: Snapshot): Effect.Effect<void> {
+    const { name, snapshots, status, sworm } = process
+    if (status !== "running" && status !== "passive") return Effect.void
+    const replace = () =>
+      this.#whileFrozen(process, Effect.void, (_, claim) => {
+        if (claim.epoch !== epoch) return
+        snapshots?.comesAfter(afterAll(stored.after, [stored]), true)
+        this.#mergeInto(process, claim, [stored], [stored])
+      })
+    return this.#core.operations.run(sworm, name, replace) ?? Effect.void
+  }
+
+  /** Freezes the process while `find` and `change` run, and replicates its state afterwards. */
+  #whileFrozen<A>(
+    process: LocalProcess,
+    find: Effect.Effect<A>,
+    change: (found: A, claim: Claim) => void
+  ): Effect.Effect<void> {
+    const { name, sworm } = process
+    const { names, parts: { options, owner } } = this.#core
     return process.freeze().pipe(
-      Effect.andThen(Effect.suspend(() => this.#gather(slot, core.names.nextEpoch(sworm, name), this.#others()))),
+      Effect.andThen(find),
       Effect.map((found) => {
-        const claim = core.names.entry(sworm, name)?.claim
-        if (!process.isFrozen || claim?.mode !== "live") return
-        const after = [...snapshots.after, ...claim.merged]
-        // duplicates on living nodes are merged by conflict resolution
-        const others = lineages(found).filter((one) =>
-          one.holder !== node.section && one.type === process.type.name && one.epoch > slot.view.endedEpoch &&
-          isLeft(slot.view, one.holder, core.parts.members.isGone(one.holder)) && !isIn(after, one)
-        )
-        const handled = others.map(({ handled: table }) => decodeHandled(table, core.parts.nowMs()))
-        const continuity = this.#mergeInto(process, claim, others)
-        snapshots.comesAfter(afterAll(snapshots.after, accountedBy(others, unmergedStates)))
-        const epoch = core.names.nextEpoch(sworm, name)
-        for (const table of handled) applyHandled(core.parts, sworm, name, process, table, { isAll: false })
-        core.names.apply(sworm, name, { _tag: "Merge", epoch, continuity })
+        const claim = names.entry(sworm, name)?.claim
+        if (process.isFrozen && claim?.mode === "live") change(found, claim)
       }),
       Effect.timeoutOrElse({ duration: options.handoffTimeoutMs, orElse: () => Effect.void }),
       Effect.ensuring(Effect.sync(() => {
-        const claim = core.names.entry(sworm, name)?.claim
+        const claim = names.entry(sworm, name)?.claim
         if (process.isFrozen && claim?.mode === "live") process.serve(claim.epoch)
-        core.parts.owner.keepLater(process, 0)
+        owner.keepLater(process, 0)
       }))
     )
   }
 
-  /** Returns the lineage of the merged state. */
-  #mergeInto(process: LocalProcess, { continuity, epoch }: Claim, others: ReadonlyArray<Snapshot>): number {
-    const { name, snapshots, sworm, type } = process
-    const own: Side = { section: this.#core.parts.node.section, epoch, continuity, ...stateOf(process) }
+  /** Merges snapshots into a frozen process, and raises its epoch. Those `ahead` have all that it has acknowledged. */
+  #mergeInto(
+    process: LocalProcess,
+    { continuity, epoch }: Claim,
+    others: ReadonlyArray<Snapshot>,
+    ahead: ReadonlyArray<Snapshot>
+  ): void {
+    const core = this.#core
+    const { name, sworm, type } = process
+    const handled = others.map(({ handled: table }) => decodeHandled(table, core.parts.nowMs()))
+    const own: Side = { section: core.parts.node.section, epoch, continuity, ...stateOf(process) }
     let side = own
+    let taken: ReadonlyArray<Snapshot> = []
     for (const other of others) {
-      const theirs = decodeSide(type, other, momentOf(this.#core.parts))
-      const isBehind = side === own && snapshots?.isIncludedIn(afterAll(other.after, [other]), own.section) === true
-      if (!isUndecodableSide(theirs)) side = mergeStates(this.#core, type, sworm, name, side, theirs, isBehind)
-      else if (type.implementation?.resolveConflict !== undefined || replaces(other, side, isBehind)) {
+      const theirs = decodeSide(type, other, momentOf(core.parts))
+      const isAhead = side === own && ahead.includes(other)
+      if (!isUndecodableSide(theirs)) {
+        const next = mergeStates(core, type, sworm, name, side, theirs, isAhead)
+        taken = next === side ? taken : next === theirs ? [other] : [...taken, other]
+        side = next
+      } else if (type.implementation?.resolveConflict !== undefined || replaces(other, side, isAhead)) {
         const ref = { sworm, name, node: process.node, epoch }
         const detail = `this copy continues without what "${nodeOf(other.holder)}" had: ${theirs.undecodable}`
-        this.#core.reports.emit({ _tag: "StateLost", ref, detail })
+        core.reports.emit({ _tag: "StateLost", ref, detail })
       }
     }
     Effect.runSync(Ref.set(process.state, side.state))
     setUnknownFields(process, side.unknownFields)
     setAnswers(process, side.answers)
-    return side.continuity
+    for (const [at, table] of handled.entries()) {
+      applyHandled(core.parts, sworm, name, process, table, { isAll: false, withAnswers: taken.includes(others[at]!) })
+    }
+    core.names.apply(sworm, name, {
+      _tag: "Merge",
+      epoch: core.names.nextEpoch(sworm, name),
+      continuity: side.continuity
+    })
   }
 }
 

@@ -26,6 +26,8 @@ export interface Unstored {
   readonly refused?: string
 }
 
+export const outcomeOf = ({ refused }: Unstored): StorageOutcome => refused === undefined ? "not kept" : { refused }
+
 export class Stored {
   readonly #core: Core
   readonly #store: SnapshotStore | undefined
@@ -144,7 +146,7 @@ export class Stored {
         const { endedEpoch } = this.#core.parts.directory.view(sworm, name)
         return endedEpoch >= snapshot.epoch ? this.#forget(sworm, name, endedEpoch) : Effect.void
       }),
-      Effect.catch(({ refused }) => Effect.succeed<StorageOutcome>(refused === undefined ? "not kept" : { refused }))
+      Effect.catch((failure) => Effect.succeed(outcomeOf(failure)))
     )
   }
 

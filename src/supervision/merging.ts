@@ -100,7 +100,7 @@ export class Merging {
           ? this.#mergeStates(process, claim, theirs, state, answers)
           : "mine"
         if (process?.type.hasState === false) setAnswers(process, KeyedAnswers.merge(answersOf(process), answers))
-        process?.snapshots?.follow(theirs.section, theirs.claim)
+        process?.snapshots?.comesAfter(afterCopy([], theirs.section, theirs.claim), merged !== "mine")
         // without the other's state, calls that it answered are executed again; casts are not, in any case
         applyHandled(core.parts, sworm, name, process, handled, { isAll: false, withAnswers: merged !== "mine" })
         const epoch = Math.max(core.names.nextEpoch(sworm, name), theirs.claim.epoch + 1)

@@ -309,7 +309,7 @@ export class Takeovers {
     const { extras, groups, metadata, spec, start } = from
     // higher epochs may have been used elsewhere during `init`
     const epoch = Math.max(least, (recalled?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
-    if (recalled !== undefined) process.snapshots?.comesAfter(recalled.after)
+    if (recalled !== undefined) process.snapshots?.comesAfter(recalled.after, true)
     // with a snapshot after each call, nothing was acknowledged before the first one
     const isUnbroken = recalled?.isComplete ??
       (process.snapshots?.isEachCall === true && extrasOf(from).replicas === undefined)
@@ -327,8 +327,9 @@ export class Takeovers {
       extras
     }
     if (recalled?.isComplete === true) {
-      for (const table of recalled.handledTables) {
-        applyHandled(core.parts, sworm, name, process, decodeHandled(table, core.parts.nowMs()), { isAll: true })
+      for (const { table, withAnswers } of recalled.handledTables) {
+        const handled = decodeHandled(table, core.parts.nowMs())
+        applyHandled(core.parts, sworm, name, process, handled, { isAll: true, withAnswers })
       }
     }
     const first = core.names.withEarly(process, extras === undefined ? claim : startedAnew(core, process, claim))

@@ -12,7 +12,8 @@ import {
   isNewer,
   lineages,
   type Snapshot,
-  SnapshotTable
+  SnapshotTable,
+  storedFirst
 } from "../../src/protocol/snapshots.ts"
 
 const A: SectionId = "1/a"
@@ -104,6 +105,18 @@ describe("the lineages among snapshots", () => {
     const later = snapshot({ seq: 3 })
     assert.deepStrictEqual(lineages([old, next, later]), [next, later])
     assert.deepStrictEqual(lineages([]), [])
+  })
+
+  it("begin with the one that contains a complete stored snapshot", () => {
+    const stored = snapshot({ seq: 2 })
+    const outdated = snapshot({ holder: B, epoch: 5, after: afterAll([], [gone(A, 1, 1)]) })
+    const next = snapshot({ holder: "1/c", epoch: 2, after: afterAll([], [gone(A, 1, 2)]) })
+    for (const one of [stored, snapshot({ seq: 3 }), next]) {
+      assert.deepStrictEqual(storedFirst([outdated, one], stored), [one, outdated])
+    }
+    for (const other of [undefined, { ...stored, isComplete: false }]) {
+      assert.deepStrictEqual(storedFirst([outdated, stored], other), [outdated, stored])
+    }
   })
 
   it.prop("cover every holder, in any order", [Schema.Array(Goner).check(Schema.isMaxLength(6))], ([all]) => {
