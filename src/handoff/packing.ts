@@ -56,9 +56,10 @@ export class Packer {
 
   /** The move goes on even if the snapshot fails: the store may be away. */
   #freeze(process: LocalProcess): Effect.Effect<unknown> {
-    return storesBeforeMove(this.#core, process)
-      ? Effect.andThen(process.freeze(), process.snapshots!.keep)
-      : process.freeze()
+    if (!storesBeforeMove(this.#core, process)) return process.freeze()
+    // a handler that has crashed meanwhile may have left the state half changed
+    const keep = Effect.suspend(() => process.isFrozen ? process.snapshots!.keep : Effect.void)
+    return Effect.andThen(process.freeze(), keep)
   }
 
   #packAtOnce(process: LocalProcess, target: string): Exit.Exit<Packed, HandoffError> {
