@@ -9,7 +9,7 @@ const TURN_MS = 5
 const TURNS = 100
 /** A frame needs two or three polls. A busy machine makes turns longer, which only lowers their number. */
 const MOST_TURNS = 30
-/** One of this many starts takes as long as a turn. */
+/** Interval of the heavy starts, each of which takes as long as a turn. */
 const HEAVY_EVERY = 32
 
 const Worker = Process.make("Worker", {
