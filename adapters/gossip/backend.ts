@@ -10,6 +10,7 @@ import { type After, later } from "../../src/util/alarms.ts"
 import { rareWarnings } from "../../src/util/log.ts"
 import { Ticker } from "../../src/util/ticking.ts"
 import { Transport } from "../../src/Transport.ts"
+import { FailoverPause } from "./failoverPause.ts"
 import { FlapDamping } from "./flapDamping.ts"
 import type { ResolvedOptions } from "../../src/backend/options.ts"
 import { LastWrites } from "./lastWrites.ts"
@@ -90,6 +91,14 @@ export const makeBackend = (given: GossipOptions) =>
       replication.wake()
     })
     const damping = new FlapDamping(() => members, nowMs, events.fork, events.isNeeded)
+    const pause = new FailoverPause({
+      members: () => members,
+      isSynced: () => replication.synced,
+      after,
+      refuteWithinMs: options.swim.suspicionMaxMs,
+      thoughtDead: events.thoughtDead,
+      onCaughtUp: events.onCaughtUp
+    })
     /** Whether this node is joining its cluster, or rejoining it. */
     let isJoining = true
     /** The boot of the run that replaced this one in the cluster; this node returns with a higher one. */
@@ -101,7 +110,6 @@ export const makeBackend = (given: GossipOptions) =>
       replication.renew(node.section)
       members.renew(boot)
     }
-    let deaths = 0
     const stored = (): Iterable<string> => Array.from(replication.replica.sections(), nodeOf)
     const members: GossipMembers = yield* MembershipDriving.make(node, transport, yield* Discovery, options, {
       onForgotten: events.onForgotten,
@@ -116,15 +124,15 @@ export const makeBackend = (given: GossipOptions) =>
         replacedBy = above
         events.onReplaced()
       },
+      onDeclaredDead: () => {
+        pause.begin()
+        damping.died()
+      },
       onChange: (member, before) => {
         if (member.id === node.id && member.synced) isJoining = false
-        if (members.deaths() > deaths) {
-          deaths = members.deaths()
-          events.thoughtDead()
-          damping.died()
-        }
         if (isGone(member.status) && before !== undefined && !isGone(before.status)) lastWrites.start(sectionOf(member))
         lastWrites.check()
+        pause.memberChanged(member, before)
         events.onChange(member, before)
       }
     }, stored)

@@ -31,8 +31,6 @@ export interface GossipMembers extends Members {
   readonly isForgotten: (section: SectionId) => boolean
   /** Evicts the member that has been dead longest, if for at least `leastMs` (R11); returns its id. */
   readonly forgetLongestDead: (leastMs: number) => string | undefined
-  /** How often this node was declared dead. */
-  readonly deaths: () => number
   /**
    * Dials every address from discovery and every unconnected member; completes when each dial has succeeded or failed.
    */
@@ -57,7 +55,10 @@ export interface GossipMembers extends Members {
 export interface MembersEvents
   extends
     Pick<EngineEvents, "onChange" | "onForgotten" | "onForgets">,
-    Pick<Contesting.ContestingParts, "onComeIn" | "onStepOut"> {}
+    Pick<Contesting.ContestingParts, "onComeIn" | "onStepOut"> {
+  /** Others have declared this node dead (R14). */
+  readonly onDeclaredDead: () => void
+}
 
 export const make = Effect.fnUntraced(function* (
   node: Node,
@@ -98,6 +99,7 @@ export const make = Effect.fnUntraced(function* (
   let wake = (): void => {}
   const perform = (outputs: ReadonlyArray<SwimOutput>): void => {
     const dropped: Array<string> = []
+    let isDeclaredDead = false
     for (const output of outputs) {
       if (output._tag === "Send") {
         send(output.to, output.message)
@@ -113,6 +115,10 @@ export const make = Effect.fnUntraced(function* (
       }
       if (output._tag === "Forgotten") {
         hooks.onForgotten()
+        continue
+      }
+      if (output._tag === "DeclaredDead") {
+        isDeclaredDead = true
         continue
       }
       wake()
@@ -139,6 +145,8 @@ export const make = Effect.fnUntraced(function* (
       transport.disconnect(dead, "it was declared dead")
       redialing.died(dead)
     }
+    // last, because the hook may announce a change, which must not overtake the refutation
+    if (isDeclaredDead) hooks.onDeclaredDead()
   }
 
   const contesting = yield* Contesting.make({
@@ -233,7 +241,6 @@ export const make = Effect.fnUntraced(function* (
       contesting.renewed(boot)
       perform(swim.renew(boot))
     },
-    deaths: () => swim.deaths,
     changes: Stream.fromPubSub(changes),
     dial: Effect.andThen(dial, Effect.sync(contesting.onDialRound)),
     discoveryChanged: discovery.changed

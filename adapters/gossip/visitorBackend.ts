@@ -165,7 +165,6 @@ const makeMembers = Effect.fnUntraced(function* (
       self = { ...self, ...change, incarnation: self.incarnation + 1 }
       changed(self, before)
     },
-    deaths: () => 0,
     changes: Stream.fromPubSub(changes),
     dial: makeDial({
       self: id,

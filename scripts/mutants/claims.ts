@@ -276,12 +276,19 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "silence-not-proven",
     what: "the winning side of a split starts a dead node's processes before that has certainly stopped",
     rule: "H20",
-    edits: edit(fence, "this.#notStopped().length === 0", "this.#notStopped().length >= 0"),
+    edits: edit(fence, "this.#awaitStops().length === 0", "this.#awaitStops().length >= 0"),
     seeds: [28],
     test: [
       "test/services/placement/neverTwice.test.ts",
       "[H20] a node that was suspended for less time continues, though it was declared dead: the others have not started"
     ]
+  },
+  {
+    id: "left-member-awaited",
+    what: "a name goes on waiting for a dead member to stop after that has turned out to have left",
+    rule: "H20",
+    edits: edit(fence, "      this.#emitUnlisted()\n", ""),
+    test: ["test/simulation/simulation.test.ts", "a fault that was found once"]
   },
   {
     id: "prepared-not-fenced",

@@ -35,6 +35,13 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     test: ["test/gossip/swim.test.ts", "[P77] that receives an update that says"]
   },
   {
+    id: "pause-outlives-peers",
+    what: "a node that was declared dead waits for ever for a synced peer, though the last one has died",
+    rule: "R14",
+    edits: edit("adapters/gossip/failoverPause.ts", "isSynced() && !hasPeer", 'isSynced() && !hasPeer && self === ""'),
+    test: ["test/services/supervision/lastSurvivor.test.ts", "runs all names, although it was declared dead"]
+  },
+  {
     id: "older-run-believed",
     what: "updates about an earlier boot of a node are applied",
     rule: "H8, H9",

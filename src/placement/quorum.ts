@@ -56,6 +56,8 @@ export class Quorum {
   readonly #held = new Map<string, boolean>()
   /** Sworms that lost their quorum since the last look. */
   readonly #lost = new Set<string>()
+  /** Dead members that have held up a start since the last look. */
+  readonly #awaited = new Set<SectionId>()
   /** Sworms that count as without quorum for now, and how many have asked for that. */
   readonly #withheld = new Map<string, number>()
   /** Members whose silence this node has confirmed, and until when it accepts no contact with them. */
@@ -133,13 +135,13 @@ export class Quorum {
    * theirs.
    */
   mayStart(hosted: Hosted): boolean {
-    return this.holds(hosted) && (!Quorum.usesQuorum(hosted) || this.#notStopped().length === 0)
+    return this.holds(hosted) && (!Quorum.usesQuorum(hosted) || this.#awaitStops().length === 0)
   }
 
   /** Whether a member that is gone has certainly stopped its processes of a sworm. */
   hasStopped(hosted: Hosted, section: SectionId): boolean {
     return !Quorum.usesQuorum(hosted) ||
-      (this.holds(hosted) && !this.#notStopped().some((member) => member.section === section))
+      (this.holds(hosted) && !this.#awaitStops().some((member) => member.section === section))
   }
 
   /** Whether all members thought alive would be a quorum. */
@@ -186,6 +188,13 @@ export class Quorum {
       .map((member) => ({ id: member.id, section: sectionOf(member) }))
   }
 
+  /** Dead members that have not certainly stopped. A change is emitted when one of them is no obstacle any more. */
+  #awaitStops(): ReadonlyArray<{ readonly section: SectionId }> {
+    const dead = this.#notStopped()
+    for (const { section } of dead) this.#awaited.add(section)
+    return dead
+  }
+
   #withQuorum(): Array<Hosted> {
     return [...this.#parts.processes.sworms()].filter(Quorum.usesQuorum)
   }
@@ -220,6 +229,7 @@ export class Quorum {
           if (!asking.every((hosted) => this.#suffices(hosted, silent))) return
           const wasCertain = (this.#stopped.get(section) ?? 0) > nowMs()
           this.#stopped.set(section, askedMs + BARRED * this.#stopWithinMs / MARGIN)
+          this.#awaited.delete(section)
           if (!wasCertain) this.#parts.changed.emit()
         })
       })
@@ -251,6 +261,15 @@ export class Quorum {
     }
   }
 
+  /** Emits a change when an awaited member is no longer listed as dead: it had left after all, or it was evicted. */
+  #emitUnlisted(): void {
+    if (this.#awaited.size === 0) return
+    const dead = new Set(this.#notStopped().map(({ section }) => section))
+    const unlisted = [...this.#awaited].filter((section) => !dead.has(section))
+    for (const section of unlisted) this.#awaited.delete(section)
+    if (unlisted.length > 0) this.#parts.changed.emit()
+  }
+
   #forget(): void {
     const { members } = this.#parts
     for (const id of this.#contact.keys()) if (members.member(id) === undefined) this.#contact.delete(id)
@@ -263,7 +282,11 @@ export class Quorum {
   readonly drive: Effect.Effect<void, never, Scope.Scope> = Effect.suspend(() => {
     const everyMs = this.#stopWithinMs / 4
     const isIdle = (): boolean => this.#parts.members.everyone().length <= 1
-    const watching = ticking({ everyMs, tick: () => this.#emitChanges(), isIdle })
+    const watch = (): void => {
+      this.#emitChanges()
+      this.#emitUnlisted()
+    }
+    const watching = ticking({ everyMs, tick: watch, isIdle })
     const asking = ticking({ everyMs, tick: () => this.#parts.fork(this.#round), isIdle, startsNow: true })
     return Effect.map(Effect.all([watching, asking]), (wakes) => {
       this.#wake = () => wakes.forEach((wake) => wake())

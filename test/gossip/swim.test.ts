@@ -33,6 +33,11 @@ const update = (id: string, change: Partial<Update> = {}): Update => ({
 const make = (id: string, change: Partial<Update> = {}, seed = 1): Swim =>
   new Swim(update(id, change), config, seededRandom(seed))
 
+const deathsIn = (outputs: ReadonlyArray<SwimOutput>): number =>
+  outputs.filter(({ _tag }) => _tag === "DeclaredDead").length
+
+const gossip = (...updates: ReadonlyArray<Update>): SwimMessage => ({ _tag: "Gossip", updates })
+
 const statuses: ReadonlyArray<Status> = ["alive", "leaving", "suspect", "dead", "left"]
 
 interface Change {
@@ -52,6 +57,8 @@ class Cluster {
   /** Frozen nodes: their timers and messages wait. */
   readonly frozen = new Set<string>()
   readonly changes: Array<Change> = []
+  /** Ids of the nodes that have learnt of their own death, once for each death. */
+  readonly declaredDead: Array<string> = []
   readonly sent: Array<readonly [at: number, from: string, to: string, message: SwimMessage]> = []
   link: (from: string, to: string) => Link = () => "open"
   /** Selects the messages that are lost. `strips`: updates on pings and acks are lost, too. */
@@ -113,6 +120,7 @@ class Cluster {
         const { boot, id: of, status } = output.member
         this.changes.push({ at: this.now, seenBy: id, id: of, boot, status })
       } else if (output._tag === "Send") this.#send(id, output.to, decodeSwim(encodeSwim(output.message)))
+      else if (output._tag === "DeclaredDead") this.declaredDead.push(id)
     }
   }
 
@@ -472,7 +480,7 @@ describe("a second observer", () => {
       cluster.run(60_000)
       assert.deepStrictEqual(cluster.changes.filter(({ status }) => isGone(status)), [])
       assert.isTrue(cluster.allAlive() || cluster.changes.some(({ status }) => status === "suspect"))
-      for (const swim of cluster.swims.values()) assert.strictEqual(swim.deaths, 0)
+      assert.deepStrictEqual(cluster.declaredDead, [])
     }
   )
 })
@@ -527,7 +535,7 @@ describe("a crashed node whose port refuses connections", () => {
       const since = cluster.now
       cluster.run(20_000)
       assert.deepStrictEqual(cluster.changes.filter(({ at, status }) => at > since && status !== "alive"), [])
-      assert.strictEqual(cluster.swims.get("b")!.deaths, 0)
+      assert.notInclude(cluster.declaredDead, "b")
       assert.strictEqual(cluster.swims.get("b")!.self.incarnation, 0)
     }
   )
@@ -545,7 +553,7 @@ describe("a node that was wrongly suspected or declared dead", () => {
     assert.isTrue(cluster.allAlive())
     assert.deepStrictEqual(cluster.ever("dead", "b"), [])
     assert.isAtLeast(cluster.swims.get("b")!.self.incarnation, 1)
-    assert.strictEqual(cluster.swims.get("b")!.deaths, 0)
+    assert.notInclude(cluster.declaredDead, "b")
   })
 
   it.each(seeds)(
@@ -557,7 +565,7 @@ describe("a node that was wrongly suspected or declared dead", () => {
       cluster.link = () => "open"
       cluster.redial()
       cluster.until("alive everywhere", () => cluster.allAlive(), 1000)
-      assert.strictEqual(cluster.swims.get("b")!.deaths, 1)
+      assert.deepStrictEqual(cluster.declaredDead.filter((id) => id === "b"), ["b"])
       assert.isAtLeast(cluster.swims.get("b")!.self.incarnation, 1)
       // probes of before may still end badly
       cluster.run(3000)
@@ -583,7 +591,7 @@ describe("a node that was wrongly suspected or declared dead", () => {
       cluster.link = () => "open"
       cluster.redial()
       cluster.until("alive everywhere", () => cluster.allAlive(), 1000)
-      for (const swim of cluster.swims.values()) assert.strictEqual(swim.deaths, 1)
+      assert.sameMembers(cluster.declaredDead, [...cluster.swims.keys()])
     }
   )
 
@@ -622,7 +630,7 @@ describe("a node that was wrongly suspected or declared dead", () => {
         : { _tag: tag, seq: 99, updates }
       const outputs = a.receive("b", message, 0)
       assert.deepStrictEqual([a.self.status, a.self.boot, a.self.incarnation], ["alive", 5, incarnation])
-      assert.strictEqual(a.deaths, deaths)
+      assert.strictEqual(deathsIn(outputs), deaths)
       const loud = outputs.some((output) =>
         output._tag === "Send" && output.to === "b" && output.message._tag === "Gossip"
       )
@@ -632,30 +640,25 @@ describe("a node that was wrongly suspected or declared dead", () => {
 
   it("counts each death once, however many nodes report it", () => {
     const a = make("a")
-    for (const from of ["b", "c", "d"]) {
-      a.receive(from, { _tag: "Gossip", updates: [update("a", { status: "dead" })] }, 0)
-    }
-    assert.strictEqual(a.deaths, 1)
-    a.receive("b", { _tag: "Gossip", updates: [update("a", { status: "dead", incarnation: 1 })] }, 0)
-    assert.strictEqual(a.deaths, 2)
+    const outputs = ["b", "c", "d"].flatMap((from) => a.receive(from, gossip(update("a", { status: "dead" })), 0))
+    assert.strictEqual(deathsIn(outputs), 1)
+    assert.strictEqual(deathsIn(a.receive("b", gossip(update("a", { status: "dead", incarnation: 1 })), 0)), 1)
     assert.strictEqual(a.self.incarnation, 2)
   })
 
   it("[R14] counts a reported death also after it has refuted the suspicion, since others may have believed it", () => {
     const b = make("b")
-    b.receive("a", { _tag: "Gossip", updates: [update("b", { status: "suspect" })] }, 0)
-    assert.deepStrictEqual([b.self.incarnation, b.deaths], [1, 0])
-    const outputs = b.receive("a", { _tag: "Gossip", updates: [update("b", { status: "dead" })] }, 0)
-    assert.deepStrictEqual([b.self.incarnation, b.deaths], [1, 1], "and needs no further word: it is louder already")
-    assert.deepStrictEqual(outputs, [])
-    b.receive("c", { _tag: "Ping", seq: 1, updates: [update("b", { status: "dead" })] }, 0)
-    assert.strictEqual(b.deaths, 1, "the same death")
-    b.receive("c", { _tag: "Gossip", updates: [update("b", { status: "dead", boot: 0, incarnation: 7 })] }, 0)
-    assert.strictEqual(b.deaths, 1, "another run's")
-    b.receive("c", { _tag: "Gossip", updates: [update("b", { status: "dead", incarnation: 1 })] }, 0)
-    assert.deepStrictEqual([b.self.incarnation, b.deaths], [2, 2], "another death")
-    b.receive("c", { _tag: "Gossip", updates: [update("b", { status: "dead" })] }, 0)
-    assert.strictEqual(b.deaths, 2, "an older one, late")
+    const told = (from: string, change: Partial<Update>): Array<SwimOutput> =>
+      b.receive(from, gossip(update("b", change)), 0)
+    assert.strictEqual(deathsIn(told("a", { status: "suspect" })), 0)
+    assert.deepStrictEqual(told("a", { status: "dead" }), [{ _tag: "DeclaredDead" }], "no second refutation")
+    assert.strictEqual(b.self.incarnation, 1)
+    const ping = b.receive("c", { _tag: "Ping", seq: 1, updates: [update("b", { status: "dead" })] }, 0)
+    assert.strictEqual(deathsIn(ping), 0, "the same death")
+    assert.strictEqual(deathsIn(told("c", { status: "dead", boot: 0, incarnation: 7 })), 0, "another run's")
+    assert.strictEqual(deathsIn(told("c", { status: "dead", incarnation: 1 })), 1, "another death")
+    assert.strictEqual(b.self.incarnation, 2)
+    assert.strictEqual(deathsIn(told("c", { status: "dead" })), 0, "an older one, late")
   })
 
   it("stays leaving when it refutes", () => {
@@ -700,7 +703,6 @@ describe("a node that leaves", () => {
     a.announce({ status: "left" })
     const outputs = a.receive("b", { _tag: "Gossip", updates: [update("a", { status: "dead", incarnation: 5 })] }, 0)
     assert.deepStrictEqual(outputs, [])
-    assert.strictEqual(a.deaths, 0)
     assert.strictEqual(a.self.status, "left")
   })
 

@@ -34,6 +34,8 @@ export type SwimOutput =
   | { readonly _tag: "Seen"; readonly id: string }
   /** A peer knows a later run of this node's id. */
   | { readonly _tag: "OtherRun"; readonly run: Update }
+  /** This node was declared dead: others may have taken over its processes (R14). */
+  | { readonly _tag: "DeclaredDead" }
   /** This node was evicted: its data about others is outdated, and its processes are unknown to them (R11). */
   | { readonly _tag: "Forgotten" }
 

@@ -50,8 +50,7 @@ export class Swim {
   #now = 0
   #bornAt = Infinity
   #out: Array<SwimOutput> = []
-  /** How often this run was declared dead: others may have taken over its processes (R14). */
-  deaths = 0
+  /** The highest incarnation at which this run was declared dead. */
   #lastDeath = -1
 
   /** `stored`: ids of the nodes that have replicated data on this node. */
@@ -246,7 +245,7 @@ export class Swim {
     if (isGone(update.status) && update.incarnation > this.#lastDeath) {
       // counts even if the suspicion was refuted before: members that applied the death may have taken over processes
       this.#lastDeath = update.incarnation
-      this.deaths++
+      this.#out.push({ _tag: "DeclaredDead" })
     }
     const isOld = update.incarnation < self.incarnation
     const isMine = update.incarnation === self.incarnation && update.status === self.status
