@@ -13,6 +13,8 @@ export const protocol = [
   /** Like `Add`, but answers with a stream of all operations. */
   Rpc.make("Follow", { payload: { op: Schema.String }, success: Schema.String, stream: true }),
   Rpc.make("Crash"),
+  /** Changes the state, and crashes after a while. */
+  Rpc.make("Spoil", { payload: { op: Schema.String, millis: Schema.Int } }),
   Rpc.make("Stop")
 ] as const
 
@@ -67,6 +69,8 @@ const appOf = ({ merges = true, resolved, run, ...sworm }: LedgerOptions) => {
         return Stream.unwrap(Effect.map(Ref.get(self.state), (ops) => Stream.fromIterable(ops)))
       },
       Crash: () => Effect.die("asked to"),
+      Spoil: ({ millis, op }: { readonly op: string; readonly millis: number }, self: State) =>
+        Effect.andThen(append(self, op), Effect.delay(Effect.die("asked to"), millis)),
       Stop: (_: unknown, self: State) => self.stop
     }
   }

@@ -77,6 +77,29 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
     }
   )
 
+  it("and the snapshot before a move has nothing of a handler that crashes while the move waits for it", async () => {
+    // slow writes keep the first snapshot after a move due until the next move begins
+    const store = SnapshotStore.makeMemory()
+    const written: Array<string> = []
+    const put: typeof store.put = (sworm, name, bytes) => {
+      written.push(new TextDecoder().decode(bytes))
+      return Effect.delay(store.put(sworm, name, bytes), 300)
+    }
+    // a finalizer delays the restart, so the state stays for a while as the handler has left it
+    const run = () => Effect.onInterrupt(Effect.never, () => Effect.sleep(100))
+    const town = await townOf(IDS, { store: { ...store, put, fenced: undefined } }, { merges: false, run })
+    const { node } = await town.get("a", register(Once, "one"))
+    await town.get("a", add(Once, "one", "before"))
+    const [second, third] = IDS.filter((id) => id !== node) as [string, string]
+    await town.ended(town.moving("one", second, node))
+    town.begin(second, (ledgers) => ledgers.call(Once, "one", "Spoil", { op: "half", millis: 100 }))
+    await town.pass(50)
+    await town.ended(town.moving("one", third, second))
+    await town.until("it is safe", () => isSafe(town, "one", 1))
+    assert.deepStrictEqual(await town.get("a", get(Once, "one")), ["before"])
+    assert.deepStrictEqual(["before", "half"].filter((op) => written.some((text) => text.includes(op))), ["before"])
+  })
+
   it("and that costs nothing for a start or a call, and one write for a move", async () => {
     const { counts, store } = countingStore()
     const town = await townOf(IDS, { store }, { merges: false })
