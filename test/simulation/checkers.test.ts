@@ -1,6 +1,7 @@
 /** Checkers that no current history fails can still fail. */
 import { assert, describe, it } from "@effect/vitest"
 import { SwormError } from "@sworm/sworm"
+import { calls } from "./checkers/calls.ts"
 import type { Checker } from "./checkers/checker.ts"
 import { guarded } from "./checkers/guarded.ts"
 import { leases } from "./checkers/leases.ts"
@@ -8,7 +9,7 @@ import { links } from "./checkers/links.ts"
 import { open } from "./checkers/open.ts"
 import { streams } from "./checkers/streams.ts"
 import { winners } from "./checkers/winners.ts"
-import type { Extra } from "./operations.ts"
+import type { Extra, Operation } from "./operations.ts"
 import { type Asked, type Copy, elementOf, Oracle, type Outcome, type Settled } from "./oracle.ts"
 import { planOf, simulate } from "./simulate.ts"
 
@@ -32,7 +33,7 @@ const found = (settled: Settled): number => {
 }
 
 /** Records a request of a client on n1 that was answered a moment later. */
-const asked = (oracle: Oracle, sinceMs: number, operation: Extra, outcome: Outcome, wasBeyond = false): void => {
+const asked = (oracle: Oracle, sinceMs: number, operation: Operation, outcome: Outcome, wasBeyond = false): void => {
   const node = n1 as Asked["node"]
   const id = oracle.asked.length
   const answer = { endedMs: sinceMs + 5, outcome, wasAlone: false, wasBeyond, ends: undefined }
@@ -45,6 +46,26 @@ describe("the checker of the surviving copy", () => {
   it("requires the copy with the higher epoch", () => {
     assert.strictEqual(found(settledOf(3, 2)), 0)
     assert.strictEqual(found(settledOf(2, 3)), 1)
+  })
+})
+
+describe("the checker of calls", () => {
+  /** A client sends messages 1 and 2 to a process with `"eachCall"` snapshots, whose copies handle them in this order. */
+  const handled = (...executions: ReadonlyArray<readonly [node: string, message: number]>): number => {
+    const oracle = new Oracle(2, true)
+    asked(oracle, 0, { _tag: "Add", sworm: "Cells", name: "ant", messages: [1, 2] }, done)
+    for (const [atMs, [node, message]] of executions.entries()) {
+      const history = executions.slice(0, atMs + 1).filter(([at]) => at === node).map(([, message]) => message)
+      oracle.executions.push({ message, sworm: "Cells", name: "ant", node, epoch: 1, atMs, history })
+    }
+    return foundBy(calls, oracle)
+  }
+
+  it("accepts a late message at a second copy, but no other order and no repetition in one state", () => {
+    assert.strictEqual(handled(["n2", 1], ["n2", 2], ["n1", 1]), 0)
+    assert.strictEqual(handled(["n2", 2], ["n2", 1]), 1)
+    assert.strictEqual(handled(["n1", 2], ["n2", 1], ["n2", 2]), 1)
+    assert.strictEqual(handled(["n2", 1], ["n2", 2], ["n2", 1]), 1)
   })
 })
 

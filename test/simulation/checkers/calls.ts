@@ -29,7 +29,8 @@ export const calls: Checker = {
         ? history.indexOf(message) < history.length - 1
         : handledAt.has(message)
       if (isAgain) found.push(`twice: message ${message} to ${sworm}/${name}, again at ${node}`)
-      handledAt.set(message, atMs)
+      // the first time counts for the order: a copy that was declared dead may get the message much later
+      if (!handledAt.has(message)) handledAt.set(message, atMs)
     }
     for (const asked of oracle.asked) {
       const { operation, outcome } = asked
