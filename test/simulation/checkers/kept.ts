@@ -1,6 +1,6 @@
 /**
  * Acknowledged changes survive if states are merged, unless their holder crashed, left or was ended. With snapshots on
- * two other nodes they survive that, too, as long as all could be reached and fewer than three were lost.
+ * two other nodes they survive that, too, as long as all could be reached and fewer than three were lost, and not all.
  */
 import { type Asked, isUnknown, type Oracle } from "../oracle.ts"
 import type { Checker } from "./checker.ts"
@@ -10,7 +10,7 @@ const isLost = (oracle: Oracle, sworm: string, name: string, sinceMs: number): b
   const own = since.filter((lost) => lost.sworm === sworm && lost.name === name)
   if (!oracle.keepsEachCall) return own.length > 0
   const nodes = new Set(oracle.endings.filter(({ atMs }) => atMs >= sinceMs - KEEP_MS).map(({ node }) => node))
-  return own.length > 0 && (nodes.size > 2 || oracle.partedMs < Infinity)
+  return own.length > 0 && (nodes.size >= Math.min(3, oracle.size) || oracle.partedMs < Infinity)
 }
 
 /** Time within which a state is stored on new replicas. */
