@@ -124,6 +124,8 @@ export const makeBackend = (given: GossipOptions) =>
         replacedBy = above
         events.onReplaced()
       },
+      // an evicted node erases its claims when it rejoins, so those of names that can't start yet are copied at once
+      onEvicted: () => queueMicrotask(events.tend),
       onDeclaredDead: () => {
         pause.begin()
         damping.died()

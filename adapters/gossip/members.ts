@@ -58,6 +58,8 @@ export interface MembersEvents
     Pick<Contesting.ContestingParts, "onComeIn" | "onStepOut"> {
   /** Others have declared this node dead (R14). */
   readonly onDeclaredDead: () => void
+  /** Another member was evicted (R11). */
+  readonly onEvicted: () => void
 }
 
 export const make = Effect.fnUntraced(function* (
@@ -97,49 +99,53 @@ export const make = Effect.fnUntraced(function* (
   }
 
   let wake = (): void => {}
+  const onChanged = (member: MemberRecord, before: MemberRecord | undefined): void => {
+    wake()
+    if (member.id !== id && member.address !== "") transport.learn(member.id, member.address)
+    if (before?.status === "dead" && !isGone(member.status)) redialing.seenAlive(member.id)
+    views.change(swim.roster.present())
+    hooks.onChange(member, before)
+    notifyVisitors(member)
+    if (member.forgotten === true && before?.status === "dead" && before.forgotten !== true) {
+      const deadMs = swim.roster.goneMs(member.id, now())
+      // at the regular end of `forgetAfter`, some members evict a moment earlier than others
+      if (deadMs < 0.9 * options.swim.forgetAfterMs) hooks.onForgets(member.id, deadMs)
+    }
+    publish(changes, {
+      member: publicMember(member),
+      before: before === undefined ? undefined : publicMember(before)
+    })
+  }
+
   const perform = (outputs: ReadonlyArray<SwimOutput>): void => {
     const dropped: Array<string> = []
     let isDeclaredDead = false
     for (const output of outputs) {
-      if (output._tag === "Send") {
-        send(output.to, output.message)
-        continue
+      switch (output._tag) {
+        case "Send":
+          send(output.to, output.message)
+          break
+        case "OtherRun":
+          contesting.onOtherRun(output.run)
+          break
+        case "Seen":
+          redialing.seenAlive(output.id)
+          break
+        case "Forgotten":
+          hooks.onForgotten()
+          break
+        case "Evicted":
+          hooks.onEvicted()
+          break
+        case "DeclaredDead":
+          isDeclaredDead = true
+          break
+        case "Changed":
+          // a connection may outlive the death of its member, for instance in a partition. Closed and dialled anew, it
+          // starts with a full exchange, in which a live member refutes its death
+          if (output.member.status === "dead" && output.before?.status !== "dead") dropped.push(output.member.id)
+          onChanged(output.member, output.before)
       }
-      if (output._tag === "OtherRun") {
-        contesting.onOtherRun(output.run)
-        continue
-      }
-      if (output._tag === "Seen") {
-        redialing.seenAlive(output.id)
-        continue
-      }
-      if (output._tag === "Forgotten") {
-        hooks.onForgotten()
-        continue
-      }
-      if (output._tag === "DeclaredDead") {
-        isDeclaredDead = true
-        continue
-      }
-      wake()
-      const { before, member } = output
-      if (member.id !== id && member.address !== "") transport.learn(member.id, member.address)
-      // a connection may outlive the death of its member, for instance in a partition. Closed and dialled anew, it
-      // starts with a full exchange, in which a live member refutes its death
-      if (member.status === "dead" && before?.status !== "dead") dropped.push(member.id)
-      if (before?.status === "dead" && !isGone(member.status)) redialing.seenAlive(member.id)
-      views.change(swim.roster.present())
-      hooks.onChange(member, before)
-      notifyVisitors(member)
-      if (member.forgotten === true && before?.status === "dead" && before.forgotten !== true) {
-        const deadMs = swim.roster.goneMs(member.id, now())
-        // at the regular end of `forgetAfter`, some members evict a moment earlier than others
-        if (deadMs < 0.9 * options.swim.forgetAfterMs) hooks.onForgets(member.id, deadMs)
-      }
-      publish(changes, {
-        member: publicMember(member),
-        before: before === undefined ? undefined : publicMember(before)
-      })
     }
     for (const dead of dropped) {
       transport.disconnect(dead, "it was declared dead")

@@ -42,6 +42,14 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     test: ["test/services/supervision/lastSurvivor.test.ts", "runs all names, although it was declared dead"]
   },
   {
+    id: "evicted-names-copied-late",
+    what:
+      "names that can't start are copied with the next cleanup after an eviction, when their node may have erased them",
+    rule: "R11",
+    edits: edit("adapters/gossip/backend.ts", "queueMicrotask(events.tend)", "undefined"),
+    test: ["test/services/supervision/returningForgets.test.ts", "a name that waits for its quorum stays"]
+  },
+  {
     id: "older-run-believed",
     what: "updates about an earlier boot of a node are applied",
     rule: "H8, H9",

@@ -210,16 +210,19 @@ export class Roster {
     if (member !== undefined) this.recordLife(member)
   }
 
-  /** Drops members that have been gone for `forgetAfterMs`. */
-  dropExpired(now: number): void {
+  /** Drops members that have been gone for `forgetAfterMs`; returns whether that has evicted one. */
+  dropExpired(now: number): boolean {
     this.#gone.clear()
+    let hasEvicted = false
     for (const [id, at] of this.#goneAt) {
       if (now - at < this.#forgetAfterMs) continue
       const member = this.#members.get(id)!
-      if (member.status === "dead" && member.forgotten !== true) this.#agreed.clear()
+      hasEvicted ||= member.status === "dead" && member.forgotten !== true
       this.#drop(member)
       this.#rememberDropped(member)
     }
+    if (hasEvicted) this.#agreed.clear()
+    return hasEvicted
   }
 
   /**

@@ -93,7 +93,7 @@ export class Swim {
     this.#now = now
     this.#bornAt = Math.min(this.#bornAt, now)
     this.#detector.tick(now)
-    this.roster.dropExpired(now)
+    if (this.roster.dropExpired(now)) this.#out.push({ _tag: "Evicted" })
     return this.#take()
   }
 
@@ -309,6 +309,7 @@ export class Swim {
     const { before, member } = applied
     this.#detector.changed(member, now)
     this.#out.push({ _tag: "Changed", member, before })
+    if (member.forgotten === true && before?.forgotten !== true) this.#out.push({ _tag: "Evicted" })
     return true
   }
 
