@@ -216,8 +216,10 @@ export const make = Effect.fnUntraced(function* (
     now,
     redialIntervalMs: options.redialIntervalMs,
     members: () => [...swim.members.values()],
-    // a connected peer that is not in the member list would never be probed: the full exchange adds it
-    connected: (peer) => swim.members.has(peer) ? undefined : perform(swim.linkUp(peer))
+    // a connected peer that is unknown or dead is never probed, so a full exchange that was lost has to be repeated
+    connected: (peer) => {
+      if ((swim.members.get(peer)?.status ?? "dead") === "dead") perform(swim.linkUp(peer))
+    }
   })
 
   return {

@@ -50,6 +50,17 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     test: ["test/services/supervision/returningForgets.test.ts", "a name that waits for its quorum stays"]
   },
   {
+    id: "dead-peer-not-told",
+    what: "a node doesn't repeat the exchange of members with a connected peer that it holds dead",
+    rule: "R14",
+    edits: edit(
+      "adapters/gossip/members.ts",
+      `(swim.members.get(peer)?.status ?? "dead") === "dead"`,
+      "!swim.members.has(peer)"
+    ),
+    test: ["test/services/membership/missedNews.test.ts", "two nodes that hold each other dead unite"]
+  },
+  {
     id: "older-run-believed",
     what: "updates about an earlier boot of a node are applied",
     rule: "H8, H9",
