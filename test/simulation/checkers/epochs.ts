@@ -6,20 +6,36 @@ import type { Copy } from "../oracle.ts"
 import type { World } from "../simulate.ts"
 import type { Checker } from "./checker.ts"
 
-const seen = new WeakMap<Node, Map<string, number>>()
+interface Seen {
+  readonly epoch: number
+  /** Whether the name has been missing since it had this epoch. */
+  hasEnded: boolean
+}
 
-/** Names that a node sees at a lower epoch than before. */
-const fallen = (world: World, node: Node): ReadonlyArray<string> => {
+const seen = new WeakMap<Node, Map<string, Seen>>()
+
+/**
+ * Names that a node sees at a lower epoch than before. `isBack`: it has rejoined after an eviction, and may have dropped the
+ * tombstones of names that went on elsewhere.
+ */
+const fallen = (world: World, node: Node, isBack: boolean): ReadonlyArray<string> => {
   let highest = seen.get(node)
   if (highest === undefined) seen.set(node, highest = new Map())
   const fallen: Array<string> = []
+  const missing = new Set(highest.keys())
   for (const id of swormIds) {
     for (const { epoch, name } of world.look(node, Effect.flatMap(sworm(id), ({ registered }) => registered)) ?? []) {
-      const before = highest.get(`${id}/${name}`) ?? 0
-      if (epoch < before) fallen.push(`epochs: ${node.id} saw ${id}/${name} at ${before}, now at ${epoch}`)
-      highest.set(`${id}/${name}`, Math.max(before, epoch))
+      const key = `${id}/${name}`
+      const before = highest.get(key)
+      missing.delete(key)
+      if (before === undefined || epoch >= before.epoch) highest.set(key, { epoch, hasEnded: false })
+      else if (!isBack || !before.hasEnded) {
+        fallen.push(`epochs: ${node.id} saw ${key} at ${before.epoch}, now at ${epoch}`)
+      }
     }
   }
+  // a node that rejoins sees no names for a moment
+  if (!isBack) { for (const key of missing) highest.get(key)!.hasEnded = true }
   return fallen
 }
 
@@ -29,10 +45,10 @@ export const epochs: Checker = {
     for (const node of world.ready) {
       // an evicted node relearns everything when it returns, and tells the others its highest epochs
       const isBack = oracle.backs.has(node.id)
-      for (const violation of fallen(world, node)) if (!isBack) oracle.violation(violation)
+      for (const violation of fallen(world, node, isBack)) if (!isBack) oracle.violation(violation)
     }
   },
-  quiet: (world) => world.ready.flatMap((node) => fallen(world, node)),
+  quiet: (world, { backs }) => world.ready.flatMap((node) => fallen(world, node, backs.has(node.id))),
   end: (_, oracle) =>
     oracle.copies.flatMap(({ epoch, machine, name, node, sworm }, index) => {
       // a passive one wakes at the epoch that it has
