@@ -15,27 +15,28 @@ interface Seen {
 const seen = new WeakMap<Node, Map<string, Seen>>()
 
 /**
- * Names that a node sees at a lower epoch than before. `isBack`: it has rejoined after an eviction, and may have dropped the
- * tombstones of names that went on elsewhere.
+ * Names that a node sees at a lower epoch than before. `isLong`: splits of this history outlast tombstones, so a name that has
+ * ended on one side may go on from the other.
  */
-const fallen = (world: World, node: Node, isBack: boolean): ReadonlyArray<string> => {
+const fallen = (world: World, node: Node, isLong: boolean): ReadonlyArray<string> => {
   let highest = seen.get(node)
   if (highest === undefined) seen.set(node, highest = new Map())
   const fallen: Array<string> = []
-  const missing = new Set(highest.keys())
   for (const id of swormIds) {
-    for (const { epoch, name } of world.look(node, Effect.flatMap(sworm(id), ({ registered }) => registered)) ?? []) {
+    const refs = world.look(node, Effect.flatMap(sworm(id), ({ registered }) => registered))
+    if (refs === undefined) continue
+    for (const [key, one] of highest) {
+      if (key.startsWith(`${id}/`) && !refs.some(({ name }) => key === `${id}/${name}`)) one.hasEnded = true
+    }
+    for (const { epoch, name } of refs) {
       const key = `${id}/${name}`
       const before = highest.get(key)
-      missing.delete(key)
       if (before === undefined || epoch >= before.epoch) highest.set(key, { epoch, hasEnded: false })
-      else if (!isBack || !before.hasEnded) {
+      else if (!isLong || !before.hasEnded) {
         fallen.push(`epochs: ${node.id} saw ${key} at ${before.epoch}, now at ${epoch}`)
       }
     }
   }
-  // a node that rejoins sees no names for a moment
-  if (!isBack) { for (const key of missing) highest.get(key)!.hasEnded = true }
   return fallen
 }
 
@@ -45,10 +46,12 @@ export const epochs: Checker = {
     for (const node of world.ready) {
       // an evicted node relearns everything when it returns, and tells the others its highest epochs
       const isBack = oracle.backs.has(node.id)
-      for (const violation of fallen(world, node, isBack)) if (!isBack) oracle.violation(violation)
+      for (const violation of fallen(world, node, oracle.forgetful !== undefined)) {
+        if (!isBack) oracle.violation(violation)
+      }
     }
   },
-  quiet: (world, { backs }) => world.ready.flatMap((node) => fallen(world, node, backs.has(node.id))),
+  quiet: (world, { forgetful }) => world.ready.flatMap((node) => fallen(world, node, forgetful !== undefined)),
   end: (_, oracle) =>
     oracle.copies.flatMap(({ epoch, machine, name, node, sworm }, index) => {
       // a passive one wakes at the epoch that it has

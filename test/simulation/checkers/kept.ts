@@ -10,7 +10,8 @@ const isLost = (oracle: Oracle, sworm: string, name: string, sinceMs: number): b
   const own = since.filter((lost) => lost.sworm === sworm && lost.name === name)
   if (!oracle.keepsEachCall) return own.length > 0
   const nodes = new Set(oracle.endings.filter(({ atMs }) => atMs >= sinceMs - KEEP_MS).map(({ node }) => node))
-  return own.length > 0 && (nodes.size >= Math.min(3, oracle.size) || oracle.partedMs < Infinity)
+  const areAllLost = new Set(oracle.endings.map(({ node }) => node)).size === oracle.size
+  return own.length > 0 && (nodes.size > 2 || areAllLost || oracle.partedMs < Infinity)
 }
 
 /** Time within which a state is stored on new replicas. */
