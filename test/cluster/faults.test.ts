@@ -3,7 +3,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { currentRuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
-import { seeEachOther, startThree, survivors, type TestNode, timeout_ms, waitUntil } from "./harness.ts"
+import { seeEachOther, start, startThree, survivors, type TestNode, three, timeout_ms, waitUntil } from "./harness.ts"
 import type { Ref } from "./protocol.ts"
 
 const START = 100
@@ -140,5 +140,24 @@ describe("one node of three", () => {
     timeout_ms
   )
 })
+
+it.live(
+  "[R14] one node of two that was frozen until it was dead runs all names when the other is killed",
+  () =>
+    Effect.gen(function* () {
+      const survivor = yield* start(three[2], { id: "last-1" })
+      const other = yield* start(three[1], { id: "last-2", join: [survivor.address()] })
+      yield* seeEachOther([survivor, other])
+      yield* survivor.ask("register", { names, start: START })
+      yield* survivor.freeze
+      yield* settled([other])
+      yield* survivor.thaw
+      yield* seeEachOther([survivor, other])
+      yield* settled([survivor, other])
+      yield* other.kill
+      yield* settled([survivor])
+    }),
+  timeout_ms
+)
 
 afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))
