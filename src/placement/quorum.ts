@@ -56,7 +56,7 @@ export class Quorum {
   readonly #held = new Map<string, boolean>()
   /** Sworms that lost their quorum since the last look. */
   readonly #lost = new Set<string>()
-  /** Dead members that have held up a start since the last look. */
+  /** Dead members that hold up a start. */
   readonly #awaited = new Set<SectionId>()
   /** Sworms that count as without quorum for now, and how many have asked for that. */
   readonly #withheld = new Map<string, number>()
