@@ -9,7 +9,7 @@ import { links } from "./checkers/links.ts"
 import { open } from "./checkers/open.ts"
 import { streams } from "./checkers/streams.ts"
 import { winners } from "./checkers/winners.ts"
-import type { Extra, Operation } from "./operations.ts"
+import type { Operation } from "./operations.ts"
 import { type Asked, type Copy, elementOf, Oracle, type Outcome, type Settled } from "./oracle.ts"
 import { planOf, simulate } from "./simulate.ts"
 
