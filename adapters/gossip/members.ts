@@ -56,9 +56,9 @@ export interface MembersEvents
   extends
     Pick<EngineEvents, "onChange" | "onForgotten" | "onForgets">,
     Pick<Contesting.ContestingParts, "onComeIn" | "onStepOut"> {
-  /** Others have declared this node dead (R14). */
+  /** Called when this node learns that it was declared dead (R14). */
   readonly onDeclaredDead: () => void
-  /** Another member was evicted (R11). */
+  /** Called after the eviction of another member (R11). */
   readonly onEvicted: () => void
 }
 

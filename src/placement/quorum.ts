@@ -261,7 +261,7 @@ export class Quorum {
     }
   }
 
-  /** Emits a change when an awaited member is no longer listed as dead: it had left after all, or it was evicted. */
+  /** Emits a change when an awaited member changes from dead to left, or is evicted. */
   #emitUnlisted(): void {
     if (this.#awaited.size === 0) return
     const dead = new Set(this.#notStopped().map(({ section }) => section))

@@ -36,7 +36,7 @@ export type SwimOutput =
   | { readonly _tag: "OtherRun"; readonly run: Update }
   /** This node was declared dead: others may have taken over its processes (R14). */
   | { readonly _tag: "DeclaredDead" }
-  /** Another member was evicted, early or after `forgetAfterMs` (R11). */
+  /** Eviction of another member, early or after `forgetAfterMs` (R11). */
   | { readonly _tag: "Evicted" }
   /** This node was evicted: its data about others is outdated, and its processes are unknown to them (R11). */
   | { readonly _tag: "Forgotten" }

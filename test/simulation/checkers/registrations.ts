@@ -62,7 +62,7 @@ export const excuseReturned = (world: World, oracle: Oracle, node: string): void
     const which = Effect.flatMap(sworm(id), (client) => client.which(node))
     for (const { ref } of world.look(world.nodes.get(node)!, which) ?? []) oracle.excused.set(`${id}/${ref.name}`, now)
   }
-  // those that it has stopped for want of a quorum are still its names
+  // processes that the node has stopped for lack of a quorum are registered again, too
   for (const { name, node: at, sworm, why } of oracle.copies) {
     if (at === node && sworm === "Guarded" && why === "Shutdown") oracle.excused.set(`${sworm}/${name}`, now)
   }
