@@ -82,6 +82,8 @@ export interface ProcessOwner {
   readonly used: (process: LocalProcess) => void
   /** Replicates a snapshot. */
   readonly keep: (process: LocalProcess, taken: Taken) => Effect.Effect<StorageOutcome>
+  /** Whether snapshots also go into a snapshot store. Absent: they don't. */
+  readonly hasStore?: (() => boolean) | undefined
   /** Waits until a durable name's claim is stored. Absent: nothing is stored. */
   readonly keepClaim?: ((process: LocalProcess) => Effect.Effect<ClaimOutcome>) | undefined
   /** Waits until the record of a durable name wakes it no later than `dueMs`. Absent: nothing is stored. */
@@ -514,6 +516,10 @@ export class LocalProcess extends Arriving {
 
   keepElsewhere(taken: Taken): Effect.Effect<StorageOutcome> {
     return this.#owner.keep(this, taken)
+  }
+
+  get hasStore(): boolean {
+    return this.#owner.hasStore?.() === true
   }
 
   keepClaim(): Effect.Effect<ClaimOutcome> {

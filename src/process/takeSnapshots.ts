@@ -104,6 +104,7 @@ interface KeptProcess extends Carrier {
   readonly isFree: boolean
   readonly isYetToStart: boolean
   readonly hasRun: boolean
+  readonly hasStore: boolean
   nowMs(): number
   wallMs(): number
   keepElsewhere(taken: Taken): Effect.Effect<StorageOutcome>
@@ -524,6 +525,9 @@ export class ProcessSnapshots {
       const { status } = this.#process
       // conflict resolution waits for the replies of a frozen copy: a retry would block it
       const isLost = keeping === "superseded" && status === "frozen"
+      // the turn stays out of the merge, since its caller may have repeated it at the surviving copy. Without a store, that copy
+      // may have started from the turn, and would go back with this one
+      if (isLost && this.#process.hasStore) this.#undo(envelope)
       if (isLost || (status !== "running" && status !== "frozen")) return Effect.succeed({ _tag: "Unknown" })
       const again = Effect.andThen(Effect.sleep(RETRY_MS), attempt)
       if (keeping !== "superseded") return again
@@ -553,15 +557,19 @@ export class ProcessSnapshots {
    */
   #unkept(envelope: Envelope, keeping: Exclude<Keeping, string>): Exit.Exit<never, unknown> {
     if ("unfit" in keeping) return Exit.die(keeping.unfit)
+    this.#undo(envelope)
+    const detail = `its change is not stored: ${keeping.refused}`
+    return Exit.fail(new CallError({ name: this.#process.name, reason: "OutcomeUnknown", detail }))
+  }
+
+  /** Takes the process back to `last`, after a turn that was not stored. */
+  #undo(envelope: Envelope): void {
     const process = this.#process
     // the change of a reentrant call fails the waiting handler's turn, too, and is undone with it
-    if ((process.atHand ?? envelope) === envelope) {
-      const restore = (): void => void (this.rollBack() || installAttachments(process, {}))
-      if (envelope.turn === undefined) restore()
-      else envelope.turn.undo(restore)
-    }
-    const detail = `its change is not stored: ${keeping.refused}`
-    return Exit.fail(new CallError({ name: process.name, reason: "OutcomeUnknown", detail }))
+    if ((process.atHand ?? envelope) !== envelope) return
+    const restore = (): void => void (this.rollBack() || installAttachments(process, {}))
+    if (envelope.turn === undefined) restore()
+    else envelope.turn.undo(restore)
   }
 
   // ---- schedule

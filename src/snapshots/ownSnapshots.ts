@@ -76,6 +76,10 @@ export class Snapshots {
     )
   }
 
+  get hasStore(): boolean {
+    return this.#stored.isThere
+  }
+
   /** Stores a state on its replicas, and then in the snapshot store, if there is one. `"kept"`: all of them have it. */
   keep(process: LocalProcess, taken: Taken): Effect.Effect<StorageOutcome> {
     return Effect.suspend(() => {

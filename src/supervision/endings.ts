@@ -193,6 +193,7 @@ const ownerWith = (parts: () => OwnerParts, answers: AnswerExpiry): ProcessOwner
   moveOn: (process, late) => moveOn(parts().core, parts().mover, process, late),
   used: (process) => parts().residency.used(process),
   keep: (process, taken) => parts().snapshots.keep(process, taken),
+  hasStore: () => parts().snapshots.hasStore,
   keepClaim: (process) => keepClaim(parts(), process),
   keepDue: (process, dueMs) => {
     const { core, durable } = parts()
