@@ -12,7 +12,7 @@ import { makeClient } from "./calls/client.ts"
 import { warn } from "./util/log.ts"
 import { atLeast, check, type Rules } from "./util/numericOptions.ts"
 import type { ErasedImplementation, Hosted, HostedType, Message } from "./Hosted.ts"
-import { compileType } from "./process/compile.ts"
+import { compileType, withOwnCounters } from "./process/compile.ts"
 import { withoutEffect } from "./process/annotations.ts"
 import { missingMiddleware } from "./process/middleware.ts"
 import { checkOptions } from "./process/options.ts"
@@ -194,16 +194,16 @@ export const Service = <Self>() =>
   ]
   const keys = makeKeys(key)
   const codec = makeMetadata(metadata)
-  const clientTypes = new Map(options.processes.map((type) => [type.name, compileType(type, defaults, undefined)]))
+  const clientTypes = options.processes.map((type) => compileType(type, defaults, undefined))
   const client = Effect.gen(function* () {
     const [registry, supervisor, dispatch] = [yield* Registry, yield* Supervisor, yield* Dispatch]
     yield* Effect.forEach(warnings, (text) => warn(text), { discard: true })
     if (names === "durable") yield* registry.stored?.declare(id) ?? Effect.void
-    yield* Effect.forEach(clientTypes.values(), warnOfLookalikes, { discard: true })
+    yield* Effect.forEach(clientTypes, warnOfLookalikes, { discard: true })
     const made: unknown = makeClient({
       sworm: id,
       isDurable: names === "durable",
-      types: clientTypes,
+      types: new Map(clientTypes.map((type) => [type.name, withOwnCounters(type)])),
       keys,
       metadata: codec,
       registry,

@@ -122,18 +122,26 @@ interface ObservedServices {
   readonly missing: Effect.Effect<ReadonlyArray<string>>
 }
 
-/** Creates an effect that updates the gauges; it runs every few seconds, and before the metrics are read. */
-const makeRefresh = ({ membership, missing, registry }: ObservedServices) => {
-  const inside: Inside | undefined = lookInside(membership)
-  const initialised = new Set<string>()
-  const times = inside === undefined ? Effect.void : makeTimesMetrics(inside)
-  const gauges = {
+/** The gauges with labels. They go to 0 with the scope, since the registry of metrics outlives the node. */
+const makeGauges = Effect.acquireRelease(
+  Effect.sync(() => ({
     members: new Gauges(members),
     names: new Gauges(names),
     processes: new Gauges(processes),
     waiting: new Gauges(waiting),
     kept: new Gauges(kept)
-  }
+  })),
+  (gauges) => Effect.forEach(Object.values(gauges), (one) => one.set([]), { discard: true })
+)
+
+/** Creates an effect that updates the gauges; it runs every few seconds, and before the metrics are read. */
+const makeRefresh = (
+  { membership, missing, registry }: ObservedServices,
+  gauges: Effect.Success<typeof makeGauges>
+) => {
+  const inside: Inside | undefined = lookInside(membership)
+  const initialised = new Set<string>()
+  const times = inside === undefined ? Effect.void : makeTimesMetrics(inside)
   return Effect.gen(function* () {
     const all = yield* membership.members
     const self = yield* membership.self
@@ -217,7 +225,8 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     )
     yield* Effect.forkScoped(Stream.runForEach(membership.changes, () => missing))
     for (const counter of counters) yield* Metric.update(counter, 0)
-    const now = Effect.andThen(calls.flush, makeRefresh({ registry: yield* Registry, membership, missing }))
+    const refresh = makeRefresh({ registry: yield* Registry, membership, missing }, yield* makeGauges)
+    const now = Effect.andThen(calls.flush, refresh)
     yield* Effect.forkScoped(Effect.forever(Effect.andThen(now, Effect.sleep(EVERY_MS))))
     yield* Effect.forkScoped(watchLag)
     if (inside !== undefined) {

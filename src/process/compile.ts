@@ -39,6 +39,12 @@ const compileMessage = (type: string, rpc: Rpc.Any): Message => {
   }
 }
 
+/** Copies a compiled type for one node: its messages count that node's calls. */
+export const withOwnCounters = (type: HostedType): HostedType => ({
+  ...type,
+  messages: new Map(Array.from(type.messages, ([tag, message]) => [tag, { ...message }]))
+})
+
 /** Codec for the args of a type. A type that declares none accepts any, and ignores them. */
 const argsCodec = (schema: Schema.Top): PlainCodec => {
   const codec = plainCodec(schema)

@@ -95,6 +95,20 @@ describe("the record of a cluster", () => {
     assert.isTrue(processes.every((count) => count === 1))
   }, TIMEOUT_MS)
 
+  it("counts the calls of two nodes in one program apart", async () => {
+    const { ask, formed, town } = townOf("a", "b")
+    await formed
+    for (const [id, calls] of [["a", 10], ["b", 3]] as const) {
+      await town.get(id, (things) =>
+        Effect.gen(function* () {
+          yield* things.register(`one@${id}`, Thing, { start: 0 })
+          for (let i = 0; i < calls; i++) yield* things.client(Thing, `one@${id}`).Get()
+        }))
+    }
+    const { messages } = messagesOf(await ask("a", (record) => record.messages(5)), 5)
+    assert.sameDeepMembers(messages[0]!.nodes.map(({ calls, node }) => [node, calls]), [["a", 10], ["b", 3]])
+  }, TIMEOUT_MS)
+
   it("groups alike events, and names the death of a node once", async () => {
     const { events, formed, town } = townOf("a", "b", "c")
     await formed

@@ -1,6 +1,6 @@
 // The HTTP endpoints of a node, for health checks, Prometheus and people, and who is refused.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect } from "effect"
+import { Context, Effect, Metric } from "effect"
 import { request } from "node:http"
 import { Handoff, type Membership } from "@sworm/sworm"
 import { rejection } from "../../adapters/observe/server.ts"
@@ -103,6 +103,19 @@ describe("the HTTP endpoints of a node", () => {
       yield* counters.unregister(name)
       yield* is('sworm_names{sworm="Counters"}', 0)
       assert.isFalse((yield* text).includes(name), "no label is a process's name")
+    }))
+
+  it.live("leave no processes of a node that has ended in the program's metrics", () =>
+    Effect.gen(function* () {
+      const processes = Effect.map(Metric.snapshot, (all) =>
+        all.flatMap(({ id, state }) => id === "sworm_processes" && "value" in state ? [Number(state.value)] : []))
+      yield* Effect.scoped(Effect.gen(function* () {
+        const { ask, counters } = yield* start()
+        yield* counters.register("one", Counter, {})
+        yield* ask("/metrics")
+        assert.include(yield* processes, 1)
+      }))
+      assert.deepStrictEqual([...new Set(yield* processes)], [0])
     }))
 
   it.live("count bytes to other nodes, and moved processes", () =>

@@ -696,11 +696,10 @@ values:t.p99,color:"--line-2"}]}),u(En,{...n,title:"Event loop",format:Je,lines:
 --line-1"}]}),u(En,{...n,title:"Processes",format:ut,lines:[{label:"running",values:t.processes,color:"--line-1"}]}),u(En,
 {...n,title:"Moves per second",format:ut,lines:[{label:"processes",values:t.moves,color:"--line-1"}]}),u(En,{...n,title:"\\
 Memory",format:Yn,lines:[{label:"used",values:t.memory,color:"--line-1"}]})]})};var An=({act:e,disabled:t=!1,isDangerous:n=!1,label:l,question:o})=>{let s=$t(null),[a,c]=nt(),[h,m]=nt(!1),y=async()=>{
-m(!0);try{await e()}catch(w){c(no(w))}m(!1)},g=()=>{c(void 0),s.current.returnValue="",s.current.showModal()},d=()=>{s.current.
-returnValue==="yes"&&y()};return u(ne,{children:[u("button",{type:"button",disabled:t||h,onClick:g,children:h?\`\${l}…\`:
-l}),u("dialog",{ref:s,onClose:d,children:u("form",{method:"dialog",children:[u("p",{children:o}),u("button",{type:"submi\\
-t",value:"",children:"Cancel"})," ",u("button",{type:"submit",value:"yes",class:n?"danger":"primary",children:l})]})}),a===
-void 0?null:u("p",{class:"error",role:"alert",children:a})]})};var mp=3e3,hp=async e=>{let t=(await(await wn("drain",{body:{node:e}})).text()).trim().split(\`
+m(!0);try{await e()}catch(d){c(no(d))}m(!1)};return u(ne,{children:[u("button",{type:"button",disabled:t||h,onClick:()=>{
+c(void 0),s.current.showModal()},children:h?\`\${l}…\`:l}),u("dialog",{ref:s,children:u("form",{method:"dialog",children:[
+u("p",{children:o}),u("button",{type:"submit",children:"Cancel"})," ",u("button",{type:"submit",class:n?"danger":"primar\\
+y",onClick:y,children:l})]})}),a===void 0?null:u("p",{class:"error",role:"alert",children:a})]})};var mp=3e3,hp=async e=>{let t=(await(await wn("drain",{body:{node:e}})).text()).trim().split(\`
 \`),{error:n,left:l,stays:o}=JSON.parse(t.at(-1));if(n!==void 0)throw new Error(n);if(l===0)return;let s=o.map(({detail:a,
 name:c})=>\`\${c}: \${a}\`).join("; ");throw new Error(\`\${Qe(l,"process","processes")} could not be moved. \${s}\`)},_p=({busiest:e,
 times:t})=>{let n=t?.processes??[];return n.length+e.length===0?u("p",{class:"empty",children:"No process of this node h\\

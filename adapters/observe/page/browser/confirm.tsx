@@ -28,20 +28,16 @@ export const Action = ({ act, disabled = false, isDangerous = false, label, ques
   }
   const open = (): void => {
     setError(undefined)
-    dialog.current!.returnValue = ""
     dialog.current!.showModal()
-  }
-  const onClose = (): void => {
-    if (dialog.current!.returnValue === "yes") run()
   }
   return (
     <>
       <button type="button" disabled={disabled || isRunning} onClick={open}>{isRunning ? `${label}…` : label}</button>
-      <dialog ref={dialog} onClose={onClose}>
+      <dialog ref={dialog}>
         <form method="dialog">
           <p>{question}</p>
-          <button type="submit" value="">Cancel</button>{" "}
-          <button type="submit" value="yes" class={isDangerous ? "danger" : "primary"}>{label}</button>
+          <button type="submit">Cancel</button>{" "}
+          <button type="submit" class={isDangerous ? "danger" : "primary"} onClick={run}>{label}</button>
         </form>
       </dialog>
       {error === undefined ? null : <p class="error" role="alert">{error}</p>}
