@@ -82,8 +82,19 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "refused-kept",
     what: "a change that the store has refused stays in the copy",
     rule: "rule 3",
-    edits: edit(snapshots, "if ((process.atHand ?? envelope) === envelope) {", "if (envelope === undefined) {"),
+    edits: edit(
+      snapshots,
+      "if ((process.atHand ?? envelope) !== envelope) return",
+      "if (envelope !== undefined) return"
+    ),
     test: [atomic, "undoes a change that the store refuses"]
+  },
+  {
+    id: "unstored-merged",
+    what: "a superseded copy hands a turn that it could not store to the merge",
+    rule: "rule 3",
+    edits: edit(snapshots, "if (isLost && this.#process.hasStore) this.#undo(envelope)", ""),
+    test: ["test/simulation/bank/simulate.test.ts", "merges no timer of a turn"]
   },
   {
     id: "unstored-read",
