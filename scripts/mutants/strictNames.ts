@@ -39,5 +39,12 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     rule: "sleep",
     edits: edit(beside, "found.length > 0 ?", "false ?"),
     test: [tests, "keeps names, states and ends"]
+  },
+  {
+    id: "stale-claim-started",
+    what: "a strict backend starts a name from a claim that is older than its record",
+    rule: "sleep",
+    edits: edit("src/durable/staleClaims.ts", "record === undefined || claims.length === 0", "true"),
+    test: [tests, "starts no claim that is older than its record"]
   }
 ]

@@ -69,6 +69,7 @@ import * as Redistributing from "../handoff/redistribution.ts"
 import { DurableNames } from "../durable/durableNames.ts"
 import { LeavingMemory } from "../durable/leavingMemory.ts"
 import { StoredEnds } from "../durable/storedEnds.ts"
+import { makeReplaceStale } from "../durable/staleClaims.ts"
 import { Waking } from "../durable/waking.ts"
 import { Registrar } from "../registration/registrar.ts"
 import { Starter } from "../registration/start.ts"
@@ -403,7 +404,13 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const budget = new Budget(core)
   const registrar = new Registrar(core, changes, new Starter(core, recall, durable, waking))
   const registering = new Registering(core, registrar)
-  const reconciler = late.reconciler = new Reconciler(core, new ConflictResolver(core, recall), recall, leases)
+  const reconciler = late.reconciler = new Reconciler(
+    core,
+    new ConflictResolver(core, recall),
+    recall,
+    leases,
+    makeReplaceStale(core, durable)
+  )
   const redistribution = late.redistribution = yield* Redistributing.make(core, mover, budget)
   const comparing = new Comparing(
     core,

@@ -15,6 +15,7 @@ import { nameKey } from "../protocol/wire.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { resolveAliasConflicts } from "../registration/aliases.ts"
+import type { ReplaceStale } from "../durable/staleClaims.ts"
 import type { Core } from "../node/core.ts"
 import { whyTypeIsMissing } from "../placement/missingTypes.ts"
 import type { Leases } from "../registration/leases.ts"
@@ -58,7 +59,7 @@ export class Reconciler {
    */
   mayTakeOver = true
 
-  constructor(core: Core, resolver: ConflictResolver, recall: Recall, leases: Leases) {
+  constructor(core: Core, resolver: ConflictResolver, recall: Recall, leases: Leases, replaceStale: ReplaceStale) {
     this.#leases = leases
     this.#recall = recall
     this.#core = core
@@ -72,7 +73,8 @@ export class Reconciler {
     this.takeovers = new Takeovers(core, recall, {
       decide: (slot, isHome) => this.#decide(slot, isHome),
       mayStart: () => this.#mayStart(),
-      look: (slot) => this.look(slot)
+      look: (slot) => this.look(slot),
+      replaceStale
     })
     this.line = new TakeoverLine(core.parts, (sworm, name) => this.#onTurn(sworm, name))
     core.wanted.listen((sworm, name) =>

@@ -24,6 +24,7 @@ import { doing } from "../process/tracing.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
+import type { ReplaceStale } from "../durable/staleClaims.ts"
 import type { Host } from "../placement/hosts.ts"
 import { Quorum } from "../placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
@@ -59,6 +60,7 @@ export interface Care {
   readonly mayStart: () => boolean
   /** Schedules another decision about the name. */
   readonly look: (slot: Slot) => void
+  readonly replaceStale: ReplaceStale
 }
 
 interface Delay {
@@ -282,8 +284,13 @@ export class Takeovers {
       const still = now === undefined ? undefined : this.#care.decide(now, how.isHome)
       return still?._tag === "TakeOver" ? this.#startHere(now!, still, how) : Effect.undefined
     })
+    // a claim that is replaced makes the reconciler decide again
+    const unlessStale = Effect.matchEffect(Effect.suspend(() => this.#care.replaceStale(slot)), {
+      onFailure: (why) => Effect.sync(() => void this.#later(slot, undefined, why, STORE_RETRY_MAX_MS)),
+      onSuccess: (isReplaced) => isReplaced ? Effect.undefined : start
+    })
     return Effect.catch(
-      authority.owning(sworm, name, Math.max(decision.epoch, this.#core.names.nextEpoch(sworm, name)), start),
+      authority.owning(sworm, name, Math.max(decision.epoch, this.#core.names.nextEpoch(sworm, name)), unlessStale),
       (error) =>
         Effect.sync(() => void this.#later(slot, undefined, error._tag === "Refused" ? undefined : error.message))
     )

@@ -1,6 +1,6 @@
 // Durable names beside a strict backend: they sleep with the option `sleepingNames`, and come along when the backend changes.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Stream } from "effect"
 import type { StoreOptions } from "../../../src/store/options.ts"
 import { failureOf } from "../simulated.ts"
 import { TIMEOUT_MS } from "../support.ts"
@@ -172,5 +172,27 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
     await restart(WITH, "c")
     await town.untilLasting("only one name is left", () => town.names("c").join() === NAME)
     assert.strictEqual(await room("c", "again"), 3)
+  })
+
+  it.each([WITH, {}])("back to a strict one with %o starts no claim that is older than its record", async (strict) => {
+    const { lines, restart, say, town } = await open(WITH, "a")
+    for (const name of ["anew", "changed", "ended"]) {
+      await town.get("a", (rooms) => rooms.register(name, Room, {}, { metadata: "old" }))
+    }
+    await restart(undefined, "b")
+    for (const name of ["anew", "ended"]) await town.get("b", (rooms) => rooms.unregister(name))
+    await town.get("b", (rooms) => rooms.register("anew", Sleeper, {}, { metadata: "new" }))
+    await say("b", "gossip", "anew")
+    await town.get("b", (rooms) => rooms.setMetadata("changed", "new"))
+    await town.get("b", (rooms) => rooms.join("all", "changed"))
+    await town.pass(1000)
+    await restart(strict, "c")
+    await town.always("the ended name doesn't start", () => !town.running().includes("ended on c"), 5000)
+    assert.deepStrictEqual(await lines("c", "anew"), Exit.succeed(["gossip"]))
+    const listed = await town.get("c", (rooms) => Stream.runCollect(rooms.stored()))
+    assert.deepStrictEqual(listed.map(({ groups, metadata, name, type }) => [name, type, metadata, groups]), [
+      ["anew", "Sleeper", "new", []],
+      ["changed", "Room", "new", ["all"]]
+    ])
   })
 })
