@@ -329,7 +329,15 @@ export class Caller {
         if (message.isStream) this.#closeStream(seq)
         const { chain, from, headers, payload, span } = call
         const leftMs = deadline - nowMs()
-        return yield* new LocalCall(this.#detours, here, leftMs, message, payload, from, chain, span, headers).begin()
+        const local = new LocalCall(this.#detours, here, leftMs, message, payload, from, chain, span, headers).begin()
+        // its own error would name the time that was left
+        return yield* Effect.catch(
+          local,
+          (error) =>
+            error instanceof CallError && error.reason === "Timeout" && error.name === here.name
+              ? timedOut(name, call.timeoutMs)
+              : Effect.fail(error)
+        )
       }
       if (at !== "moving" && sentTo !== undefined && at?.continuity !== sentTo.continuity) {
         // the process that may have executed the call is gone, together with its responses
