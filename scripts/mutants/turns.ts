@@ -90,6 +90,13 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: [atomic, "undoes a change that the store refuses"]
   },
   {
+    id: "lost-rival-blocks",
+    what: "a copy is refused for ever by the snapshot of a rival that is lost",
+    rule: "rule 5",
+    edits: edit("src/snapshots/stored.ts", "this.#onRefusal?.(process, stored)", ""),
+    test: ["test/services/turns/outdated.test.ts", "goes on from the rival's stored state"]
+  },
+  {
     id: "unstored-merged",
     what: "a superseded copy hands a turn that it could not store to the merge",
     rule: "rule 3",

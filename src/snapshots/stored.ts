@@ -43,6 +43,7 @@ export class Stored {
   readonly #use: StoreUse | undefined
   readonly #answers: StoredAnswers<Unstored> | undefined
   readonly #removals: Removals
+  #onRefusal: ((process: NamedProcess, stored: Snapshot) => void) | undefined
 
   constructor(core: Core, store: SnapshotStore | undefined, isFinal: IsFinal) {
     this.#core = core
@@ -189,7 +190,7 @@ export class Stored {
   ): Effect.Effect<StorageOutcome, Unstored> {
     const { name, sworm } = process
     return Effect.flatMap(this.#get(sworm, name), (stored): Effect.Effect<StorageOutcome, Unstored> => {
-      if (stored !== undefined && !isAfter(snapshot, stored)) return this.#outdated(name, stored)
+      if (stored !== undefined && !isAfter(snapshot, stored)) return this.#outdated(process, stored)
       const written = this.#answers!.put(process, state, {
         writer: writerOf(snapshot),
         last: Effect.succeed(stateIn(stored)),
@@ -231,14 +232,20 @@ export class Stored {
           : Effect.flatMap(this.#get(sworm, name), (stored): Effect.Effect<StorageOutcome | "fenced"> =>
             stored === undefined || isAfter(snapshot, stored)
               ? Effect.succeed("fenced")
-              : this.#outdated(name, stored))
+              : this.#outdated(process, stored))
     )
   }
 
-  #outdated(name: string, stored: Snapshot): Effect.Effect<StorageOutcome> {
+  /** Sets the listener that learns of each write which another copy's snapshot has refused. */
+  onRefusal(listener: (process: NamedProcess, stored: Snapshot) => void): void {
+    this.#onRefusal = listener
+  }
+
+  #outdated(process: NamedProcess, stored: Snapshot): Effect.Effect<StorageOutcome> {
     return Effect.map(this.#use!.refusalNow, (refused): StorageOutcome => {
       if (refused !== undefined) return { refused }
-      this.#warnOfStranger(name, stored)
+      this.#warnOfStranger(process.name, stored)
+      this.#onRefusal?.(process, stored)
       return "superseded"
     })
   }

@@ -1,5 +1,5 @@
 /**
- * Copies of durable processes that the store has refused, because another copy wrote its claim at a higher epoch: the
+ * Copies that a store has refused, because another copy has written its claim or its snapshot first, or at a higher epoch: the
  * other side of a network partition runs the name, or has run it. Their changes are not acknowledged any more.
  *
  * In the normal case the partition heals, both claims meet in the registry, and conflict resolution raises the surviving
@@ -13,13 +13,14 @@ import { Effect } from "effect"
 import { mergedExtras } from "../protocol/claimExtras.ts"
 import { type Claim, union } from "../protocol/claims.ts"
 import { areEnded, type DurableName, type WriteOutcome } from "../protocol/durableNames.ts"
-import { claimId } from "../protocol/ids.ts"
-import { isIn } from "../protocol/snapshots.ts"
+import { claimId, nodeOf } from "../protocol/ids.ts"
+import { isIn, type Snapshot } from "../protocol/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Ends } from "../registration/unregister.ts"
 import { reportClaimedTimers } from "../snapshots/droppedStates.ts"
 import { catchesUp } from "../snapshots/catchUp.ts"
+import { isEndMarker } from "../snapshots/endMarker.ts"
 import type { Recall } from "../snapshots/recall.ts"
 import type { Stored } from "../snapshots/stored.ts"
 import { keyOf } from "../util/keyOf.ts"
@@ -31,7 +32,7 @@ const QUIET_MS = 15_000
 interface Outdated {
   readonly sworm: string
   readonly name: string
-  /** The record that the store keeps instead. */
+  /** The record that the store keeps instead; without a claim if only the other copy's snapshot is known. */
   readonly stored: DurableName
   /** The other copy's last snapshot, and when it was first seen. */
   quiet: { readonly snapshot: string; readonly sinceMs: number } | undefined
@@ -50,6 +51,7 @@ export class OutdatedCopies {
     this.#core = core
     this.#ends = ends
     this.#recall = recall
+    stored.onRefusal(({ name, sworm }, snapshot) => this.#refusedBySnapshot(sworm, name, snapshot))
   }
 
   /** The store has kept another claim than that of this node. */
@@ -61,6 +63,23 @@ export class OutdatedCopies {
       if (areEnded(claim.registrations, ended)) this.#core.parts.fork(this.#ends.endHere(sworm, name))
       return
     }
+    this.#note(sworm, name, stored)
+  }
+
+  /** The other copy may have no record: its name isn't durable, or it was lost between its writes to the two stores. */
+  #refusedBySnapshot(sworm: string, name: string, snapshot: Snapshot): void {
+    const { authority, members, processes } = this.#core.parts
+    const { epoch, holder } = snapshot
+    if (authority !== undefined || isEndMarker(snapshot) || this.#claimOf(sworm, name) === undefined) return
+    // without durable names, a node that is no member belongs to a second cluster, which must not be overtaken
+    const isLost = members.member(nodeOf(holder)) === undefined
+      ? processes.hosted(sworm)?.names === "durable"
+      : members.isGone(holder)
+    if (!isLost || epoch <= (this.#copies.get(keyOf(sworm, name))?.stored.epoch ?? -1)) return
+    this.#note(sworm, name, { epoch, holder, claim: undefined, ended: [] })
+  }
+
+  #note(sworm: string, name: string, stored: DurableName): void {
     const key = keyOf(sworm, name)
     this.#copies.set(key, { sworm, name, stored, quiet: this.#copies.get(key)?.quiet })
     if (this.#isLooking) return

@@ -107,3 +107,22 @@ it.each([false, true])(
     assert.includeMembers([...await books.lines("a")], ["before", "there"])
   }
 )
+
+describe.each([false, true])("without durable names, a copy whose rival is lost (resolveConflict: %s)", (merges) => {
+  it.each(["stays away", "restarts"])("goes on from the rival's stored state if its node %s", async (then) => {
+    const books = await new Books({ names: "memory", merges }).open()
+    const { town } = books
+    await books.done("a", "+before")
+    await town.part(["a"], ["b"])
+    await books.done("b", "+there")
+    town.world.crash("b")
+    await books.do("a", "+refused")
+    if (then === "restarts") {
+      town.world.network.heal()
+      await town.form("b")
+    }
+    await town.pass(20_000)
+    await books.done("a", "+after")
+    assert.includeMembers([...await books.lines("a")], ["before", "there", "after"])
+  })
+})
