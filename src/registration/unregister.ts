@@ -8,6 +8,7 @@ import { asArray, asCount, asText, asTexts, nameKey } from "../protocol/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying, retryingUntilKept } from "../node/attempts.ts"
+import type { Authority } from "../backend/backend.ts"
 import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { sectionOf } from "../backend/views.ts"
@@ -304,10 +305,32 @@ export class Ends {
   }
 
   #endIfHeld({ name, registrations, sworm }: Omit<ToEnd, "holder">): Effect.Effect<HolderAnswer> {
-    if (this.#core.operations.isUnderWay(sworm, name)) return Exit.succeed(null)
+    const { operations, parts: { authority, directory, processes } } = this.#core
+    if (operations.isUnderWay(sworm, name)) return Exit.succeed(null)
     const held = this.#held(sworm, name)
-    if (held.some((id) => registrations.includes(id))) return this.#endAccepted(sworm, name)
-    return Exit.succeed(held.length === 0 ? null : held)
+    if (!held.some((id) => registrations.includes(id))) return Exit.succeed(held.length === 0 ? null : held)
+    return authority !== undefined && directory.isStored(sworm) && processes.get(sworm, name) === undefined
+      ? this.#endOwned(authority, { sworm, name, registrations })
+      : this.#endAccepted(sworm, name)
+  }
+
+  /**
+   * Ends a name that no node runs, as its owner in a strict backend. A name that was woken to be ended is being started at the
+   * same time, and a tombstone that races with that start would have an unknown outcome.
+   */
+  #endOwned(authority: Authority, { name, registrations, sworm }: Omit<ToEnd, "holder">): Effect.Effect<HolderAnswer> {
+    const { names, operations } = this.#core
+    let isBegun = false
+    const end = Effect.suspend(() => {
+      isBegun = this.#held(sworm, name).some((id) => registrations.includes(id))
+      return isBegun ? this.#endAccepted(sworm, name) : Exit.succeed(null)
+    })
+    const owned = () =>
+      Effect.orElseSucceed(
+        authority.owning(sworm, name, names.nextEpoch(sworm, name), end),
+        (): HolderAnswer => isBegun ? "perhaps" : null
+      )
+    return operations.run(sworm, name, owned) ?? Exit.succeed(null)
   }
 
   /**

@@ -75,6 +75,15 @@ describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await lines("a"), Exit.succeed(["first"]))
   })
 
+  it("is unregistered with a certain outcome, although that races with its start", async () => {
+    const { add, asleep, town } = await open(WITH, "a", "b")
+    const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)
+    for (const name of names) await add(name)
+    await asleep()
+    for (const name of names) await town.get("a", (rooms) => rooms.unregister(name))
+    assert.isEmpty(await town.get("b", (rooms) => Stream.runCollect(rooms.stored())))
+  })
+
   it("is woken by its alias, and wakes without one that another process has got meanwhile", async () => {
     const { add, asleep, lines, town } = await open(WITH, "a", "b")
     await add()
