@@ -62,6 +62,12 @@ export class LatestValue {
     this.#wake()
   }
 
+  /** Drops the value: readers wait for the next one. */
+  clear(): void {
+    this.#value = undefined
+    this.#frames.clear()
+  }
+
   /** Called when there may be a new value. */
   expire(): void {
     this.#isOutdated = true
@@ -112,7 +118,8 @@ export class LatestValue {
     return Stream.suspend(() => {
       let had: Schema.Json | undefined
       let dueMs = -Infinity
-      const isNew = (): boolean => this.#isOutdated || this.#value !== had || this.#end !== undefined
+      const isNew = (): boolean =>
+        this.#isOutdated || (this.#value !== undefined && this.#value !== had) || this.#end !== undefined
       const change = this.#change(isNew)
       const later = (millis: number): Effect.Effect<A, CallError> => Effect.flatMap(Effect.sleep(millis), () => next)
       const next: Effect.Effect<A, CallError> = Effect.suspend(() => {

@@ -62,6 +62,12 @@ export class PublishedViews {
     this.#fork(this.#look)
   }
 
+  /** Shows nothing until the next `publish` finds a state. */
+  withdraw(): void {
+    this.#read = undefined
+    for (const { latest } of this.#views.values()) latest.clear()
+  }
+
   #show(read: ReadState): void {
     this.#read = read
     for (const { latest } of this.#views.values()) latest.expire()

@@ -43,7 +43,7 @@ export abstract class Followable extends Resident {
   shownState(): ReadState | undefined {
     const { snapshots, status } = this
     if (status === "starting" || status === "prepared" || status === "restarting") return undefined
-    if (this.isAtomic) return snapshots!.isStored ? () => snapshots!.lastState : undefined
+    if (this.isAtomic) return snapshots!.isStoredInEpoch ? () => snapshots!.lastState : undefined
     if (!this.isFree) return undefined
     const state = Ref.getUnsafe(this.state)
     return () => state
@@ -62,8 +62,12 @@ export abstract class Followable extends Resident {
     envelope.answer(Exit.succeed(openStream((onEnd) => {
       // the process may have been closed before the stream is read
       if (this.status === "closed") return Stream.fromEffect(callError(this, "Stopped", ""))
-      // the first snapshot is otherwise taken after a message
-      if (this.isAtomic && this.snapshots!.packed === undefined) this.keepLater(0)
+      if (this.isAtomic && !this.snapshots!.isStoredInEpoch) {
+        // the new reader may have seen a later state of another copy
+        this.published?.withdraw()
+        // the first snapshot is otherwise taken after a message
+        this.keepLater(0)
+      }
       this.published ??= new PublishedViews(this, (run) => void Effect.runForkWith(this.type.context)(run))
       return this.published.open(view, envelope.payload as number, onEnd)
     })))

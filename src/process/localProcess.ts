@@ -278,7 +278,7 @@ export class LocalProcess extends Arriving {
 
   /** Handles messages from now on, queued ones first. During a restart or wake-up only the epoch is set. */
   serve(epoch: number): void {
-    if (this.status === "restarting" || this.status === "waking") this.epoch = epoch
+    if (this.status === "restarting" || this.status === "waking") this.rise(epoch)
     else if (this.#owner.admits?.(this, epoch) !== false) this.#begin(epoch)
   }
 
@@ -510,8 +510,8 @@ export class LocalProcess extends Arriving {
 
   /** Continues under a higher epoch; the snapshot is replicated again under it. */
   rise(epoch: number): void {
+    if (epoch !== this.epoch) this.snapshots?.expire()
     this.epoch = epoch
-    this.snapshots?.expire()
   }
 
   keepElsewhere(taken: Taken): Effect.Effect<StorageOutcome> {

@@ -337,6 +337,11 @@ export class ProcessSnapshots {
     return this.#lastId !== undefined
   }
 
+  /** Whether `last` was stored under the present epoch. Until then, a copy whose epoch has risen may lack changes of another. */
+  get isStoredInEpoch(): boolean {
+    return this.#lastId?.epoch === this.#process.epoch
+  }
+
   /** Calls back when `last` is stored; with `false` if the process freezes, restarts or ends before. */
   get onceStored(): (settle: (isStored: boolean) => void) => void {
     return (settle) =>

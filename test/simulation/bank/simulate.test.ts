@@ -41,6 +41,10 @@ describe("a seed of the bank", () => {
     assert.deepStrictEqual((await simulate(planOf(2605036, { nodes: 2 }))).violations, [])
   }, TIMEOUT_MS)
 
+  it("shows followers nothing of an outdated copy that has got the highest epoch", async () => {
+    assert.deepStrictEqual((await simulate(planOf(3661037, { nodes: 3 }))).violations, [])
+  }, TIMEOUT_MS)
+
   it("keeps the rest of its script when a feature is switched off", () => {
     const rest = planOf(1).script.filter((step) => !("operation" in step) || step.operation._tag !== "Read")
     assert.isBelow(rest.length, planOf(1).script.length)
