@@ -68,8 +68,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "if (reserved !== undefined) return this.#afterReserved(",
       "if (reserved !== undefined && reserved.reg === reg) return this.#afterReserved("
     ),
-    seeds: [8, 16],
-    test: ["test/services/registration/acknowledgedIsKept.test.ts", "[H15]"]
+    test: ["test/services/registration/acknowledgedIsKept.test.ts", "of two registrations at once"]
   },
   {
     id: "reserved-too-short",

@@ -264,6 +264,16 @@ describe("[H7] a move whose frames are lost", () => {
   )
 })
 
+it("[H14] of two registrations at once one succeeds, although placement picks another node for each", async () => {
+  const init = () => Effect.sleep("100 millis")
+  const town = new Town(thingsOf(new Stage(), { redistribution: "passive", placement: Placement.preferLocal(), init }))
+  await town.form("a", "b", "c")
+  const asking = ["a", "b"].map((id) => town.begin(id, (things) => things.register("one", Thing, { start: 0 })))
+  const exits = []
+  for (const running of asking) exits.push(await town.ended(running))
+  assert.deepStrictEqual(exits.filter(Exit.isFailure).map(failureOf), ["NameTaken"])
+})
+
 describe("[H15] registrations while nodes join and leave", () => {
   it.each(seeds)(
     "[H15] succeed once if several nodes register a name at once, and the others learn that it is taken (seed %i)",
