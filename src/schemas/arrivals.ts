@@ -3,7 +3,7 @@ import { Equal, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 import { type Path, showPath } from "./misfits.ts"
 
-/** Ignores fields that `schema` does not have, and missing fields of `undefined`. */
+/** Ignores fields that `schema` does not have, missing fields of `undefined`, and values that it declares `void`. */
 export const difference = (sent: unknown, arrived: unknown, schema: AST): string | undefined =>
   differenceAt(sent, arrived, [SchemaAST.toType(schema)], [])
 
@@ -13,6 +13,8 @@ const differenceAt = (
   types: ReadonlyArray<AST>,
   path: Path
 ): string | undefined => {
+  // any value is assignable to `void`: `Ref.set`, for one, succeeds with an object
+  if (types.length > 0 && types.every(SchemaAST.isVoid)) return undefined
   const [from, to] = [kindOf(sent), kindOf(arrived)]
   if (from !== to) return Equal.equals(sent, arrived) ? undefined : `${from} arrives as ${to}${showPath(path)}`
   if (typeof sent !== "object" || sent === null || (from !== "Object" && from !== "Array")) return undefined

@@ -1,6 +1,6 @@
 // Tests that messages within one node reveal what a cluster would reject or change.
 import { assert, describe } from "@effect/vitest"
-import { Cause, Effect, Layer, Logger, Schema, Stream } from "effect"
+import { Cause, Effect, Layer, Logger, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sworm, SwormError } from "@sworm/sworm"
 import { itVirtual } from "../../virtualTime.ts"
@@ -20,6 +20,8 @@ const Shelf = Process.make("Shelf", {
     Rpc.make("Mark", { payload: { at: Schema.NullishOr(Schema.Int) }, success: Schema.String }),
     Rpc.make("Sell", { success: Schema.Union([InShop, Online]) }),
     Rpc.make("Run", { payload: { task: Schema.Any }, success: Schema.String }),
+    Rpc.make("Clear"),
+    Rpc.make("Reset", { success: Schema.Struct({ done: Schema.Void }) }),
     Rpc.make("Find", { error: Missing }),
     Rpc.make("List", { success: Schema.Struct({ item: Schema.Unknown }), stream: true })
   ]
@@ -41,6 +43,8 @@ const shelves = () => {
       // fits both, and is one of them elsewhere
       Sell: () => Effect.succeed({ id: 1, shop: "corner", web: "example.org" }),
       Run: ({ task }) => Effect.sync(() => typeof task === "function" ? String(task()) : "nothing to run"),
+      Clear: (_, { state }) => Ref.set(state, 0),
+      Reset: (_, { state }) => Effect.map(Ref.set(state, 0), (done) => ({ done })),
       Find: () => Effect.fail(new Missing({ at: new Date(5) })),
       List: () => Stream.make({ item: 1 }, { item: new Date(0) })
     }
@@ -139,6 +143,12 @@ describe("messages within a node", () => {
         )
       })
   )
+
+  itVirtual("cause no warning with whatever stands for `void`", () =>
+    Effect.gen(function* () {
+      const { log } = yield* alone(Memory.layer, (shelf) => Effect.andThen(shelf.Clear(), shelf.Reset()))
+      assert.deepStrictEqual(log.filter((line) => line.includes("On its way to another node")), [])
+    }))
 
   itVirtual("are refused by Memory.layerTest if a cluster would refuse them", () =>
     Effect.gen(function* () {
