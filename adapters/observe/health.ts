@@ -1,8 +1,7 @@
 /**
- * Health checks for liveness, startup and readiness probes. They depend on this node only, never on a response of
- * others.
+ * Health checks for liveness, startup and readiness probes. A node passes them also while others are away.
  */
-import { Effect } from "effect"
+import { Effect, Stream } from "effect"
 import { type Member, Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/services/inside.ts"
 
@@ -33,6 +32,18 @@ export const started: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   (membership) => Effect.map(membership.self, (self) => startedOf(membership, self))
 )
 
+/** How long a check waits for an announcement that is under way: half of the default timeout of Kubernetes' probes. */
+const ANNOUNCED_WITHIN = "500 millis"
+
+const UNANNOUNCED = not("the other nodes do not know this one yet")
+
+const readyNow = (membership: Membership): Effect.Effect<Health> =>
+  Effect.map(membership.self, (self) => {
+    if (self.status === "leaving" || self.status === "left") return not("the node is leaving the cluster")
+    if (self.cordoned) return not("the node is cordoned, or was drained")
+    return self.synced && lookInside(membership)?.isReady() === false ? UNANNOUNCED : startedOf(membership, self)
+  })
+
 /**
  * Readiness: whether the node should get traffic. Not before it has joined and all other nodes know it, and not while
  * it is cordoned, drained or leaving.
@@ -40,12 +51,19 @@ export const started: Effect.Effect<Health, never, Membership> = Effect.flatMap(
 export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   Membership,
   (membership) =>
-    Effect.map(membership.self, (self) => {
-      if (self.status === "leaving" || self.status === "left") return not("the node is leaving the cluster")
-      if (self.cordoned) return not("the node is cordoned, or was drained")
-      if (self.synced && lookInside(membership)?.isReady() === false) {
-        return not("the other nodes do not know this one yet")
-      }
-      return startedOf(membership, self)
+    Effect.flatMap(readyNow(membership), (health) => {
+      if (health !== UNANNOUNCED) return Effect.succeed(health)
+      // without `keepAnnounced`, this check itself has begun the announcement
+      const announced = Effect.ignore(Effect.timeout(membership.awaitSynced, ANNOUNCED_WITHIN))
+      return Effect.andThen(announced, readyNow(membership))
     })
 )
+
+/**
+ * Announces the node to all members whenever it has joined or rejoined. Otherwise a check would begin that, and a silent
+ * member delays it for longer than a check can wait.
+ */
+export const keepAnnounced = (membership: Membership): Effect.Effect<void> => {
+  const announce = Effect.sync(() => void lookInside(membership)?.isReady())
+  return Effect.andThen(announce, Stream.runForEach(membership.changes, () => announce))
+}

@@ -11,6 +11,7 @@ import { type Inside, lookInside } from "../../src/services/inside.ts"
 import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
 import { CallCounter } from "./calls.ts"
 import { makeTimesMetrics } from "./callTimes.ts"
+import { keepAnnounced } from "./health.ts"
 import { MissingNodes } from "./missingNodes.ts"
 
 /** Update interval for other exporters; a request for `/metrics` updates them itself. */
@@ -224,6 +225,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
       (members, nowMs) => tracker.update(members, nowMs)
     )
     yield* Effect.forkScoped(Stream.runForEach(membership.changes, () => missing))
+    yield* Effect.forkScoped(keepAnnounced(membership))
     for (const counter of counters) yield* Metric.update(counter, 0)
     const refresh = makeRefresh({ registry: yield* Registry, membership, missing }, yield* makeGauges)
     const now = Effect.andThen(calls.flush, refresh)

@@ -38,7 +38,7 @@ export interface Page {
 }
 
 export interface Inside extends ConditionRequests {
-  /** Whether the node is ready: it has learned the cluster, and all members know it. */
+  /** Whether the node is ready: it has learned the cluster, and all members know it. If not, it announces itself. */
   readonly isReady: () => boolean
   /** Totals of what ended with this node because no other node took it over. */
   readonly ended: () => { readonly processes: number; readonly states: number }

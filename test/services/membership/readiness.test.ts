@@ -1,8 +1,9 @@
 // Readiness: every living member knows the node and its sworms, so that the next leaving node can hand over to it.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit } from "effect"
-import { Membership } from "@sworm/sworm"
+import { Effect, Exit, Layer } from "effect"
+import { Membership, Memory } from "@sworm/sworm"
 import * as Observe from "@sworm/sworm/observe"
+import { itVirtual } from "../../virtualTime.ts"
 import { Town } from "../simulated.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
@@ -52,6 +53,39 @@ describe("a node that is ready", { timeout: TIMEOUT_MS }, () => {
     const isReady = () => town.look("c", Effect.map(Observe.ready, ({ isWell }) => isWell), false)
     await town.until("it is ready", isReady)
     for (const id of ["a", "b"]) assert.deepStrictEqual(town.candidates(id), ["a", "b", "c"])
+  })
+})
+
+describe("the first check of a healthy node", { timeout: TIMEOUT_MS }, () => {
+  const isReady = Effect.map(Observe.ready, ({ isWell }) => isWell)
+
+  /** Node c rejoins after the others have evicted it. */
+  const afterReturn = async (app: ReturnType<typeof thingsOf>): Promise<Town<Things>> => {
+    const town = new Town(app, { settings: { forgetAfter: "5 seconds", tombAge: "2 seconds" } })
+    await town.form("a", "b", "c")
+    town.world.network.partition(["a", "b"], ["c"])
+    await town.until("c is forgotten", () => town.status("a", "c") === undefined && town.status("b", "c") === undefined)
+    town.world.network.heal()
+    await town.until("c is back", () => ["a", "b", "c"].every((id) => town.syncedOn(id).length === 3))
+    await town.pass(500)
+    return town
+  }
+
+  itVirtual(
+    "passes on a node that nothing else has announced",
+    () => Effect.provide(Effect.map(Effect.delay(isReady, "1 minute"), (is) => assert.isTrue(is)), Memory.layer)
+  )
+
+  it("passes after a return", async () => {
+    const town = await afterReturn(thingsOf(new Stage()))
+    assert.deepStrictEqual(await town.ask("c", () => isReady), Exit.succeed(true))
+  })
+
+  it("needn't wait for the others with a layer of Observe", async () => {
+    const app = thingsOf(new Stage())
+    // a town provides all services of a node
+    const town = await afterReturn({ ...app, layer: Layer.merge(app.layer, Observe.metrics) as typeof app.layer })
+    assert.isTrue(town.look("c", isReady, false))
   })
 })
 
