@@ -3,11 +3,12 @@ import { Effect, Metric } from "effect"
 import type { Inside } from "../../src/services/inside.ts"
 
 const count = Metric.counter("sworm_handled_calls", {
-  description: "Calls that processes of this node have answered, by message: estimated from those that were timed",
+  description:
+    "Calls and messages of timers that processes of this node have handled, by message: estimated from those that were timed",
   incremental: true
 })
 const seconds = Metric.counter("sworm_handled_call_seconds", {
-  description: "Time of these calls, by part: waiting, handler, replicas, store",
+  description: "Time of these calls, by part: waiting, handler, replicas, store, busy",
   incremental: true
 })
 

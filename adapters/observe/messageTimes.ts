@@ -1,16 +1,16 @@
 /** Times of calls by message, merged from all nodes, for `/messages`. */
+import { noParts, PARTS } from "../../src/services/callTimes.ts"
 import type { NodeMessages, RecordedMessage } from "../../src/services/clusterRecord.ts"
 import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"
 import type { MessagesResponse, MessageTimes } from "./responses.ts"
 
 const MAX_MESSAGES = 500
-const PARTS = ["waiting", "handler", "replicas", "store"] as const
 
 const rounded = (ms: number): number => Math.round(ms * 1000) / 1000
 
 const timesOf = (recorded: ReadonlyArray<RecordedMessage>): MessageTimes => {
   const latencies = makeLatencies()
-  const parts = { waiting: 0, handler: 0, replicas: 0, store: 0 }
+  const parts = noParts()
   let [calls, errors] = [0, 0]
   for (const one of recorded) {
     calls += one.calls

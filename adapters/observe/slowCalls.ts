@@ -9,8 +9,8 @@ const SLOW_MS = 200
 /** Minimum number of calls for a report: a few may have been slow because the machine was stalled. */
 const MIN_CALLS = 5
 const MAX_FOUND = 5
-/** Time in the store from which on it can explain why other calls wait. */
-const SLOW_STORE_MS = 20
+/** Time in the store, or in a busy event loop, from which on it can explain why other calls wait. */
+const SLOW_PART_MS = 20
 
 /** For each part of a call's duration: its description, and advice. */
 const causes: Readonly<Record<keyof Parts, readonly [of: string, advice: string]>> = {
@@ -20,13 +20,17 @@ const causes: Readonly<Record<keyof Parts, readonly [of: string, advice: string]
   ],
   handler: [
     "in the handler",
-    "look at what the handler waits for or computes; use cast where nobody needs the answer"
+    "look at what the handler waits for or computes; a caller that needs no answer can use cast"
   ],
   replicas: [
     "copying the state to other nodes",
     "look at the network and at how large the state is, or take snapshots less often"
   ],
-  store: ["in the snapshot store", "look at why the store is slow, or take snapshots less often"]
+  store: ["in the snapshot store", "look at why the store is slow, or take snapshots less often"],
+  busy: [
+    "waiting for the node's busy event loop",
+    "other code keeps the node busy: shorten handlers that compute, move that work to a worker thread, or add nodes"
+  ]
 }
 
 export const inMs = (ms: number): string => `${ms < 10 ? Number(ms.toPrecision(2)) : Math.round(ms)} ms`
@@ -45,11 +49,16 @@ const slowestFirst = (
 const describe = ({ message, ms, node, sworm, type }: NodeCallTimes): string =>
   `Calls of "${message}" to "${type}" of "${sworm}" take ${inMs(ms)} on "${node}"`
 
-/** Whether the turns of a type on a node spend more time in the store than in handlers: then its calls queue for the store. */
-const isStoreBound = ({ node, sworm, type }: NodeCallTimes, messages: ReadonlyArray<NodeCallTimes>): boolean => {
+/** The advice for calls that queue because the turns before them spend more time elsewhere than in handlers. */
+const queueAdvice = (
+  { node, sworm, type }: NodeCallTimes,
+  messages: ReadonlyArray<NodeCallTimes>
+): string | undefined => {
   const alike = messages.filter((other) => other.node === node && other.sworm === sworm && other.type === type)
   const total = (part: keyof Parts): number => alike.reduce((sum, { calls, parts }) => sum + calls * parts[part], 0)
-  return alike.some(({ parts }) => parts.store >= SLOW_STORE_MS) && total("store") > total("handler")
+  const most = total("busy") > total("store") ? "busy" : "store"
+  if (!alike.some(({ parts }) => parts[most] >= SLOW_PART_MS) || total(most) <= total("handler")) return undefined
+  return `the turns before them wait for the ${most === "busy" ? "event loop" : "store"}: ${causes[most][1]}`
 }
 
 export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<Finding> => {
@@ -69,9 +78,7 @@ export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<F
     const [of, usual] = causes[mostly]
     const advice = one === delayed
       ? "calls wait for the store, which fails: repair that first"
-      : mostly === "waiting" && isStoreBound(one, messages)
-      ? `the turns before them wait for the store: ${causes.store[1]}`
-      : usual
+      : (mostly === "waiting" ? queueAdvice(one, messages) : undefined) ?? usual
     const slowest = processes.find((other) => other.node === node && other.sworm === sworm && other.type === type)
     const where = slowest === undefined ? "" : `. The slowest process is "${slowest.name}", with ${inMs(slowest.ms)}`
     return { of: "load", isWell: false, text: `${describe(one)}, ${inMs(parts[mostly])} of that ${of}${where}`, advice }

@@ -274,11 +274,11 @@ export abstract class Mailbox {
     if (this.status === "passive" && this.waiting > 0) this.wake()
   }
 
-  /** Begins to time a call. Casts and timer messages are not timed: no sender waits for them. */
+  /** Begins to time a call, or the message of a timer. Casts are not timed: they may queue for long by design. */
   #time(envelope: Envelope): void {
     const { isAnswered, message, timer, timing, waitedMs = 0 } = envelope
-    if (isAnswered === false || timer !== undefined || timing !== undefined) return
-    envelope.timing = this.timings.begin(message, waitedMs)
+    if ((isAnswered === false && timer === undefined) || timing !== undefined) return
+    envelope.timing = this.timings.begin(message, waitedMs, timer !== undefined)
   }
 
   #timed(envelope: Envelope, timing: Timing): void {
@@ -449,8 +449,9 @@ export abstract class Mailbox {
       (crashOf(exit) ?? (isInterrupted(exit) && envelope.turn === undefined ? exit : undefined))
     if (uncommitted !== undefined) return this.#finishNested(envelope, uncommitted)
     for (const turn of this.turns) turn.advance()
-    if (this.beforeAnswer?.(envelope, exit, (late) => this.#finishNested(envelope, late)) === true) return
-    this.#finishNested(envelope, exit)
+    const waits = this.beforeAnswer?.(envelope, exit, (late) => this.#finishNested(envelope, late)) === true
+    if (!waits) this.#finishNested(envelope, exit)
+    else if (timing !== undefined) this.timings.awaitsSnapshot(timing)
   }
 
   #finishNested(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
@@ -485,9 +486,8 @@ export abstract class Mailbox {
     if (exit._tag === "Success") return exit
     const hasDied = Cause.hasDies(exit.cause)
     if (!hasDied && Cause.hasFails(exit.cause)) return exitForCaller(exit)
-    if (envelope.isAnswered !== false && envelope.timer === undefined) {
-      this.timings.failed(this.sworm, envelope.message)
-    }
+    const isOfTimer = envelope.timer !== undefined
+    if (envelope.isAnswered !== false || isOfTimer) this.timings.failed(this.sworm, envelope.message, isOfTimer)
     if (hasDied) return callError(this, "Crashed", describe(exit))
     const isRunning = this.status === "running" || this.status === "frozen"
     return callError(this, isRunning ? "Timeout" : "OutcomeUnknown", "it was interrupted")
@@ -554,8 +554,11 @@ export abstract class Mailbox {
 
   /** A method of its own, so that only processes with snapshots allocate the closure. */
   #waits(beforeAnswer: BeforeAnswer, envelope: Envelope, exit: Exit.Exit<unknown, unknown>): boolean {
-    if (envelope.timing !== undefined) envelope.timing.handledMs = this.timings.nowMs
-    return beforeAnswer(envelope, exit, (late) => this.#finish(envelope, late))
+    const { timing } = envelope
+    if (timing !== undefined) timing.handledMs = this.timings.nowMs
+    const waits = beforeAnswer(envelope, exit, (late) => this.#finish(envelope, late))
+    if (waits && timing !== undefined) this.timings.awaitsSnapshot(timing)
+    return waits
   }
 
   #finish(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {

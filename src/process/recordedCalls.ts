@@ -18,14 +18,25 @@ const MAX_MESSAGES = 100
 
 /**
  * The parts of a call's time, in ms: waiting for the process and its node, running the handler, copying the state to other
- * nodes, and writing it to the snapshot store.
+ * nodes, writing it to the snapshot store, and waiting for the blocked event loop during the latter two.
  */
 export interface Parts {
   readonly waiting: number
   readonly handler: number
   readonly replicas: number
   readonly store: number
+  readonly busy: number
 }
+
+export const PARTS: ReadonlyArray<keyof Parts> = ["waiting", "handler", "replicas", "store", "busy"]
+
+export const noParts = (): { -readonly [Part in keyof Parts]: number } => ({
+  waiting: 0,
+  handler: 0,
+  replicas: 0,
+  store: 0,
+  busy: 0
+})
 
 interface MessageKind {
   readonly sworm: string
@@ -57,8 +68,6 @@ interface Minute {
   readonly messages: Map<string, CountedMessage>
 }
 
-const PARTS = ["waiting", "handler", "replicas", "store"] as const
-
 const nothing = (): Counted => ({ calls: 0, errors: 0, latencies: makeLatencies() })
 
 const empty = ({ message, sworm, type }: MessageKind): CountedMessage => ({
@@ -66,7 +75,7 @@ const empty = ({ message, sworm, type }: MessageKind): CountedMessage => ({
   type,
   message,
   ...nothing(),
-  parts: { waiting: 0, handler: 0, replicas: 0, store: 0 }
+  parts: noParts()
 })
 
 const compact = (counted: CountedMessage): RecordedMessage => ({ ...counted, latencies: sparse(counted.latencies) })
@@ -91,6 +100,11 @@ export class RecordedCalls {
     this.worked.emit()
     this.#all.calls += calls
     addLatency(this.#all.latencies, ms, calls)
+    this.addToMessage(kind, calls, ms, parts)
+  }
+
+  /** Adds messages that are not among the node's calls, since nobody waits for them: those of timers. */
+  addToMessage(kind: MessageKind, calls: number, ms: number, parts: Parts): void {
     const counted = this.#find(kind)
     if (counted === undefined) return
     counted.calls += calls
@@ -100,6 +114,11 @@ export class RecordedCalls {
 
   failed(kind: MessageKind): void {
     this.#all.errors++
+    this.failedInMessage(kind)
+  }
+
+  /** Counts a failure among the messages of `addToMessage`. */
+  failedInMessage(kind: MessageKind): void {
     const counted = this.#find(kind)
     if (counted !== undefined) counted.errors++
   }

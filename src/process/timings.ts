@@ -1,9 +1,11 @@
 /**
  * Measures the latency of calls and its parts, by message and by process. While the calls of a message are quick, one in 64
  * is timed, and the others only decrement a counter. Once one is slow, all are timed until one is quick again.
+ * The messages of timers are measured like calls.
  */
 import type { Message } from "../Hosted.ts"
-import { type Parts, RecordedCalls } from "./recordedCalls.ts"
+import { BlockedTime, type SetTimeout } from "../util/blockedTime.ts"
+import { noParts, PARTS, type Parts, RecordedCalls } from "./recordedCalls.ts"
 
 export type { Parts }
 
@@ -34,9 +36,13 @@ export interface Recent {
 export interface Timing {
   /** The number of calls that this sample represents. */
   readonly weight: number
+  readonly isOfTimer: boolean
   readonly sinceMs: number
   beganMs: number | undefined
   handledMs: number | undefined
+  /** The begin of its measurement of `BlockedTime`, while that runs. */
+  blockedFrom: number | undefined
+  hasEnded: boolean
 }
 
 interface TimedTarget {
@@ -64,13 +70,13 @@ const summing = (of: Pick<Sum, "sworm" | "type" | "message" | "name">): Summing 
   calls: 0,
   longest: 0,
   totalMs: 0,
-  parts: { waiting: 0, handler: 0, replicas: 0, store: 0 }
+  parts: noParts()
 })
 
 const add = (sum: Summing, calls: number, longest: number, parts: Parts): void => {
   sum.calls += calls
   sum.longest = Math.max(sum.longest, longest)
-  for (const part of ["waiting", "handler", "replicas", "store"] as const) {
+  for (const part of PARTS) {
     sum.parts[part] += parts[part]
     sum.totalMs += parts[part]
   }
@@ -89,6 +95,7 @@ interface Sample {
   readonly sworm: string
   readonly type: string
   readonly message: string
+  readonly isOfTimer: boolean
   readonly tookMs: number
   readonly parts: Parts
 }
@@ -96,14 +103,17 @@ interface Sample {
 export class Timings {
   readonly recorded: RecordedCalls
   readonly #nowMs: () => number
+  readonly #blocked: BlockedTime
   readonly #samples = new Map<Message, Sample>()
   /** The sums since the node started, by message. */
   readonly #totals = new Map<string, Summing>()
   #half: Half
   #before: Half
 
-  constructor(nowMs: () => number) {
+  /** `delay` is the timer that detects a blocked event loop. */
+  constructor(nowMs: () => number, delay?: SetTimeout) {
     this.#nowMs = nowMs
+    this.#blocked = new BlockedTime(nowMs, delay)
     this.recorded = new RecordedCalls(nowMs)
     this.#half = this.#before = halfSince(nowMs())
   }
@@ -112,20 +122,47 @@ export class Timings {
     return this.#nowMs()
   }
 
+  /** A clock that stands still while the event loop is blocked and a timed reply waits for its snapshot. */
+  get unblockedMs(): number {
+    return this.#nowMs() - this.#blocked.totalMs
+  }
+
   /** Begins to time a call that has waited for `waitedMs` already. */
-  begin(message: Message, waitedMs: number): Timing {
+  begin(message: Message, waitedMs: number, isOfTimer = false): Timing {
     const weight = 1 + uncounted(message)
     message.untimed = message.untimedFrom = (message.timedEvery ?? 1) - 1
-    return { weight, sinceMs: this.#nowMs() - waitedMs, beganMs: undefined, handledMs: undefined }
+    const sinceMs = this.#nowMs() - waitedMs
+    return {
+      weight,
+      isOfTimer,
+      sinceMs,
+      beganMs: undefined,
+      handledMs: undefined,
+      blockedFrom: undefined,
+      hasEnded: false
+    }
+  }
+
+  /**
+   * Notes that the reply of a call waits for a snapshot. Responses of replicas and of the store aren't read while the event
+   * loop is blocked, so that time is not theirs.
+   */
+  awaitsSnapshot(timing: Timing): void {
+    // a snapshot that needs no other node may have been taken at once
+    if (!timing.hasEnded) timing.blockedFrom ??= this.#blocked.begin()
   }
 
   /** Ends the timing of a call that is answered or given up. `storeMs` is the time that the snapshot store took. */
-  end({ beganMs, handledMs, sinceMs, weight }: Timing, of: TimedTarget, message: Message, storeMs: number): void {
+  end(timing: Timing, of: TimedTarget, message: Message, storeMs: number): void {
+    const { beganMs, blockedFrom, handledMs, isOfTimer, sinceMs, weight } = timing
+    timing.blockedFrom = undefined
+    timing.hasEnded = true
     const now = this.#nowMs()
     const began = beganMs ?? now
     const handled = handledMs ?? now
     const tookMs = now - sinceMs
-    const store = Math.min(now - handled, storeMs)
+    const busy = blockedFrom === undefined ? 0 : Math.min(now - handled, this.#blocked.end(blockedFrom))
+    const store = Math.min(now - handled - busy, storeMs)
     message.timedEvery = tookMs < SLOW_MS ? SAMPLED : 1
     if (tookMs >= SLOW_MS) timeNext(message)
     const { name, sworm, type } = of
@@ -133,12 +170,14 @@ export class Timings {
       sworm,
       type,
       message: message.tag,
+      isOfTimer,
       tookMs,
       parts: {
         waiting: began - sinceMs,
         handler: handled - began,
-        replicas: now - handled - store,
-        store
+        replicas: now - handled - busy - store,
+        store,
+        busy
       }
     }
     this.#samples.set(message, sample)
@@ -150,13 +189,14 @@ export class Timings {
   }
 
   /** Adds calls like this one; returns their total times. */
-  #count(calls: number, { message, parts: each, sworm, tookMs, type }: Sample, now: number): Parts {
+  #count(calls: number, { isOfTimer, message, parts: each, sworm, tookMs, type }: Sample, now: number): Parts {
     const kind = { sworm, type, message }
     const parts = {
       waiting: calls * each.waiting,
       handler: calls * each.handler,
       replicas: calls * each.replicas,
-      store: calls * each.store
+      store: calls * each.store,
+      busy: calls * each.busy
     }
     const key = `${sworm}\n${type}\n${message}`
     for (const sums of [this.#current(now).messages, this.#totals]) {
@@ -164,13 +204,16 @@ export class Timings {
       sums.set(key, sum)
       add(sum, calls, tookMs, parts)
     }
-    this.recorded.add(kind, calls, tookMs, parts)
+    if (isOfTimer) this.recorded.addToMessage(kind, calls, tookMs, parts)
+    else this.recorded.add(kind, calls, tookMs, parts)
     return parts
   }
 
   /** Counts a call that failed with an error that its message doesn't declare. */
-  failed(sworm: string, { tag, type }: Message): void {
-    this.recorded.failed({ sworm, type, message: tag })
+  failed(sworm: string, { tag, type }: Message, isOfTimer = false): void {
+    const kind = { sworm, type, message: tag }
+    if (isOfTimer) this.recorded.failedInMessage(kind)
+    else this.recorded.failed(kind)
   }
 
   /** Counts a call that a full mailbox refused. Its time, if it is being measured, says nothing. */

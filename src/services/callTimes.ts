@@ -1,7 +1,9 @@
 /** Call times as nodes send them to each other and as they are shown: the JSON of `/times` and `/nodes`. */
 import { asArray, asMillis, asText, optional } from "../protocol/reading.ts"
+import { PARTS } from "../process/recordedCalls.ts"
 import type { Parts, Recent, Sum } from "../process/timings.ts"
 
+export { noParts, PARTS } from "../process/recordedCalls.ts"
 export type { Parts } from "../process/timings.ts"
 
 /** The calls of one message, or to one process. Times are averages in ms. */
@@ -31,8 +33,6 @@ export interface NodeTimes {
 
 const rounded = (ms: number): number => Math.round(ms * 1000) / 1000
 
-const PARTS = ["waiting", "handler", "replicas", "store"] as const
-
 const timesOf = ({ calls, longest, message, name, parts, sworm, type }: Sum): CallTimes => {
   const average = Object.fromEntries(PARTS.map((part) => [part, rounded(parts[part] / calls)])) as unknown as Parts
   return {
@@ -56,6 +56,21 @@ export const nodeTimesOf = ({ forMs, messages, processes }: Recent, limit = Infi
 
 // ---- between nodes
 
+/** `busy` is sent as a share of `waiting`, so that the sum is right on nodes of releases that know only four parts. */
+export const encodeParts = ({ busy, handler, replicas, store, waiting }: Parts): ReadonlyArray<number> => [
+  waiting + busy,
+  handler,
+  replicas,
+  store,
+  busy
+]
+
+export const decodeParts = (u: unknown, factor = 1): Parts => {
+  const [waiting = 0, handler = 0, replicas = 0, store = 0, busy = 0] = asArray(u).slice(0, PARTS.length)
+    .map((ms) => asMillis(ms) * factor)
+  return { waiting: Math.max(0, waiting - busy), handler, replicas, store, busy }
+}
+
 const encodeOne = ({ calls, longestMs, message, name, parts, sworm, type }: CallTimes): ReadonlyArray<unknown> => [
   sworm,
   type,
@@ -63,19 +78,14 @@ const encodeOne = ({ calls, longestMs, message, name, parts, sworm, type }: Call
   name ?? null,
   calls,
   longestMs,
-  PARTS.map((part) => parts[part])
+  encodeParts(parts)
 ]
 
 const decodeOne = (u: unknown): CallTimes => {
   const [sworm, type, messageField, nameField, callsField, longest, partsField] = asArray(u)
   const [message, name] = [optional(messageField, asText), optional(nameField, asText)]
   const calls = Math.max(1, asMillis(callsField))
-  const parts = Object.fromEntries(
-    asArray(partsField).slice(0, PARTS.length).map((ms, at) => [
-      PARTS[at]!,
-      asMillis(ms) * calls
-    ])
-  ) as unknown as Parts
+  const parts = decodeParts(partsField, calls)
   const of = { ...message === undefined ? {} : { message }, ...name === undefined ? {} : { name } }
   return timesOf({ sworm: asText(sworm), type: asText(type), ...of, calls, longest: asMillis(longest), parts })
 }

@@ -8,6 +8,7 @@ import { RECORDED_MINUTES, type RecordedMessage } from "../process/recordedCalls
 import type { MemberRecord } from "../protocol/members.ts"
 import { asArray, asCount, asMillis, asText, asTexts } from "../protocol/reading.ts"
 import { Method, NoAnswer } from "../requests/requests.ts"
+import { decodeParts, encodeParts } from "./callTimes.ts"
 import type { Engine } from "./engine.ts"
 import { type Point, POINT_MS } from "./recorder.ts"
 
@@ -94,19 +95,18 @@ const decodeEvent = (u: unknown): LoggedEvent => {
 }
 
 const encodeMessage = (
-  { calls, errors, latencies, message, parts: { handler, replicas, store, waiting }, sworm, type }: RecordedMessage
-): ReadonlyArray<unknown> => [sworm, type, message, calls, errors, [waiting, handler, replicas, store], latencies]
+  { calls, errors, latencies, message, parts, sworm, type }: RecordedMessage
+): ReadonlyArray<unknown> => [sworm, type, message, calls, errors, encodeParts(parts), latencies]
 
 const decodeMessage = (u: unknown): RecordedMessage => {
   const [sworm, type, message, calls, errors, parts, latencies] = asArray(u)
-  const [waiting = 0, handler = 0, replicas = 0, store = 0] = asPairs(parts)
   return {
     sworm: asText(sworm),
     type: asText(type),
     message: asText(message),
     calls: asCount(calls),
     errors: asCount(errors),
-    parts: { waiting, handler, replicas, store },
+    parts: decodeParts(parts),
     latencies: asPairs(latencies)
   }
 }

@@ -52,6 +52,8 @@ import { causal } from "../node/causality.ts"
 import { GarbageCollector } from "../registration/garbageCollector.ts"
 import { Comparing } from "./comparing.ts"
 import { Readiness } from "./readiness.ts"
+import { realDelay } from "../util/blockedTime.ts"
+import { isInRealTime } from "../util/scheduler.ts"
 import { Core } from "../node/core.ts"
 import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import { Directory } from "../registry/directory.ts"
@@ -317,7 +319,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     requests,
     processes,
     memory,
-    timings: new Timings(exactMs(clock)),
+    timings: new Timings(exactMs(clock), isInRealTime(yield* Effect.context<never>()) ? realDelay : undefined),
     dispatch,
     owner: ownerOf(() => owned),
     listener: {

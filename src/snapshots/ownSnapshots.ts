@@ -123,10 +123,10 @@ export class Snapshots {
         if (failed !== undefined) return Effect.as(Metric.update(notKept, 1), failed)
         if (taken.isVoid()) return Effect.succeed("not kept")
         const { timings } = this.#core.parts
-        const beganMs = this.#stored.isThere ? timings.nowMs : 0
+        const beganMs = this.#stored.isThere ? timings.unblockedMs : 0
         const stored = this.#store(process, claim, snapshot, taken)
         return Effect.map(stored, (outcome) => {
-          if (this.#stored.isThere) process.snapshots?.storeTook(timings.nowMs - beganMs)
+          if (this.#stored.isThere) process.snapshots?.storeTook(Math.max(0, timings.unblockedMs - beganMs))
           // above the epoch that the failover has read it for, if that has not taken the name
           if (outcome === "fenced") return this.#rise(process, claim.epoch) ? "not kept" : "superseded"
           if (outcome !== "kept") return outcome

@@ -65,6 +65,9 @@ let shared: Scheduler.Scheduler | undefined
 const isDefault = <A>(context: Context.Context<never>, reference: Context.Reference<A>): boolean =>
   Context.get(context, reference) === Context.get(Context.empty(), reference)
 
+/** Whether a context has the runtime's clock, and not one of the program's own. */
+export const isInRealTime = (context: Context.Context<never>): boolean => isDefault(context, Clock.Clock)
+
 /**
  * The scheduler that replaces Effect's, on Deno. A scheduler or a clock of the program's own is respected: tests in virtual
  * time must not depend on real time.
@@ -72,7 +75,7 @@ const isDefault = <A>(context: Context.Context<never>, reference: Context.Refere
 const schedulerFor = (context: Context.Context<never>): Scheduler.Scheduler | undefined => {
   // early releases of Deno 2 have no global `setImmediate`, and Effect yields with timers there
   if (Deno === undefined || setImmediate === undefined) return undefined
-  if (!isDefault(context, Scheduler.Scheduler) || !isDefault(context, Clock.Clock)) return undefined
+  if (!isDefault(context, Scheduler.Scheduler) || !isInRealTime(context)) return undefined
   return shared ??= new Scheduler.MixedScheduler(
     "async",
     new TaskQueue({

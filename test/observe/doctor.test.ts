@@ -34,7 +34,7 @@ const condition = (node: string, more: Partial<Condition> = {}): Condition => ({
 })
 /** Call times with this average, most of it in the handler. */
 const times = (ms: number): NodeTimes => {
-  const parts = { waiting: ms / 10, handler: ms * 0.9, replicas: 0, store: 0 }
+  const parts = { waiting: ms / 10, handler: ms * 0.9, replicas: 0, store: 0, busy: 0 }
   const all = { sworm: "Rooms", type: "Room", calls: 10, ms, longestMs: ms, parts, mostly: "handler" } as const
   return { forMs: 60_000, messages: [{ ...all, message: "Post" }], processes: [{ ...all, name: "lobby" }] }
 }
@@ -108,10 +108,10 @@ describe("sworm doctor", () => {
     assert.deepStrictEqual(found.map(({ text }) => text), ['On "a", "b": both', 'On "b": there'])
   })
 
-  it("blames the store for calls that queue behind it", () => {
-    const queued = (store: number): NodeTimes => {
-      const parts = { waiting: 2000, handler: 1, replicas: 0, store }
-      const all = { sworm: "Rooms", type: "Room", calls: 10, ms: 2001 + store, longestMs: 5000, parts }
+  it("blames the store, or a busy event loop, for calls that queue behind it", () => {
+    const queued = (store: number, busy = 0): NodeTimes => {
+      const parts = { waiting: 2000, handler: 1, replicas: 0, store, busy }
+      const all = { sworm: "Rooms", type: "Room", calls: 10, ms: 2001 + store + busy, longestMs: 5000, parts }
       const messages = ["Get", "Post"].map((message) => ({ ...all, message, mostly: "waiting" as const }))
       return { forMs: 60_000, messages, processes: [] }
     }
@@ -120,6 +120,7 @@ describe("sworm doctor", () => {
     const problems = { obstacles: [{ kind: "snapshots", count: 1, text: "it failed" }], warnings: [] }
     assert.match(advices({ times: queued(0), problems }), /^look for a lock[^|]*\|calls wait for the store[^|]*$/)
     assert.match(advices({ times: queued(300) }), /^the turns before them wait for the store/)
+    assert.match(advices({ times: queued(30, 300) }), /^the turns before them wait for the event loop/)
     assert.match(advices({ times: queued(0) }), /^a process handles one message at a time/)
   })
 })

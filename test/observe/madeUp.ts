@@ -75,9 +75,9 @@ const overviewOf = (cluster: MadeUp): OverviewResponse => {
 }
 
 const USUAL = { calls: 512, errors: 0, mean: 3.1, p99: 12, mostly: "handler" } as const
-const USUAL_PARTS = { waiting: 0.4, handler: 2.1, replicas: 0.5, store: 0.1 }
+const USUAL_PARTS = { waiting: 0.4, handler: 2.1, replicas: 0.5, store: 0.1, busy: 0 }
 const SLOW = { calls: 512, errors: 3, mean: 210, p99: 480, mostly: "waiting" } as const
-const SLOW_PARTS = { waiting: 190, handler: 19, replicas: 0.8, store: 0.2 }
+const SLOW_PARTS = { waiting: 190, handler: 19, replicas: 0.8, store: 0.2, busy: 0 }
 
 const messagesOf = (cluster: MadeUp): MessagesResponse => ({
   minutes: 15,

@@ -105,8 +105,8 @@ display:flex;justify-content:space-between;margin-top:.5rem}.facts div{display:f
 solid var(--line)}.facts div:first-child{border-top:0}.facts dt{flex:0 0 9rem;color:var(--faint)}.place{font-size:1.1rem;
 margin:.5rem 0}.bar{display:inline-flex;width:6rem;height:.6rem;border-radius:3px;overflow:hidden;margin-right:.5rem}.bar
 .waiting{background:var(--line-2)}.bar .handler{background:var(--line-1)}.bar .replicas{background:var(--ok)}.bar .store{
-background:var(--warning)}dialog{border:1px solid var(--line);border-radius:8px;max-width:min(30rem,90vw)}dialog p{margin-bottom:1rem}
-dialog::backdrop{background:#0006}@media(max-width:45rem){body{padding:0 .5rem 2rem}section{padding:.75rem}.minor{display:none}
-th{overflow-wrap:normal;white-space:normal;vertical-align:bottom}.top form{flex:1 0 100%;margin:0}.top nav a{padding:.3rem
-.5rem}.spark,.bar{width:3rem}.facts dt{flex-basis:7rem}}
+background:var(--warning)}.bar .busy{background:var(--faint)}dialog{border:1px solid var(--line);border-radius:8px;max-width:min(30rem,90vw)}
+dialog p{margin-bottom:1rem}dialog::backdrop{background:#0006}@media(max-width:45rem){body{padding:0 .5rem 2rem}section{
+padding:.75rem}.minor{display:none}th{overflow-wrap:normal;white-space:normal;vertical-align:bottom}.top form{flex:1 0 100%;
+margin:0}.top nav a{padding:.3rem .5rem}.spark,.bar{width:3rem}.facts dt{flex-basis:7rem}}
 `

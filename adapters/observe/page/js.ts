@@ -231,8 +231,8 @@ none",g=({isMinor:d,isText:w})=>\`\${w?"":"number"} \${d?"minor":""}\`.trim();re
 u("table",{children:[u("caption",{class:"unseen",children:e}),u("thead",{children:u("tr",{children:t.map(d=>u("th",{scope:"\\
 col",class:g(d),"aria-sort":y(d.id),children:u("button",{type:"button",onClick:()=>m(d),children:d.label})},d.id))})}),u(
 "tbody",{children:iu(o,t,h).map(d=>u("tr",{children:t.map(w=>u("td",{class:g(w),children:w.show(d)},w.id))},l(d)))})]})};var au=3e3,xl={waiting:"waiting for the process",handler:"in the handler",replicas:"copying the state",store:"writing to\\
- the store"},cu=({mostly:e,parts:t})=>{let n=Object.values(t).reduce((o,s)=>o+s,0),l=Object.entries(t).map(([o,s])=>\`\${xl[o]}\\
-: \${Je(s)}\`);return u("span",{class:"parts",title:l.join(\`
+ the store",busy:"waiting for the busy event loop"},cu=({mostly:e,parts:t})=>{let n=Object.values(t).reduce((o,s)=>o+s,0),
+l=Object.entries(t).map(([o,s])=>\`\${xl[o]}: \${Je(s)}\`);return u("span",{class:"parts",title:l.join(\`
 \`),children:[u("span",{class:"bar","aria-hidden":"true",children:Object.entries(t).map(([o,s])=>u("i",{class:o,style:{width:\`\${s/
 n*100}%\`}},o))}),xl[e]]})},ri=[{id:"message",label:"Message",isText:!0,value:({message:e})=>e,show:({message:e,sworm:t,type:n})=>u(
 ne,{children:[u("strong",{children:e})," ",u("small",{children:["to ",n," of ",t]})]})},{id:"calls",label:"Calls",value:({

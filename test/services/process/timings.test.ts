@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
 import type { Message } from "../../../src/Hosted.ts"
 import { Timings } from "../../../src/process/timings.ts"
-import { decodeTimes, encodeTimes, nodeTimesOf } from "../../../src/services/callTimes.ts"
+import { decodeParts, decodeTimes, encodeParts, encodeTimes, nodeTimesOf } from "../../../src/services/callTimes.ts"
 import { lookInside } from "../../../src/services/inside.ts"
 import { Town } from "../simulated.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
@@ -89,6 +89,17 @@ describe("the durations of calls", () => {
     assert.strictEqual(calls(60), 0)
   })
 
+  it("are recorded for the messages of timers, which are not among the node's calls", () => {
+    const { pass, timings } = make()
+    const settle = messageOf("Settle")
+    const timing = timings.begin(settle, 0, true)
+    pass(500)
+    timings.end(timing, { sworm: "Rooms", type: "Room", name: "one" }, settle, 0)
+    timings.failed("Rooms", settle, true)
+    assert.deepInclude(timings.recorded.lately(1)[0], { message: "Settle", calls: 1, errors: 1 })
+    assert.deepInclude(timings.recorded.take(), { calls: 0, errors: 0 })
+  })
+
   it("are unchanged on other nodes", () => {
     const { call, timings } = make()
     call(messageOf("Post"), "one", 12.34, 3)
@@ -96,6 +107,75 @@ describe("the durations of calls", () => {
     assert.deepStrictEqual(decodeTimes(JSON.parse(JSON.stringify(encodeTimes(told)))), told)
   })
 })
+
+describe("a blocked event loop", () => {
+  /** Times a call whose reply waits for the store, while `wait` lets time pass. */
+  const partsOf = (wait: (loop: { idle: (ms: number) => void; block: (ms: number) => void }) => void) => {
+    let now = 0
+    let timer: { readonly run: () => void; readonly atMs: number } | undefined
+    const timings = new Timings(() => now, (run, ms) => void (timer = { run, atMs: now + ms }))
+    const idle = (ms: number): void => {
+      for (const end = now + ms; now < end; now++) {
+        const due = timer
+        if (due === undefined || due.atMs > now) continue
+        timer = undefined
+        due.run()
+      }
+    }
+    const message = messageOf("Bid")
+    const timing = timings.begin(message, 0)
+    timing.beganMs = timing.handledMs = now
+    timings.awaitsSnapshot(timing)
+    const since = timings.unblockedMs
+    wait({ idle, block: (ms) => void (now += ms) })
+    timings.end(timing, { sworm: "Rooms", type: "Room", name: "one" }, message, timings.unblockedMs - since)
+    idle(20)
+    assert.isUndefined(timer, "an idle node has no timer")
+    return nodeTimesOf(timings.recent).messages[0]!.parts
+  }
+
+  it("is not counted as time of the store", () => {
+    const { busy, replicas, store } = partsOf(({ block, idle }) => {
+      block(300)
+      idle(2)
+      block(300)
+    })
+    assert.approximately(busy, 600, 20)
+    assert.deepStrictEqual([replicas, store], [0, 602 - busy])
+  })
+
+  it("is not blamed for a slow store", () => {
+    const { busy, store } = partsOf(({ idle }) => idle(500))
+    assert.deepStrictEqual([busy, store], [0, 500])
+  })
+
+  it("counts as waiting on nodes that know four parts", () => {
+    const parts = { waiting: 1, handler: 2, replicas: 3, store: 4, busy: 50 }
+    assert.deepStrictEqual(decodeParts(encodeParts(parts)), parts)
+    assert.deepStrictEqual(decodeParts(encodeParts(parts).slice(0, 4)), { ...parts, waiting: 51, busy: 0 })
+  })
+})
+
+it("include the messages of timers", async () => {
+  const Auction = Process.make("Auction", { state: Schema.Int, protocol: [Rpc.make("Settle")] })
+  class Auctions extends Sworm.Service<Auctions>()("Auctions", { processes: [Auction] }) {}
+  const layer = Layer.provide(
+    Auctions.layer,
+    Auctions.toLayer(Auction, {
+      init: ({ timers }) => Effect.as(timers.every("Settle", "1 second"), 0),
+      handlers: { Settle: () => Effect.sleep("500 millis") }
+    })
+  )
+  const town = new Town<Auctions, Sworm.SwormClient<typeof Auction>>({ service: Auctions, layer })
+  await town.form("a")
+  await town.get("a", (auctions) => auctions.register("one", Auction, {}))
+  await town.pass(10_900)
+  const inside = town.look("a", Effect.map(Membership.Membership, lookInside), undefined)!
+  const listed = inside.times().messages.map((
+    { calls, message, mostly, ms }
+  ) => [message, calls, Math.round(ms), mostly])
+  assert.deepStrictEqual(listed, [["Settle", 10, 500, "handler"]])
+}, TIMEOUT_MS)
 
 const Room = Process.make("Room", {
   state: Schema.Int,

@@ -15,7 +15,8 @@ export const PARTS: Readonly<Record<Message["mostly"], string>> = {
   waiting: "waiting for the process",
   handler: "in the handler",
   replicas: "copying the state",
-  store: "writing to the store"
+  store: "writing to the store",
+  busy: "waiting for the busy event loop"
 }
 
 /** A bar of the parts of a call, and the name of the longest. */

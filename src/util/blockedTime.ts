@@ -1,0 +1,61 @@
+/**
+ * Measures how long the event loop is blocked, by the lateness of a short timer. `performance.eventLoopUtilization` would
+ * need no timer, but only Node implements it.
+ */
+
+const PROBE_EVERY_MS = 10
+/** A timer that is less late than this is on time: those of Windows have a resolution of 16 ms. */
+const TOLERANCE_MS = 16
+
+/** Runs a function after a delay. */
+export type SetTimeout = (run: () => void, ms: number) => void
+
+/** A timer of the runtime that doesn't keep the program running. */
+export const realDelay: SetTimeout = (run, ms) =>
+  void (setTimeout(run, ms) as { readonly unref?: () => void }).unref?.()
+
+export class BlockedTime {
+  readonly #nowMs: () => number
+  readonly #delay: SetTimeout | undefined
+  #measurements = 0
+  /** The time at which the timer should fire; `undefined` while there is none. */
+  #dueMs: number | undefined
+  #pastMs = 0
+
+  /** Without `delay` nothing counts as blocked, as in virtual time, where computing takes none. */
+  constructor(nowMs: () => number, delay: SetTimeout | undefined) {
+    this.#nowMs = nowMs
+    this.#delay = delay
+  }
+
+  /** The blocked time so far, including the current block. It never falls, and grows only during measurements. */
+  get totalMs(): number {
+    const lateMs = this.#dueMs === undefined ? 0 : this.#nowMs() - this.#dueMs
+    return this.#pastMs + (lateMs > TOLERANCE_MS ? lateMs : 0)
+  }
+
+  /** Begins a measurement, and returns the argument for `end`. The timer runs only while there is one. */
+  begin(): number {
+    this.#measurements++
+    if (this.#dueMs === undefined) this.#arm()
+    return this.totalMs
+  }
+
+  /** Ends a measurement; returns how long the event loop was blocked during it. */
+  end(began: number): number {
+    this.#measurements--
+    return this.totalMs - began
+  }
+
+  #arm(): void {
+    if (this.#delay === undefined) return
+    this.#dueMs = this.#nowMs() + PROBE_EVERY_MS
+    this.#delay(this.#fired, PROBE_EVERY_MS)
+  }
+
+  readonly #fired = (): void => {
+    this.#pastMs = this.totalMs
+    this.#dueMs = undefined
+    if (this.#measurements > 0) this.#arm()
+  }
+}
