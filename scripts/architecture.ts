@@ -80,7 +80,7 @@ const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   discovery: ["websocket", "etcd", "http"],
   observe: ["websocket", "http"],
   web: ["remote", "websocket"],
-  cli: ["observe", "http", "postgres", "sql"]
+  cli: ["observe", "http", "postgres", "sql", "websocket"]
 }
 
 /** Pure code: it gets time and randomness as arguments, and returns effects. */

@@ -60,7 +60,8 @@ const byRuntime: ReadonlyArray<string> = [
   ...within("cluster/", "cluster", "memory", "moves", "overload"),
   ...within("", "simulation/hashes", "conformance/websocket", "etcd/runtimes", "etcd/gateway", "postgres/runtimes"),
   ...within("", "web/calls", "web/middleware", "sql/sqlite", "sql/locks", "postgres/tls"),
-  ...within("observe/", "actions", "find", "http", "imports", "proxy", "replaced", "sameId", "views"),
+  ...within("observe/", "actions", "closedOutput", "find", "http", "imports", "proxy", "replaced", "sameId"),
+  ...within("observe/", "slow", "views"),
   ...within("discovery/", "consul", "dns", "garbage", "kubernetes", "lists", "multicast", "proxies", "self"),
   ...within("examples/", "commands", "device", "flights", "room", "two-backends", "web"),
   ...["websocket/", "snapshots/"]

@@ -6,6 +6,7 @@ import type { DrainProgress } from "../../src/Handoff.ts"
 import { Code, CommandError, post, streamLines } from "./request.ts"
 import { common, named, type Output, report, swormOf, withTarget } from "./options.ts"
 import { good } from "./output.ts"
+import { stdout } from "./writing.ts"
 
 const done = (what: string): Output => ({ json: { done: true }, text: good(what) })
 
@@ -104,9 +105,7 @@ export const drain = Command.make(
         }
         last = progress
         if (given.json) return Console.log(line)
-        return Effect.sync(() =>
-          void process.stdout.write(process.stdout.isTTY ? `\r${bar(progress)}` : `${bar(progress)}\n`)
-        )
+        return Effect.sync(() => stdout.write(process.stdout.isTTY ? `\r${bar(progress)}` : `${bar(progress)}\n`))
       })
       if (!given.json && process.stdout.isTTY) yield* Console.log("")
       if (last === undefined || last.left === 0) return

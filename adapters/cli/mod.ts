@@ -3,19 +3,21 @@
  *
  * @module cli
  */
-import { Cause, Effect, Exit, FileSystem, Layer, Path, Stdio, Terminal } from "effect"
+import { Cause, Console, Effect, Exit, FileSystem, Layer, Path, Stdio, Terminal } from "effect"
 import { CliConfig, Command, GlobalFlag } from "effect/cli"
 import { ChildProcessSpawner } from "effect/process"
 import process from "node:process"
 import { Code, CommandError } from "./request.ts"
 import { sworm } from "./commands.ts"
 import { bad } from "./output.ts"
+import { commandConsole, stderr, stdout } from "./writing.ts"
 
 /** Services that Effect's CLI requires, and that this command does not use: it reads no input and no files. */
 const unused = Effect.die("The command asks for nothing")
 
 const Environment = Layer.mergeAll(
   CliConfig.layer({ builtIns: [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] }),
+  Layer.succeed(Console.Console)(commandConsole),
   FileSystem.layerNoop({}),
   Path.layer,
   Stdio.layerTest({
@@ -28,7 +30,7 @@ const Environment = Layer.mergeAll(
     size: unused,
     readInput: unused,
     readLine: unused,
-    display: (text) => Effect.sync(() => void process.stdout.write(text))
+    display: (text) => Effect.sync(() => stdout.write(text))
   })),
   Layer.succeed(ChildProcessSpawner.ChildProcessSpawner)(ChildProcessSpawner.make(() => unused))
 )
@@ -42,9 +44,16 @@ export const main = (args: ReadonlyArray<string>, version = "0.1.0"): Effect.Eff
       if (Exit.isSuccess(exit)) return 0
       const error = Cause.squash(exit.cause)
       if (!(error instanceof CommandError)) return Code.usage
-      if (error.message !== "") process.stderr.write(`${bad(error.message)}\n`)
+      if (error.message !== "") stderr.line(bad(error.message))
       return error.code
-    })
+    }),
+    Effect.flatMap((code) =>
+      Effect.map(stdout.flush, (lost) => {
+        if (lost === undefined) return code
+        stderr.line(bad(`Cannot write the output: ${lost}`))
+        return code === 0 ? Code.refused : code
+      })
+    )
   )
 
 if ((import.meta as { readonly main?: boolean }).main === true) {

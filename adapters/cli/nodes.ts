@@ -3,9 +3,12 @@ import { Deferred, Duration, Effect, FiberMap, type Scope } from "effect"
 import { type ChildProcess, spawn } from "node:child_process"
 import process from "node:process"
 import { createInterface } from "node:readline"
+import type { EnvFiles } from "./envFiles.ts"
 import { bad, faint, good } from "./output.ts"
 import { awaitReady } from "./readiness.ts"
 import { startWatchdog } from "./watchdog.ts"
+import { parsePort, WebPorts } from "./webPorts.ts"
+import { stdout } from "./writing.ts"
 
 export interface NodesOptions {
   readonly program: string
@@ -28,9 +31,6 @@ const STABLE_MS = 30_000
 const MIN_DELAY_MS = 500
 const MAX_DELAY_MS = 30_000
 
-/** Deno needs the subcommand and its permissions. */
-const runtimeArgs = "Deno" in globalThis ? ["run", "-A"] : process.execArgv
-
 /** The line that a node logs when it has joined its cluster or formed one. */
 const READY_LINE = / is ready: (it joined a cluster|the first node of a new cluster)/
 /** The runtimes' errors for a port that another program uses. */
@@ -45,6 +45,8 @@ export interface RunningNode {
   readyLoggedMs: number | undefined
   /** Whether it has logged that a port is in use. */
   hasPortConflict: boolean
+  /** Whether the command waits for it to become ready. */
+  isStarting: boolean
   isLeaving: boolean
 }
 
@@ -54,31 +56,57 @@ export const portAdvice = ({ hasPortConflict }: RunningNode): string =>
     ? ". A port that it listens on is in use: give each node its own, for example 8080 + Number(process.env.SWORM_NUMBER)"
     : ""
 
-export const log = (at: number, text: string): void => void process.stdout.write(`${faint(`[${at + 1}]`)} ${text}\n`)
+export const log = (at: number, text: string): void => stdout.line(`${faint(`[${at + 1}]`)} ${text}`)
+
+/** The positions of the nodes that get connections to the web port of position `at`: ready ones first, and of those its own. */
+const candidates = (running: ReadonlyMap<number, RunningNode>, at: number): ReadonlyArray<number> => {
+  const rank = (node: RunningNode): number => (node.isStarting ? 2 : 0) + (node.at === at ? 0 : 1)
+  return [...running.values()].filter(({ isLeaving }) => !isLeaving).sort((a, b) => rank(a) - rank(b))
+    .map((node) => node.at)
+}
+
+interface LocalNodesParts {
+  readonly env: EnvFiles
+  readonly webPorts: WebPorts
+  readonly updateWatchdog: (pids: ReadonlyArray<number>) => void
+  /** The fibers that restart nodes, by position. */
+  readonly restarting: FiberMap.FiberMap<number>
+  readonly running: Map<number, RunningNode>
+}
 
 export class LocalNodes {
   readonly #options: NodesOptions
-  readonly #updateWatchdog: (pids: ReadonlyArray<number>) => void
-  /** The fibers that restart nodes, by position. */
-  readonly #restarting: FiberMap.FiberMap<number>
-  readonly #running = new Map<number, RunningNode>()
+  readonly #env: EnvFiles
+  readonly #webPorts: WebPorts
+  readonly #updateWatchdog: LocalNodesParts["updateWatchdog"]
+  readonly #restarting: LocalNodesParts["restarting"]
+  readonly #running: LocalNodesParts["running"]
 
-  private constructor(
-    options: NodesOptions,
-    updateWatchdog: (pids: ReadonlyArray<number>) => void,
-    restarting: FiberMap.FiberMap<number>
-  ) {
+  private constructor(options: NodesOptions, { env, restarting, running, updateWatchdog, webPorts }: LocalNodesParts) {
     this.#options = options
+    this.#env = env
+    this.#webPorts = webPorts
     this.#updateWatchdog = updateWatchdog
     this.#restarting = restarting
+    this.#running = running
   }
 
-  static readonly make = (options: NodesOptions): Effect.Effect<LocalNodes, never, Scope.Scope> =>
-    Effect.zipWith(
-      startWatchdog(LEAVE_SECONDS),
-      FiberMap.make<number>(),
-      (updateWatchdog, restarting) => new LocalNodes(options, updateWatchdog, restarting)
-    )
+  static readonly make = (options: NodesOptions, env: EnvFiles): Effect.Effect<LocalNodes, never, Scope.Scope> =>
+    Effect.gen(function* () {
+      const running = new Map<number, RunningNode>()
+      return new LocalNodes(options, {
+        env,
+        running,
+        webPorts: yield* WebPorts.make(options.nodes, (at) => candidates(running, at)),
+        updateWatchdog: yield* startWatchdog(LEAVE_SECONDS),
+        restarting: yield* FiberMap.make<number>()
+      })
+    })
+
+  /** Keeps the ports from the current `PORT` on open, for the nodes that start after this. */
+  readonly keepWebPorts: Effect.Effect<void> = Effect.suspend(() =>
+    this.#webPorts.open(parsePort(this.#env.current("PORT")))
+  )
 
   isRunning(at: number): boolean {
     return this.#running.has(at)
@@ -92,11 +120,11 @@ export class LocalNodes {
   spawn(at: number): RunningNode {
     const { args, nodes, program } = this.#options
     const peers = new Set([...Array(nodes).keys(), ...this.#running.keys()])
-    const child = spawn(process.execPath, [...runtimeArgs, program, ...args], {
+    const child = spawn(process.execPath, [...this.#env.runtimeArgs, program, ...args], {
       stdio: ["ignore", "pipe", "pipe"],
       env: {
-        ...process.env,
-        ...portVariable(at),
+        ...this.#env.inherited,
+        ...this.#portVariable(at),
         SWORM_NUMBER: `${at + 1}`,
         SWORM_LISTEN: this.#listenOf(at),
         SWORM_PEERS: Array.from(peers, (peer) => this.#listenOf(peer)).join(),
@@ -110,6 +138,7 @@ export class LocalNodes {
       ended: Deferred.makeUnsafe<void>(),
       readyLoggedMs: undefined,
       hasPortConflict: false,
+      isStarting: false,
       isLeaving: false
     }
     const end = (): void => {
@@ -126,7 +155,7 @@ export class LocalNodes {
       createInterface({ input: output }).on("line", (line) => {
         if (READY_LINE.test(line)) node.readyLoggedMs ??= performance.now()
         if (PORT_IN_USE_LINE.test(line)) node.hasPortConflict = true
-        log(at, line)
+        log(at, this.#webPorts.withPublicUrls(at, line))
       })
     }
     this.#running.set(at, node)
@@ -156,11 +185,13 @@ export class LocalNodes {
   /** Waits until a node is ready; `false` if it ends before, or takes too long. */
   becomesReady(node: RunningNode): Effect.Effect<boolean> {
     const addresses = { listen: this.#listenOf(node.at), shownAt: this.#shownAtOf(node.at) }
-    return awaitReady(addresses, () => node.readyLoggedMs).pipe(
+    return Effect.sync(() => void (node.isStarting = true)).pipe(
+      Effect.andThen(awaitReady(addresses, () => node.readyLoggedMs)),
       Effect.andThen(Effect.sleep(SETTLE)),
       Effect.as(true),
       Effect.raceFirst(Effect.as(Deferred.await(node.ended), false)),
-      Effect.timeoutOrElse({ duration: READY_WITHIN, orElse: () => Effect.succeed(false) })
+      Effect.timeoutOrElse({ duration: READY_WITHIN, orElse: () => Effect.succeed(false) }),
+      Effect.ensuring(Effect.sync(() => void (node.isStarting = false)))
     )
   }
 
@@ -191,6 +222,12 @@ export class LocalNodes {
     )
   )
 
+  /** `PORT`, which many programs read, is the first node's, and the following nodes get the next ones; or private ones. */
+  #portVariable(at: number): { readonly PORT?: string } {
+    const first = parsePort(this.#env.current("PORT"))
+    return first === undefined ? {} : { PORT: `${this.#webPorts.privatePort(at) ?? first + at}` }
+  }
+
   #listenOf(at: number): string {
     return `127.0.0.1:${this.#options.port + at}`
   }
@@ -204,10 +241,4 @@ export class LocalNodes {
       Array.from(this.#running.values(), ({ child }) => child.pid).filter((pid) => pid !== undefined)
     )
   }
-}
-
-/** `PORT`, which many programs read, is the first node's; the following nodes get the next ones. */
-const portVariable = (at: number): { readonly PORT?: string } => {
-  const port = process.env["PORT"] ?? ""
-  return /^\d+$/.test(port) && port !== "0" ? { PORT: `${Number(port) + at}` } : {}
 }

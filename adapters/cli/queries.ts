@@ -15,6 +15,7 @@ import { get, streamWithReconnect } from "./request.ts"
 import { common, named, ofSworm, report, swormOf, withTarget } from "./options.ts"
 import { bad, faint, good, table } from "./output.ts"
 import { CLEAR, loads, type LoadSample } from "./top.ts"
+import { whileRead } from "./writing.ts"
 
 const count = (of: number, what: string): string => `${of} ${what}${of === 1 ? "" : "s"}`
 
@@ -89,21 +90,25 @@ export const doctor = Command.make("doctor", common, (given) =>
 const once = Flag.Boolean("once").pipe(Flag.withDefault(false), Flag.withDescription("Prints once, and ends"))
 const TOP_EVERY = "2 seconds"
 
-export const top = Command.make("top", { ...common, once }, (given) =>
-  withTarget(given)(Effect.gen(function* () {
-    const look = Effect.map(get<Conditions>("/nodes"), (nodes): LoadSample => ({ atMs: performance.now(), nodes }))
-    let before = yield* look
-    yield* Effect.sleep("1 second")
-    while (true) {
-      const now = yield* look
-      const isWatched = !given.once && process.stdout.isTTY
-      const text = `${isWatched ? CLEAR : ""}${loads(now, before)}${given.once ? "" : "\n"}`
-      yield* Console.log(given.json ? JSON.stringify(now.nodes) : text)
-      if (given.once) return
-      before = now
-      yield* Effect.sleep(TOP_EVERY)
-    }
-  }))).pipe(Command.withDescription("Shows the load of nodes and processes, every two seconds"))
+export const top = Command.make(
+  "top",
+  { ...common, once },
+  (given) =>
+    withTarget(given)(whileRead(Effect.gen(function* () {
+      const look = Effect.map(get<Conditions>("/nodes"), (nodes): LoadSample => ({ atMs: performance.now(), nodes }))
+      let before = yield* look
+      yield* Effect.sleep("1 second")
+      while (true) {
+        const now = yield* look
+        const isWatched = !given.once && process.stdout.isTTY
+        const text = `${isWatched ? CLEAR : ""}${loads(now, before)}${given.once ? "" : "\n"}`
+        yield* Console.log(given.json ? JSON.stringify(now.nodes) : text)
+        if (given.once) return
+        before = now
+        yield* Effect.sleep(TOP_EVERY)
+      }
+    })))
+).pipe(Command.withDescription("Shows the load of nodes and processes, every two seconds"))
 
 // ---- names
 
@@ -256,7 +261,7 @@ export const events = Command.make(
   "events",
   { ...common, follow },
   (given) =>
-    withTarget(given)(Effect.gen(function* () {
+    withTarget(given)(whileRead(Effect.gen(function* () {
       for (const { atMs, data, event } of yield* get<ReadonlyArray<ObservedEvent>>("/lately")) {
         const fields = data as Readonly<Record<string, unknown>>
         yield* Console.log(given.json ? JSON.stringify({ atMs, event, ...fields }) : eventLine(atMs, fields))
@@ -269,5 +274,5 @@ export const events = Command.make(
           return Console.log(given.json ? text : eventLine(Date.now(), JSON.parse(text)))
         }
       )
-    }))
+    })))
 ).pipe(Command.withDescription("Shows recent events of members and of the node's processes"))

@@ -3,11 +3,9 @@
  * it takes over processes while the others are replaced one after the other, and then leaves. If not, nothing else changes.
  */
 import { Effect } from "effect"
-import process from "node:process"
 import { type LocalNodes, log, portAdvice, READY_WITHIN, type RunningNode } from "./nodes.ts"
 import { bad, good } from "./output.ts"
-
-const print = (text: string): void => void process.stdout.write(`${text}\n`)
+import { stdout } from "./writing.ts"
 
 const MAX_FILES = 3
 const listed = (files: ReadonlyArray<string>): string => {
@@ -26,7 +24,7 @@ export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<str
       if (!(yield* nodes.becomesReady(additional))) {
         const why = whyNot(additional, count)
         yield* nodes.stop(count)
-        return print(bad(why))
+        return stdout.line(bad(why))
       }
       yield* nodes.keep(additional)
     }
@@ -39,7 +37,7 @@ export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<str
     }
     yield* nodes.stop(count)
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(1)
-    print(good(`renewed ${count} ${count === 1 ? "node" : "nodes"} in ${seconds} s${listed(files)}`))
+    stdout.line(good(`renewed ${count} ${count === 1 ? "node" : "nodes"} in ${seconds} s${listed(files)}`))
   })
 
 const whyNot = (node: RunningNode, count: number): string => {

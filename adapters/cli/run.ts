@@ -6,12 +6,14 @@ import { Deferred, Effect, Queue, type Scope } from "effect"
 import { closeSync, openSync } from "node:fs"
 import { relative } from "node:path"
 import process from "node:process"
+import { EnvFiles } from "./envFiles.ts"
 import { fileOfProgram } from "./imports.ts"
 import { LocalNodes, log, type NodesOptions, portAdvice } from "./nodes.ts"
 import { bad } from "./output.ts"
 import { renew } from "./renewal.ts"
 import { Code, CommandError } from "./request.ts"
 import { ProgramFiles } from "./watch.ts"
+import { stdout, whileRead } from "./writing.ts"
 
 export interface RunOptions extends NodesOptions {
   /** Whether the nodes are renewed when a file of the program is saved. */
@@ -61,7 +63,7 @@ const check = ({ nodes, port, program, shownAt, watch }: RunOptions): CommandErr
   return undefined
 }
 
-/** Runs the nodes until the command is interrupted. */
+/** Runs the nodes until the command is interrupted, or nobody reads its output. */
 export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
   Effect.scoped(Effect.gen(function* () {
     const error = check(options)
@@ -87,18 +89,21 @@ export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
           for (const signal of ["SIGINT", "SIGTERM"] as const) process.off(signal, onEnd)
         })
     )
-    const nodes = yield* LocalNodes.make(options)
+    const env = new EnvFiles()
+    const nodes = yield* LocalNodes.make(options, env)
+    const keepWebPorts = options.watch ? nodes.keepWebPorts : Effect.void
     if (options.watch) {
-      const files = new ProgramFiles(fileOfProgram(options.program)!)
-      process.stdout.write(`watches ${files.size} ${files.size === 1 ? "file" : "files"} of the program\n`)
+      const files = new ProgramFiles([fileOfProgram(options.program)!, ...env.watched])
+      stdout.line(`watches ${files.size} ${files.size === 1 ? "file" : "files"} of the program`)
       yield* Effect.forkScoped(Effect.forever(Effect.flatMap(files.changed, (some) => Queue.offer(requests, some))))
     }
+    yield* keepWebPorts
     yield* start(nodes, options)
     const renewals = Effect.forever(Effect.flatMap(Queue.takeAll(requests), (taken) => {
-      if (nodes.areAllDown) return start(nodes, options)
       const files = new Set(taken.flat().map((file) => relative("", file)))
-      return renew(nodes, options.nodes, [...files])
+      const replace = nodes.areAllDown ? start(nodes, options) : renew(nodes, options.nodes, [...files])
+      return Effect.andThen(keepWebPorts, replace)
     }))
-    yield* Effect.raceFirst(Deferred.await(ended), renewals)
+    yield* whileRead(Effect.raceFirst(Deferred.await(ended), renewals))
     yield* nodes.stopAll
   }))

@@ -27,16 +27,18 @@ const versionOf = (file: string): string => {
  * and files on mounted folders such as those of containers.
  */
 export class ProgramFiles {
-  readonly #program: string
+  readonly #roots: ReadonlyArray<string>
   #files: ReadonlyMap<string, WatchedFile> = new Map()
 
-  constructor(program: string) {
-    this.#program = program
+  /** `roots` are the program, and files that it depends on without importing them. */
+  constructor(roots: ReadonlyArray<string>) {
+    this.#roots = roots
     this.#scan()
   }
 
+  /** The number of files that exist. */
   get size(): number {
-    return this.#files.size
+    return [...this.#files.values()].filter(({ version }) => version !== "").length
   }
 
   /** Completes with the files that have changed, once no more changes follow. */
@@ -59,10 +61,10 @@ export class ProgramFiles {
     return changed.map(([file]) => file)
   }
 
-  /** Follows the imports from the program on; reads only files that have changed. */
+  /** Follows the imports from the roots on; reads only files that have changed. */
   #scan(): void {
     const files = new Map<string, WatchedFile>()
-    const pending = [this.#program]
+    const pending = [...this.#roots]
     for (let file = pending.pop(); file !== undefined; file = pending.pop()) {
       if (files.has(file)) continue
       const version = versionOf(file)

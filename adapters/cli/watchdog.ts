@@ -2,6 +2,7 @@
 import { Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import process from "node:process"
+import { stderr } from "./writing.ts"
 
 /**
  * A shell script that reads the process ids of the running nodes, one line after each change. Its input ends when the
@@ -37,8 +38,8 @@ export const startWatchdog = (
           .on(
             "error",
             ({ message }) =>
-              process.stderr.write(
-                `Cannot start sh (${message}): the nodes would keep running if this command were killed\n`
+              stderr.line(
+                `Cannot start sh (${message}): the nodes would keep running if this command were killed`
               )
           )
         // ignores errors of a script that has ended

@@ -1,6 +1,6 @@
 // Which files `sworm run --watch` takes for a program's own.
 import { assert, describe, it } from "@effect/vitest"
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs"
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { afterAll } from "vitest"
@@ -46,7 +46,53 @@ describe("importsOf", () => {
     assert.deepStrictEqual(importsOf(write("notes.md", `import "./a.ts"`)), [])
   })
 
-  needing({ isMet: currentRuntimeName === "deno", otherwise: "only Deno reads deno.json" }).it(
+  it("finds the files of workspace packages, under any condition", () => {
+    const exports = {
+      ".": { types: "./index.d.ts", development: "./src/index.ts", import: "./dist/index.js" },
+      "./parts/*": { import: "./parts/*.js" },
+      "./parts/hidden/*": null
+    }
+    const link = (name: string, target: string, manifest: object): void => {
+      write(`${target}/package.json`, JSON.stringify({ name, type: "module", ...manifest }))
+      mkdirSync(dirname(join(folder, "mono/node_modules", name)), { recursive: true })
+      symlinkSync(join(folder, target), join(folder, "mono/node_modules", name), "junction")
+    }
+    link("@shop/rules", "mono/rules", { exports })
+    link("plain", "mono/plain", { main: "main.js" })
+    link("sugar", "mono/sugar", { exports: { import: "./sugar.js" } })
+    // as pnpm installs packages
+    link("installed", "mono/node_modules/.pnpm/installed/node_modules/installed", { exports })
+    const imports = { "#own/*": { import: "./own/*.ts" }, "#sugar": { import: "sugar" } }
+    write("mono/app/package.json", JSON.stringify({ name: "app", imports, exports: { "./x": { import: "./x.ts" } } }))
+    write("mono/plain/main.js")
+    const found = (specifier: string): ReadonlyArray<string> =>
+      importsOf(write("mono/app/src/main.ts", `import "${specifier}"`))
+    const expected: Readonly<Record<string, ReadonlyArray<string>>> = {
+      "@shop/rules": ["rules/src/index.ts", "rules/dist/index.js"],
+      "@shop/rules/parts/a/b": ["rules/parts/a/b.js"],
+      "@shop/rules/parts/hidden/a": [],
+      "plain": ["plain/main.js"],
+      "#sugar": ["sugar/sugar.js"],
+      "#own/a": ["app/own/a.ts"],
+      "app/x": ["app/x.ts"],
+      "installed": []
+    }
+    for (const [specifier, files] of Object.entries(expected)) {
+      assert.deepStrictEqual(found(specifier), files.map((file) => join(folder, "mono", file)), specifier)
+    }
+  })
+
+  const onDeno = needing({ isMet: currentRuntimeName === "deno", otherwise: "only Deno reads deno.json" })
+
+  onDeno.it("finds the members of a Deno workspace, and follows the import map of its root", () => {
+    write("team/deno.jsonc", `{ "workspace": ["./app", "libs/*",], /* all */ "imports": { "shared": "./shared.ts" } }`)
+    write("team/libs/rules/deno.json", `{ "name": "@shop/rules", "exports": "./mod.ts" }`)
+    write("team/app/deno.json", "{}")
+    const own = [write("team/libs/rules/mod.ts"), write("team/shared.ts")]
+    assert.sameMembers([...importsOf(write("team/app/main.ts", `import "@shop/rules"; import "shared"`))], own)
+  })
+
+  onDeno.it(
     "follows the import map of deno.json",
     () => {
       write(

@@ -1,6 +1,6 @@
 /**
  * A program for `sworm run` that imitates a node: it has a port for others, and `/ready`, which refuses the first three
- * requests. With `--hidden` it has only the port.
+ * requests. With `--hidden` it has only the port; with `loud` it prints all the time.
  */
 import { createServer as createHttpServer } from "node:http"
 import { createServer } from "node:net"
@@ -22,6 +22,7 @@ createServer().listen(portOf(SWORM_LISTEN), "127.0.0.1", () => {
   // later than the port for others, as in a program that first joins its cluster
   if (!process.argv.includes("--hidden")) setTimeout(() => shown.listen(portOf(SWORM_SHOWN_AT), "127.0.0.1"), 300)
 })
+if (process.argv.includes("loud")) setInterval(() => console.log("runs"), 50)
 process.once("SIGTERM", () => {
   console.log("leaves")
   process.exit()

@@ -9,6 +9,8 @@ import { isAlive } from "../cluster/harness.ts"
 
 interface SpawnOptions {
   readonly cwd?: string
+  /** Flags for the runtime. */
+  readonly flags?: ReadonlyArray<string>
   readonly env?: Readonly<Record<string, string>>
 }
 
@@ -27,7 +29,9 @@ export const swormRun = (
       Effect.sync(() => {
         const runtime = findRuntime(on)!
         const script = join(root, "adapters/cli/main.ts")
-        const child = spawn(runtime.command, runtime.argsFor(script, ["run", ...args]), {
+        const all = runtime.argsFor(script, ["run", ...args])
+        all.splice(all.indexOf(script), 0, ...options.flags ?? [])
+        const child = spawn(runtime.command, all, {
           cwd: options.cwd,
           env: { ...process.env, NO_COLOR: "1", ...options.env }
         })
