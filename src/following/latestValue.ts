@@ -2,10 +2,11 @@
  * The latest encoded value of a view, for readers at their own pace: a slow one misses values in between, and gets the
  * latest one next. What leads from one value to the latest is found out once for all readers.
  */
-import { Effect, Exit, JsonPatch, type Schema, Stream } from "effect"
+import { Effect, Exit, type Schema, Stream } from "effect"
 import type { CallError } from "../SwormError.ts"
 import type { ViewFrame } from "../ViewFrame.ts"
 import { weigh } from "../protocol/weigh.ts"
+import { patchBetween } from "./patches.ts"
 
 /** Interval at which a reader that is not due yet looks whether there is an end. */
 const LOOK_MS = 1000
@@ -146,7 +147,7 @@ export class LatestValue {
   /** The shorter one of the whole value and what has changed; `undefined` if nothing has. */
   #frameBetween(before: Schema.Json | undefined, after: Schema.Json): ViewFrame | undefined {
     if (before === undefined || !this.#parts.isJson) return { all: after }
-    const patch = JsonPatch.get(before, after)
+    const patch = patchBetween(before, after)
     if (patch.length === 0) return undefined
     return weigh(patch) < weigh(after) ? { patch } : { all: after }
   }

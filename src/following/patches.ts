@@ -1,0 +1,65 @@
+/**
+ * Finds the JSON Patch (RFC 6902) between two values of a view. Unlike effect's `JsonPatch.get` it keeps the order of an
+ * object's keys. It uses only `add`, `remove` and `replace`, which followers of all releases apply: `add` puts a key last.
+ */
+import { type JsonPatch, JsonPointer, type Schema } from "effect"
+
+type Operations = Array<JsonPatch.JsonPatchOperation>
+
+const isObject = (value: Schema.Json): value is Schema.JsonObject =>
+  typeof value === "object" && value !== null && !Array.isArray(value)
+
+/** Whether JavaScript lists a key first and in ascending order, whenever it was added. */
+const isIndex = (key: string): boolean => /^(?:0|[1-9]\d*)$/.test(key) && Number(key) < 2 ** 32 - 1
+
+export const patchBetween = (before: Schema.Json, after: Schema.Json): JsonPatch.JsonPatch => {
+  const patch: Operations = []
+  compare(before, after, "", patch)
+  return patch
+}
+
+const compare = (before: Schema.Json, after: Schema.Json, path: string, patch: Operations): void => {
+  if (Object.is(before, after)) return
+  if (Array.isArray(before) && Array.isArray(after)) compareArrays(before, after, path, patch)
+  else if (isObject(before) && isObject(after)) compareObjects(before, after, path, patch)
+  else patch.push({ op: "replace", path, value: after })
+}
+
+const compareArrays = (before: Schema.JsonArray, after: Schema.JsonArray, path: string, patch: Operations): void => {
+  for (let at = before.length - 1; at >= after.length; at--) patch.push({ op: "remove", path: `${path}/${at}` })
+  for (const [at, value] of after.entries()) {
+    if (at >= before.length) patch.push({ op: "add", path: `${path}/${at}`, value })
+    else if (before[at] !== value) compare(before[at]!, value, `${path}/${at}`, patch)
+  }
+}
+
+const compareObjects = (before: Schema.JsonObject, after: Schema.JsonObject, path: string, patch: Operations): void => {
+  const [had, has] = [Object.keys(before), Object.keys(after)]
+  const pathOf = (key: string): string => `${path}/${JsonPointer.escapeToken(key)}`
+  const appended = appendedKeys(had, has, before)
+  // a follower copies the object for each operation
+  if (appended.size > has.length / 2 && appended.size > 1) return void patch.push({ op: "replace", path, value: after })
+  for (const key of had) {
+    if (!Object.hasOwn(after, key) || appended.has(key)) patch.push({ op: "remove", path: pathOf(key) })
+  }
+  for (const key of has) {
+    if (appended.has(key)) patch.push({ op: "add", path: pathOf(key), value: after[key]! })
+    else if (!Object.is(before[key], after[key])) compare(before[key]!, after[key]!, pathOf(key), patch)
+  }
+}
+
+/** The keys that have to be added: the first one that is new or out of its earlier order, and all after it. */
+const appendedKeys = (had: ReadonlyArray<string>, has: ReadonlyArray<string>, before: object): ReadonlySet<string> => {
+  const appended = new Set<string>()
+  let next = 0
+  for (const key of has) {
+    if (had[next] === key) next++
+    else if (isIndex(key) && !Object.hasOwn(before, key)) appended.add(key)
+    else {
+      const at = had.indexOf(key, next)
+      if (at < 0) appended.add(key)
+      next = at < 0 ? had.length : at + 1
+    }
+  }
+  return appended
+}
