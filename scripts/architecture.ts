@@ -9,7 +9,9 @@ import { ambiguousTypes } from "./typeNames.ts"
 const adapterPackages: Readonly<Record<string, ReadonlyArray<string>>> = {
   websocket: ["ws"],
   web: ["ws"],
-  postgres: ["@effect/sql-pg"]
+  postgres: ["@effect/sql-pg"],
+  react: ["react"],
+  preact: ["preact"]
 }
 
 /** Sources of the page: the packages that they import are bundled into it, and no program needs them. */
@@ -53,7 +55,7 @@ const apart: Readonly<Record<string, ReadonlyArray<string>>> = {
 /** Rooms that contracts may import: those below all of them, and for single files those that implement them. */
 const underContracts = ["protocol", "util", "schemas"]
 const entrances: Readonly<Record<string, ReadonlyArray<string>>> = {
-  "src/Sworm.ts": ["calls", "process"],
+  "src/Sworm.ts": ["calls", "following", "process"],
   "src/Daemons.ts": ["process"],
   "src/VirtualNetwork.ts": ["transport"]
 }
@@ -80,6 +82,8 @@ const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   discovery: ["websocket", "etcd", "http"],
   observe: ["websocket", "http"],
   web: ["remote", "websocket"],
+  react: ["remote"],
+  preact: ["remote"],
   cli: ["observe", "http", "postgres", "sql"]
 }
 

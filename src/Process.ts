@@ -1,7 +1,7 @@
 /** Process types: what a process is started with, what it remembers, and which messages it answers. */
 import type { DateTime, Duration, Effect, Ref, Schedule, Schema, Scope, Stream } from "effect"
 import { Context, Schema as S } from "effect"
-import type { Rpc } from "effect/rpc"
+import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { HandoffAnswer } from "./Handoff.ts"
 
 export type { ProcessRef } from "./SwormError.ts"
@@ -272,6 +272,10 @@ export interface StateView {
   readonly name: string
   readonly schema: Schema.Top
   readonly show: (state: never) => unknown
+  /** Missing if the view has none. */
+  readonly middleware?: ReadonlyArray<RpcMiddleware.AnyService> | undefined
+  /** Interval at which the middleware runs again. */
+  readonly recheckEvery?: Duration.Input | undefined
 }
 
 export interface ProcessType<

@@ -14,6 +14,7 @@ import { atLeast, check, type Rules } from "./util/numericOptions.ts"
 import type { ErasedImplementation, Hosted, HostedType, Message } from "./Hosted.ts"
 import { compileType, withOwnCounters } from "./process/compile.ts"
 import { withoutEffect } from "./process/annotations.ts"
+import { viewMessage } from "./following/viewMessages.ts"
 import { missingMiddleware } from "./process/middleware.ts"
 import { checkOptions } from "./process/options.ts"
 import { unusedOptions } from "./process/unusedOptions.ts"
@@ -221,9 +222,14 @@ export const Service = <Self>() =>
       const { context, implementation } = Context.getUnsafe(services, boundKey(id, type.name))
       const provided = Context.add(context, tag, made) as Context.Context<never>
       const compiled = compileType(type, defaults, implementation, provided)
-      yield* Effect.forEach(compiled.messages.values(), (message) => warnOfDeclaration(message, provided), {
-        discard: true
-      })
+      const views = [...type.views.values()].map((view) => viewMessage(type.name, view))
+      yield* Effect.forEach(
+        [...compiled.messages.values(), ...views],
+        (message) => warnOfDeclaration(message, provided),
+        {
+          discard: true
+        }
+      )
       types.set(type.name, compiled)
     }
     yield* Effect.forEach(unusedOptions(id, defaults, [...types.values()]), (text) => warn(text), { discard: true })

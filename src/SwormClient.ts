@@ -1,6 +1,6 @@
 /** The client of a sworm. It works the same on every node, wherever the processes are. */
 import type { Duration, Effect, Exit, Option, Schema, Scope, Stream } from "effect"
-import type { Rpc } from "effect/rpc"
+import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { CallOptions } from "./Dispatch.ts"
 import type * as Process from "./Process.ts"
 import type {
@@ -194,13 +194,13 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Follows a view of a process's state: its present value, then the latest one after each change, at the reader's pace.
    * Goes on when the process moves, restarts or is taken over. Fails with `Stopped` when it ends, and with `NotRegistered`
-   * if nobody has the name.
+   * if nobody has the name; or with the error of the view's middleware.
    */
-  readonly follow: <V extends Schema.Top>(
-    view: ViewOf<P, V>,
+  readonly follow: <V extends Schema.Top, M extends RpcMiddleware.AnyService = never>(
+    view: ViewOf<P, V, M>,
     name: Key,
     options?: FollowOptions
-  ) => Stream.Stream<V["Type"], CallError>
+  ) => Stream.Stream<V["Type"], CallError | M["error"]["Type"]>
   /**
    * Like `client`, but a call starts the process first if nobody has the name. Answers to messages with a key end with their
    * process: a call that is repeated after that starts a new one, which executes it again.

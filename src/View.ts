@@ -1,16 +1,35 @@
 /** Views: what of a process's state programs can follow. */
-import type { Schema } from "effect"
+import { Duration, type Schema } from "effect"
+import type { RpcMiddleware } from "effect/rpc"
 import type * as Process from "./Process.ts"
 import { InvalidInput } from "./SwormError.ts"
 
-/** A view of the states of a process type; its values have the schema `V`. */
-export interface ViewOf<out T extends Process.Any, out V extends Schema.Top> extends Process.StateView {
+/** A view of the states of a process type; its values have the schema `V`, and `M` is its middleware. */
+export interface ViewOf<
+  out T extends Process.Any,
+  out V extends Schema.Top,
+  out M extends RpcMiddleware.AnyService = never
+> extends Process.StateView {
   readonly type: T
   readonly schema: V
+  readonly middleware?: ReadonlyArray<M> | undefined
 }
 
 /** Any view. */
-export type AnyView = ViewOf<Process.Any, Schema.Top>
+export type AnyView = ViewOf<Process.Any, Schema.Top, RpcMiddleware.AnyService>
+
+/** The errors with which the middleware of a view refuses a follower. */
+export type ViewError<W extends AnyView> = NonNullable<W["middleware"]>[number]["error"]["Type"]
+
+export interface ViewOptions<M extends RpcMiddleware.AnyService> {
+  /**
+   * Runs at the process for each follower, with the headers of its fiber and the payload `{ name }`. Its error ends the
+   * follower's stream. Default: none.
+   */
+  readonly middleware?: ReadonlyArray<M> | undefined
+  /** How often the middleware runs again while a follower stays; `Infinity` for never. Default 15 seconds. */
+  readonly recheckEvery?: Duration.Input | undefined
+}
 
 /**
  * Declares a view of a process type's state. Only the fields that the schema has leave the process, whatever `show`
@@ -31,13 +50,17 @@ export type AnyView = ViewOf<Process.Any, Schema.Top>
  * export const Field = View.of(Game, "Field", Schema.Record(Schema.String, Player), (players) => players)
  * ```
  */
-export const of = <T extends Process.Any, V extends Schema.Top>(
+export const of = <T extends Process.Any, V extends Schema.Top, M extends RpcMiddleware.AnyService = never>(
   type: T,
   name: string,
   schema: V,
-  show: (state: T["state"]["Type"]) => V["Type"]
-): ViewOf<T, V> => {
-  const view = { type, name, schema, show }
+  show: (state: T["state"]["Type"]) => V["Type"],
+  { middleware = [], recheckEvery = "15 seconds" }: ViewOptions<M> = {}
+): ViewOf<T, V, M> => {
+  if (!(Duration.toMillis(recheckEvery) > 0)) {
+    throw new InvalidInput({ what: `recheckEvery of the view "${name}"`, detail: "give a duration above 0" })
+  }
+  const view = { type, name, schema, show, ...middleware.length > 0 && { middleware, recheckEvery } }
   const views = type.views as Map<string, Process.StateView>
   // a second view of this name could show what the first one hides
   if (views.has(name)) {

@@ -9,8 +9,11 @@
  * The stream is opened again for each new follower, which has to see what was changed before it began, and when it ends
  * because the process has moved or was lost. Its first frame is the whole value. Followers fail if the process has ended,
  * or can't be followed; and each that has no value in time.
+ *
+ * A view with middleware has a stream for each follower, which carries that follower's headers.
  */
-import { Deferred, Effect, Exit, type Fiber, type Schema, Stream } from "effect"
+import { Deferred, Effect, Exit, Fiber, type Schema, Stream } from "effect"
+import { RpcClient } from "effect/rpc"
 import type { Callee, Following } from "../Dispatch.ts"
 import type { Message } from "../Hosted.ts"
 import { CallError, Forbidden } from "../SwormError.ts"
@@ -39,6 +42,8 @@ export interface FollowingParts {
 export class FollowedViews {
   readonly #parts: FollowingParts
   readonly #views = new Map<AnyView, Map<string, FollowedView>>()
+  /** Streams of views with middleware. */
+  readonly #unshared = new Set<FollowedView>()
   #followers = 0
   #isClosed = false
 
@@ -68,6 +73,12 @@ export class FollowedViews {
   }
 
   #find(callee: Callee, view: AnyView): FollowedView {
+    if (view.middleware !== undefined) {
+      const headers = Fiber.getCurrent()!.getRef(RpcClient.CurrentHeaders)
+      const own = new FollowedView(this.#parts, { ...callee, headers }, view)
+      this.#unshared.add(own)
+      return own
+    }
     let processes = this.#views.get(view)
     if (processes === undefined) this.#views.set(view, processes = new Map())
     const key = keyOf(callee.sworm, callee.name)
@@ -80,7 +91,7 @@ export class FollowedViews {
 
   #leave(followed: FollowedView): void {
     this.#followers--
-    if (!followed.leave()) return
+    if (!followed.leave() || this.#unshared.delete(followed)) return
     const { callee, view } = followed
     const processes = this.#views.get(view)
     const key = keyOf(callee.sworm, callee.name)
@@ -91,6 +102,7 @@ export class FollowedViews {
   /** Called when the node leaves. */
   close(): void {
     this.#isClosed = true
+    for (const followed of this.#unshared) followed.end(leaving(followed.callee.name))
     for (const processes of this.#views.values()) {
       for (const followed of processes.values()) followed.end(leaving(followed.callee.name))
     }
@@ -222,6 +234,8 @@ class FollowedView {
           if (this.#opening !== undefined) this.#opened(this.#opening)
         })
       const exit = yield* Effect.exit(Stream.runForEach(Stream.unwrap(opened), take))
+      const refusal = this.#refusalOf(exit)
+      if (refusal !== undefined) return this.end(refusal.error as CallError)
       const error = this.#errorOf(exit)
       if (this.#endsAll(error)) {
         // the process has ended: followers get the reason, as readers of its other streams do
@@ -239,6 +253,12 @@ class FollowedView {
     // a stream that was opened again begins with the whole value, which may be the same
     if ("all" in frame) latest.set(frame.all)
     else if (frame.patch.length > 0) latest.advance(applyFrame(latest.value, frame), frame)
+  }
+
+  /** The error of the view's middleware, if that has ended the stream. */
+  #refusalOf(exit: Exit.Exit<unknown, unknown>): { readonly error: unknown } | undefined {
+    const reason = exit._tag === "Failure" && this.view.middleware !== undefined ? exit.cause.reasons[0] : undefined
+    return reason?._tag === "Fail" && !(reason.error instanceof CallError) ? reason : undefined
   }
 
   #errorOf(exit: Exit.Exit<unknown, unknown>): CallError {

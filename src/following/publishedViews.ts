@@ -13,6 +13,8 @@ import { codecOf, encodeView } from "./viewCodecs.ts"
 
 /** How many nodes and visitors may follow one view of a process. */
 const MAX_READERS = 1024
+/** The same for a view with middleware, whose readers are single followers. */
+const MAX_GUARDED_READERS = 65_536
 
 /** Returns a state that followers may see. */
 export type ReadState = () => unknown
@@ -83,8 +85,9 @@ export class PublishedViews {
   /** Reads a view until the process ends here, or the reader does: `onEnd` takes what is due then. */
   open(view: StateView, everyMs: number, onEnd: OnEnd): Stream.Stream<ViewFrame, CallError> {
     const published = this.#views.get(view) ?? this.#make(view)
-    if (published.readers >= MAX_READERS) {
-      return Stream.fail(this.#error("MailboxFull", `${MAX_READERS} nodes follow "${view.name}" already`))
+    const [max, who] = view.middleware === undefined ? [MAX_READERS, "nodes"] : [MAX_GUARDED_READERS, "readers"]
+    if (published.readers >= max) {
+      return Stream.fail(this.#error("MailboxFull", `${max} ${who} follow "${view.name}" already`))
     }
     published.readers++
     onEnd(() => {

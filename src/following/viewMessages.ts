@@ -1,7 +1,9 @@
 /** The message by which a node follows a view. Its reply is a stream of frames. */
 import { Exit, Schema } from "effect"
+import { Rpc } from "effect/rpc"
 import type { Message, PlainCodec } from "../Hosted.ts"
 import type { StateView } from "../Process.ts"
+import { plainCodec } from "../schemas/plainCodec.ts"
 
 /** Shortest time between two values, in ms. */
 export const MIN_EVERY_MS = 20
@@ -15,6 +17,18 @@ const pace: PlainCodec = {
   ...plain,
   decode: (everyMs) => Exit.succeed(typeof everyMs === "number" && everyMs > MIN_EVERY_MS ? everyMs : MIN_EVERY_MS)
 }
+
+/** The fields of a message that make the process run the view's middleware, and carry its errors. */
+const guardOf = ({ middleware, name, schema }: StateView): Partial<Message> =>
+  middleware === undefined ? {} : {
+    middleware,
+    error: plainCodec(Schema.Union(middleware.map(({ error }) => error)), `error of the view "${name}": `),
+    rpc: Rpc.make(name, {
+      payload: { name: Schema.String },
+      success: schema,
+      stream: true
+    }) as unknown as Rpc.AnyWithProps
+  }
 
 const messages = new WeakMap<StateView, Message>()
 
@@ -32,7 +46,8 @@ export const viewMessage = (type: string, view: StateView): Message => {
     isRead: true,
     view,
     // its stream takes no time of the process
-    untimed: Infinity
+    untimed: Infinity,
+    ...guardOf(view)
   }
   messages.set(view, message)
   return message

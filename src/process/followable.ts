@@ -10,6 +10,7 @@ import type { Image } from "../image/image.ts"
 import type { StateView } from "../Process.ts"
 import { openStream } from "../util/openStream.ts"
 import { callError, type Envelope } from "./mailbox.ts"
+import { protectView } from "./middleware.ts"
 import { Resident } from "./processCode.ts"
 import type { ProcessSnapshots } from "./takeSnapshots.ts"
 
@@ -59,14 +60,15 @@ export abstract class Followable extends Resident {
     if (!this.type.hasState) {
       return envelope.answer(callError(this, "UnknownMessage", "it has no state that can be followed"))
     }
-    envelope.answer(Exit.succeed(openStream((onEnd) => {
+    const frames = openStream((onEnd) => {
       // the process may have been closed before the stream is read
       if (this.status === "closed") return Stream.fromEffect(callError(this, "Stopped", ""))
       // the first snapshot is otherwise taken after a message
       if (this.isAtomic && this.snapshots!.packed === undefined) this.keepLater(0)
       this.published ??= new PublishedViews(this, (run) => void Effect.runForkWith(this.type.context)(run))
       return this.published.open(view, envelope.payload as number, onEnd)
-    })))
+    })
+    envelope.answer(Exit.succeed(view.middleware === undefined ? frames : protectView(this, envelope, view, frames)))
   }
 
   protected publish(): void {

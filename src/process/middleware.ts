@@ -6,11 +6,13 @@
  * - A middleware that dies before the handler has begun fails the message, and not the process: it has changed nothing.
  * - Each message has a scope of its own, which closes with its reply, or with its stream. The handler keeps the process's.
  * - Casts and timer messages have nobody to tell of a refusal, so that is logged. Timer messages have no headers.
+ * - The middleware of a view runs outside the mailbox, when a follower begins, and again at an interval.
  */
-import { Cause, Context, Effect, Exit, Scope, Stream } from "effect"
+import { Cause, Context, Duration, Effect, Exit, Scope, Stream } from "effect"
 import { Headers } from "effect/http"
 import { Rpc, RpcMessage, type RpcMiddleware } from "effect/rpc"
 import type { HostedType, Message } from "../Hosted.ts"
+import type { StateView } from "../Process.ts"
 import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"
 import { callError, type Envelope } from "./mailbox.ts"
@@ -91,6 +93,33 @@ export const protect = (
 }
 
 type Elements = Stream.Stream<unknown, unknown>
+
+/** How long a run of a view's middleware may take. The follower's node opens the stream again after that. */
+const RECHECK_TIMEOUT_MS = 30_000
+
+/** Gives the frames of a view to one follower, for as long as the view's middleware admits it. */
+export const protectView = (
+  process: Protected,
+  envelope: Envelope,
+  { recheckEvery = Infinity }: StateView,
+  frames: Elements
+): Elements => {
+  const request = { ...envelope, payload: { name: process.name } }
+  const admit = Effect.flatMap(
+    Effect.scope,
+    (scope) => protect(process, request, scope, () => Effect.succeed(Stream.empty))
+  ).pipe(
+    Effect.flatMap((nothing) => Stream.runDrain(nothing as Elements)),
+    Effect.scoped,
+    Effect.timeoutOrElse({
+      duration: RECHECK_TIMEOUT_MS,
+      orElse: () => callError(process, "Timeout", "the middleware of the view has not answered")
+    }),
+    Effect.provideContext(process.type.context)
+  )
+  const withdrawn = Effect.forever(Effect.delay(admit, Duration.fromInputUnsafe(recheckEvery)))
+  return Stream.unwrap(Effect.as(admit, Stream.interruptWhen(frames, withdrawn)))
+}
 
 /** The stream keeps what the middleware provides for as long as it is read. */
 const withServices = (stream: Effect.Effect<Elements, unknown>): HandlerEffect =>
