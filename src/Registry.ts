@@ -55,6 +55,8 @@ export interface StoredQuery {
 
 /** Which durable names to list or count: those that match all given conditions. */
 export interface DurableQuery<Metadata = unknown> {
+  /** Only names after this one, to go on with a list. */
+  readonly after?: string | undefined
   readonly prefix?: string | undefined
   readonly group?: string | undefined
   readonly type?: string | undefined

@@ -31,6 +31,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("conformance/", "memory", "withoutStores"),
     ...within("", "sql/groupCommit", "postgres/address", "postgres/checks", "postgres/lostAnswers"),
     ...within("cluster/", "bank/judge"),
+    "web/virtual/",
     ...["services/", "simulation/"],
     ...quickInRealTime
   ],

@@ -1,81 +1,134 @@
-/** The typed client: calls to processes of a cluster from browsers, other servers and scripts. */
-import { Duration, Effect, type Scope, Stream } from "effect"
-import type { Headers } from "effect/http"
-import { type Rpc, RpcClient } from "effect/rpc"
+/** The typed client with effects and streams: calls to processes of a cluster from browsers, other servers and scripts. */
+import { type Cause, Effect, Queue, type Schema, type Scope, Stream } from "effect"
 import type * as Process from "../../src/Process.ts"
-import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormError.ts"
-import type { AnyView } from "../../src/View.ts"
-import { followFrames, type ViewFrames } from "./follow.ts"
-import { isKeyReused, KEY_REUSED_PREFIX } from "./frames.ts"
-import { makeHttpProtocol } from "./http.ts"
-import { makeWebSocketProtocol, type WebSocketLike } from "./webSocket.ts"
+import type { AnyView, ViewError } from "../../src/View.ts"
 import {
-  type Exposed,
-  groupOf,
-  hasKey,
-  isRepeatable,
-  messagesOf,
-  type RemoteClient,
-  type RemoteFailure,
-  type RemoteResult,
-  streamOf
+  clientsOf,
+  everyMsOf,
+  type ExposedTypes,
+  type PaceOptions,
+  type TypeClient,
+  type ViewSource
+} from "./clients.ts"
+import type {
+  AnyExposed,
+  ClientErrorOf,
+  Creatable,
+  CreateSchema,
+  Exposed,
+  Listable,
+  ListQuery,
+  NamePage,
+  RemoteClient,
+  RemoteFailure
 } from "./exposed.ts"
+import { type ConnectOptions, makeLink } from "./link.ts"
+import type { SendMessage } from "./sending.ts"
 
-export interface ConnectOptions {
-  /** The address of `Web.layer`: `https://chat.example/rooms`, or relative to the page: `/rooms`. */
-  readonly url: string
-  /** Default `"websocket"`; `"http"` where the runtime has no `WebSocket`, as Node 20. */
-  readonly protocol?: "websocket" | "http" | undefined
-  /** Sent with each message, for its middleware and for `allow`: `{ authorization: "Bearer …" }`. */
-  readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
-  /** How long a call may wait for a server before it fails with `Unreachable`. Default 20 seconds. */
-  readonly connectTimeout?: Duration.Input | undefined
-  /** Opens a WebSocket. Default: the runtime's own. */
-  readonly webSocket?: ((url: string) => WebSocketLike) | undefined
-}
+/** The errors with which following a view from outside can end. */
+export type FollowFailure<W extends AnyView> =
+  | RemoteFailure
+  | ViewError<W>
+  | ClientErrorOf<NonNullable<W["middleware"]>[number]>
 
 /** Clients of the exposed processes by name: `rooms("kitchen").Say({ text: "hello" })`. */
 export interface RemoteClients<T extends Process.Any, Tags extends string, V extends AnyView> {
   (name: string): RemoteClient<T, Tags>
   /**
-   * Follows an exposed view: first its value, then the latest one at this reader's pace. `atMost` is the shortest time between
-   * two values. Goes on when the process moves, and when its server leaves.
+   * Follows an exposed view: first its value, then the latest one at this reader's pace. After the first value it goes on
+   * when the process moves, and when the connection breaks, for however long.
    */
   readonly follow: <W extends V>(
     view: W,
     name: string,
-    options?: { readonly atMost?: Duration.Input | undefined }
-  ) => Stream.Stream<W["schema"]["Type"], RemoteFailure>
+    options?: PaceOptions
+  ) => Stream.Stream<W["schema"]["Type"], FollowFailure<W>>
 }
 
-const addressOf = (url: string, isWebSocket: boolean): string => {
-  const { href } = new URL(url, (globalThis as { readonly location?: { readonly href: string } }).location?.href)
-  return isWebSocket ? href.replace(/^http/, "ws") : href.replace(/^ws/, "http")
+/** The argument of `create`, which may be left out if it needs no field. */
+export type CreateArguments<S extends Schema.Top, Rest extends ReadonlyArray<unknown> = []> =
+  Record<never, never> extends S["~type.make.in"] ? readonly [input?: S["~type.make.in"], ...Partial<Rest>]
+    : readonly [input: S["~type.make.in"], ...Partial<Rest>]
+
+/** The metadata in a list. */
+export type ListedMetadata<L extends Listable> = L extends Schema.Top ? L["Type"] : never
+
+/** The method of a client whose declaration has the option `create`. */
+export interface RemoteCreating<S extends Schema.Top> {
+  /** Creates a process. Returns `false`, and changes nothing, if the name is taken. */
+  readonly create: (name: string, ...input: CreateArguments<S>) => Effect.Effect<boolean, RemoteFailure>
 }
 
-const payloadOf = (rpc: Rpc.AnyWithProps, name: string, input: unknown): Effect.Effect<unknown, CallError> =>
-  Effect.try({
-    try: (): unknown => rpc.payloadSchema.make(input as never),
-    catch: (error) =>
-      new CallError({ name, reason: "Encoding", detail: `payload of "${rpc._tag}": ${(error as Error).message}` })
-  })
-
-/** Gives errors the advice that fits a client outside the cluster. */
-const explaining = (rpc: Rpc.AnyWithProps) => {
-  const isKeyed = hasKey(rpc)
-  return (error: unknown): unknown => {
-    if (!(error instanceof CallError)) return error
-    const { detail, name, reason } = error
-    if (isKeyReused(error)) return new KeyReused({ name, reason, detail: detail.slice(KEY_REUSED_PREFIX.length) })
-    if (reason === "MailboxFull") return new Overloaded({ name, reason, detail: detail || "too many messages wait" })
-    return isKeyed && (reason === "Timeout" || reason === "OutcomeUnknown")
-      ? new Repeatable({ name, reason, detail })
-      : error
-  }
+/** The method of a client whose declaration has the option `list`. */
+export interface RemoteListing<Metadata> {
+  /** Returns a page of the stored names, asleep or not. */
+  readonly list: (query?: ListQuery) => Effect.Effect<NamePage<Metadata>, RemoteFailure>
 }
+
+/** The client that `connect` returns for a declaration. */
+export type Connected<E> = E extends Exposed<infer T, infer Tags, infer V, infer C, infer L> ?
+    & RemoteClients<T, Tags, V>
+    & (false extends C ? unknown : RemoteCreating<CreateSchema<T, C>>)
+    & (false extends L ? unknown : RemoteListing<ListedMetadata<L>>)
+  : never
+
+/** Elements of a stream that wait for its reader before the server has to. */
+const BUFFER = 16
+
+/** A stream of what an effect offers while it runs. */
+const produced = <A>(
+  options: { readonly bufferSize: number; readonly strategy?: "sliding" },
+  run: (queue: Queue.Queue<A, unknown | Cause.Done>) => Effect.Effect<unknown, unknown>
+): Stream.Stream<A, unknown> =>
+  Stream.unwrap(Effect.gen(function* () {
+    const queue = yield* Queue.make<A, unknown>({ capacity: options.bufferSize, strategy: options.strategy })
+    const ending = Effect.onExit(
+      run(queue),
+      (exit) => exit._tag === "Success" ? Queue.end(queue) : Queue.failCause(queue, exit.cause)
+    )
+    // immediately, so that it keeps its place among the calls to its name
+    yield* Effect.forkScoped(ending, { startImmediately: true })
+    return Stream.fromQueue(queue)
+  }))
+
+/** The elements of a message that is answered by a stream. */
+export const elementsOf = (send: SendMessage, name: string, input: unknown): Stream.Stream<unknown, unknown> =>
+  produced(
+    { bufferSize: BUFFER },
+    (queue) => send(name, input, (values) => Effect.asVoid(Queue.offerAll(queue, values)))
+  )
+
+/** The values of a view. Only those that the reader takes are decoded. */
+export const valuesOf = (
+  { decode, follow }: ViewSource,
+  name: string,
+  options: PaceOptions | undefined
+): Stream.Stream<unknown, unknown> =>
+  Stream.mapEffect(
+    produced<Schema.Json>({ bufferSize: 1, strategy: "sliding" }, (queue) =>
+      follow(name, {
+        everyMs: everyMsOf(options),
+        onValue: (value) => Effect.asVoid(Queue.offer(queue, value))
+      })),
+    (value) => decode(name, value)
+  )
+
+const withEffects = ({ create, list, methods, view }: TypeClient): object =>
+  Object.assign(
+    (name: string) =>
+      methods((send, isStream) => (input: unknown) => isStream ? elementsOf(send, name, input) : send(name, input)),
+    {
+      follow: (followed: AnyView, name: string, options?: PaceOptions) => valuesOf(view(followed), name, options),
+      ...create && { create },
+      ...list && { list }
+    }
+  )
 
 /**
- * Returns a client for the exposed messages. Its connection opens with the first call, and ends with the scope.
+ * Returns a client for the exposed messages. Its connection opens with the first call, and ends with the scope. Given an
+ * object of several declarations, it returns an object of clients that share one connection to `Web.layerAll`.
+ *
+ * The client side of a middleware runs if its `RpcMiddleware.layerClient` is provided to this effect.
  *
  * @example
  * ```ts
@@ -93,54 +146,26 @@ const explaining = (rpc: Rpc.AnyWithProps) => {
  * })
  * ```
  */
-export const connect = <T extends Process.Any, Tags extends string, V extends AnyView>(
-  exposed: Exposed<T, Tags, V>,
-  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket }: ConnectOptions
-): Effect.Effect<RemoteClients<T, Tags, V>, never, Scope.Scope> =>
-  Effect.gen(function* () {
-    const open = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
-    const isWebSocket = open !== undefined && protocol !== "http"
-    const repeatable = new Set(messagesOf(exposed).filter(isRepeatable).map(({ _tag }) => _tag))
-    const transport = {
-      url: addressOf(url, isWebSocket),
-      maxBytes: exposed.maxBytes,
-      isRepeatable: (tag: string) => repeatable.has(tag),
-      connectMs: Duration.toMillis(connectTimeout)
-    }
-    const call = (yield* RpcClient.make(groupOf(exposed), { flatten: true }).pipe(
-      Effect.provideServiceEffect(
-        RpcClient.Protocol,
-        isWebSocket ? makeWebSocketProtocol(transport, open) : makeHttpProtocol(transport)
-      )
-    )) as unknown as (tag: string, payload: unknown, options: { readonly headers: Headers.Input }) => RemoteResult
-    const currentHeaders = Effect.isEffect(headers) ? headers : Effect.succeed(headers)
-    const methods = messagesOf(exposed).map((rpc) => {
-      const send = (name: string, input: unknown) =>
-        Effect.flatMap(
-          currentHeaders,
-          (headers) =>
-            Effect.map(payloadOf(rpc, name, input), (payload) => call(rpc._tag, { name, payload }, { headers }))
-        )
-      const explain = explaining(rpc)
-      return [
-        rpc._tag,
-        streamOf(rpc) === undefined
-          ? (name: string, input: unknown) =>
-            Effect.mapError(
-              Effect.flatten(send(name, input) as Effect.Effect<Effect.Effect<unknown, unknown>, CallError>),
-              explain
-            )
-          : (name: string, input: unknown) =>
-            Stream.mapError(
-              Stream.unwrap(send(name, input) as Effect.Effect<Stream.Stream<unknown, unknown>, CallError>),
-              explain
-            )
-      ] as const
-    })
-    const clientOf = (name: string): Record<string, (input?: unknown) => RemoteResult> =>
-      Object.fromEntries(methods.map(([tag, send]) => [tag, (input?: unknown) => send(name, input)]))
-    const follow: RemoteClients<T, Tags, V>["follow"] = (view, name, { atMost = 0 } = {}) =>
-      followFrames(view, transport.connectMs, () =>
-        clientOf(name)[view.name]!({ everyMs: Duration.toMillis(atMost) }) as ViewFrames)
-    return Object.assign(clientOf, { follow }) as unknown as RemoteClients<T, Tags, V>
-  })
+export const connect: {
+  <Types extends ExposedTypes>(
+    exposed: Types,
+    options: ConnectOptions
+  ): Effect.Effect<{ readonly [Key in keyof Types]: Connected<Types[Key]> }, never, Scope.Scope>
+  <
+    T extends Process.Any,
+    Tags extends string,
+    V extends AnyView,
+    C extends Creatable = Creatable,
+    L extends Listable = Listable
+  >(
+    exposed: Exposed<T, Tags, V, C, L>,
+    options: ConnectOptions
+  ): Effect.Effect<
+    & RemoteClients<T, Tags, V>
+    & (false extends C ? unknown : RemoteCreating<CreateSchema<T, C>>)
+    & (false extends L ? unknown : RemoteListing<ListedMetadata<L>>),
+    never,
+    Scope.Scope
+  >
+} = (exposed: AnyExposed | ExposedTypes, options: ConnectOptions) =>
+  Effect.map(makeLink(options), (link) => clientsOf(link, exposed, withEffects) as never)

@@ -34,7 +34,7 @@ const NotAllowedBase: ErrorClass<
   { readonly name: typeof Schema.String; readonly tag: typeof Schema.String }
 > = TaggedError<NotAllowed>()("NotAllowed", { name: Schema.String, tag: Schema.String })
 
-/** The server's `allow` has refused the call. */
+/** The server's `allow` has refused the call, or no longer agrees to a stream. */
 export class NotAllowed extends NotAllowedBase {
   override get message(): string {
     return `The server does not allow "${this.tag}" to "${this.name}"`

@@ -1,33 +1,90 @@
-/** The messages of a process type that clients outside the cluster may send, as an `RpcGroup` of effect. */
+/** The messages of a process type that clients outside the cluster may send. */
 import { type Effect, PrimaryKey, Schema, type Stream } from "effect"
-import { Rpc, RpcGroup, RpcSchema } from "effect/rpc"
+import { Rpc, type RpcMiddleware, RpcSchema } from "effect/rpc"
 import * as Process from "../../src/Process.ts"
 import type { RpcsOf } from "../../src/SwormClient.ts"
 import { CallError, InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView, ViewOf } from "../../src/View.ts"
 import { NotAllowed, Unreachable } from "./errors.ts"
+import { CREATE, LIST } from "./frames.ts"
 
 /** Failures of every call from outside, besides those that its message declares. */
 export type RemoteFailure = CallError | NotAllowed | Unreachable
 
-export interface ExposeOptions<V extends AnyView = AnyView> {
+/** What a client gives to create a process: the args of its type, or other fields. `false`: it can't create any. */
+export type Creatable = boolean | Schema.Struct.Fields
+
+/** What a client sees in a list: names, or names and their metadata by a schema. `false`: it can't list. */
+export type Listable = boolean | Schema.Top
+
+export interface ExposeOptions<V extends AnyView = AnyView, C extends Creatable = false, L extends Listable = false> {
   /** Views of the state that clients may follow. */
   readonly views?: ReadonlyArray<V> | undefined
+  /**
+   * Lets clients create processes where `allow` agrees to the tag `"create"`. With `true` they give the args of the process
+   * type; with fields they give those, and the server's option `create` makes the args. Default `false`.
+   */
+  readonly create?: C | undefined
+  /**
+   * Lets clients list the stored names for which `allow` agrees to the tag `"list"`. With a schema they also get the fields of
+   * the metadata that it has. Default `false`.
+   */
+  readonly list?: L | undefined
   /** The largest message in bytes. Larger ones are refused by the client already. Default 65,536. */
   readonly maxBytes?: number | undefined
 }
 
 /** Messages and views that servers give to the outside, and that clients know. Made by `expose`. */
-export interface Exposed<out T extends Process.Any, out Tags extends string, out V extends AnyView = AnyView> {
+export interface Exposed<
+  out T extends Process.Any,
+  out Tags extends string,
+  out V extends AnyView = AnyView,
+  out C extends Creatable = Creatable,
+  out L extends Listable = Listable
+> {
   readonly type: T
   readonly tags: ReadonlyArray<Tags>
   readonly views: ReadonlyArray<V>
+  readonly create: C
+  readonly list: L
   readonly maxBytes: number
 }
 
+/** Any declaration of `expose`. */
+export type AnyExposed = Exposed<Process.Any, string>
+
+/** The errors that the client sides of these middlewares declare. */
+export type ClientErrorOf<M> = M extends RpcMiddleware.AnyService ? M["~ClientError"] : never
+
+type MiddlewareOf<R> = R extends Rpc.Rpc<infer _Tag, infer _P, infer _S, infer _E, infer M, infer _R> ? M : never
+
 /** The client of one process: a method for each exposed message. */
 export type RemoteClient<T extends Process.Any, Tags extends string> = {
-  readonly [Tag in Tags]: Process.Client<RpcsOf<T>, RemoteFailure>[Tag & RpcsOf<T>["_tag"]]
+  readonly [Tag in Tags]: Process.Client<
+    RpcsOf<T>,
+    RemoteFailure | ClientErrorOf<MiddlewareOf<Process.Tagged<RpcsOf<T>, Tag>>>
+  >[Tag & RpcsOf<T>["_tag"]]
+}
+
+/** The schema of what a client gives to `create`. */
+export type CreateSchema<T extends Process.Any, C extends Creatable> = C extends Schema.Struct.Fields ? Schema.Struct<C>
+  : T["args"]
+
+/** Selects a page of names, in the order of their UTF-8. */
+export interface ListQuery {
+  readonly prefix?: string | undefined
+  /** The `next` of the page before. */
+  readonly after?: string | undefined
+  /** The most names in the page, up to 200. Default 50. */
+  readonly limit?: number | undefined
+}
+
+/** A page of names. */
+export interface NamePage<out Metadata> {
+  /** `metadata` is missing if the name has none that fits the schema. */
+  readonly entries: ReadonlyArray<{ readonly name: string; readonly metadata?: Metadata }>
+  /** Where the next page begins; missing in the last one. */
+  readonly next?: string
 }
 
 /** What the client of a process returns for a call. */
@@ -55,12 +112,14 @@ const MAX_BYTES = 64 * 1024
 export const expose = <
   T extends Process.Any,
   const Tags extends ReadonlyArray<RpcsOf<T>["_tag"]>,
-  V extends ViewOf<T, Schema.Top> = never
+  V extends ViewOf<T, Schema.Top, RpcMiddleware.AnyService> = never,
+  C extends Creatable = false,
+  L extends Listable = false
 >(
   type: T,
   tags: Tags,
-  { maxBytes = MAX_BYTES, views = [] }: ExposeOptions<V> = {}
-): Exposed<T, Tags[number], V> => {
+  { create = false as C, list = false as L, maxBytes = MAX_BYTES, views = [] }: ExposeOptions<V, C, L> = {}
+): Exposed<T, Tags[number], V, C, L> => {
   const missing = tags.find((tag) => type.protocol.every(({ _tag }) => _tag !== tag))
   if (missing !== undefined) {
     throw new InvalidInput({ what: "exposed message", detail: `"${type.name}" has no message "${missing}"` })
@@ -69,19 +128,43 @@ export const expose = <
   if (ambiguous !== undefined) {
     throw new InvalidInput({ what: "exposed view", detail: `"${ambiguous.name}" is the name of a message, too` })
   }
-  return { type, tags, views, maxBytes }
+  const taken = [...tags, ...views.map(({ name }) => name)].find((tag) =>
+    tag === CREATE && create || tag === LIST && list
+  )
+  if (taken !== undefined) {
+    throw new InvalidInput({ what: `option ${taken}`, detail: `a message or view is exposed as "${taken}" already` })
+  }
+  return { type, tags, views, create, list, maxBytes }
 }
 
 /** A followed view as a message: it is answered by a stream of `ViewFrame`. */
-const viewMessage = ({ name }: AnyView): Rpc.Any =>
-  Rpc.make(name, { payload: { everyMs: Schema.optionalKey(Schema.Number) }, success: Schema.Any, stream: true })
-    .annotate(Process.Reads, true)
+const viewMessage = ({ middleware = [], name }: AnyView): Rpc.Any =>
+  middleware.reduce<Rpc.AnyWithProps>(
+    (rpc, service) => (rpc as unknown as Rpc.Rpc<string>).middleware(service) as unknown as Rpc.AnyWithProps,
+    Rpc.make(name, { payload: { everyMs: Schema.optionalKey(Schema.Number) }, success: Schema.Any, stream: true })
+      .annotate(Process.Reads, true) as unknown as Rpc.AnyWithProps
+  )
 
-/** The exposed messages as their type declares them, and one for each view. */
-export const messagesOf = ({ tags, type, views }: Exposed<Process.Any, string>): ReadonlyArray<Rpc.AnyWithProps> =>
+const createMessage = (payload: Schema.Top | Schema.Struct.Fields): Rpc.Any =>
+  Rpc.make(CREATE, { payload, success: Schema.Boolean })
+
+const listMessage = (metadata: true | Schema.Top): Rpc.Any => {
+  const text = Schema.optionalKey(Schema.String)
+  const limit = Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 200 })))
+  const entry = { name: Schema.String, ...metadata !== true && { metadata: Schema.optionalKey(metadata) } }
+  return Rpc.make(LIST, {
+    payload: { prefix: text, after: text, limit },
+    success: Schema.Struct({ entries: Schema.Array(Schema.Struct(entry)), next: text })
+  }).annotate(Process.Reads, true)
+}
+
+/** The exposed messages as their type declares them, one for each view, and those that create and list. */
+export const messagesOf = ({ create, list, tags, type, views }: AnyExposed): ReadonlyArray<Rpc.AnyWithProps> =>
   [
     ...type.protocol.filter(({ _tag }) => tags.includes(_tag)),
-    ...views.map(viewMessage)
+    ...views.map(viewMessage),
+    ...create ? [createMessage(create === true ? type.args : create)] : [],
+    ...list ? [listMessage(list)] : []
   ] as ReadonlyArray<Rpc.Any> as ReadonlyArray<Rpc.AnyWithProps>
 
 /** Returns the schema of a message's elements, if it is answered by a stream. */
@@ -106,16 +189,3 @@ export const hasKey = (rpc: Rpc.AnyWithProps): boolean =>
 /** Whether a message can be repeated without harm. */
 export const isRepeatable = (rpc: Rpc.AnyWithProps): boolean =>
   rpc.annotations.mapUnsafe.get(Process.Reads.key) === true || hasKey(rpc)
-
-/** The messages with the name of their process, as they are sent. */
-export const groupOf = (exposed: Exposed<Process.Any, string>): RpcGroup.RpcGroup<Rpc.Any> =>
-  RpcGroup.make(
-    ...messagesOf(exposed).map((rpc) =>
-      Rpc.make(rpc._tag, {
-        payload: { name: Schema.String, payload: rpc.payloadSchema },
-        success: streamOf(rpc)?.success ?? rpc.successSchema,
-        error: errorsOf(rpc),
-        stream: streamOf(rpc) !== undefined
-      })
-    )
-  ) as unknown as RpcGroup.RpcGroup<Rpc.Any>

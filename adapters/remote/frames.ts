@@ -1,10 +1,40 @@
-/** What clients and servers send each other: messages of effect's `RpcClient` and `RpcServer` as JSON. */
+/**
+ * What clients and servers send each other: messages of effect's `RpcClient` and `RpcServer` as JSON. Both sides ignore kinds
+ * and fields that they don't know. Heartbeats and split messages go only to clients that ask for them: by `ACCEPT` on a
+ * WebSocket, and by the field `heartbeats` of a request over HTTP.
+ */
 import type { RpcMessage } from "effect/rpc"
 import type { CallFailure } from "../../src/SwormError.ts"
 
 export type FromClient = RpcMessage.FromClientEncoded
 export type FromServer = RpcMessage.FromServerEncoded
 export type RequestId = string | number
+/** The outcome of a request, with its value or error still encoded. */
+export type EncodedExit = RpcMessage.ResponseExitEncoded["exit"]
+
+/** The first message of a client that reads heartbeats and split messages. */
+export const ACCEPT = '{"_tag":"Accept","heartbeats":true,"parts":true}'
+
+/** A server sends this at once to a client that has asked for it, and then every `HEARTBEAT_MS`. */
+export const HEARTBEAT = '{"_tag":"Heartbeat"}'
+export const HEARTBEAT_MS = 5000
+
+/**
+ * Prefixes of the parts of a split message. A page sees no bytes of a WebSocket's message before the last one, so it couldn't
+ * tell a large message on a slow link from a dead connection. Whole messages may come between the parts,
+ * and a heartbeat comes before the first.
+ */
+export const PART = { first: "<", middle: "+", last: ">" } as const
+
+/** The header of a response by which Sworm says that it has not begun the request. No status says that: RFC 9110, 9.2.2. */
+export const REFUSED = { header: "sworm-refused", value: "not-begun" } as const
+
+/** Tags of the requests that create and list processes. */
+export const CREATE = "create"
+export const LIST = "list"
+
+/** The tag of a message on a connection for several process types. A server that doesn't have the type executes nothing. */
+export const qualified = (type: string, tag: string): string => `${type}/${tag}`
 
 /**
  * Close code and reason of a server that leaves: requests that it has not answered have not begun. RFC 6455 calls the code

@@ -1,32 +1,36 @@
-/** The transport of the typed client over HTTP: one request of `fetch` for each call, for runtimes without `WebSocket`. */
-import { Effect, Stream } from "effect"
-import { RpcClient } from "effect/rpc"
-import { plainSchema } from "../../src/schemas/plainSchema.ts"
-import { failure, type FromServer, unreachable } from "./frames.ts"
-import { pendingOf, refusal, type RemoteRequest, type Requested, waitMs } from "./requests.ts"
-import type { TransportOptions } from "./webSocket.ts"
+/**
+ * The transport of the typed client over HTTP: one request of `fetch` for each call, for runtimes without `WebSocket`.
+ *
+ * An attempt counts as not begun only if no connection was made, or if the response has the header `REFUSED`. Proxies send
+ * any status, 503 too, for requests that the server has executed.
+ */
+import { Clock, Effect } from "effect"
+import { steadyMs } from "../../src/util/clocks.ts"
+import { type EncodedExit, type FromServer, HEARTBEAT, HEARTBEAT_MS, REFUSED } from "./frames.ts"
+import { isSpent, MAX_BREAKS, noAnswer, type RemoteRequest, type RemoteTransport, waitMs } from "./requests.ts"
 
-/** Why an attempt had no response. */
-interface Lost {
+/** Why an attempt had no final response. */
+class LostAttempt {
   readonly detail: string
-  readonly hasBegun: boolean
+  readonly mayHaveRun: boolean
   /** Whether a further attempt would fail as well. */
-  readonly isRefused?: boolean
+  readonly isFinal: boolean
+
+  constructor(detail: string, mayHaveRun = true, isFinal = false) {
+    this.detail = detail
+    this.mayHaveRun = mayHaveRun
+    this.isFinal = isFinal
+  }
 }
 
-const parse = (line: string): Effect.Effect<FromServer, Lost> =>
-  Effect.try({
-    try: () => JSON.parse(line) as FromServer,
-    catch: () => ({ detail: "the response is not one of Web.layer", hasBegun: true })
-  })
+/** How long a response may be silent: of a server that sends heartbeats, of an unknown one, and of one that sends none. */
+const SILENT_MS = { beating: 3 * HEARTBEAT_MS, unknown: 60_000, quiet: 300_000 } as const
 
 /** Whether `fetch` failed before it had a connection. Browsers don't tell, and Deno only in the text. */
 const isDown = (error: unknown): boolean => {
-  const { cause, code } = error as { readonly cause?: { readonly code?: string }; readonly code?: string }
+  const { cause, code } = Object(error) as { readonly cause?: { readonly code?: string }; readonly code?: string }
   return ["ECONNREFUSED", "ConnectionRefused"].includes(cause?.code ?? code ?? "") || /\(Connect\)/.test(String(cause))
 }
-
-const lost = (error: unknown): Lost => ({ detail: String(error), hasBegun: !isDown(error) })
 
 /**
  * Deno's `fetch` sends a request again if a reused connection breaks, also when the server has executed it. It can't do that
@@ -35,64 +39,81 @@ const lost = (error: unknown): Lost => ({ detail: String(error), hasBegun: !isDo
 const sentOnce = (body: string): RequestInit =>
   "Deno" in globalThis ? { body: new Blob([body]).stream(), duplex: "half" } as RequestInit : { body }
 
-export const makeHttpProtocol = ({ connectMs, isRepeatable, maxBytes, url }: TransportOptions) =>
-  RpcClient.Protocol.make((respond) => {
-    const post = (body: string): Effect.Effect<ReadableStream<Uint8Array>, Lost> =>
-      Effect.tryPromise({
-        try: (signal) =>
-          fetch(url, {
-            method: "POST",
-            headers: { "content-type": "application/json" },
-            credentials: "include",
-            signal,
-            ...sentOnce(body)
-          }),
-        catch: lost
-      }).pipe(Effect.flatMap(({ body, ok, status }) =>
-        ok && body !== null
-          ? Effect.succeed(body)
-          // 503: a balancer has no server that is ready
-          : Effect.fail({
-            detail: `the server answered with the status ${status}`,
-            hasBegun: status !== 503 && status >= 500,
-            isRefused: status < 500
-          })
-      ))
+const refusalOf = ({ headers, redirected, status }: Response): LostAttempt =>
+  new LostAttempt(
+    `the server answered with the status ${status}`,
+    // after a redirect the header is about another request
+    redirected || headers.get(REFUSED.header) !== REFUSED.value,
+    status < 500 && status !== 408 && status !== 429
+  )
 
-    /** Passes responses on, and fails if the last one is missing. */
-    const exchange = (request: RemoteRequest): Effect.Effect<void, Lost> =>
-      Effect.gen(function* () {
-        request.isSent = true
-        const body = yield* post(request.frame)
-        const text = Stream.decodeText(Stream.fromReadableStream({ evaluate: () => body, onError: lost }))
-        let isDone = false
-        yield* Stream.runForEach(Stream.mapEffect(Stream.splitLines(text), parse), (response) => {
-          if (response._tag === "Exit") isDone = true
-          else request.isStreaming = true
-          return respond(request.clientId, response)
-        })
-        if (!isDone) return yield* Effect.fail({ detail: "the response is incomplete", hasBegun: true })
-      })
-
-    const run = (request: RemoteRequest, failures: number): Effect.Effect<void> =>
-      Effect.catch(exchange(request), ({ detail, hasBegun, isRefused = false }) => {
-        request.isSent = hasBegun
-        const isOver = isRefused || performance.now() - request.sinceMs > connectMs
-        return isOver || request.isStreaming || hasBegun && !request.isRepeatable
-          ? respond(request.clientId, failure(request.id, unreachable(request.name, request.isSent, detail)))
-          : Effect.delay(Effect.suspend(() => run(request, failures + 1)), waitMs(failures))
-      })
-
-    return Effect.succeed({
-      send: (clientId, message) => {
-        // an interrupted call aborts its request
-        if (message._tag !== "Request") return Effect.void
-        const request = pendingOf(clientId, message as Requested, isRepeatable(message.tag))
-        const error = refusal(request, maxBytes)
-        return error === undefined ? run(request, 0) : respond(clientId, failure(request.id, error))
-      },
-      supportsAck: false,
-      supportsTransferables: false,
-      codecFor: plainSchema as never
-    })
+const parse = (line: string): Effect.Effect<FromServer, LostAttempt> =>
+  Effect.try({
+    try: () => Object(JSON.parse(line)) as FromServer,
+    catch: () => new LostAttempt("the response is not one of Web.layer")
   })
+
+export const makeHttpTransport = (url: string, connectMs: number): RemoteTransport => {
+  /** The limit for the server that has responded last. */
+  let usualMs: number = SILENT_MS.unknown
+
+  const within = <A>(limitMs: number, step: () => Promise<A>, isBefore = (_: unknown) => false) =>
+    Effect.timeoutOrElse(
+      Effect.tryPromise({ try: step, catch: (error) => new LostAttempt(String(error), !isBefore(error)) }),
+      { duration: limitMs, orElse: () => Effect.fail(new LostAttempt("the connection broke (it is silent)")) }
+    )
+
+  const exchange = Effect.fnUntraced(function* (request: RemoteRequest, signal: AbortSignal, onResponse: () => void) {
+    const init = { method: "POST", headers: { "content-type": "application/json" }, credentials: "include" } as const
+    // a millisecond for each character lets a large request pass a slow link
+    const response = yield* within(usualMs + request.frame.length, () => {
+      const sent = fetch(url, { ...init, signal, ...sentOnce(request.frame) })
+      request.onQueued()
+      return sent
+    }, isDown)
+    if (!response.ok || response.body === null) return yield* Effect.fail(refusalOf(response))
+    onResponse()
+    const [reader, decoder] = [response.body.getReader(), new TextDecoder()]
+    let limitMs: number | undefined
+    let rest = ""
+    let exit: EncodedExit | undefined
+    // reads to the end, so that the connection serves the next request
+    while (true) {
+      const read = within(limitMs ?? usualMs, () => reader.read())
+      const { value } = yield* exit === undefined ? read : Effect.orElseSucceed(read, () => ({ value: undefined }))
+      if (value === undefined) return exit ?? (yield* Effect.fail(new LostAttempt("the response is incomplete")))
+      const lines = decoder.decode(value, { stream: true }).split("\n")
+      lines[0] = rest + lines[0]
+      rest = lines.pop()!
+      for (const line of lines) {
+        limitMs ??= usualMs = line === HEARTBEAT ? SILENT_MS.beating : SILENT_MS.quiet
+        const message = yield* parse(line)
+        if (message._tag === "Exit") exit = message.exit
+        if (message._tag !== "Chunk") continue
+        request.isStreaming = true
+        yield* request.onElements(message.values)
+      }
+    }
+  })
+
+  return Effect.fnUntraced(function* (request) {
+    const nowMs = steadyMs(yield* Clock.Clock)
+    let untilMs: number | undefined
+    let breaks = 0
+    const onResponse = (): void => {
+      if (++breaks <= MAX_BREAKS) untilMs = undefined
+    }
+    for (let failures = 0;; failures++) {
+      const aborting = new AbortController()
+      const ended = yield* exchange(request, aborting.signal, onResponse).pipe(
+        Effect.onError(() => Effect.sync(() => aborting.abort())),
+        Effect.catch((error) => error instanceof LostAttempt ? Effect.succeed(error) : Effect.fail(error))
+      )
+      if (!(ended instanceof LostAttempt)) return ended
+      request.mayHaveRun ||= ended.mayHaveRun
+      const leftMs = (untilMs ??= nowMs() + connectMs) - nowMs()
+      if (ended.isFinal || isSpent(request) || leftMs <= 0) return yield* noAnswer(request, ended.detail)
+      yield* Effect.sleep(Math.min(leftMs, waitMs(failures)))
+    }
+  })
+}

@@ -1,9 +1,47 @@
 /**
- * Processes reached from outside the cluster: a typed client for browsers, servers and scripts, and the layer that serves
- * it.
+ * Processes reached from outside the cluster: a typed client for browsers, servers and scripts, with promises (`client`) or
+ * with effects (`connect`), and the declaration that it shares with the server (`expose`).
  *
  * @module remote
  */
-export { connect, type ConnectOptions, type RemoteClients } from "./connect.ts"
+export type { ExposedTypes, PaceOptions } from "./clients.ts"
+export {
+  connect,
+  type Connected,
+  type CreateArguments,
+  type FollowFailure,
+  type ListedMetadata,
+  type RemoteClients,
+  type RemoteCreating,
+  type RemoteListing
+} from "./connect.ts"
 export { NotAllowed, Unreachable } from "./errors.ts"
-export { expose, type Exposed, type ExposeOptions, type RemoteClient, type RemoteFailure } from "./exposed.ts"
+export {
+  type AnyExposed,
+  type ClientErrorOf,
+  type Creatable,
+  type CreateSchema,
+  expose,
+  type Exposed,
+  type ExposeOptions,
+  type Listable,
+  type ListQuery,
+  type NamePage,
+  type RemoteClient,
+  type RemoteFailure
+} from "./exposed.ts"
+export type { ConnectOptions } from "./link.ts"
+export {
+  type AbortOptions,
+  type CallPromise,
+  type CallResult,
+  client,
+  type Closable,
+  type ProcessPromises,
+  type PromiseClient,
+  type PromiseClientOptions,
+  type PromiseClients,
+  type PromiseCreating,
+  type PromiseListing
+} from "./promises.ts"
+export type { ViewSnapshot, ViewStore } from "./snapshot.ts"

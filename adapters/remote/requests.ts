@@ -1,45 +1,38 @@
-/** Requests of the typed client as they are sent, and the failures that it finds itself. */
-import type { RpcMessage } from "effect/rpc"
-import { callError, type RequestId } from "./frames.ts"
+/** Requests of the typed client as its transports take them. */
+import type { Effect } from "effect"
+import { Unreachable } from "./errors.ts"
+import type { EncodedExit } from "./frames.ts"
 
 /** A request that has no final response yet. */
 export interface RemoteRequest {
-  readonly clientId: number
-  readonly id: RequestId
+  readonly id: number
   /** The name of the process. */
   readonly name: string
   readonly frame: string
   /** Whether the server may execute it twice, since it has a key or only reads. */
   readonly isRepeatable: boolean
-  readonly sinceMs: number
-  /** Whether a server may have begun it. */
-  isSent: boolean
+  /** Called once the request has its place among the transport's others. */
+  readonly onQueued: () => void
+  /** Takes encoded elements of its stream. The server sends more when the effect has ended. */
+  readonly onElements: (values: ReadonlyArray<unknown>) => Effect.Effect<void, unknown>
+  /** Whether an attempt that got no final response may have been executed. Invariant: it never becomes `false` again. */
+  mayHaveRun: boolean
   /** Whether an element of its stream has arrived: then it can't begin anew. */
   isStreaming: boolean
 }
 
-export type Requested = RpcMessage.RequestEncoded & { readonly payload: { readonly name: string } }
+/** Sends a request, again where that is safe, and returns its final response. Fails with `Unreachable`, or as `onElements`. */
+export type RemoteTransport = (request: RemoteRequest) => Effect.Effect<EncodedExit, unknown>
 
-export const pendingOf = (clientId: number, request: Requested, isRepeatable: boolean): RemoteRequest => ({
-  clientId,
-  id: request.id,
-  name: request.payload.name,
-  frame: JSON.stringify(request),
-  isRepeatable,
-  sinceMs: performance.now(),
-  isSent: false,
-  isStreaming: false
-})
+/** How many connections may break under one request. */
+export const MAX_BREAKS = 10
 
-const encoder = new TextEncoder()
+/** Whether sending the request again could execute it twice, or repeat elements of its stream. */
+export const isSpent = ({ isRepeatable, isStreaming, mayHaveRun }: RemoteRequest): boolean =>
+  isStreaming || mayHaveRun && !isRepeatable
 
-/** Returns why a request can't be sent. */
-export const refusal = ({ frame, name }: RemoteRequest, maxBytes: number): object | undefined => {
-  if (frame.length * 3 <= maxBytes) return undefined
-  const bytes = encoder.encode(frame).length
-  if (bytes <= maxBytes) return undefined
-  return callError(name, "Encoding", `the message has ${bytes} bytes, and maxBytes allows ${maxBytes}`)
-}
+export const noAnswer = ({ mayHaveRun, name }: RemoteRequest, detail: string): Unreachable =>
+  new Unreachable({ name, mayHaveRun, detail })
 
 /** Waits between attempts in ms: they double up to 5 s, and differ by client, so that a new server isn't overrun. */
 export const waitMs = (failures: number): number => Math.min(5000, 100 * 2 ** failures) * (0.5 + Math.random() / 2)

@@ -3,12 +3,13 @@
  *
  * - A server that leaves answers what it has begun, and closes with `RESTARTING`. Other requests go to the next server.
  * - After any other break, requests that were sent fail with `mayHaveRun`, unless they may be executed twice.
+ * - A connection on which nothing arrives for 15 to 20 seconds counts as broken.
  */
-import { Effect, Latch, Queue } from "effect"
-import { RpcClient } from "effect/rpc"
-import { plainSchema } from "../../src/schemas/plainSchema.ts"
-import { failure, type FromClient, type FromServer, type RequestId, RESTARTING, unreachable } from "./frames.ts"
-import { pendingOf, refusal, type RemoteRequest, type Requested, waitMs } from "./requests.ts"
+import { Cause, Clock, Effect, Latch, Queue, type Scope } from "effect"
+import { steadyMs } from "../../src/util/clocks.ts"
+import type { Unreachable } from "./errors.ts"
+import { ACCEPT, type FromServer, HEARTBEAT, HEARTBEAT_MS, PART, type RequestId, RESTARTING } from "./frames.ts"
+import { isSpent, MAX_BREAKS, noAnswer, type RemoteRequest, type RemoteTransport, waitMs } from "./requests.ts"
 
 /** The parts of `WebSocket` that all runtimes and the package `ws` have. */
 export interface WebSocketLike {
@@ -20,147 +21,191 @@ export interface WebSocketLike {
   onerror: ((event: never) => void) | null
 }
 
-export interface TransportOptions {
-  readonly url: string
-  readonly maxBytes: number
-  readonly isRepeatable: (tag: string) => boolean
-  /** How long a request may wait for a server. */
-  readonly connectMs: number
-}
-
 const MAX_PENDING = 10_000
-/** A connection without a response to a ping for this long is broken. */
-const SILENT_MS = 10_000
+/** Silence is counted in ticks of `HEARTBEAT_MS`, not read from a clock: a page that was suspended hasn't listened. */
+const SILENT_TICKS = 4
+const SILENT_TICKS_MAX = 64
+const OPENING_TICKS = 2
+/** Interval at which requests that wait for a connection are checked against `connectTimeout`. */
+const EXPIRY_MS = 100
 
-interface Closed {
-  readonly code: number
-  readonly reason: string
-  readonly wasOpen: boolean
+type SocketResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>
+
+interface SocketRequest {
+  readonly request: RemoteRequest
+  /** Bounded by the protocol: the server sends elements when the earlier ones are acknowledged. */
+  readonly responses: Queue.Queue<SocketResponse, Unreachable>
+  /** Since when it waits for a connection. */
+  sinceMs: number
+  breaks: number
 }
 
-export const makeWebSocketProtocol = (
-  { connectMs, isRepeatable, maxBytes, url }: TransportOptions,
+/** Why a connection has ended. */
+interface SocketEnd {
+  readonly detail: string
+  /** Whether the server has said that it has not begun the unanswered requests. */
+  readonly isRestart?: boolean
+  /** Whether a further attempt would fail as well. */
+  readonly isFinal?: boolean
+}
+
+export const makeWebSocketTransport: (
+  url: string,
+  connectMs: number,
   open: (url: string) => WebSocketLike
-) =>
-  RpcClient.Protocol.make(Effect.fnUntraced(function* (respond) {
-    const pending = new Map<RequestId, RemoteRequest>()
-    const wanted = Latch.makeUnsafe()
-    const responses = yield* Queue.unbounded<readonly [clientId: number, FromServer]>()
-    let socket: WebSocketLike | undefined
-    let isSilent = false
+) => Effect.Effect<RemoteTransport, never, Scope.Scope> = Effect.fnUntraced(function* (url, connectMs, open) {
+  const nowMs = steadyMs(yield* Clock.Clock)
+  const absent = `no server accepts connections at ${url}: is that the path of Web.layer?`
+  /** Invariant: while `socket` is set, all of these have been sent on it, in this order. */
+  const pending = new Map<RequestId, SocketRequest>()
+  /** Open while requests wait for a connection. */
+  const wanted = Latch.makeUnsafe()
+  let socket: WebSocketLike | undefined
+  let silentTicks = 0
+  let patience = SILENT_TICKS
 
-    const fail = (request: RemoteRequest, error: object): void => {
-      pending.delete(request.id)
-      Queue.offerUnsafe(responses, [request.clientId, failure(request.id, error)])
-    }
+  const update = (): void =>
+    void (socket === undefined && pending.size > 0 ? wanted.openUnsafe() : wanted.closeUnsafe())
 
-    const transmit = (request: RemoteRequest): void => {
-      request.isSent = true
-      socket!.send(request.frame)
-    }
+  const fail = ({ request, responses }: SocketRequest, detail: string): void => {
+    pending.delete(request.id)
+    Queue.failCauseUnsafe(responses, Cause.fail(noAnswer(request, detail)))
+  }
 
-    const receive = (data: string): void => {
-      const response = JSON.parse(data) as FromServer
-      if (response._tag === "Pong") isSilent = false
-      // a later version of the server may send other kinds
-      if (response._tag !== "Exit" && response._tag !== "Chunk") return
-      const request = pending.get(response.requestId)
-      if (request === undefined) return
-      isSilent = false
-      if (response._tag === "Exit") pending.delete(request.id)
-      else request.isStreaming = true
-      Queue.offerUnsafe(responses, [request.clientId, response])
-    }
+  const receive = (data: string): void => {
+    const response = JSON.parse(data) as FromServer
+    if (response._tag === "Pong") silentTicks = 0
+    // a later version of the server may send other kinds
+    if (response._tag !== "Exit" && response._tag !== "Chunk") return
+    silentTicks = 0
+    const sent = pending.get(response.requestId)
+    if (sent === undefined) return
+    if (response._tag === "Exit") pending.delete(response.requestId)
+    else sent.request.isStreaming = sent.request.mayHaveRun = true
+    Queue.offerUnsafe(sent.responses, response)
+  }
 
-    const connection = Effect.callback<Closed>((resume) => {
-      const opened = open(url)
+  const listen = (opened: WebSocketLike): Effect.Effect<SocketEnd> =>
+    Effect.callback((resume) => {
+      const end = (why: SocketEnd): void => resume(Effect.succeed(why))
+      /** The beginning of a split message. `undefined` until a heartbeat shows that the server has read `ACCEPT`. */
+      let parts: string | undefined
       opened.onopen = () => {
         socket = opened
-        for (const request of pending.values()) transmit(request)
+        silentTicks = 0
+        update()
+        opened.send(ACCEPT)
+        for (const { request } of pending.values()) opened.send(request.frame)
       }
       opened.onmessage = ({ data }: { readonly data: string }) => {
         try {
-          receive(data)
+          if (data === HEARTBEAT) {
+            parts ??= ""
+            patience = SILENT_TICKS
+          } else if (parts === undefined || data[0] === "{") return receive(data)
+          else if (data[0] === PART.first) parts = data.slice(1)
+          else if (data[0] === PART.middle) parts += data.slice(1)
+          else {
+            receive(parts + data.slice(1))
+            parts = ""
+          }
+          silentTicks = 0
         } catch {
-          // something else than a server of Sworm
-          opened.close()
+          end({ detail: "the response is not one of Web.layer" })
         }
       }
       // a close event follows
       opened.onerror = () => {}
       opened.onclose = ({ code, reason }: { readonly code: number; readonly reason: string }) =>
-        resume(Effect.succeed({ code, reason, wasOpen: socket !== undefined }))
-      return Effect.sync(() => {
-        opened.onmessage = opened.onclose = null
+        end({
+          detail: socket === undefined ? absent : `the connection broke (${reason || code})`,
+          isRestart: code === RESTARTING.code && reason === RESTARTING.reason
+        })
+    })
+
+  /** Ends when the server is silent, or has not accepted the connection. */
+  const silence: Effect.Effect<SocketEnd> = Effect.gen(function* () {
+    silentTicks = 0
+    for (let tick = 1; silentTicks < (socket === undefined ? OPENING_TICKS : patience); tick++) {
+      // a server without heartbeats answers this; any server learns that the client is there, also behind a full downlink
+      if (tick % 2 === 0) socket?.send('{"_tag":"Ping"}')
+      yield* Effect.sleep(HEARTBEAT_MS)
+      silentTicks++
+    }
+    if (socket === undefined) return { detail: absent }
+    // a server that doesn't split messages may be sending a large one: the next attempt gets more time
+    patience = Math.min(SILENT_TICKS_MAX, patience * 2)
+    return { detail: "the connection broke (it is silent)" }
+  })
+
+  const connection: Effect.Effect<SocketEnd> = Effect.acquireUseRelease(
+    // browsers throw for ws:// on a page from https://
+    Effect.try({
+      try: () => open(url),
+      catch: (error) => ({ detail: `${url} can't be opened: ${error}`, isFinal: true })
+    }),
+    (opened) => Effect.raceFirst(listen(opened), silence),
+    (opened) =>
+      Effect.sync(() => {
+        opened.onopen = opened.onmessage = opened.onclose = null
         opened.close()
       })
-    })
+  ).pipe(Effect.catch(Effect.succeed))
 
-    /** Ends when the server has not answered a ping, or has not accepted the connection. */
-    const silence = Effect.gen(function* () {
-      do {
-        isSilent = true
-        socket?.send('{"_tag":"Ping"}')
-        yield* Effect.sleep(SILENT_MS)
-      } while (!isSilent)
-      return { code: 1006, reason: "it is silent", wasOpen: socket !== undefined }
-    })
-
-    /** Keeps the requests that the next server can execute. */
-    const settle = ({ code, reason, wasOpen }: Closed): void => {
-      const areBegun = code !== RESTARTING.code || reason !== RESTARTING.reason
-      const detail = wasOpen
-        ? `the connection broke (${reason || code})`
-        : `no server accepts connections at ${url}: is that the path of Web.layer?`
-      for (const request of pending.values()) {
-        if (request.isSent && areBegun && (request.isStreaming || !request.isRepeatable)) {
-          fail(request, unreachable(request.name, request.isSent, detail))
-        } else {
-          if (!areBegun) request.isSent = false
-          if (performance.now() - request.sinceMs > connectMs) {
-            fail(request, unreachable(request.name, request.isSent, detail))
-          }
-        }
-      }
+  /** Keeps the requests that the next server can execute. */
+  const settle = ({ detail, isFinal = false, isRestart = false }: SocketEnd): void => {
+    const all = [...pending.values()]
+    for (const sent of socket === undefined ? [] : all) {
+      if (!isRestart) sent.request.mayHaveRun = true
+      sent.sinceMs = nowMs()
+      sent.breaks++
     }
+    // before any caller goes on: it may send its next request at once
+    socket = undefined
+    for (const sent of all) if (isFinal || isSpent(sent.request) || sent.breaks > MAX_BREAKS) fail(sent, detail)
+    update()
+  }
 
-    yield* Effect.gen(function* () {
-      let failures = 0
-      while (true) {
-        if (pending.size === 0) {
-          wanted.closeUnsafe()
-        }
-        yield* wanted.await
-        const closed = yield* Effect.raceFirst(connection, silence)
-        socket = undefined
-        settle(closed)
-        failures = closed.wasOpen ? 0 : failures + 1
-        yield* Effect.sleep(waitMs(failures))
-      }
-    }).pipe(Effect.forkScoped)
-    yield* Effect.forkScoped(Effect.forever(Effect.flatMap(Queue.take(responses), (one) => respond(...one))))
-
-    const send = (clientId: number, message: FromClient): void => {
-      if (message._tag === "Request") {
-        const request = pendingOf(clientId, message as Requested, isRepeatable(message.tag))
-        const error = pending.size < MAX_PENDING
-          ? refusal(request, maxBytes)
-          : unreachable(request.name, request.isSent, `${MAX_PENDING} others wait already`)
-        if (error !== undefined) return fail(request, error)
-        pending.set(request.id, request)
-        if (socket === undefined) wanted.openUnsafe()
-        else transmit(request)
-      } else if ("requestId" in message) {
-        const request = pending.get(message.requestId)
-        if (message._tag === "Interrupt") pending.delete(message.requestId)
-        if (request?.isSent === true) socket?.send(JSON.stringify(message))
-      }
-    }
-
-    return {
-      send: (clientId, message) => Effect.sync(() => send(clientId, message)),
-      supportsAck: true,
-      supportsTransferables: false,
-      codecFor: plainSchema as never
+  yield* Effect.forkScoped(Effect.gen(function* () {
+    for (let failures = 0;;) {
+      yield* wanted.await
+      const end = yield* connection
+      failures = socket === undefined ? failures + 1 : 0
+      settle(end)
+      yield* Effect.sleep(waitMs(failures))
     }
   }))
+  yield* Effect.forkScoped(Effect.gen(function* () {
+    while (true) {
+      yield* wanted.await
+      yield* Effect.sleep(EXPIRY_MS)
+      for (const sent of pending.values()) {
+        if (socket === undefined && nowMs() - sent.sinceMs >= connectMs) fail(sent, absent)
+      }
+      update()
+    }
+  }))
+
+  const exchange = Effect.fnUntraced(function* (request: RemoteRequest) {
+    if (pending.size >= MAX_PENDING) return yield* noAnswer(request, `${MAX_PENDING} others wait already`)
+    const responses = yield* Queue.unbounded<SocketResponse, Unreachable>()
+    pending.set(request.id, { request, responses, sinceMs: nowMs(), breaks: 0 })
+    socket?.send(request.frame)
+    update()
+    request.onQueued()
+    while (true) {
+      const response = yield* Queue.take(responses)
+      if (response._tag === "Exit") return response.exit
+      yield* request.onElements(response.values)
+      if (pending.has(request.id)) socket?.send(`{"_tag":"Ack","requestId":${request.id}}`)
+    }
+  })
+
+  return (request) =>
+    Effect.ensuring(
+      exchange(request),
+      Effect.sync(() => {
+        if (pending.delete(request.id)) socket?.send(`{"_tag":"Interrupt","requestId":${request.id}}`)
+      })
+    )
+})

@@ -1,5 +1,5 @@
 /** Executes the requests of clients: decodes them, asks `allow`, calls the process, and encodes what it answers. */
-import { Cause, type Duration, Effect, Option, Schema, Stream } from "effect"
+import { Cause, type Duration, Effect, Fiber, Option, Schema, Stream } from "effect"
 import type { Headers } from "effect/http"
 import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
 import { framesOf } from "../../src/calls/client.ts"
@@ -10,22 +10,22 @@ import { plainSchema } from "../../src/schemas/plainSchema.ts"
 import { CallError, KeyReused } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
 import { warn } from "../../src/util/log.ts"
-import { errorsOf, type Exposed, messagesOf, type RemoteResult, streamOf } from "../remote/exposed.ts"
-import { callError, KEY_REUSED_PREFIX } from "../remote/frames.ts"
-
-/** A call from outside, as `allow` sees it. */
-export interface RemoteCall {
-  /** The name of the process, in its encoded form. */
-  readonly name: string
-  /** The tag of the message. */
-  readonly tag: string
-  readonly headers: Headers.Headers
-}
-
-export type Allow = (call: RemoteCall) => Effect.Effect<boolean>
+import {
+  type AnyExposed,
+  errorsOf,
+  type ListQuery,
+  messagesOf,
+  type RemoteResult,
+  streamOf
+} from "../remote/exposed.ts"
+import { callError, CREATE, KEY_REUSED_PREFIX, LIST } from "../remote/frames.ts"
+import type { CallTurn, CallTurns } from "../remote/turns.ts"
+import { type Allow, isAllowed, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
+import { type Create, createProcess, type CreatingSworm } from "./creating.ts"
+import { type ListFilter, type ListingSworm, listNames } from "./listing.ts"
 
 /** The methods of a sworm's client that are used, with erased types. */
-export interface CalledSworm {
+export interface CalledSworm extends CreatingSworm, ListingSworm {
   readonly follow: (view: AnyView, key: unknown, options: { readonly atMost: number }) => object
   readonly keyOf: (ref: { readonly name: string }) => Effect.Effect<unknown, unknown>
   readonly whereis: (key: unknown) => Effect.Effect<Option.Option<unknown>>
@@ -38,7 +38,13 @@ export interface CalledSworm {
 
 export interface CallRules {
   readonly allow: Allow
+  readonly create?: Create<unknown, unknown, unknown> | undefined
+  readonly list?: ListFilter<unknown> | undefined
   readonly timeout?: Duration.Input | undefined
+  /** Interval at which `allow` is asked again for a stream. */
+  readonly recheckEvery: Duration.Duration
+  /** Keeps the calls of a connection to a name in their order. */
+  readonly turns: CallTurns
   /** Waits until an unknown name may be looked up; `false`: too many wait. */
   readonly lookup: Effect.Effect<boolean>
   /** Fails when the server leaves. Streams end with that. */
@@ -50,6 +56,14 @@ interface NamedPayload {
   readonly payload: unknown
 }
 
+/** What the `RpcServer` tells a handler besides the payload. */
+interface RequestContext {
+  readonly client: { readonly id: number }
+  readonly headers: Headers.Headers
+}
+
+export type RequestHandler = (request: NamedPayload, context: RequestContext) => RemoteResult
+
 const notRegistered = (name: string): object => callError(name, "NotRegistered", "no process has this name")
 
 const codecOf = (schema: Schema.Top, what: string): PlainConversion => {
@@ -58,28 +72,30 @@ const codecOf = (schema: Schema.Top, what: string): PlainConversion => {
 }
 
 /** Requests and responses as the `RpcServer` sees them: `calls.ts` decodes and encodes, so that it can name what is wrong. */
-export const serverGroup = (exposed: Exposed<Process.Any, string>): RpcGroup.RpcGroup<Rpc.Any> =>
+export const serverGroup = (messages: ReadonlyMap<string, Rpc.AnyWithProps>): RpcGroup.RpcGroup<Rpc.Any> =>
   RpcGroup.make(
-    ...messagesOf(exposed).map((rpc) =>
-      Rpc.make(rpc._tag, {
+    ...Array.from(messages, ([tag, rpc]) =>
+      Rpc.make(tag, {
         payload: Schema.Any,
         success: Schema.Any,
         error: Schema.Any,
         stream: streamOf(rpc) !== undefined
-      })
-    )
+      }))
   ) as unknown as RpcGroup.RpcGroup<Rpc.Any>
 
 /** Returns the handler of each exposed message. They fail with encoded errors. */
 export const makeHandlers = (
   callee: CalledSworm,
-  exposed: Exposed<Process.Any, string>,
-  { allow, left, lookup, timeout }: CallRules
-): Record<string, (request: NamedPayload, call: { readonly headers: Headers.Headers }) => unknown> => {
-  const handlerOf = (rpc: Rpc.AnyWithProps) => {
+  exposed: AnyExposed,
+  rules: CallRules
+): ReadonlyArray<readonly [Rpc.AnyWithProps, RequestHandler]> => {
+  const { allow, left, lookup, recheckEvery, timeout, turns } = rules
+  const handlerOf = (rpc: Rpc.AnyWithProps): RequestHandler => {
     const { _tag: tag } = rpc
     const stream = streamOf(rpc)
     const view = exposed.views.find(({ name }) => name === tag)
+    const isCreate = tag === CREATE && exposed.create !== false
+    const isList = tag === LIST && exposed.list !== false
     const payloads = codecOf(rpc.payloadSchema, `payload of "${tag}": `)
     const successes = codecOf(stream?.success ?? rpc.successSchema, `reply to "${tag}": `)
     const errors = codecOf(errorsOf(rpc), `error of "${tag}": `)
@@ -109,47 +125,77 @@ export const makeHandlers = (
       throw new Error(String(Cause.squash(encoded.cause)))
     }
 
-    const admitted = Effect.fnUntraced(function* (name: string, payload: unknown, headers: Headers.Headers) {
-      const isAllowed = yield* Effect.catchCause(
-        allow({ name, tag, headers }),
-        (cause) =>
-          Effect.as(warn(`allow failed for "${tag}" to "${name}", so it is refused: ${Cause.pretty(cause)}`), false)
+    const mayLookUp = (name: string): Effect.Effect<void, object> =>
+      Effect.flatMap(
+        lookup,
+        (may) => may ? Effect.void : Effect.fail(callError(name, "MailboxFull", "too many names are looked up"))
       )
-      if (!isAllowed) return yield* Effect.fail<object>({ _tag: "NotAllowed", name, tag })
+
+    const listed = (call: RemoteCall, query: ListQuery): RemoteResult => {
+      const isVisible = (name: string) =>
+        Effect.mapError(
+          isAllowed(allow, { ...call, name }),
+          () => new CallError({ name: call.name, reason: "Timeout", detail: "" })
+        )
+      return listNames(callee, exposed, query, isVisible, rules)
+    }
+
+    /** Returns the call, once it is admitted and its turn has come. */
+    const admitted = Effect.fnUntraced(function* (call: RemoteCall, payload: unknown, turn: CallTurn) {
+      const { headers, name } = call
+      yield* requireAllowed(allow, call)
       const decoded = payloads.decode(payload)
       if (decoded._tag === "Failure") {
         return yield* Effect.fail(callError(name, "Encoding", String(Cause.squash(decoded.cause))))
       }
-      const key = yield* Effect.mapError(callee.keyOf({ name }), () => notRegistered(name))
-      if (Option.isNone(yield* callee.whereis(key)) && !(yield* lookup)) {
-        return yield* Effect.fail(callError(name, "MailboxFull", "too many names are looked up"))
-      }
+      if (isList) return yield* Effect.as(mayLookUp(name), listed(call, decoded.value as ListQuery))
+      const key = yield* Effect.mapError(
+        callee.keyOf({ name }),
+        () => isCreate ? callError(name, "Encoding", "the name is not a key of its sworm") : notRegistered(name)
+      )
+      if (Option.isNone(yield* callee.whereis(key))) yield* mayLookUp(name)
+      yield* turn.wait
+      if (isCreate) return createProcess(callee, exposed.type, key, { name, input: decoded.value, headers }, rules)
       return view === undefined
         ? callee.client(exposed.type, key, { timeout })[tag]!(decoded.value)
         : framesOf(callee.follow(view, key, { atMost: (decoded.value as { readonly everyMs?: number }).everyMs ?? 0 }))
     })
 
-    return ({ name: given, payload }: NamedPayload, { headers }: { readonly headers: Headers.Headers }) => {
+    /** Ends the turn once the call is under way. Calls after a `create` wait for its end, so that they find the process. */
+    const begun = (call: Effect.Effect<unknown, unknown>, turn: CallTurn): Effect.Effect<unknown, unknown> =>
+      isCreate ? call : Effect.flatMap(Effect.forkChild(call, { startImmediately: true }), (fiber) => {
+        turn.end()
+        return Fiber.join(fiber)
+      })
+
+    return (request, { client, headers }) => {
+      const { payload } = request
+      const given = isList ? (Object(payload) as ListQuery).prefix : request.name
       const name = typeof given === "string" ? given : ""
-      const answer = admitted(name, payload, headers)
+      const call = { name, tag, headers }
+      const line = `${client.id} ${name}`
       if (stream === undefined) {
-        return Effect.flatMap(
-          answer,
-          (call) =>
-            RpcClient.withHeaders(call as Effect.Effect<unknown, unknown>, headers).pipe(
-              Effect.map(encode),
-              Effect.catchCause(concealed(name))
-            )
-        )
+        return turns.use(line, (turn) =>
+          Effect.flatMap(
+            admitted(call, payload, turn),
+            (reply) =>
+              RpcClient.withHeaders(begun(reply as Effect.Effect<unknown, unknown>, turn), headers).pipe(
+                Effect.map(encode),
+                Effect.catchCause(concealed(name))
+              )
+          ))
       }
-      return Stream.unwrap(Effect.map(answer, (elements) =>
-        (elements as Stream.Stream<unknown, unknown>).pipe(
+      return Stream.unwrap(Effect.gen(function* () {
+        const turn = yield* Effect.acquireRelease(Effect.sync(() => turns.take(line)), ({ end }) => Effect.sync(end))
+        const elements = (yield* admitted(call, payload, turn)) as Stream.Stream<unknown, unknown>
+        return Stream.suspend(() => (turn.end(), elements)).pipe(
           Stream.provideService(RpcClient.CurrentHeaders, headers),
           Stream.map(encode),
           Stream.catchCause((cause) => Stream.fromEffect(concealed(name)(cause))),
-          Stream.interruptWhen(left)
-        )))
+          Stream.interruptWhen(Effect.raceFirst(left, withdrawal(allow, call, recheckEvery)))
+        )
+      }))
     }
   }
-  return Object.fromEntries(messagesOf(exposed).map((rpc) => [rpc._tag, handlerOf(rpc)]))
+  return messagesOf(exposed).map((rpc) => [rpc, handlerOf(rpc)])
 }

@@ -12,7 +12,7 @@ const MAX_RUNNING = 1000
 export interface ClientConnection {
   /** Takes a message of the client. Returns `false` if it is not one of the protocol: then the connection must end. */
   readonly receive: (message: unknown) => Effect.Effect<boolean>
-  /** Returns once everything that was begun has its final response. Requests that arrive later are not begun. */
+  /** Returns once everything that was begun has its final response, or the connection has closed. Requests that arrive later are not begun. */
   readonly leave: Effect.Effect<void>
 }
 
@@ -49,9 +49,18 @@ const allowed = (headers: unknown, names: ReadonlySet<string>): Record<string, s
   return found
 }
 
-/** `tags` are those of the exposed messages, `messageHeaders` the headers that a message may have. */
+/** Says why a tag is not served. */
+const unknownTag = (tag: string, tags: ReadonlyMap<string, string>): string =>
+  [...tags.keys()].some((known) => known.endsWith(`/${tag}`))
+    ? `this path serves several process types: give the client an object of them, like { rooms: RoomApi }`
+    : `"${tag}" is not exposed here`
+
+/**
+ * `tags` has the tag of the handler for each one that a client may send. `messageHeaders` are the headers that a message may
+ * have.
+ */
 export const makeConnections = (
-  tags: ReadonlySet<string>,
+  tags: ReadonlyMap<string, string>,
   messageHeaders: ReadonlySet<string>
 ): Effect.Effect<Connections> =>
   Effect.gen(function* () {
@@ -60,9 +69,16 @@ export const makeConnections = (
     let request!: (clientId: number, message: FromClient) => Effect.Effect<void>
     let lastId = 0
 
+    /** Lets a stream go on to its end without its reader: a leaving server doesn't wait for a slow one. */
+    const acknowledge = (clientId: number, requestId: RequestId): Effect.Effect<void> =>
+      request(clientId, { _tag: "Ack", requestId })
+
     const send = (clientId: number, response: FromServer): Effect.Effect<void> => {
       const client = clients.get(clientId)
       if (client === undefined) return Effect.void
+      if (response._tag === "Chunk" && client.isLeaving) {
+        return Effect.andThen(client.send(response), acknowledge(clientId, response.requestId))
+      }
       if (response._tag !== "Exit") return client.send(response)
       return Effect.ensuring(
         client.send(response),
@@ -96,6 +112,8 @@ export const makeConnections = (
         Effect.sync(() => clients.set(id, client)),
         () => {
           clients.delete(id)
+          // its requests are interrupted, and get no responses
+          Deferred.doneUnsafe(client.idle, Effect.void)
           return Queue.offer(disconnects, id)
         }
       )
@@ -103,7 +121,7 @@ export const makeConnections = (
       /** Why a request is not begun. */
       const refusal = ({ payload, tag }: RpcMessage.RequestEncoded): object | undefined => {
         const name = String((Object(payload) as { readonly name?: unknown }).name)
-        if (!tags.has(tag)) return callError(name, "UnknownMessage", `"${tag}" is not exposed here`)
+        if (!tags.has(tag)) return callError(name, "UnknownMessage", unknownTag(tag, tags))
         if (client.running.size < MAX_RUNNING) return undefined
         return callError(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
       }
@@ -118,7 +136,14 @@ export const makeConnections = (
           ? { traceId, spanId, sampled: sampled === true }
           : {}
         const kept = { ...allowed(message.headers, messageHeaders), ...headers }
-        return request(id, { _tag: "Request", id: requestId, tag, payload, headers: Object.entries(kept), ...span })
+        return request(id, {
+          _tag: "Request",
+          id: requestId,
+          tag: tags.get(tag)!,
+          payload,
+          headers: Object.entries(kept),
+          ...span
+        })
       }
 
       const receive = (u: unknown): Effect.Effect<boolean> => {
@@ -145,7 +170,9 @@ export const makeConnections = (
 
       const leave = Effect.suspend(() => {
         client.isLeaving = true
-        return client.running.size === 0 ? Effect.void : Deferred.await(client.idle)
+        if (client.running.size === 0 || !clients.has(id)) return Effect.void
+        const acknowledged = Effect.forEach([...client.running], (requestId) => acknowledge(id, requestId))
+        return Effect.andThen(acknowledged, Deferred.await(client.idle))
       })
       return { leave, receive }
     })

@@ -1,29 +1,23 @@
 /** The layer that serves the exposed messages of a sworm over WebSocket and HTTP. */
-import { Deferred, type Duration, Effect, Layer } from "effect"
+import { Effect, Layer } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { RpcServer } from "effect/rpc"
 import { isRead } from "../../src/process/annotations.ts"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
-import { type Exposed, messagesOf, streamOf } from "../remote/exposed.ts"
-import { unreachable } from "../remote/frames.ts"
+import { InvalidInput } from "../../src/SwormError.ts"
+import type { AnyView } from "../../src/View.ts"
+import { type Creatable, type Exposed, messagesOf } from "../remote/exposed.ts"
 import { corsHeaders, type HttpRequest, type HttpResponse, isJson, isTrusted, preflight, refuse } from "./access.ts"
-import { type Allow, type CalledSworm, makeHandlers, serverGroup } from "./calls.ts"
-import { makeConnections } from "./connections.ts"
 import { CurrentLeaving } from "./leaving.ts"
-import { makeLookupLimit } from "./lookups.ts"
 import { openApi } from "./openapi.ts"
 import { plainRoutes } from "./plain.ts"
 import { overHttp, overWebSocket } from "./rpc.ts"
+import { type NameOptionsOf, serveCalls, type Served, served, type ServedOptions } from "./served.ts"
 
-export interface LayerOptions {
+/** The options of a path, for all its process types. */
+export interface PathOptions {
   /** Where clients connect: `/rooms`. */
   readonly path: `/${string}`
-  /**
-   * Decides about each call before its process gets it. `headers` are those of the HTTP request, and `authorization` of the
-   * message.
-   */
-  readonly allow: Allow
   /**
    * Pages of these origins may call: `["https://chat.example"]`. Default: those of this server only. Clients that are no
    * browsers send no origin, and are judged by `allow`.
@@ -34,8 +28,6 @@ export interface LayerOptions {
    * Default `["authorization"]`.
    */
   readonly headers?: ReadonlyArray<string> | undefined
-  /** How long a call may take, also one that waits for its turn. Default 5 seconds. */
-  readonly timeout?: Duration.Input | undefined
   /**
    * How many names a second are looked up that this node doesn't know, which may take a request to the store. Further calls
    * wait for up to 2 seconds, and are refused then. Default 1,000.
@@ -43,12 +35,15 @@ export interface LayerOptions {
   readonly lookupsPerSecond?: number | undefined
 }
 
+export interface LayerOptions extends PathOptions, ServedOptions {}
+
 const withRequest = <R>(use: (request: HttpRequest) => Effect.Effect<HttpResponse, never, R>) =>
   Effect.flatMap(HttpServerRequest.HttpServerRequest, use)
 
 /**
  * Serves the exposed messages of a sworm on the current `HttpRouter`, for `Remote.connect`, and as plain HTTP with an OpenAPI
- * document at `openapi.json` below the path. Calls reach processes on any node, and never create one.
+ * document at `openapi.json` below the path. Calls reach processes on any node, and create none: only `create` does,
+ * if `Remote.expose` has that option.
  *
  * @example
  * ```ts
@@ -67,37 +62,67 @@ const withRequest = <R>(use: (request: HttpRequest) => Effect.Effect<HttpRespons
  * })
  * ```
  */
-export const layer = <Self, Id extends string, P extends Process.Any, Key, Metadata, Tags extends string>(
+export const layer = <
+  Self,
+  Id extends string,
+  P extends Process.Any,
+  Key,
+  Metadata,
+  Tags extends string,
+  T extends P = P,
+  C extends Creatable = Creatable
+>(
   sworm: Sworm.ServiceClass<Self, Id, P, Key, Metadata>,
-  exposed: Exposed<P, Tags>,
-  { allow, headers = ["authorization"], lookupsPerSecond = 1000, origins = [], path, timeout }: LayerOptions
+  exposed: Exposed<T, Tags, AnyView, C>,
+  options: LayerOptions & NoInfer<NameOptionsOf<T, C, Metadata>>
+): Layer.Layer<never, never, Self | HttpRouter.HttpRouter> => routes([served(sworm, exposed, options)], false, options)
+
+/**
+ * Serves several process types, of any sworms, at one path. A client reaches all of them over one connection. For plain HTTP
+ * each has its routes below `{path}/{process type}`.
+ *
+ * @example
+ * ```ts
+ * import { Effect } from "effect"
+ * import { Rpc } from "effect/rpc"
+ * import { Process, Sworm } from "@sworm/sworm"
+ * import * as Remote from "@sworm/sworm/remote"
+ * import * as Web from "@sworm/sworm/web"
+ *
+ * const Door = Process.make("Door", { protocol: [Rpc.make("Open")] })
+ * const Lamp = Process.make("Lamp", { protocol: [Rpc.make("Toggle")] })
+ * class House extends Sworm.Service<House>()("House", { processes: [Door, Lamp] }) {}
+ *
+ * export const Calls = Web.layerAll([
+ *   Web.served(House, Remote.expose(Door, ["Open"]), { allow: ({ name }) => Effect.succeed(name !== "vault") }),
+ *   Web.served(House, Remote.expose(Lamp, ["Toggle"]), { allow: () => Effect.succeed(true) })
+ * ], { path: "/api" })
+ * ```
+ */
+export const layerAll = <Types extends ReadonlyArray<Served<unknown>>>(
+  types: Types,
+  options: PathOptions
+): Layer.Layer<never, never, Effect.Services<Types[number]["sworm"]> | HttpRouter.HttpRouter> => {
+  const names = types.map(({ exposed }) => exposed.type.name)
+  const twice = names.find((name, at) => names.indexOf(name) !== at)
+  if (twice !== undefined) {
+    const detail = `"${twice}" is among them twice: give the second one a path of its own`
+    throw new InvalidInput({ what: `process types at ${options.path}`, detail })
+  }
+  return routes<Effect.Services<Types[number]["sworm"]>>(types as never, true, options)
+}
+
+const routes = <Self>(
+  types: ReadonlyArray<Served<Self>>,
+  isShared: boolean,
+  { origins = [], path, ...options }: PathOptions
 ): Layer.Layer<never, never, Self | HttpRouter.HttpRouter> =>
   Layer.effectDiscard(Effect.gen(function* () {
-    const client = yield* sworm
     const router = yield* HttpRouter.HttpRouter
     const leaving = yield* CurrentLeaving
-    const left = Deferred.makeUnsafe<never, object>()
-    yield* leaving?.join(
-      Effect.suspend(() => Deferred.fail(left, unreachable("", true, "this server leaves")))
-    ) ?? Effect.void
-
-    const messages = messagesOf(exposed)
-    const connections = yield* makeConnections(
-      new Set(messages.map(({ _tag }) => _tag)),
-      new Set(headers.map((name) => name.toLowerCase()))
-    )
-    const handlers = makeHandlers(client as unknown as CalledSworm, exposed, {
-      allow,
-      timeout,
-      lookup: makeLookupLimit(lookupsPerSecond),
-      left: Deferred.await(left)
-    })
-    const group = serverGroup(exposed)
-    yield* RpcServer.make(group, { disableFatalDefects: true }).pipe(
-      Effect.provideService(RpcServer.Protocol, connections.protocol),
-      Effect.provide(group.toLayer(handlers as never)),
-      Effect.forkScoped
-    )
+    const calls = yield* serveCalls(types, isShared, options)
+    const { connections, streams } = calls
+    const { exposed } = types[0]!
 
     /** Accepts requests of trusted pages, and lets them read the response. */
     const guarded = <R>(respond: (request: HttpRequest) => Effect.Effect<HttpResponse, never, R>) =>
@@ -114,9 +139,8 @@ export const layer = <Self, Id extends string, P extends Process.Any, Key, Metad
         return Effect.map(response, HttpServerResponse.setHeaders(corsHeaders(request.headers, origins)))
       })
 
-    const streams = new Set(messages.filter((rpc) => streamOf(rpc) !== undefined).map(({ _tag }) => _tag))
     yield* router.add("GET", path, guarded((request) => overWebSocket(connections, request, leaving)))
-    yield* router.add("POST", path, guarded((request) => overHttp(connections, request, exposed.maxBytes, streams)))
+    yield* router.add("POST", path, guarded((request) => overHttp(connections, request, calls.maxBytes, streams)))
     for (const called of [path, `${path}/:name/:message`] as const) {
       const answer = withRequest((request) => Effect.succeed(preflight(request.headers, origins)))
       yield* router.add("OPTIONS", called, answer)
@@ -127,7 +151,7 @@ export const layer = <Self, Id extends string, P extends Process.Any, Key, Metad
       `${path}/openapi.json`,
       guarded(() => Effect.succeed(HttpServerResponse.jsonUnsafe(document)))
     )
-    for (const rpc of messages) {
+    for (const rpc of messagesOf(exposed)) {
       const routes = plainRoutes(connections, rpc, {
         isRead: isRead(rpc),
         isStream: streams.has(rpc._tag),

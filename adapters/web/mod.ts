@@ -4,6 +4,9 @@
  *
  * @module web
  */
-export type { Allow, RemoteCall } from "./calls.ts"
-export { layer, type LayerOptions } from "./layer.ts"
+export type { Allow, RemoteCall } from "./allowing.ts"
+export type { Create, CreateRequest, Creation } from "./creating.ts"
+export { layer, layerAll, type LayerOptions, type PathOptions } from "./layer.ts"
+export type { ListFilter } from "./listing.ts"
+export { type NameOptions, type NameOptionsOf, type Served, served, type ServedOptions } from "./served.ts"
 export { layerServer, type ServerOptions } from "./server.ts"

@@ -1,12 +1,13 @@
 /** The routes of the typed client: messages of effect's `RpcClient` over a WebSocket, or one in each HTTP request. */
-import { ByteSize, Effect, type Scope, Semaphore, Stream } from "effect"
+import { ByteSize, Effect, Fiber, type Scope, Semaphore, Stream } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { Socket } from "effect/socket"
-import { type FromServer, RESTARTING } from "../remote/frames.ts"
+import { type FromServer, HEARTBEAT, HEARTBEAT_MS, RESTARTING } from "../remote/frames.ts"
 import { nestingOf } from "../../src/protocol/nesting.ts"
 import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
 import type { Connections } from "./connections.ts"
 import { respond, respondAll } from "./exchange.ts"
+import { asksForHeartbeats, makePacedWriter, withHeartbeats } from "./heartbeats.ts"
 import type { Leaving } from "./leaving.ts"
 
 const parse = (text: string): unknown => {
@@ -44,8 +45,9 @@ const serveSocket = (
     const writer = yield* socket.writer
     const close = (code: number, reason: string) => Effect.ignore(writer.write(new Socket.CloseEvent(code, reason)))
     const unread = Semaphore.makeUnsafe(MAX_UNREAD)
+    const paced = makePacedWriter((text) => Effect.ignore(writer.write(text)))
     const send = (response: FromServer) =>
-      unread.withPermit(Effect.suspend(() => Effect.ignore(writer.write(JSON.stringify(response)))))
+      unread.withPermit(Effect.suspend(() => paced.write(JSON.stringify(response))))
     const connection = yield* connections.open(send, headers)
     yield* leaving?.join(Effect.andThen(connection.leave, close(RESTARTING.code, RESTARTING.reason))) ?? Effect.void
     const { pull } = yield* socket.reader
@@ -56,6 +58,7 @@ const serveSocket = (
         if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
         const isValid = yield* connection.receive(message)
         if (!isValid) return yield* close(1007, "not a message of Remote.connect")
+        yield* paced.notice(message)
       }
     }
   })
@@ -78,6 +81,8 @@ export const overWebSocket = (
       )
   })
 
+const NDJSON = { contentType: "application/x-ndjson" } as const
+
 const line = (response: FromServer): string => `${JSON.stringify(response)}\n`
 
 /** `POST` with one message. The responses are lines of JSON. */
@@ -86,17 +91,27 @@ export const overHttp = (
   request: HttpRequest,
   maxBytes: number,
   streams: ReadonlySet<string>
-): Effect.Effect<HttpResponse> =>
+): Effect.Effect<HttpResponse, never, Scope.Scope> =>
   Effect.gen(function* () {
     const message = yield* readJson(request, maxBytes)
     const headers = callerHeaders(request.headers)
-    if (streams.has((Object(message) as { readonly tag: string }).tag)) {
-      const lines = Stream.encodeText(Stream.map(respondAll(connections, message, headers), line))
-      return HttpServerResponse.stream(lines, { contentType: "application/x-ndjson" })
+    const hasHeartbeats = asksForHeartbeats(message)
+    const streamed = <E>(responses: Stream.Stream<FromServer, E>): HttpResponse => {
+      const lines = Stream.map(responses, line)
+      return HttpServerResponse.stream(Stream.encodeText(hasHeartbeats ? withHeartbeats(lines) : lines), NDJSON)
     }
-    const response = yield* Effect.mapError(
+    if (streams.has((Object(message) as { readonly tag: string }).tag)) {
+      return streamed(respondAll(connections, message, headers))
+    }
+    const answered = Effect.mapError(
       respond(connections, message, headers),
       () => refuse(400, "the body is not a message of Remote.connect")
     )
-    return HttpServerResponse.text(line(response), { contentType: "application/x-ndjson" })
+    if (!hasHeartbeats) return HttpServerResponse.text(line(yield* answered), NDJSON)
+    // only a call that takes long needs a streamed response
+    const answer = Fiber.join(yield* Effect.forkScoped(answered, { startImmediately: true }))
+    return yield* Effect.timeoutOrElse(
+      Effect.map(answer, (response) => HttpServerResponse.text(`${HEARTBEAT}\n${line(response)}`, NDJSON)),
+      { duration: HEARTBEAT_MS, orElse: () => Effect.succeed(streamed(Stream.fromEffect(answer))) }
+    )
   }).pipe(Effect.catch(Effect.succeed))

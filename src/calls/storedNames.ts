@@ -9,13 +9,13 @@ export const storedNames = (
   { stored }: Registry,
   sworm: string,
   metadata: SwormMetadata,
-  { group, prefix, type, where }: DurableQuery
+  { after, group, prefix, type, where }: DurableQuery
 ): Stream.Stream<DurableEntry, Unavailable> => {
   if (stored === undefined) {
     const detail = "this backend keeps no store of names: see registered"
     return Stream.fail(new Unavailable({ operation: `list the stored names of "${sworm}"`, detail }))
   }
-  return stored.all(sworm, { group, prefix }).pipe(
+  return stored.all(sworm, { after, group, prefix }).pipe(
     Stream.filter((entry) => type === undefined || entry.type === type),
     Stream.map((entry) => decodeEntry(metadata, entry)),
     Stream.filter((entry) => where === undefined || where(entry))

@@ -21,7 +21,7 @@ const misfit = (error: unknown, value: unknown): string | undefined => {
 }
 
 /** The text of an error of a message's constructor. */
-export const unfitPayload = ({ tag }: Message, input: unknown, error: unknown): string =>
+export const unfitPayload = ({ tag }: Pick<Message, "tag">, input: unknown, error: unknown): string =>
   `payload of "${tag}": ${misfit(error, input) ?? String(error)}`
 
 /** A codec whose errors are texts that begin with their subject. */

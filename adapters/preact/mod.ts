@@ -1,0 +1,33 @@
+/**
+ * Views of processes in Preact components. Needs the package `preact`, 10 or later, and not its `compat`.
+ *
+ * @module preact
+ */
+import { useEffect, useState } from "preact/hooks"
+import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/snapshot.ts"
+
+/**
+ * Follows a view while the component is mounted, and renders it again after each change. Without a store, and on a server
+ * that renders the page, the snapshot has no value and is `"connecting"`.
+ *
+ * @example
+ * ```ts
+ * import { Schema } from "effect"
+ * import { Process, View } from "@sworm/sworm"
+ * import { useView } from "@sworm/sworm/preact"
+ * import * as Remote from "@sworm/sworm/remote"
+ *
+ * const Match = Process.make("Match", { state: Schema.Int, protocol: [] })
+ * const Goals = View.of(Match, "Goals", Schema.Int, (goals) => goals)
+ * const matches = Remote.client(Remote.expose(Match, [], { views: [Goals] }), { url: "/matches" })
+ *
+ * export const Score = ({ name }: { name: string }) => useView(matches.view(Goals, name)).value ?? "…"
+ * ```
+ */
+export const useView = <A, E>(store: ViewStore<A, E> | undefined): ViewSnapshot<A, E> => {
+  // read from the store, not from the state, which after a change of the store has the value of another name
+  const snapshot = store?.getSnapshot() ?? CONNECTING
+  const [, render] = useState(snapshot)
+  useEffect(() => store?.subscribe(render), [store])
+  return snapshot
+}

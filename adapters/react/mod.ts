@@ -1,0 +1,35 @@
+/**
+ * Views of processes in React components. Needs the package `react`, 18 or later.
+ *
+ * @module react
+ */
+import { useSyncExternalStore } from "react"
+import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/snapshot.ts"
+
+const connecting = (): ViewSnapshot<never, never> => CONNECTING
+const subscribeToNothing = () => (): void => {}
+
+/**
+ * Follows a view while the component is mounted, and renders it again after each change. Without a store, and on a server
+ * that renders the page, the snapshot has no value and is `"connecting"`.
+ *
+ * @example
+ * ```ts
+ * import { Schema } from "effect"
+ * import { Process, View } from "@sworm/sworm"
+ * import { useView } from "@sworm/sworm/react"
+ * import * as Remote from "@sworm/sworm/remote"
+ *
+ * const Match = Process.make("Match", { state: Schema.Int, protocol: [] })
+ * const Goals = View.of(Match, "Goals", Schema.Int, (goals) => goals)
+ * const matches = Remote.client(Remote.expose(Match, [], { views: [Goals] }), { url: "/matches" })
+ *
+ * export const Score = ({ name }: { name: string }) => useView(matches.view(Goals, name)).value ?? "…"
+ * ```
+ */
+export const useView = <A, E>(store: ViewStore<A, E> | undefined): ViewSnapshot<A, E> =>
+  useSyncExternalStore<ViewSnapshot<A, E>>(
+    store?.subscribe ?? subscribeToNothing,
+    store?.getSnapshot ?? connecting,
+    connecting
+  )

@@ -1,0 +1,69 @@
+/** The untyped client of one exposed process type. `connect` and `client` give it their types. */
+import { Duration, Effect, type Schema } from "effect"
+import { InvalidInput } from "../../src/SwormError.ts"
+import type { AnyView } from "../../src/View.ts"
+import { type AnyExposed, type ListQuery, messagesOf, streamOf } from "./exposed.ts"
+import { followView, type ViewFollower } from "./follow.ts"
+import { CREATE, LIST } from "./frames.ts"
+import type { ClientLink } from "./link.ts"
+import { conversionOf, makeSender, type SendMessage } from "./sending.ts"
+
+/** Several declarations of `expose`, under names of your choice. */
+export type ExposedTypes = Readonly<Record<string, AnyExposed>>
+
+/** How often values of a view come. */
+export interface PaceOptions {
+  /** The shortest time between two values. Default and least 20 milliseconds. */
+  readonly atMost?: Duration.Input | undefined
+}
+
+/** An exposed view. */
+export interface ViewSource {
+  readonly follow: (name: string, follower: ViewFollower) => Effect.Effect<never, unknown>
+  readonly decode: (name: string, value: Schema.Json) => Effect.Effect<unknown, unknown>
+}
+
+export interface TypeClient {
+  /** Returns an object with a method for each exposed message. */
+  readonly methods: (method: (send: SendMessage, isStream: boolean) => unknown) => object
+  /** Throws `InvalidInput` for a view that is not exposed. */
+  readonly view: (view: AnyView) => ViewSource
+  readonly create: ((name: string, input?: unknown) => Effect.Effect<unknown, unknown>) | undefined
+  readonly list: ((query?: ListQuery) => Effect.Effect<unknown, unknown>) | undefined
+}
+
+export const everyMsOf = ({ atMost = 0 }: PaceOptions = {}): number => Duration.toMillis(atMost)
+
+const typeClient = (link: ClientLink, exposed: AnyExposed, isShared: boolean): TypeClient => {
+  const messages = new Map(
+    messagesOf(exposed).map((rpc) => [rpc._tag, [makeSender(link, exposed, rpc, isShared), !!streamOf(rpc)] as const])
+  )
+  const senderOf = (tag: string): SendMessage => messages.get(tag)![0]
+  const views = new Map(exposed.views.map(({ name, schema }): [string, ViewSource] => [name, {
+    follow: (process, follower) => followView(link, senderOf(name), process, follower),
+    decode: conversionOf("decode", schema, `view "${name}": `)
+  }]))
+  return {
+    methods: (method) => Object.fromEntries(exposed.tags.map((tag) => [tag, method(...messages.get(tag)!)])),
+    view: ({ name }) => {
+      const source = views.get(name)
+      if (source !== undefined) return source
+      throw new InvalidInput({ what: "view", detail: `"${name}" is not among the views of Remote.expose` })
+    },
+    create: exposed.create ? (name, input = {}) => senderOf(CREATE)(name, input) : undefined,
+    list: exposed.list
+      ? (query = {}) =>
+        senderOf(LIST)("", Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined)))
+      : undefined
+  }
+}
+
+/** Returns the client of one declaration, or an object with a client for each of several. */
+export const clientsOf = (
+  link: ClientLink,
+  exposed: AnyExposed | ExposedTypes,
+  typed: (client: TypeClient) => object
+): object =>
+  Array.isArray(exposed.tags) ? typed(typeClient(link, exposed as AnyExposed, false)) : Object.fromEntries(
+    Object.entries(exposed as ExposedTypes).map(([key, one]) => [key, typed(typeClient(link, one, true))])
+  )

@@ -1,0 +1,73 @@
+/** The connection of a client, which all its process types share. */
+import { type Context, Deferred, Duration, Effect, type Scope } from "effect"
+import type { Headers } from "effect/http"
+import { makeHttpTransport } from "./http.ts"
+import { noAnswer, type RemoteTransport } from "./requests.ts"
+import { CallTurns } from "./turns.ts"
+import { makeWebSocketTransport, type WebSocketLike } from "./webSocket.ts"
+
+export interface ConnectOptions {
+  /** The address of `Web.layer`: `https://chat.example/rooms`, or relative to the page: `/rooms`. */
+  readonly url: string
+  /** Default `"websocket"`; `"http"` where the runtime has no `WebSocket`, as Node 20. */
+  readonly protocol?: "websocket" | "http" | undefined
+  /** Sent with each message, for its middleware and for `allow`: `{ authorization: "Bearer …" }`. */
+  readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
+  /** How long a call may wait for a server before it fails with `Unreachable`. Default 20 seconds. */
+  readonly connectTimeout?: Duration.Input | undefined
+  /** Opens a WebSocket. Default: the runtime's own. */
+  readonly webSocket?: ((url: string) => WebSocketLike) | undefined
+}
+
+export interface ClientLink {
+  /** Its requests are interrupted when the scope closes. */
+  readonly transport: RemoteTransport
+  readonly isWebSocket: boolean
+  readonly connectMs: number
+  readonly headers: Effect.Effect<Headers.Input>
+  /** The services around `connect`, among which are the client sides of middleware. */
+  readonly services: Context.Context<never>
+  readonly turns: CallTurns
+  /** Is interrupted when the scope closes. */
+  readonly closed: Effect.Effect<never>
+}
+
+/** Returns the absolute address with the scheme of its protocol; `undefined` if there is none. */
+const addressOf = (url: string, isWebSocket: boolean): string | undefined => {
+  try {
+    const { href } = new URL(url, (globalThis as { readonly location?: { readonly href: string } }).location?.href)
+    const [, rest] = /^(?:http|ws)(s?:[^#]*)/.exec(href) ?? []
+    return rest && (isWebSocket ? "ws" : "http") + rest
+  } catch {
+    return undefined
+  }
+}
+
+export const makeLink = (
+  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket }: ConnectOptions
+): Effect.Effect<ClientLink, never, Scope.Scope> =>
+  Effect.gen(function* () {
+    const open = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
+    const isWebSocket = open !== undefined && protocol !== "http"
+    const connectMs = Duration.toMillis(connectTimeout)
+    const address = addressOf(url, isWebSocket)
+    // calls fail, and not `connect`: a server that renders a page loads its modules, too
+    const transport: RemoteTransport = address === undefined
+      ? (request) =>
+        Effect.fail(noAnswer(request, `the url "${url}" must begin with http:// or https://, or in a page with /`))
+      : isWebSocket
+      ? yield* makeWebSocketTransport(address, connectMs, open)
+      : makeHttpTransport(address, connectMs)
+    const ended = Deferred.makeUnsafe<never>()
+    yield* Effect.addFinalizer(() => Deferred.interrupt(ended))
+    const closed = Deferred.await(ended)
+    return {
+      transport: (request) => Deferred.isDoneUnsafe(ended) ? closed : Effect.raceFirst(transport(request), closed),
+      isWebSocket,
+      connectMs,
+      headers: Effect.isEffect(headers) ? headers : Effect.succeed(headers),
+      services: yield* Effect.context<never>(),
+      turns: new CallTurns(),
+      closed
+    }
+  })

@@ -1,0 +1,198 @@
+/** The typed client with promises, async iterators and stores, for pages that are not written with Effect. */
+import { Cause, Effect, Exit, Pull, type Schema, Scope, Stream } from "effect"
+import type * as Process from "../../src/Process.ts"
+import { InvalidInput } from "../../src/SwormError.ts"
+import type { AnyView } from "../../src/View.ts"
+import { clientsOf, everyMsOf, type ExposedTypes, type PaceOptions, type TypeClient } from "./clients.ts"
+import { type CreateArguments, elementsOf, type FollowFailure, type ListedMetadata, valuesOf } from "./connect.ts"
+import { Unreachable } from "./errors.ts"
+import type { AnyExposed, CreateSchema, Exposed, ListQuery, NamePage, RemoteClient, RemoteFailure } from "./exposed.ts"
+import { type ConnectOptions, makeLink } from "./link.ts"
+import type { ViewStore } from "./snapshot.ts"
+import { ViewStores } from "./store.ts"
+
+type HeaderRecord = Readonly<Record<string, string | undefined>>
+
+export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
+  /** Sent with each message, for its middleware and for `allow`. A function is called for each message. */
+  readonly headers?: HeaderRecord | (() => HeaderRecord | Promise<HeaderRecord>) | undefined
+}
+
+/** Options of one call or stream. */
+export interface AbortOptions {
+  /** Interrupts it, and its handler. It rejects with the signal's reason then, and may have been executed. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** The reply to a call, or its typed error. */
+export type CallResult<A, E> =
+  | { readonly ok: true; readonly value: A; readonly error?: undefined }
+  | { readonly ok: false; readonly value?: undefined; readonly error: E }
+
+/** The promise of a reply. It rejects with the error itself, so `instanceof` tells errors apart. */
+export interface CallPromise<out A, out E> extends Promise<A> {
+  /** Returns the error as a value, with its type. Still rejects if the call is aborted. */
+  readonly result: () => Promise<CallResult<A, E>>
+}
+
+type Promised<Answer> = Answer extends Effect.Effect<infer A, infer E> ? CallPromise<A, E>
+  : Answer extends Stream.Stream<infer A, infer _E> ? AsyncIterable<A>
+  : never
+
+/** The client of one process: a method for each exposed message. */
+export type ProcessPromises<T extends Process.Any, Tags extends string> = {
+  readonly [Tag in Tags]: RemoteClient<T, Tags>[Tag] extends (...payload: infer Payload) => infer Answer
+    ? (...payload: [...Payload, options?: AbortOptions]) => Promised<Answer>
+    : never
+}
+
+/** Clients of the exposed processes by name: `await rooms("kitchen").Say({ text: "hello" })`. */
+export interface PromiseClients<T extends Process.Any, Tags extends string, V extends AnyView> {
+  (name: string): ProcessPromises<T, Tags>
+  /** Returns the store of an exposed view. Equal arguments give the same store, so a component may call this as it renders. */
+  readonly view: <W extends V>(
+    view: W,
+    name: string,
+    options?: PaceOptions
+  ) => ViewStore<W["schema"]["Type"], FollowFailure<W>>
+  /** Iterates over the values of an exposed view: first the present one, then the latest one at the loop's pace. */
+  readonly follow: <W extends V>(
+    view: W,
+    name: string,
+    options?: PaceOptions & AbortOptions
+  ) => AsyncIterable<W["schema"]["Type"]>
+}
+
+/** The method of a client whose declaration has the option `create`. */
+export interface PromiseCreating<S extends Schema.Top> {
+  /** Creates a process, and lets the stores of its views go on. Returns `false`, and changes nothing, if the name is taken. */
+  readonly create: (
+    name: string,
+    ...input: CreateArguments<S, [options: AbortOptions]>
+  ) => CallPromise<boolean, RemoteFailure>
+}
+
+/** The method of a client whose declaration has the option `list`. */
+export interface PromiseListing<Metadata> {
+  /** Returns a page of the stored names, asleep or not. */
+  readonly list: (query?: ListQuery, options?: AbortOptions) => CallPromise<NamePage<Metadata>, RemoteFailure>
+}
+
+/** The client that `client` returns for a declaration, or the clients for an object of several. */
+export type PromiseClient<E> = E extends Exposed<infer T, infer Tags, infer V, infer C, infer L> ?
+    & PromiseClients<T, Tags, V>
+    & (false extends C ? unknown : PromiseCreating<CreateSchema<T, C>>)
+    & (false extends L ? unknown : PromiseListing<ListedMetadata<L>>)
+  : { readonly [Key in keyof E]: PromiseClient<E[Key]> }
+
+/** The end of a client. */
+export interface Closable {
+  /** Closes the connection. Calls under way reject with `Unreachable`, and stores end. */
+  readonly close: () => Promise<void>
+}
+
+const withPromises = (scope: Scope.Scope) => ({ create, list, methods, view }: TypeClient): object => {
+  const stores = new ViewStores()
+
+  const call = <A>(
+    name: string,
+    effect: Effect.Effect<A, unknown>,
+    { signal }: AbortOptions = {}
+  ): CallPromise<A, unknown> => {
+    const isOpen = scope.state._tag !== "Closed"
+    const settled = async (): Promise<CallResult<A, unknown>> => {
+      signal?.throwIfAborted()
+      const exit = await Effect.runPromiseExit(effect, { signal })
+      if (exit._tag === "Success") return { ok: true, value: exit.value }
+      signal?.throwIfAborted()
+      if (Cause.hasDies(exit.cause)) throw Cause.squash(exit.cause)
+      const error = Cause.hasInterruptsOnly(exit.cause)
+        ? new Unreachable({ name, mayHaveRun: isOpen, detail: "the client is closed" })
+        : Cause.squash(exit.cause)
+      return { ok: false, error }
+    }
+    const result = settled()
+    const reply = result.then(({ error, ok, value }) => ok ? value : Promise.reject(error))
+    return Object.assign(reply, {
+      result: () => {
+        // the caller handles the error there
+        reply.catch(() => {})
+        return result
+      }
+    })
+  }
+
+  /** Each iteration opens the stream, and ends it when its loop is left. */
+  const iterable = (name: string, stream: Stream.Stream<unknown, unknown>, options: AbortOptions = {}) => ({
+    async *[Symbol.asyncIterator]() {
+      const own = Scope.makeUnsafe()
+      const end = (): void => void Effect.runFork(Scope.close(own, Exit.void))
+      options.signal?.addEventListener("abort", end)
+      try {
+        const pull = await call(name, Scope.provide(Stream.toPull(stream), own), options)
+        const next = Pull.catchDone(pull, () => Effect.undefined)
+        for (let values; (values = await call(name, next, options)) !== undefined;) {
+          for (const value of values) {
+            options.signal?.throwIfAborted()
+            yield value
+          }
+        }
+      } finally {
+        options.signal?.removeEventListener("abort", end)
+        end()
+      }
+    }
+  })
+
+  return Object.assign(
+    (name: string) =>
+      methods((send, isStream) => (input: unknown, options?: AbortOptions) =>
+        isStream ? iterable(name, elementsOf(send, name, input), options) : call(name, send(name, input), options)
+      ),
+    {
+      view: (followed: AnyView, name: string, options?: PaceOptions) =>
+        stores.get(followed.name, view(followed), name, everyMsOf(options)),
+      follow: (followed: AnyView, name: string, options?: PaceOptions & AbortOptions) =>
+        iterable(name, valuesOf(view(followed), name, options), options),
+      ...create && {
+        create: (name: string, input: unknown, options?: AbortOptions) =>
+          call(name, Effect.tap(create(name, input), () => Effect.sync(() => stores.retry(name))), options)
+      },
+      ...list && { list: (query?: ListQuery, options?: AbortOptions) => call("", list(query), options) }
+    }
+  )
+}
+
+/**
+ * Returns a client with promises for the exposed messages. Its connection opens with the first call. Given an object of
+ * several declarations, it returns an object of clients that share one connection to `Web.layerAll`.
+ *
+ * @example
+ * ```ts
+ * import { Schema } from "effect"
+ * import { Rpc } from "effect/rpc"
+ * import { Process } from "@sworm/sworm"
+ * import * as Remote from "@sworm/sworm/remote"
+ *
+ * const Room = Process.make("Room", { protocol: [Rpc.make("Say", { payload: { text: Schema.String } })] })
+ * const rooms = Remote.client(Remote.expose(Room, ["Say"]), { url: "https://chat.example/rooms" })
+ *
+ * export const greet = async (): Promise<void> => await rooms("kitchen").Say({ text: "hello" })
+ * ```
+ */
+export const client = <E extends AnyExposed | ExposedTypes>(
+  exposed: E,
+  { headers = {}, ...options }: PromiseClientOptions
+): PromiseClient<E> & Closable => {
+  if ("close" in exposed) {
+    throw new InvalidInput({ what: "name of a client", detail: `"close" is taken: choose another` })
+  }
+  const scope = Scope.makeUnsafe()
+  const current = typeof headers === "function" ? Effect.promise(async () => await headers()) : headers
+  // forked, since the connection's fibers would inherit the scheduler of `runSync`
+  const link = Effect.runSync(
+    Effect.runFork(Scope.provide(makeLink({ ...options, headers: current }), scope)).pollUnsafe()!
+  )
+  const close = (): Promise<void> => Effect.runPromise(Scope.close(scope, Exit.void))
+  return Object.assign(clientsOf(link, exposed, withPromises(scope)), { close }) as PromiseClient<E> & Closable
+}

@@ -1,0 +1,144 @@
+/** Sends one message of the typed client: checks its payload, runs its middleware, encodes it, and decodes the response. */
+import { Cause, Effect, Exit, Schema, Tracer } from "effect"
+import { Headers } from "effect/http"
+import { type Rpc, RpcClient, type RpcMessage } from "effect/rpc"
+import { explained, unfitPayload } from "../../src/schemas/misfits.ts"
+import { plainSchema } from "../../src/schemas/plainSchema.ts"
+import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormError.ts"
+import { Unreachable } from "./errors.ts"
+import { type AnyExposed, errorsOf, hasKey, isRepeatable, streamOf } from "./exposed.ts"
+import { type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./frames.ts"
+import type { ClientLink } from "./link.ts"
+import type { RemoteRequest } from "./requests.ts"
+
+/** Sends a message to a name. Returns its reply, or ends with its stream, whose elements go to `onElements`. */
+export type SendMessage = (
+  name: string,
+  input: unknown,
+  onElements?: (values: ReadonlyArray<unknown>) => Effect.Effect<void, unknown>
+) => Effect.Effect<unknown, unknown>
+
+type Conversion = (name: string, value: unknown) => Exit.Exit<unknown, CallError>
+type OutgoingRequest = RpcMessage.Request<Rpc.Any>
+type SendRequest = (request: OutgoingRequest) => Effect.Effect<unknown, unknown>
+type ClientMiddleware = (
+  options: { readonly rpc: Rpc.AnyWithProps; readonly request: OutgoingRequest; readonly next: SendRequest }
+) => Effect.Effect<unknown, unknown>
+
+const misfit = (name: string, detail: string): CallError => new CallError({ name, reason: "Encoding", detail })
+
+/** Converts values by a schema. One that doesn't fit is a `CallError` that names its field. */
+export const conversionOf = (direction: "encode" | "decode", schema: Schema.Top, what: string): Conversion => {
+  const codec = plainSchema(schema) as unknown as Schema.Codec<unknown>
+  const convert = explained({ encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) }, what)
+  return (name, value) => {
+    const exit = convert[direction](value)
+    return exit._tag === "Success"
+      ? Exit.succeed(exit.value)
+      : Exit.fail(misfit(name, String(Cause.squash(exit.cause))))
+  }
+}
+
+/** Gives errors the advice that fits a client outside the cluster. */
+const advised = (error: unknown, isKeyed: boolean): unknown => {
+  if (!(error instanceof CallError)) return error
+  const { detail, name, reason } = error
+  if (isKeyReused(error)) return new KeyReused({ name, reason, detail: detail.slice(KEY_REUSED_PREFIX.length) })
+  if (reason === "MailboxFull") return new Overloaded({ name, reason, detail: detail || "too many messages wait" })
+  return isKeyed && (reason === "Timeout" || reason === "OutcomeUnknown")
+    ? new Repeatable({ name, reason, detail })
+    : error
+}
+
+/** Whether an error says that this attempt has not reached the handler. */
+const isRefusal = ({ errorSchema }: Rpc.AnyWithProps, error: unknown): boolean =>
+  error instanceof CallError
+    ? !(error instanceof KeyReused || ["Timeout", "OutcomeUnknown", "Crashed"].includes(error.reason))
+    : !Schema.is(errorSchema)(error)
+
+/** The trace context of a request, as effect's `RpcClient` sends it. */
+const traceOf = ({ annotations, sampled, spanId, traceId }: Tracer.AnySpan): object =>
+  annotations.mapUnsafe.get(Tracer.DisablePropagation.key) === true ? {} : { traceId, spanId, sampled }
+
+const encoder = new TextEncoder()
+let lastId = 0
+
+/** `isShared`: the connection is one for several process types. */
+export const makeSender = (
+  link: ClientLink,
+  { maxBytes, type }: AnyExposed,
+  rpc: Rpc.AnyWithProps,
+  isShared: boolean
+): SendMessage => {
+  const { _tag: tag } = rpc
+  const stream = streamOf(rpc)
+  const isKeyed = hasKey(rpc)
+  const encode = conversionOf("encode", rpc.payloadSchema, `payload of "${tag}": `)
+  const decode = stream === undefined
+    ? conversionOf("decode", rpc.successSchema, `reply to "${tag}": `)
+    : conversionOf("decode", Schema.Array(stream.success), `elements of "${tag}": `)
+  const decodeError = conversionOf("decode", errorsOf(rpc), `error of "${tag}": `)
+  const middleware = [...rpc.middlewares].flatMap(({ key }) =>
+    link.services.mapUnsafe.get(`${key}/Client`) as ClientMiddleware | undefined ?? []
+  )
+
+  const outcomeOf = ({ mayHaveRun, name }: RemoteRequest, exit: EncodedExit): Effect.Effect<unknown, unknown> => {
+    if (exit._tag === "Success") return stream === undefined ? decode(name, exit.value) : Effect.void
+    const unknown = (detail: string) => Effect.fail(new Unreachable({ name, mayHaveRun: true, detail }))
+    const failed = exit.cause.find((reason) => reason._tag === "Fail")
+    if (failed === undefined) return unknown("the server has stopped it")
+    return Effect.flatMap(decodeError(name, failed.error), (decoded) => {
+      const error = advised(decoded, isKeyed)
+      // a refusal of the repetition says nothing about the attempt before it
+      return mayHaveRun && isKeyed && isRefusal(rpc, error)
+        ? unknown(`the connection broke, and its repetition was refused (${error})`)
+        : Effect.fail(error)
+    })
+  }
+
+  return (name, input, onElements = () => Effect.void) =>
+    link.turns.use(qualified(type.name, name), (turn) => {
+      const send: SendRequest = Effect.fnUntraced(function* (message: OutgoingRequest) {
+        const id = ++lastId
+        const frame = JSON.stringify({
+          ...message,
+          id,
+          tag: isShared ? qualified(type.name, tag) : tag,
+          payload: { name, payload: yield* encode(name, message.payload) },
+          headers: Object.entries(message.headers),
+          ...!link.isWebSocket && { heartbeats: true }
+        })
+        const bytes = frame.length * 3 <= maxBytes ? 0 : encoder.encode(frame).length
+        if (bytes > maxBytes) {
+          return yield* misfit(name, `the message has ${bytes} bytes, and maxBytes allows ${maxBytes}`)
+        }
+        if (turn.wait !== Effect.void) {
+          const detail = "an earlier call to this name still waits for its headers or its middleware"
+          const late = () => Effect.fail(new Unreachable({ name, mayHaveRun: false, detail }))
+          yield* Effect.timeoutOrElse(turn.wait, { duration: link.connectMs, orElse: late })
+        }
+        const request: RemoteRequest = {
+          id,
+          name,
+          frame,
+          isRepeatable: isRepeatable(rpc),
+          onQueued: turn.end,
+          onElements: (values) =>
+            Effect.flatMap(decode(name, values) as Exit.Exit<Array<unknown>, CallError>, onElements),
+          mayHaveRun: false,
+          isStreaming: false
+        }
+        return yield* outcomeOf(request, yield* link.transport(request))
+      })
+      const wrapped = middleware.reduce<SendRequest>((next, run) => (request) => run({ rpc, request, next }), send)
+      return Effect.useSpan(tag, { kind: "client" }, (span) =>
+        Effect.gen(function* () {
+          const payload: unknown = yield* Effect.try({
+            try: () => rpc.payloadSchema.make(input as never),
+            catch: (error) => misfit(name, unfitPayload({ tag }, input, error))
+          })
+          const headers = Headers.merge(yield* RpcClient.CurrentHeaders, Headers.fromInput(yield* link.headers))
+          return yield* wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...traceOf(span) } as never)
+        }))
+    })
+}

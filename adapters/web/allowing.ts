@@ -1,0 +1,52 @@
+/** Asks `allow`: before each call, and again while a stream is read. Whatever goes wrong with it refuses the call. */
+import { Cause, type Duration, Effect, Exit } from "effect"
+import type { Headers } from "effect/http"
+import { warn } from "../../src/util/log.ts"
+import { callError } from "../remote/frames.ts"
+
+/** A call from outside, as `allow` sees it. */
+export interface RemoteCall {
+  /** The name of the process, in its encoded form. For a list it is the prefix first, and then each name in it. */
+  readonly name: string
+  /** The tag of the message, the name of the view, `"create"` or `"list"`. */
+  readonly tag: string
+  readonly headers: Headers.Headers
+}
+
+export type Allow = (call: RemoteCall) => Effect.Effect<boolean>
+
+/** How long `allow` may take. Later calls of the connection to the same name wait for it. */
+const ALLOW_TIMEOUT_MS = 30_000
+
+const LATE = Symbol("late")
+const whenLate = { duration: ALLOW_TIMEOUT_MS, orElse: () => Effect.succeed(LATE) }
+
+/** Returns what `allow` says. Fails with an encoded error if it says nothing in time. */
+export const isAllowed = (allow: Allow, call: RemoteCall): Effect.Effect<boolean, object> => {
+  const { name, tag } = call
+  const asked = Effect.suspend((): Effect.Effect<boolean | symbol> => {
+    const answer = allow(call)
+    // most answers are known at once, and need no timer
+    return Exit.isExit(answer) ? answer : Effect.timeoutOrElse(answer, whenLate)
+  })
+  const warnOf = (why: string) => warn(`allow failed for "${tag}" to "${name}", so it is refused: ${why}`)
+  return Effect.matchCauseEffect(asked, {
+    onFailure: (cause) => Effect.as(warnOf(Cause.pretty(cause)), false),
+    onSuccess: (answer) =>
+      answer !== LATE ? Effect.succeed(answer as boolean) : Effect.andThen(
+        warnOf(`no answer within ${ALLOW_TIMEOUT_MS} ms`),
+        Effect.fail(callError(name, "MailboxFull", "the server could not check the caller's rights in time"))
+      )
+  })
+}
+
+/** Fails with an encoded error unless `allow` agrees. */
+export const requireAllowed = (allow: Allow, call: RemoteCall): Effect.Effect<void, object> =>
+  Effect.flatMap(
+    isAllowed(allow, call),
+    (is) => is ? Effect.void : Effect.fail({ _tag: "NotAllowed", name: call.name, tag: call.tag })
+  )
+
+/** Fails with an encoded error once `allow` no longer agrees. */
+export const withdrawal = (allow: Allow, call: RemoteCall, every: Duration.Duration): Effect.Effect<never, object> =>
+  Effect.forever(Effect.delay(requireAllowed(allow, call), every))

@@ -1,0 +1,74 @@
+/** Creates a process for a client. */
+import { type Duration, Effect } from "effect"
+import type { Headers } from "effect/http"
+import type * as Process from "../../src/Process.ts"
+import type { RegisterOptions } from "../../src/SwormClient.ts"
+import { CallError, type CallFailure, type RegisterError } from "../../src/SwormError.ts"
+import { warn } from "../../src/util/log.ts"
+import type { NotAllowed } from "../remote/errors.ts"
+
+/** A client's request to create a process, after `allow` has agreed. */
+export interface CreateRequest<out Input> {
+  /** The name, in its encoded form. */
+  readonly name: string
+  /** What the client has given, decoded by the schema of `Remote.expose`. */
+  readonly input: Input
+  readonly headers: Headers.Headers
+}
+
+/** The args of a new process, and the options of its registration, such as its metadata. */
+export interface Creation<out Args, Metadata> extends RegisterOptions<Metadata> {
+  readonly args: Args
+}
+
+export type Create<Input, Args, Metadata> = (
+  request: CreateRequest<Input>
+) => Effect.Effect<Creation<Args, Metadata>, NotAllowed>
+
+/** The method of a sworm's client that is used, with erased types. */
+export interface CreatingSworm {
+  readonly register: (
+    key: unknown,
+    type: Process.Any,
+    args: unknown,
+    options: RegisterOptions
+  ) => Effect.Effect<unknown, RegisterError>
+}
+
+/** What a client learns of a failed registration. `Unavailable` doesn't tell whether the name exists now. */
+const reasons: Readonly<Record<Exclude<RegisterError["_tag"], "NameTaken">, CallFailure>> = {
+  InvalidInput: "Encoding",
+  StartFailed: "Crashed",
+  TooManyProcesses: "MailboxFull",
+  Unavailable: "OutcomeUnknown",
+  Unregistered: "Stopped"
+}
+
+const asGiven: Create<unknown, unknown, unknown> = ({ input }) => Effect.succeed({ args: input })
+
+/** Returns whether it has created the process; `false`: the name is taken. */
+export const createProcess = (
+  sworm: CreatingSworm,
+  type: Process.Any,
+  key: unknown,
+  request: CreateRequest<unknown>,
+  { create = asGiven, timeout = "5 seconds" }: {
+    readonly create?: Create<unknown, unknown, unknown> | undefined
+    readonly timeout?: Duration.Input | undefined
+  }
+): Effect.Effect<boolean, CallError | NotAllowed> => {
+  const failed = (reason: CallFailure) => Effect.fail(new CallError({ name: request.name, reason, detail: "" }))
+  return Effect.suspend(() => create(request)).pipe(
+    Effect.flatMap(({ args, ...options }) =>
+      Effect.matchEffect(sworm.register(key, type, args, options), {
+        onSuccess: () => Effect.succeed(true),
+        onFailure: (error) =>
+          error._tag === "NameTaken" ? Effect.succeed(false) : Effect.andThen(
+            warn(`A client could not create a "${type.name}": ${error.message}`),
+            failed(reasons[error._tag])
+          )
+      })
+    ),
+    Effect.timeoutOrElse({ duration: timeout, orElse: () => failed("Timeout") })
+  )
+}

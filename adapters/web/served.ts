@@ -1,0 +1,147 @@
+/** The process types at one path, and the `RpcServer` that answers the requests to all of them. */
+import { Deferred, Duration, Effect, type Schema, type Scope } from "effect"
+import { type Rpc, RpcServer } from "effect/rpc"
+import type * as Process from "../../src/Process.ts"
+import type * as Sworm from "../../src/Sworm.ts"
+import { InvalidInput } from "../../src/SwormError.ts"
+import type { AnyView } from "../../src/View.ts"
+import { type AnyExposed, type Creatable, type CreateSchema, type Exposed, streamOf } from "../remote/exposed.ts"
+import { qualified, unreachable } from "../remote/frames.ts"
+import { CallTurns } from "../remote/turns.ts"
+import type { Allow } from "./allowing.ts"
+import { type CalledSworm, type CallRules, makeHandlers, type RequestHandler, serverGroup } from "./calls.ts"
+import { type Connections, makeConnections } from "./connections.ts"
+import type { Create } from "./creating.ts"
+import { CurrentLeaving } from "./leaving.ts"
+import type { ListFilter } from "./listing.ts"
+import { makeLookupLimit } from "./lookups.ts"
+
+/** Who may do what with the processes of one type. */
+export interface ServedOptions {
+  /**
+   * Decides about each call before its process gets it. `headers` are those of the HTTP request, and `authorization` of the
+   * message. A call is refused if this takes over 30 seconds.
+   */
+  readonly allow: Allow
+  /**
+   * How often `allow` is asked again for a view or stream, which ends with `NotAllowed` once it no longer agrees; `Infinity`
+   * for never. Default 15 seconds.
+   */
+  readonly recheckEvery?: Duration.Input | undefined
+  /** How long a call may take, also one that waits for its turn. Default 5 seconds. */
+  readonly timeout?: Duration.Input | undefined
+}
+
+/** How the server creates and lists processes, if `Remote.expose` has these options. */
+export interface NameOptions<Input, Args, Metadata> {
+  /**
+   * Makes the args and the options of a new process from what a client has given. It may refuse with `NotAllowed`. Default:
+   * the client gives the args. Required if `Remote.expose` has other fields for `create`.
+   */
+  readonly create?: Create<Input, Args, Metadata> | undefined
+  /** Narrows lists to a group, or by a predicate. Default: all stored names of the process type. */
+  readonly list?: ListFilter<Metadata> | undefined
+}
+
+/** The `NameOptions` of a declaration. */
+export type NameOptionsOf<T extends Process.Any, C extends Creatable, Metadata> =
+  & NameOptions<CreateSchema<T, C>["Type"], T["args"]["~type.make.in"], Metadata>
+  & ([C] extends [Schema.Struct.Fields] ? { readonly create: unknown } : unknown)
+
+/** A process type for `Web.layerAll`. `Self` is its sworm. Made by `served`. */
+export interface Served<out Self> {
+  readonly sworm: Effect.Effect<unknown, never, Self>
+  readonly exposed: AnyExposed
+  readonly options: ServedOptions & NameOptions<never, unknown, never>
+}
+
+/** Gives `Web.layerAll` a process type, with its sworm and its rules. */
+export const served = <
+  Self,
+  Id extends string,
+  P extends Process.Any,
+  Key,
+  Metadata,
+  T extends P,
+  Tags extends string,
+  C extends Creatable
+>(
+  sworm: Sworm.ServiceClass<Self, Id, P, Key, Metadata>,
+  exposed: Exposed<T, Tags, AnyView, C>,
+  options: ServedOptions & NoInfer<NameOptionsOf<T, C, Metadata>>
+): Served<Self> => {
+  const refuse = (option: string, detail: string): never => {
+    throw new InvalidInput({ what: `option ${option} for "${exposed.type.name}"`, detail })
+  }
+  const { create, list, recheckEvery = 1 } = options
+  if (!(Duration.toMillis(recheckEvery) > 0)) refuse("recheckEvery", "give a duration above 0")
+  if (create !== undefined && !exposed.create) refuse("create", "give Remote.expose the option create, too")
+  if (list !== undefined && !exposed.list) refuse("list", "give Remote.expose the option list, too")
+  if (create === undefined && typeof exposed.create === "object") {
+    refuse("create", "it is missing, and has to make the args from the fields in Remote.expose")
+  }
+  return { sworm, exposed, options: options as Served<Self>["options"] }
+}
+
+/** What the routes of a path need. */
+export interface ServedCalls {
+  readonly connections: Connections
+  /** The tags of requests that are answered by a stream. */
+  readonly streams: ReadonlySet<string>
+  /** The largest message of any type. */
+  readonly maxBytes: number
+  /** Returns the limit of a parsed message's own type. */
+  readonly maxBytesOf: (message: unknown) => number
+}
+
+interface CallOptionsOfPath {
+  readonly headers?: ReadonlyArray<string> | undefined
+  readonly lookupsPerSecond?: number | undefined
+}
+
+/** Answers requests until the scope closes. Without `isShared` there is one type, whose tags need no qualification. */
+export const serveCalls = <Self>(
+  types: ReadonlyArray<Served<Self>>,
+  isShared: boolean,
+  { headers = ["authorization"], lookupsPerSecond = 1000 }: CallOptionsOfPath
+): Effect.Effect<ServedCalls, never, Self | Scope.Scope> =>
+  Effect.gen(function* () {
+    const left = Deferred.makeUnsafe<never, object>()
+    yield* (yield* CurrentLeaving)?.join(
+      Effect.suspend(() => Deferred.fail(left, unreachable("", true, "this server leaves")))
+    ) ?? Effect.void
+    const shared = { lookup: makeLookupLimit(lookupsPerSecond), left: Deferred.await(left) }
+
+    const messages = new Map<string, Rpc.AnyWithProps>()
+    const handlers = new Map<string, RequestHandler>()
+    const tags = new Map<string, string>()
+    const limits = new Map<unknown, number>()
+    const streams = new Set<string>()
+    for (const { exposed, options, sworm } of types) {
+      const recheckEvery = Duration.fromInputUnsafe(options.recheckEvery ?? "15 seconds")
+      const rules = { ...options, ...shared, recheckEvery, turns: new CallTurns() } as CallRules
+      for (const [rpc, handler] of makeHandlers((yield* sworm) as CalledSworm, exposed, rules)) {
+        const long = qualified(exposed.type.name, rpc._tag)
+        const own = isShared ? long : rpc._tag
+        messages.set(own, rpc)
+        handlers.set(own, handler)
+        for (const tag of [own, long]) {
+          tags.set(tag, own)
+          limits.set(tag, exposed.maxBytes)
+          if (streamOf(rpc) !== undefined) streams.add(tag)
+        }
+      }
+    }
+
+    const connections = yield* makeConnections(tags, new Set(headers.map((name) => name.toLowerCase())))
+    const group = serverGroup(messages)
+    yield* RpcServer.make(group, { disableFatalDefects: true }).pipe(
+      Effect.provideService(RpcServer.Protocol, connections.protocol),
+      Effect.provide(group.toLayer(Object.fromEntries(handlers) as never)),
+      Effect.forkScoped
+    )
+    const maxBytes = Math.max(0, ...types.map(({ exposed }) => exposed.maxBytes))
+    const maxBytesOf = (message: unknown): number =>
+      limits.get((Object(message) as { readonly tag?: unknown }).tag) ?? maxBytes
+    return { connections, streams, maxBytes, maxBytesOf }
+  })
