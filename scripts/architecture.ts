@@ -78,8 +78,9 @@ const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   etcd: ["http"],
   postgres: ["sql"],
   discovery: ["websocket", "etcd", "http"],
-  observe: ["websocket", "http"],
-  web: ["remote", "websocket"],
+  server: ["websocket"],
+  observe: ["server", "websocket", "http"],
+  web: ["remote", "server", "websocket"],
   cli: ["observe", "http", "postgres", "sql"]
 }
 

@@ -5,7 +5,6 @@
  * @module observe
  */
 import { Context, Effect, Layer } from "effect"
-import { HttpRouter } from "effect/http"
 import { TracesLocalCalls } from "../../src/calls/observing.ts"
 import type { Dispatch } from "../../src/Dispatch.ts"
 import type { Handoff } from "../../src/Handoff.ts"
@@ -69,7 +68,5 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
     const look = yield* Layer.build(Metrics.layer)
     const services = Layer.succeedContext(Context.merge(context, look))
     const all = Layer.provide(Layer.mergeAll(routes, dashboard, find, stored, views, actions), services)
-    const { dispose, handler } = HttpRouter.toWebHandler(all, { disableLogger: true })
-    yield* Effect.addFinalizer(() => Effect.promise(dispose))
-    return { address: yield* serve(handler, options) }
+    return { address: yield* serve(all, options) }
   }))

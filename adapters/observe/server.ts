@@ -1,18 +1,15 @@
-/** Serves the HTTP endpoints with `node:http`, which all three runtimes support, and checks who may use them. */
-import { Effect, type Redacted, type Scope } from "effect"
-import { Buffer } from "node:buffer"
+/** Serves the HTTP endpoints, and checks who may use them. */
+import { Context, Effect, Fiber, type Layer, type Redacted, Scope } from "effect"
+import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import type { Buffer } from "node:buffer"
 import { createHash, timingSafeEqual } from "node:crypto"
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
-import type { AddressInfo } from "node:net"
-import { Readable } from "node:stream"
-import { pipeline } from "node:stream/promises"
-import type { ReadableStream } from "node:stream/web"
+import type { IncomingMessage } from "node:http"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
 import { isShowable, tokenOf } from "../http/token.ts"
+import { IDLE_MS, openServer } from "../server/server.ts"
 import { formatAddress, isLoopback, parseAddress } from "../websocket/address.ts"
-import { openPort } from "../websocket/listening.ts"
 
 export interface ServeOptions {
   /**
@@ -27,8 +24,6 @@ export interface ServeOptions {
    */
   readonly token?: string | Redacted.Redacted | undefined
 }
-
-export type Handler = (request: Request) => Promise<Response>
 
 const MAX_CONNECTIONS = 256
 const MAX_BODY_BYTES = 64 * 1024
@@ -104,48 +99,37 @@ export const rejection = (request: IncomingRequest, token: string | undefined): 
   return timingSafeEqual(digest(shown), digest(token)) ? undefined : [401, "show the token: authorization: Bearer …"]
 }
 
-const textOf = async (request: IncomingMessage): Promise<string> => {
-  const parts: Array<Buffer> = []
-  for await (const part of request) parts.push(part as Buffer)
-  return Buffer.concat(parts).toString()
+type EndpointRequest = HttpServerRequest.HttpServerRequest
+
+/** Returns the response to a request that is rejected, and otherwise the request with its route. */
+const screened = (
+  request: EndpointRequest,
+  token: string | undefined
+): EndpointRequest | HttpServerResponse.HttpServerResponse => {
+  const incoming = request.source as IncomingMessage
+  const rejected = rejection(incoming, token)
+  if (rejected === undefined) return request.modify({ url: pathOf(incoming.url) })
+  const [status, why] = rejected
+  const challenge = status === 401 ? { "www-authenticate": "Bearer" } : {}
+  return HttpServerResponse.jsonUnsafe({ error: why }, { status, headers: { connection: "close", ...challenge } })
 }
 
-const answer = async (handler: Handler, request: IncomingMessage, response: ServerResponse): Promise<void> => {
-  const url = new URL(pathOf(request.url), "http://localhost")
-  const asked = request.method === "POST"
-    ? { method: "POST", headers: { "content-type": "application/json" }, body: await textOf(request) }
-    : { method: request.method ?? "GET" }
-  const { body, headers, status } = await handler(new Request(url, asked))
-  response.statusCode = status
-  headers.forEach((value, name) => response.setHeader(name, value))
-  response.setHeader("x-content-type-options", "nosniff")
-  if (body === null || request.method === "HEAD") response.end()
-  else await pipeline(Readable.fromWeb(body as ReadableStream<Uint8Array>), response)
-}
+type Endpoints = Layer.Layer<never, never, HttpRouter.HttpRouter>
 
-const makeServer = (handler: Handler, token: string | undefined): Server => {
-  const server = createServer((request, response) => {
-    const rejected = rejection(request, token)
-    if (rejected !== undefined) {
-      const [status, why] = rejected
-      const challenge = status === 401 ? { "www-authenticate": "Bearer" } : {}
-      response.writeHead(status, { "content-type": "application/json", connection: "close", ...challenge })
-      return response.end(JSON.stringify({ error: why }))
-    }
-    answer(handler, request, response).catch(() => {
-      // the client has disconnected, or the request was invalid
-      if (!response.headersSent) response.writeHead(400)
-      response.end()
-    })
-  })
-  server.maxConnections = MAX_CONNECTIONS
-  server.headersTimeout = server.requestTimeout = REQUEST_MS
-  return server
-}
+const appOf = Effect.fnUntraced(function* (endpoints: Endpoints) {
+  const scope = yield* Effect.scope
+  const route = yield* HttpRouter.toHttpEffect(endpoints)
+  // an action is finished even if its client disconnects
+  const act = Effect.interruptible(Effect.flatMap(Effect.forkIn(route, scope), Fiber.join))
+  return HttpServerRequest.HttpServerRequest.pipe(
+    Effect.flatMap(({ method }) => method === "POST" ? act : route),
+    Effect.map(HttpServerResponse.setHeader("x-content-type-options", "nosniff"))
+  )
+})
 
 /** Listens until the scope closes; returns the address. */
 export const serve = Effect.fnUntraced(function* (
-  handler: Handler,
+  endpoints: Endpoints,
   { listen = variable("SWORM_SHOWN_AT") ?? "127.0.0.1:4180", token: given }: ServeOptions
 ): Effect.fn.Return<string, TransportError | InvalidInput, Scope.Scope> {
   const token = given === undefined ? undefined : tokenOf(given)
@@ -157,16 +141,18 @@ export const serve = Effect.fnUntraced(function* (
       "The token of this node does not fit into a header, so no request can match it: use one line of letters and digits"
     )
   }
-  const server = makeServer(handler, token)
-  yield* Effect.acquireRelease(
-    openPort(server, address),
-    () =>
-      Effect.callback<void>((resume) => {
-        server.close(() => resume(Effect.void))
-        server.closeAllConnections()
-      })
-  )
-  const at = formatAddress({ host: address.host, port: (server.address() as AddressInfo).port })
+  // the endpoints share neither the program's router nor its tracer, which would get a span for each probe
+  const isolated = Effect.setContext(Context.make(Scope.Scope, yield* Effect.scope))
+  const app = yield* isolated(appOf(endpoints))
+  const { port, server } = yield* openServer({
+    address,
+    maxConnections: MAX_CONNECTIONS,
+    idleMs: IDLE_MS,
+    receiveMs: { head: REQUEST_MS, all: REQUEST_MS },
+    screen: (request) => screened(request, token)
+  })
+  yield* isolated(server.serve(app))
+  const at = formatAddress({ host: address.host, port })
   yield* info(`Look at the cluster at http://${at}`)
   return at
 })

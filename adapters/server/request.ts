@@ -1,0 +1,162 @@
+/** A request of `node:http` as the `HttpServerRequest` of effect. */
+import { Effect, Inspectable, Option, type Schema, Stream } from "effect"
+import {
+  Cookies,
+  Headers,
+  HttpIncomingMessage,
+  HttpServerError,
+  HttpServerRequest,
+  Multipart,
+  UrlParams
+} from "effect/http"
+import type { Socket } from "effect/socket"
+import { Buffer } from "node:buffer"
+import type { IncomingMessage } from "node:http"
+import type { RequestBody } from "./requestBody.ts"
+
+type Contract = HttpServerRequest.HttpServerRequest
+type Failure = HttpServerError.HttpServerError
+type Overrides = Parameters<Contract["modify"]>[0]
+
+/** The parts of a request that its modified copies share, so that the body is read once. */
+interface SharedParts {
+  readonly body: RequestBody
+  /** `undefined`: the request doesn't ask for a WebSocket. */
+  readonly webSocket: Effect.Effect<Socket.Socket> | undefined
+  bytes?: Effect.Effect<ArrayBuffer, Failure>
+  multipart?: Contract["multipart"]
+}
+
+const once = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => Effect.runSync(Effect.cached(effect))
+
+const decoder = new TextDecoder()
+
+class NodeRequest extends Inspectable.Class implements Contract {
+  readonly [HttpServerRequest.TypeId]: typeof HttpServerRequest.TypeId = HttpServerRequest.TypeId
+  readonly [HttpIncomingMessage.TypeId]: typeof HttpIncomingMessage.TypeId = HttpIncomingMessage.TypeId
+  readonly source: IncomingMessage
+  readonly method: string
+  readonly url: string
+  readonly headers: Headers.Headers
+  readonly remoteAddress: Option.Option<string>
+  readonly peerAddress: Option.Option<string>
+  readonly protocol: Contract["protocol"]
+  readonly #shared: SharedParts
+  readonly #overrides: Overrides
+
+  constructor(source: IncomingMessage, shared: SharedParts, overrides: Overrides) {
+    super()
+    this.source = source
+    this.method = source.method ?? "GET"
+    this.url = overrides.url ?? source.url ?? "/"
+    this.headers = overrides.headers ?? Headers.fromInput(source.headers as Headers.Input)
+    this.remoteAddress = overrides.remoteAddress ?? Option.fromNullishOr(source.socket?.remoteAddress)
+    this.peerAddress = overrides.peerAddress ?? this.remoteAddress
+    this.protocol = overrides.protocol
+    this.#shared = shared
+    this.#overrides = overrides
+  }
+
+  modify(overrides: Overrides): Contract {
+    const given = Object.entries(overrides).filter(([, value]) => value !== undefined)
+    return new NodeRequest(this.source, this.#shared, { ...this.#overrides, ...Object.fromEntries(given) })
+  }
+
+  get originalUrl(): string {
+    const { headers: { host }, url = "/" } = this.source
+    return url.startsWith("/") && host !== undefined ? `http://${host}${url}` : url
+  }
+
+  get cookies(): Contract["cookies"] {
+    return Cookies.parseHeader(this.headers["cookie"] ?? "")
+  }
+
+  #unreadable(details: Omit<ConstructorParameters<typeof HttpServerError.RequestParseError>[0], "request">): Failure {
+    const reason = new HttpServerError.RequestParseError({ request: this, ...details })
+    return new HttpServerError.HttpServerError({ reason })
+  }
+
+  get stream(): Stream.Stream<Uint8Array, Failure> {
+    return Stream.mapError(this.#shared.body.chunks, (cause) => this.#unreadable({ cause }))
+  }
+
+  get arrayBuffer(): Effect.Effect<ArrayBuffer, Failure> {
+    return this.#shared.bytes ??= once(Effect.gen({ self: this }, function* () {
+      const maxBytes = Number((yield* HttpIncomingMessage.MaxBodySize) ?? Infinity)
+      const tooLarge = Effect.failSync(() =>
+        this.#unreadable({ reason: "BodyTooLarge", description: `the body has more than ${maxBytes} bytes` })
+      )
+      if ((this.#shared.body.length ?? 0) > maxBytes) return yield* tooLarge
+      const chunks: Array<Uint8Array> = []
+      let bytes = 0
+      yield* Stream.runForEach(this.stream, (chunk) => {
+        chunks.push(chunk)
+        return (bytes += chunk.length) > maxBytes ? tooLarge : Effect.void
+      })
+      // a copy, since small buffers are views of a pool
+      return new Uint8Array(Buffer.concat(chunks)).buffer
+    }))
+  }
+
+  get text(): Effect.Effect<string, Failure> {
+    return Effect.map(this.arrayBuffer, (bytes) => decoder.decode(bytes))
+  }
+
+  get json(): Effect.Effect<Schema.Json, Failure> {
+    return Effect.flatMap(this.text, (text) =>
+      Effect.try({
+        try: () => text === "" ? null : JSON.parse(text) as Schema.Json,
+        catch: (cause) => this.#unreadable({ cause })
+      }))
+  }
+
+  get urlParamsBody(): Effect.Effect<UrlParams.UrlParams, Failure> {
+    // `URLSearchParams` drops one leading "?", which must not be the body's own
+    return Effect.map(this.text, (text) => UrlParams.fromInput(new URLSearchParams(`?${text}`)))
+  }
+
+  get multipartStream(): Contract["multipartStream"] {
+    return Stream.pipeThroughChannel(
+      Stream.mapError(this.stream, (cause) => Multipart.MultipartError.fromReason("InternalError", cause)),
+      Multipart.makeChannel(this.headers)
+    )
+  }
+
+  get multipart(): Contract["multipart"] {
+    return this.#shared.multipart ??= once(Multipart.toPersisted(this.multipartStream))
+  }
+
+  get upgrade(): Effect.Effect<Socket.Socket, Failure> {
+    return this.upgradeWith({})
+  }
+
+  upgradeWith({ headers }: Parameters<Contract["upgradeWith"]>[0]): Effect.Effect<Socket.Socket, Failure> {
+    const { webSocket } = this.#shared
+    if (webSocket === undefined) return Effect.fail(this.#unreadable({ description: "it asks for no WebSocket" }))
+    if (Object.keys(Headers.fromInput(headers)).length === 0) return webSocket
+    const description = "the response that opens a WebSocket can't have headers of its own"
+    const reason = new HttpServerError.InternalError({ request: this, description })
+    return Effect.fail(new HttpServerError.HttpServerError({ reason }))
+  }
+
+  toJSON(): unknown {
+    // the query may hold secrets
+    const url = this.originalUrl.split("?")[0]
+    return HttpIncomingMessage.inspect(this, { _id: "HttpServerRequest", method: this.method, url })
+  }
+}
+
+export const makeRequest = (
+  incoming: IncomingMessage,
+  body: RequestBody,
+  webSocket?: Effect.Effect<Socket.Socket>
+): Contract => {
+  const { headers, url = "/" } = incoming
+  // a target in absolute form wins over `host` (RFC 9112, 3.2.2)
+  const target = /^https?:\/\//iu.test(url) && URL.canParse(url) ? new URL(url) : undefined
+  const overrides = target === undefined ? {} : {
+    url: target.pathname + target.search,
+    headers: Headers.fromInput({ ...headers, host: target.host } as Headers.Input)
+  }
+  return new NodeRequest(incoming, { body, webSocket }, overrides)
+}
