@@ -1,4 +1,4 @@
-/** Which HTTP requests are accepted, and which of their headers processes get. */
+/** Which headers of HTTP requests processes get, and how requests are refused. */
 import { type HttpServerRequest, HttpServerResponse } from "effect/http"
 
 export type HttpRequest = HttpServerRequest.HttpServerRequest
@@ -17,42 +17,16 @@ export const callerHeaders = (headers: RequestHeaders): Record<string, string> =
     )
   )
 
-const hostOf = (origin: string): string | undefined => URL.canParse(origin) ? new URL(origin).host : undefined
-
-/**
- * Whether a request may come from the page that sent it. Browsers state the page's origin, and whether it is this server's,
- * whatever a proxy does to `host`. Other clients send neither.
- */
-export const isTrusted = (headers: RequestHeaders, origins: ReadonlyArray<string>): boolean => {
-  const { host, origin, "sec-fetch-site": site } = headers
-  if (origin !== undefined && origins.includes(origin)) return true
-  if (site !== undefined) return site === "same-origin" || site === "none"
-  return origin === undefined || hostOf(origin) === host
-}
-
-/** Headers that let a page of a listed origin read the response. */
-export const corsHeaders = ({ origin }: RequestHeaders, origins: ReadonlyArray<string>): Record<string, string> =>
-  origin === undefined || !origins.includes(origin) ? { vary: "origin" } : {
-    vary: "origin",
-    "access-control-allow-origin": origin,
-    "access-control-allow-credentials": "true"
-  }
-
-/** Answers a browser that asks whether a page of another origin may send a request. */
-export const preflight = (headers: RequestHeaders, origins: ReadonlyArray<string>): HttpResponse =>
-  HttpServerResponse.empty({
-    status: 204,
-    headers: {
-      ...corsHeaders(headers, origins),
-      "access-control-allow-methods": "GET, POST",
-      "access-control-allow-headers": headers["access-control-request-headers"] ?? "content-type",
-      "access-control-max-age": "600"
-    }
-  })
-
 /** Whether the body is declared as JSON, which a page of another origin can't do without a preflight request. */
 export const isJson = (headers: RequestHeaders): boolean =>
   (headers["content-type"] ?? "").split(";")[0]!.trim().toLowerCase() === "application/json"
 
+/** Marks a refusal that was made before anything had begun, so that clients can tell it from the status of a proxy. */
+export const NOT_BEGUN = { "sworm-refused": "not-begun" } as const
+
+/** Lets pages of other origins read `NOT_BEGUN`. */
+export const EXPOSED = { "access-control-expose-headers": "sworm-refused" } as const
+
+/** Refuses a request before anything has begun. */
 export const refuse = (status: number, error: string): HttpResponse =>
-  HttpServerResponse.jsonUnsafe({ error }, { status })
+  HttpServerResponse.jsonUnsafe({ error }, { status, headers: NOT_BEGUN })

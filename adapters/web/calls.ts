@@ -12,6 +12,7 @@ import type { AnyView } from "../../src/View.ts"
 import { warn } from "../../src/util/log.ts"
 import { errorsOf, type Exposed, messagesOf, type RemoteResult, streamOf } from "../remote/exposed.ts"
 import { callError, KEY_REUSED_PREFIX } from "../remote/frames.ts"
+import { reportingAdmission } from "./admissions.ts"
 
 /** A call from outside, as `allow` sees it. */
 export interface RemoteCall {
@@ -129,7 +130,8 @@ export const makeHandlers = (
         : framesOf(callee.follow(view, key, { atMost: (decoded.value as { readonly everyMs?: number }).everyMs ?? 0 }))
     })
 
-    return ({ name: given, payload }: NamedPayload, { headers }: { readonly headers: Headers.Headers }) => {
+    return (request: NamedPayload, { headers }: { readonly headers: Headers.Headers }) => {
+      const { name: given, payload } = request
       const name = typeof given === "string" ? given : ""
       const answer = admitted(name, payload, headers)
       if (stream === undefined) {
@@ -145,6 +147,7 @@ export const makeHandlers = (
       return Stream.unwrap(Effect.map(answer, (elements) =>
         (elements as Stream.Stream<unknown, unknown>).pipe(
           Stream.provideService(RpcClient.CurrentHeaders, headers),
+          reportingAdmission(request),
           Stream.map(encode),
           Stream.catchCause((cause) => Stream.fromEffect(concealed(name)(cause))),
           Stream.interruptWhen(left)

@@ -1,19 +1,18 @@
 /** The layer that serves the exposed messages of a sworm over WebSocket and HTTP. */
 import { Deferred, type Duration, Effect, Layer } from "effect"
-import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { type HttpRouter, HttpServerResponse } from "effect/http"
 import { RpcServer } from "effect/rpc"
-import { isRead } from "../../src/process/annotations.ts"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { type Exposed, messagesOf, streamOf } from "../remote/exposed.ts"
 import { unreachable } from "../remote/frames.ts"
-import { corsHeaders, type HttpRequest, type HttpResponse, isJson, isTrusted, preflight, refuse } from "./access.ts"
 import { type Allow, type CalledSworm, makeHandlers, serverGroup } from "./calls.ts"
 import { makeConnections } from "./connections.ts"
+import { makeGuard } from "./guard.ts"
 import { CurrentLeaving } from "./leaving.ts"
 import { makeLookupLimit } from "./lookups.ts"
 import { openApi } from "./openapi.ts"
-import { plainRoutes } from "./plain.ts"
+import { addPlainRoutes } from "./plain.ts"
 import { overHttp, overWebSocket } from "./rpc.ts"
 
 export interface LayerOptions {
@@ -25,8 +24,9 @@ export interface LayerOptions {
    */
   readonly allow: Allow
   /**
-   * Pages of these origins may call: `["https://chat.example"]`. Default: those of this server only. Clients that are no
-   * browsers send no origin, and are judged by `allow`.
+   * Pages of these origins may call: `["https://chat.example", "https://*.chat.example", "http://localhost:*"]`. `"*"` admits
+   * all others too, but without their visitors' cookies. Default: those of this server only. Clients that are no browsers
+   * send no origin, and are judged by `allow`.
    */
   readonly origins?: ReadonlyArray<string> | undefined
   /**
@@ -42,9 +42,6 @@ export interface LayerOptions {
    */
   readonly lookupsPerSecond?: number | undefined
 }
-
-const withRequest = <R>(use: (request: HttpRequest) => Effect.Effect<HttpResponse, never, R>) =>
-  Effect.flatMap(HttpServerRequest.HttpServerRequest, use)
 
 /**
  * Serves the exposed messages of a sworm on the current `HttpRouter`, for `Remote.connect`, and as plain HTTP with an OpenAPI
@@ -74,7 +71,6 @@ export const layer = <Self, Id extends string, P extends Process.Any, Key, Metad
 ): Layer.Layer<never, never, Self | HttpRouter.HttpRouter> =>
   Layer.effectDiscard(Effect.gen(function* () {
     const client = yield* sworm
-    const router = yield* HttpRouter.HttpRouter
     const leaving = yield* CurrentLeaving
     const left = Deferred.makeUnsafe<never, object>()
     yield* leaving?.join(
@@ -99,45 +95,11 @@ export const layer = <Self, Id extends string, P extends Process.Any, Key, Metad
       Effect.forkScoped
     )
 
-    /** Accepts requests of trusted pages, and lets them read the response. */
-    const guarded = <R>(respond: (request: HttpRequest) => Effect.Effect<HttpResponse, never, R>) =>
-      withRequest((request) => {
-        if (!isTrusted(request.headers, origins)) {
-          return Effect.succeed(
-            refuse(403, "pages of this origin may not call: see the option origins of Web.layer")
-          )
-        }
-        const needsJson = request.method === "POST" && !isJson(request.headers)
-        const response = needsJson
-          ? Effect.succeed(refuse(415, "send the content type application/json"))
-          : respond(request)
-        return Effect.map(response, HttpServerResponse.setHeaders(corsHeaders(request.headers, origins)))
-      })
-
+    const add = yield* makeGuard(path, origins)
     const streams = new Set(messages.filter((rpc) => streamOf(rpc) !== undefined).map(({ _tag }) => _tag))
-    yield* router.add("GET", path, guarded((request) => overWebSocket(connections, request, leaving)))
-    yield* router.add("POST", path, guarded((request) => overHttp(connections, request, exposed.maxBytes, streams)))
-    for (const called of [path, `${path}/:name/:message`] as const) {
-      const answer = withRequest((request) => Effect.succeed(preflight(request.headers, origins)))
-      yield* router.add("OPTIONS", called, answer)
-    }
-    const document = openApi(path, exposed)
-    yield* router.add(
-      "GET",
-      `${path}/openapi.json`,
-      guarded(() => Effect.succeed(HttpServerResponse.jsonUnsafe(document)))
-    )
-    for (const rpc of messages) {
-      const routes = plainRoutes(connections, rpc, {
-        isRead: isRead(rpc),
-        isStream: streams.has(rpc._tag),
-        isView: exposed.views.some(({ name }) => name === rpc._tag),
-        maxBytes: exposed.maxBytes
-      })
-      for (const { method, respond } of routes) {
-        const respondTo = (request: HttpRequest) =>
-          Effect.flatMap(HttpRouter.params, ({ name = "" }) => respond(request, name))
-        yield* router.add(method, `${path}/:name/${rpc._tag}`, guarded(respondTo))
-      }
-    }
+    yield* add("GET", path, (request) => overWebSocket(connections, request, leaving, exposed.maxBytes))
+    yield* add("POST", path, (request) => overHttp(connections, request, exposed.maxBytes, streams))
+    const document = HttpServerResponse.jsonUnsafe(openApi(path, exposed))
+    yield* add("GET", `${path}/openapi.json`, () => Effect.succeed(document))
+    yield* addPlainRoutes(add, path, connections, exposed)
   }))

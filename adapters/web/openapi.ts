@@ -1,4 +1,4 @@
-/** The OpenAPI document of the exposed messages. */
+/** The OpenAPI document of the routes in `plain.ts`. */
 import { Schema } from "effect"
 import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 import type { Rpc } from "effect/rpc"
@@ -8,40 +8,105 @@ import { CallError } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
 import { NotAllowed } from "../remote/errors.ts"
 import { declaredErrorsOf, type Exposed, messagesOf, streamOf } from "../remote/exposed.ts"
-import { CONFLICT, DECLARED, NOT_ALLOWED, statuses } from "./plain.ts"
+import { hasGet, isVoid } from "./plain.ts"
+import { fitsQuery } from "./queries.ts"
+import { CONFLICT, DECLARED, NOT_ALLOWED, statuses } from "./statuses.ts"
 
 const params = { name: Schema.String }
-const callErrors = [...new Set(Object.values(statuses))].map((status) => CallError.pipe(HttpApiSchema.status(status)))
 
-const endpointOf = (path: string, rpc: Rpc.AnyWithProps, view: AnyView | undefined): HttpApiEndpoint.Constraint => {
-  const address = `${path}/:name/${rpc._tag}` as `/${string}`
+const withStatus = (schema: Schema.Top, ...all: ReadonlyArray<number>): ReadonlyArray<Schema.Top> =>
+  [...new Set(all)].map((status) => schema.pipe(HttpApiSchema.status(status)))
+
+/** The body of `refuse`. */
+const RequestRefused = Schema.Struct({ error: Schema.String }).annotate({ identifier: "RequestRefused" })
+
+/** The body of a message without a payload. Generated clients send the content type only with a body. */
+const NoPayload = Schema.Record(Schema.String, Schema.Json).annotate({
+  identifier: "NoPayload",
+  description:
+    "Send {}. The content type application/json is required, since pages of other sites can't send it unasked."
+})
+
+const errorsOf = (method: "GET" | "POST", rpc: Rpc.AnyWithProps): ReadonlyArray<Schema.Top> => [
+  ...declaredErrorsOf(rpc).flatMap((schema) => schema.ast._tag === "Never" ? [] : withStatus(schema, DECLARED)),
+  ...withStatus(NotAllowed, NOT_ALLOWED),
+  ...withStatus(CallError, ...Object.values(statuses), ...isKeyed(rpc) && needsSamePayload(rpc) ? [CONFLICT] : []),
+  ...withStatus(RequestRefused, 400, NOT_ALLOWED, ...method === "POST" ? [413, 415] : [])
+]
+
+interface StreamOperation {
+  readonly responses: Record<number, { readonly content: Record<string, { readonly schema: EventSchema }> }>
+}
+
+interface EventSchema {
+  readonly properties: { readonly data: object }
+}
+
+const eventSchema = (kind: string | undefined, data: object): object => ({
+  type: "object",
+  properties: { id: { type: "string" }, event: { type: "string", enum: [kind ?? "message"] }, data },
+  required: kind === undefined ? ["data"] : ["event", "data"]
+})
+
+/** Describes the events of `events.ts`, in place of those that effect's own servers send. */
+const withLastEvents = (operation: object): object => {
+  const { responses } = operation as StreamOperation
+  const { data } = responses[200]!.content["text/event-stream"]!.schema.properties
+  const json = { type: "string", contentMediaType: "application/json" }
+  const schema = { oneOf: [eventSchema(undefined, data), eventSchema("end", json), eventSchema("failure", json)] }
+  const description = "An event for each element, and at last the event end, or failure with the error"
+  return {
+    ...operation,
+    responses: {
+      ...responses,
+      200: { description, content: { "text/event-stream": { schema } } },
+      204: { description: "The header Last-Event-ID says that the stream is finished" }
+    }
+  }
+}
+
+/** The methods of a message, its usual one first. `GET` is left out if a query can't hold the payload. */
+const methodsOf = (rpc: Rpc.AnyWithProps): ReadonlyArray<"GET" | "POST"> => {
+  if (!hasGet(rpc) || !isVoid(rpc.payloadSchema) && !fitsQuery(rpc.payloadSchema)) return ["POST"]
+  return streamOf(rpc) === undefined ? ["POST", "GET"] : ["GET", "POST"]
+}
+
+const endpointsOf = (
+  path: string,
+  rpc: Rpc.AnyWithProps,
+  view: AnyView | undefined
+): ReadonlyArray<HttpApiEndpoint.Constraint> => {
+  const { _tag: tag, payloadSchema, successSchema } = rpc
+  const address = `${path}/:name/${tag}` as `/${string}`
   const stream = streamOf(rpc)
-  const declared = declaredErrorsOf(rpc).filter((schema) => schema !== (Schema.Never as Schema.Top))
-  const error = [
-    ...declared.map((schema) => schema.pipe(HttpApiSchema.status(DECLARED))),
-    NotAllowed.pipe(HttpApiSchema.status(NOT_ALLOWED)),
-    ...isKeyed(rpc) && needsSamePayload(rpc) ? [CallError.pipe(HttpApiSchema.status(CONFLICT))] : [],
-    ...callErrors
-  ]
-  const options = { params, error } as const
-  const hasPayload = rpc.payloadSchema !== (Schema.Void as Schema.Top)
-  return stream === undefined
-    ? HttpApiEndpoint.post(rpc._tag, address, {
-      ...options,
-      ...hasPayload ? { payload: rpc.payloadSchema } : {},
-      success: rpc.successSchema
-    } as never) as never
-    : HttpApiEndpoint.get(rpc._tag, address, {
-      ...options,
-      ...hasPayload ? { query: rpc.payloadSchema } : {},
-      success: HttpApiSchema.StreamSse({ data: (view?.schema ?? stream.success) as never })
-    } as never) as never
+  const reply = isVoid(successSchema) ? HttpApiSchema.NoContent : successSchema
+  const success = stream === undefined
+    ? reply
+    : HttpApiSchema.StreamSse({ data: (view?.schema ?? stream.success) as never })
+  return methodsOf(rpc).map((method, at) => {
+    const id = at === 0 ? tag : `${tag}.${method.toLowerCase()}`
+    const input = method === "POST"
+      ? { payload: isVoid(payloadSchema) ? NoPayload : payloadSchema }
+      : isVoid(payloadSchema)
+      ? {}
+      : { query: payloadSchema }
+    const options = { params, ...input, success, error: errorsOf(method, rpc) } as never
+    const endpoint = method === "GET"
+      ? HttpApiEndpoint.get(id, address, options)
+      : HttpApiEndpoint.post(id, address, options)
+    return stream === undefined ? endpoint : endpoint.annotate(OpenApi.Transform, withLastEvents)
+  })
+}
+
+/** The operations of one process type below a path. */
+const groupOf = (path: string, exposed: Exposed<Process.Any, string>): unknown => {
+  const endpoints = messagesOf(exposed).flatMap((rpc) =>
+    endpointsOf(path, rpc, exposed.views.find(({ name }) => name === rpc._tag))
+  )
+  return HttpApiGroup.make(exposed.type.name).add(...endpoints as unknown as [never])
 }
 
 export const openApi = (path: string, exposed: Exposed<Process.Any, string>): unknown => {
-  const endpoints = messagesOf(exposed).map((rpc) =>
-    endpointOf(path, rpc, exposed.views.find(({ name }) => name === rpc._tag))
-  )
-  const group = HttpApiGroup.make(exposed.type.name).add(...endpoints as unknown as [never])
-  return OpenApi.fromApi(HttpApi.make(exposed.type.name).annotate(OpenApi.Title, exposed.type.name).add(group as never))
+  const { name } = exposed.type
+  return OpenApi.fromApi(HttpApi.make(name).annotate(OpenApi.Title, name).add(groupOf(path, exposed) as never))
 }

@@ -8,6 +8,8 @@ import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./ac
 import type { Connections } from "./connections.ts"
 import { respond, respondAll } from "./exchange.ts"
 import type { Leaving } from "./leaving.ts"
+import { sizeRefusal } from "./messageSize.ts"
+import { NeededMessageBytes } from "./sockets.ts"
 
 const parse = (text: string): unknown => {
   try {
@@ -38,7 +40,8 @@ const serveSocket = (
   connections: Connections,
   socket: Socket.Socket,
   headers: Readonly<Record<string, string>>,
-  leaving: Leaving | undefined
+  leaving: Leaving | undefined,
+  maxBytes: number
 ): Effect.Effect<void, Socket.SocketError, Scope.Scope> =>
   Effect.gen(function* () {
     const writer = yield* socket.writer
@@ -54,7 +57,8 @@ const serveSocket = (
         const message = typeof frame === "string" ? parse(frame) : undefined
         const tooDeep = nestingOf(message)
         if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
-        const isValid = yield* connection.receive(message)
+        const tooLarge = sizeRefusal(frame, message, maxBytes)
+        const isValid = yield* tooLarge === undefined ? connection.receive(message) : Effect.as(send(tooLarge), true)
         if (!isValid) return yield* close(1007, "not a message of Remote.connect")
       }
     }
@@ -64,16 +68,17 @@ const serveSocket = (
 export const overWebSocket = (
   connections: Connections,
   request: HttpRequest,
-  leaving: Leaving | undefined
+  leaving: Leaving | undefined,
+  maxBytes: number
 ): Effect.Effect<HttpResponse, never, Scope.Scope> =>
-  Effect.matchEffect(request.upgrade, {
+  Effect.matchEffect(Effect.provideService(request.upgrade, NeededMessageBytes, maxBytes), {
     onFailure: () =>
       Effect.succeed(
         refuse(426, "open a WebSocket here, or POST. If you did: this server can't, but Web.layerServer can")
       ),
     onSuccess: (socket) =>
       Effect.as(
-        Effect.ignore(serveSocket(connections, socket, callerHeaders(request.headers), leaving)),
+        Effect.ignore(serveSocket(connections, socket, callerHeaders(request.headers), leaving, maxBytes)),
         HttpServerResponse.empty()
       )
   })

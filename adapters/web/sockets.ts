@@ -1,76 +1,121 @@
 /** WebSockets of the web server, as sockets of effect. */
-import { Effect } from "effect"
+import { Cause, Context, Effect, Exit, Scope } from "effect"
 import { Socket } from "effect/socket"
-import type { IncomingMessage } from "node:http"
-import type { Duplex } from "node:stream"
+import type { Socket as NetSocket } from "node:net"
 import { type WebSocket, WebSocketServer } from "ws"
+import type { UpgradeRequest, WebSocketAcceptor } from "../server/upgrades.ts"
 
-/** A client must answer a ping within this time. */
+/** A client must answer a ping, or send something else, within this time. */
 const HEARTBEAT_MS = 30_000
 
-export interface UpgradedSockets {
-  readonly upgrade: (
-    incoming: IncomingMessage,
-    stream: Duplex,
-    head: Uint8Array
-  ) => Effect.Effect<Socket.Socket>
-  /** Ends all connections at once. */
-  readonly cut: () => void
-}
+const MAX_MESSAGE_BYTES = 1024 * 1024
 
-/** Ends a connection whose client has gone, or never reads. */
-const watch = (socket: WebSocket): void => {
+/** The size of the messages that a route takes. It raises the server's default limit for the route's WebSockets. */
+export const NeededMessageBytes: Context.Reference<number> = Context.Reference<number>(
+  "sworm/web/NeededMessageBytes",
+  { defaultValue: () => 0 }
+)
+
+/**
+ * Ends a connection whose client has gone, or never reads. On a slow link a ping waits behind a large message, and so
+ * does its pong, so any byte of the client counts.
+ */
+const watch = (socket: WebSocket, stream: NetSocket): void => {
   let isAlive = true
-  socket.on("pong", () => isAlive = true)
+  let bytesRead = stream.bytesRead
+  // Bun doesn't count the bytes of an upgraded connection
+  for (const event of ["pong", "message"]) socket.on(event, () => isAlive = true)
   const timer = setInterval(() => {
-    if (!isAlive) return socket.terminate()
+    // the pong is not read while the app is behind with the messages before it
+    const isHeldUp = socket.isPaused && socket.bufferedAmount === 0
+    if (!isAlive && !isHeldUp && stream.bytesRead === bytesRead) return socket.terminate()
     isAlive = false
+    bytesRead = stream.bytesRead
     socket.ping()
   }, HEARTBEAT_MS)
   socket.once("close", () => clearInterval(timer))
   socket.on("error", () => {})
 }
 
-/** A socket whose writes return once the data has left, so that a client that never reads holds up only itself. */
-const toSocket = (socket: WebSocket): Effect.Effect<Socket.Socket> => {
-  const write = (data: string | Uint8Array | Socket.CloseEvent): Effect.Effect<void, Socket.SocketError> =>
-    Effect.callback((resume) => {
-      if (Socket.isCloseEvent(data)) {
-        socket.close(data.code, data.reason)
-        return resume(Effect.void)
-      }
-      socket.send(
-        data,
-        (cause) =>
-          resume(
-            cause == null
-              ? Effect.void
-              : Effect.fail(new Socket.SocketError({ reason: new Socket.SocketWriteError({ cause }) }))
-          )
-      )
+const handshake = (
+  server: WebSocketServer,
+  { head, incoming, onOpen, stream }: UpgradeRequest
+): Effect.Effect<WebSocket, Socket.SocketError> =>
+  Effect.callback((resume) => {
+    const fail = (): void => {
+      const cause = new Error("The connection has closed before the upgrade")
+      resume(Effect.fail(new Socket.SocketError({ reason: new Socket.SocketOpenError({ kind: "Unknown", cause }) })))
+    }
+    if (stream.destroyed) return fail()
+    // `ws` answers a request that is no valid upgrade itself
+    stream.once("close", fail)
+    server.handleUpgrade(incoming, stream, head as Buffer, (socket) => {
+      stream.off("close", fail)
+      onOpen()
+      watch(socket, stream as NetSocket)
+      resume(Effect.succeed(socket))
     })
-  const writer = Effect.succeed({ write, writeAll: Effect.forEach as never })
-  const acquire = Effect.acquireRelease(
-    Effect.succeed(socket as unknown as Socket.WebSocketLike),
-    () => Effect.sync(() => socket.close(1001))
-  )
-  return Effect.map(Socket.fromWebSocket(acquire), ({ reader }) => Socket.make({ reader, writer }))
-}
+  })
 
-export const makeSockets = (maxMessageBytes: number): UpgradedSockets => {
-  const server = new WebSocketServer({ noServer: true, maxPayload: maxMessageBytes, perMessageDeflate: false })
+/** Returns once the data has left, so that a client that never reads holds up only itself. */
+const send = (
+  socket: WebSocket,
+  data: string | Uint8Array | Socket.CloseEvent
+): Effect.Effect<void, Socket.SocketError> =>
+  Effect.callback((resume) => {
+    const done = (cause?: unknown): void =>
+      resume(
+        cause == null
+          ? Effect.void
+          : Effect.fail(new Socket.SocketError({ reason: new Socket.SocketWriteError({ cause }) }))
+      )
+    try {
+      if (!Socket.isCloseEvent(data)) return socket.send(data, done)
+      socket.close(data.code, data.reason)
+      done()
+    } catch (cause) {
+      done(cause)
+    }
+  })
+
+const GOING_AWAY = 1001
+
+const closeCode = (exit: Exit.Exit<unknown, unknown>): number =>
+  Exit.isSuccess(exit) ? 1000 : Cause.hasInterruptsOnly(exit.cause) ? GOING_AWAY : 1011
+
+/** A socket that opens with its reader or its first write, and closes with its reader or its request. */
+const toSocket = Effect.fnUntraced(function* (server: WebSocketServer, request: UpgradeRequest) {
+  let opened: WebSocket
+  const acquire = Effect.acquireRelease(
+    Effect.map(handshake(server, request), (socket) => (opened = socket) as unknown as Socket.WebSocketLike),
+    (socket, exit) => Effect.sync(() => socket.close(closeCode(exit)))
+  )
+  const scope = yield* Scope.fork(request.scope)
+  const open = yield* Effect.cached(Scope.provide((yield* Socket.fromWebSocket(acquire)).reader, scope))
+  const write: Socket.Writer["write"] = (data) => Effect.flatMap(open, () => send(opened, data))
+  return Socket.make({
+    reader: Effect.andThen(Effect.addFinalizer((exit) => Scope.close(scope, exit)), open),
+    writer: Effect.succeed({ write, writeAll: (chunks) => Effect.forEach(chunks, write, { discard: true }) })
+  })
+})
+
+export const makeSockets = (maxMessageBytes: number | undefined): WebSocketAcceptor => {
+  /** The servers of `ws` by their limit of a message, which can't be set for one connection. */
+  const servers = new Map<number, WebSocketServer>()
+  const serverFor = (maxPayload: number): WebSocketServer => {
+    const server = servers.get(maxPayload) ??
+      new WebSocketServer({ noServer: true, maxPayload, perMessageDeflate: false })
+    servers.set(maxPayload, server)
+    return server
+  }
   return {
-    cut: () => {
-      for (const socket of server.clients) socket.terminate()
-    },
-    upgrade: (incoming, stream, head) =>
-      Effect.callback((resume) => {
-        // `ws` answers a request that is no valid upgrade itself
-        stream.once("close", () => resume(Effect.interrupt))
-        server.handleUpgrade(incoming, stream, head as Buffer, (socket) => {
-          watch(socket)
-          resume(toSocket(socket))
-        })
-      })
+    accept: (request) =>
+      Effect.flatMap(
+        NeededMessageBytes,
+        (needed) => toSocket(serverFor(maxMessageBytes ?? Math.max(MAX_MESSAGE_BYTES, needed)), request)
+      ),
+    closeAll: () => {
+      for (const { clients } of servers.values()) for (const socket of clients) socket.close(GOING_AWAY)
+    }
   }
 }

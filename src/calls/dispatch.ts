@@ -19,7 +19,7 @@ import { currentHeaders } from "./headers.ts"
 import { FollowedViews } from "../following/followedViews.ts"
 import type { Locator } from "./locator.ts"
 import { isDone } from "../util/done.ts"
-import { type CallObserver, makeObserving, TracesLocalCalls } from "./observing.ts"
+import { type CallObserver, makeObserving, OnStreamAdmitted, TracesLocalCalls } from "./observing.ts"
 import { ensured } from "./ensured.ts"
 import type { Message } from "../Hosted.ts"
 import { begun, immediate } from "../util/immediate.ts"
@@ -224,7 +224,10 @@ export const make: (
       ensure: (callee, message, input) => immediate(beginEnsured, callee, message, input),
       cast,
       stream: (callee, message, input) =>
-        Stream.unwrap(call(callee, message, input) as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>),
+        Stream.unwrap(Effect.tap(
+          call(callee, message, input) as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>,
+          Effect.map(OnStreamAdmitted, (onAdmitted) => onAdmitted?.())
+        )),
       follow: (callee, view, everyMs) => views.follow(callee, view, everyMs),
       observe: observing.set,
       adopt: (process, forwarded) => delivery.adopt(process, forwarded),

@@ -9,6 +9,11 @@ export const TracesLocalCalls: Context.Reference<boolean> = Context.Reference("s
   defaultValue: () => false
 })
 
+/** Is called when a process has admitted a stream that this fiber reads, which may be long before its first element. */
+export const OnStreamAdmitted: Context.Reference<(() => void) | undefined> = Context.Reference<
+  (() => void) | undefined
+>("sworm/OnStreamAdmitted", { defaultValue: () => undefined })
+
 /** Totals of one kind of message. */
 export interface CallCounts {
   answered: number

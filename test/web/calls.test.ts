@@ -204,7 +204,10 @@ describe("plain HTTP", () => {
       assert.strictEqual(response.headers.get("content-type"), "text/event-stream")
       const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
       const read = Effect.promise(() => reader.read())
-      assert.strictEqual((yield* read).value, 'data: "hello\\n\\nyou"\n\n')
+      // a comment sends the head
+      let text = ""
+      while (!text.includes("data")) text += (yield* read).value
+      assert.strictEqual(text.replace(/^:\n\n/, ""), 'data: "hello\\n\\nyou"\n\n')
       const rest = yield* Effect.forkChild(read)
       yield* leave
       assert.include((yield* Fiber.join(rest)).value, 'event: failure\ndata: {"_tag":"Unreachable"')

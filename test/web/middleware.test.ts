@@ -43,7 +43,7 @@ describe("a login check in the server's middleware", () => {
       const text = yield* refused(port)
       assert.match(text, /^HTTP\/1.1 401 Unauthorized\r\n/)
       assert.include(text, "\r\nwww-authenticate: Bearer\r\n")
-      assert.match(text, /\r\ncontent-length: 12\r\nconnection: close\r\n\r\nlog in first$/)
+      assert.match(text, /\r\ncontent-length: 12\r\nconnection: close\r\n(?:date: .*\r\n)?\r\nlog in first$/i)
     }))
 
   it.live("lets a WebSocket with the login in, and no call without it", () =>

@@ -1,0 +1,23 @@
+/** `maxBytes` for messages over a WebSocket. The client checks it too, but may have another limit, or be another program. */
+import { Buffer } from "node:buffer"
+import { callError, failure, type FromServer } from "../remote/frames.ts"
+
+interface ParsedRequest {
+  readonly _tag?: unknown
+  readonly id?: unknown
+  readonly payload?: { readonly name?: unknown } | null
+}
+
+/**
+ * Returns the response to a request that is too large. Its connection goes on, since a close would leave the outcome of the
+ * client's other calls unknown. `message` is the parsed frame.
+ */
+export const sizeRefusal = (frame: string | Uint8Array, message: unknown, maxBytes: number): FromServer | undefined => {
+  if (frame.length * 3 <= maxBytes) return undefined
+  const bytes = Buffer.byteLength(frame)
+  const { _tag, id, payload } = Object(message) as ParsedRequest
+  if (bytes <= maxBytes || _tag !== "Request" || typeof id !== "string" && typeof id !== "number") return undefined
+  const name = typeof payload?.name === "string" ? payload.name : ""
+  const detail = `the message has ${bytes} bytes, and the server's maxBytes allows ${maxBytes}`
+  return failure(id, callError(name, "Encoding", detail))
+}

@@ -1,0 +1,54 @@
+/** The HTTP status of each error of a call. */
+import { HttpServerResponse } from "effect/http"
+import type { CallFailure } from "../../src/SwormError.ts"
+import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
+import { type HttpResponse, NOT_BEGUN } from "./access.ts"
+
+/** HTTP status of each `CallError`. */
+export const statuses: Readonly<Record<CallFailure, number>> = {
+  Encoding: 400,
+  NotRegistered: 404,
+  UnknownMessage: 404,
+  Crashed: 500,
+  Reentrant: 500,
+  OutcomeUnknown: 502,
+  MailboxFull: 503,
+  Stopped: 503,
+  Timeout: 504
+}
+export const NOT_ALLOWED = 403
+/** Status of a key that comes again with another payload. */
+export const CONFLICT = 409
+/** Status of errors that the message declares. */
+export const DECLARED = 422
+
+export interface EncodedError {
+  readonly _tag?: string
+  readonly reason?: CallFailure
+  readonly detail?: string
+}
+
+const statusOf = (error: EncodedError): number => {
+  if (error._tag === "CallError" && error.reason !== undefined) {
+    return isKeyReused(error) ? CONFLICT : statuses[error.reason]
+  }
+  return error._tag === "NotAllowed" ? NOT_ALLOWED : DECLARED
+}
+
+/** Statuses of calls that no handler has seen. `Encoding` is not among them: it may be the reply's. */
+const BEFORE_HANDLER: ReadonlySet<number> = new Set([NOT_ALLOWED, 404, CONFLICT, 503])
+
+/** The encoded error of a final response; `undefined` if it has succeeded. */
+export const errorOf = (response: FromServer): EncodedError | undefined => {
+  if (response._tag !== "Exit" || response.exit._tag === "Success") return undefined
+  const failed = response.exit.cause.find((reason) => reason._tag === "Fail")
+  return failed?.error ?? callError("", "Crashed")
+}
+
+export const errorResponse = (error: EncodedError): HttpResponse => {
+  const status = statusOf(error)
+  return HttpServerResponse.jsonUnsafe(error, { status, headers: BEFORE_HANDLER.has(status) ? NOT_BEGUN : {} })
+}
+
+/** Whether an error has cut a stream on its way, so that it is not finished. */
+export const isTransient = (error: EncodedError): boolean => error._tag === "Unreachable" || statusOf(error) >= 502
