@@ -80,8 +80,9 @@ const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   etcd: ["http"],
   postgres: ["sql"],
   discovery: ["websocket", "etcd", "http"],
-  observe: ["websocket", "http"],
-  web: ["remote", "websocket"],
+  server: ["websocket"],
+  observe: ["server", "websocket", "http"],
+  web: ["remote", "server", "websocket"],
   react: ["remote"],
   preact: ["remote"],
   cli: ["observe", "http", "postgres", "sql"]

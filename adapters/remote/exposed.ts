@@ -167,6 +167,9 @@ export const messagesOf = ({ create, list, tags, type, views }: AnyExposed): Rea
     ...list ? [listMessage(list)] : []
   ] as ReadonlyArray<Rpc.Any> as ReadonlyArray<Rpc.AnyWithProps>
 
+/** Whether one of `messagesOf` is the one that lists names, and so goes to no process. */
+export const isList = ({ list }: AnyExposed, { _tag }: Rpc.Any): boolean => _tag === LIST && list !== false
+
 /** Returns the schema of a message's elements, if it is answered by a stream. */
 export const streamOf = ({ successSchema }: Rpc.AnyWithProps): RpcSchema.Stream<Schema.Top, Schema.Top> | undefined =>
   RpcSchema.isStreamSchema(successSchema) ? successSchema : undefined

@@ -13,13 +13,15 @@ import { warn } from "../../src/util/log.ts"
 import {
   type AnyExposed,
   errorsOf,
+  isList,
   type ListQuery,
   messagesOf,
   type RemoteResult,
   streamOf
 } from "../remote/exposed.ts"
-import { callError, CREATE, KEY_REUSED_PREFIX, LIST } from "../remote/frames.ts"
+import { callError, CREATE, KEY_REUSED_PREFIX } from "../remote/frames.ts"
 import type { CallTurn, CallTurns } from "../remote/turns.ts"
+import { reportingAdmission } from "./admissions.ts"
 import { type Allow, isAllowed, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
 import { type Create, createProcess, type CreatingSworm } from "./creating.ts"
 import { type ListFilter, type ListingSworm, listNames } from "./listing.ts"
@@ -95,7 +97,7 @@ export const makeHandlers = (
     const stream = streamOf(rpc)
     const view = exposed.views.find(({ name }) => name === tag)
     const isCreate = tag === CREATE && exposed.create !== false
-    const isList = tag === LIST && exposed.list !== false
+    const isListing = isList(exposed, rpc)
     const payloads = codecOf(rpc.payloadSchema, `payload of "${tag}": `)
     const successes = codecOf(stream?.success ?? rpc.successSchema, `reply to "${tag}": `)
     const errors = codecOf(errorsOf(rpc), `error of "${tag}": `)
@@ -148,7 +150,7 @@ export const makeHandlers = (
       if (decoded._tag === "Failure") {
         return yield* Effect.fail(callError(name, "Encoding", String(Cause.squash(decoded.cause))))
       }
-      if (isList) return yield* Effect.as(mayLookUp(name), listed(call, decoded.value as ListQuery))
+      if (isListing) return yield* Effect.as(mayLookUp(name), listed(call, decoded.value as ListQuery))
       const key = yield* Effect.mapError(
         callee.keyOf({ name }),
         () => isCreate ? callError(name, "Encoding", "the name is not a key of its sworm") : notRegistered(name)
@@ -170,7 +172,7 @@ export const makeHandlers = (
 
     return (request, { client, headers }) => {
       const { payload } = request
-      const given = isList ? (Object(payload) as ListQuery).prefix : request.name
+      const given = isListing ? (Object(payload) as ListQuery).prefix : request.name
       const name = typeof given === "string" ? given : ""
       const call = { name, tag, headers }
       const line = `${client.id} ${name}`
@@ -190,6 +192,7 @@ export const makeHandlers = (
         const elements = (yield* admitted(call, payload, turn)) as Stream.Stream<unknown, unknown>
         return Stream.suspend(() => (turn.end(), elements)).pipe(
           Stream.provideService(RpcClient.CurrentHeaders, headers),
+          reportingAdmission(request),
           Stream.map(encode),
           Stream.catchCause((cause) => Stream.fromEffect(concealed(name)(cause))),
           Stream.interruptWhen(Effect.raceFirst(left, withdrawal(allow, call, recheckEvery)))

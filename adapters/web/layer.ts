@@ -1,16 +1,15 @@
 /** The layer that serves the exposed messages of a sworm over WebSocket and HTTP. */
 import { Effect, Layer } from "effect"
-import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { isRead } from "../../src/process/annotations.ts"
+import { type HttpRouter, HttpServerResponse } from "effect/http"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
-import { type Creatable, type Exposed, messagesOf } from "../remote/exposed.ts"
-import { corsHeaders, type HttpRequest, type HttpResponse, isJson, isTrusted, preflight, refuse } from "./access.ts"
+import type { Creatable, Exposed } from "../remote/exposed.ts"
+import { makeGuard } from "./guard.ts"
 import { CurrentLeaving } from "./leaving.ts"
 import { openApi } from "./openapi.ts"
-import { plainRoutes } from "./plain.ts"
+import { addPlainRoutes } from "./plain.ts"
 import { overHttp, overWebSocket } from "./rpc.ts"
 import { type NameOptionsOf, serveCalls, type Served, served, type ServedOptions } from "./served.ts"
 
@@ -19,8 +18,9 @@ export interface PathOptions {
   /** Where clients connect: `/rooms`. */
   readonly path: `/${string}`
   /**
-   * Pages of these origins may call: `["https://chat.example"]`. Default: those of this server only. Clients that are no
-   * browsers send no origin, and are judged by `allow`.
+   * Pages of these origins may call: `["https://chat.example", "https://*.chat.example", "http://localhost:*"]`. `"*"` admits
+   * all others too, but without their visitors' cookies. Default: those of this server only. Clients that are no browsers
+   * send no origin, and are judged by `allow`.
    */
   readonly origins?: ReadonlyArray<string> | undefined
   /**
@@ -36,9 +36,6 @@ export interface PathOptions {
 }
 
 export interface LayerOptions extends PathOptions, ServedOptions {}
-
-const withRequest = <R>(use: (request: HttpRequest) => Effect.Effect<HttpResponse, never, R>) =>
-  Effect.flatMap(HttpServerRequest.HttpServerRequest, use)
 
 /**
  * Serves the exposed messages of a sworm on the current `HttpRouter`, for `Remote.connect`, and as plain HTTP with an OpenAPI
@@ -118,50 +115,17 @@ const routes = <Self>(
   { origins = [], path, ...options }: PathOptions
 ): Layer.Layer<never, never, Self | HttpRouter.HttpRouter> =>
   Layer.effectDiscard(Effect.gen(function* () {
-    const router = yield* HttpRouter.HttpRouter
     const leaving = yield* CurrentLeaving
     const calls = yield* serveCalls(types, isShared, options)
-    const { connections, streams } = calls
-    const { exposed } = types[0]!
 
-    /** Accepts requests of trusted pages, and lets them read the response. */
-    const guarded = <R>(respond: (request: HttpRequest) => Effect.Effect<HttpResponse, never, R>) =>
-      withRequest((request) => {
-        if (!isTrusted(request.headers, origins)) {
-          return Effect.succeed(
-            refuse(403, "pages of this origin may not call: see the option origins of Web.layer")
-          )
-        }
-        const needsJson = request.method === "POST" && !isJson(request.headers)
-        const response = needsJson
-          ? Effect.succeed(refuse(415, "send the content type application/json"))
-          : respond(request)
-        return Effect.map(response, HttpServerResponse.setHeaders(corsHeaders(request.headers, origins)))
-      })
-
-    yield* router.add("GET", path, guarded((request) => overWebSocket(connections, request, leaving)))
-    yield* router.add("POST", path, guarded((request) => overHttp(connections, request, calls.maxBytes, streams)))
-    for (const called of [path, `${path}/:name/:message`] as const) {
-      const answer = withRequest((request) => Effect.succeed(preflight(request.headers, origins)))
-      yield* router.add("OPTIONS", called, answer)
-    }
-    const document = openApi(path, exposed)
-    yield* router.add(
-      "GET",
-      `${path}/openapi.json`,
-      guarded(() => Effect.succeed(HttpServerResponse.jsonUnsafe(document)))
-    )
-    for (const rpc of messagesOf(exposed)) {
-      const routes = plainRoutes(connections, rpc, {
-        isRead: isRead(rpc),
-        isStream: streams.has(rpc._tag),
-        isView: exposed.views.some(({ name }) => name === rpc._tag),
-        maxBytes: exposed.maxBytes
-      })
-      for (const { method, respond } of routes) {
-        const respondTo = (request: HttpRequest) =>
-          Effect.flatMap(HttpRouter.params, ({ name = "" }) => respond(request, name))
-        yield* router.add(method, `${path}/:name/${rpc._tag}`, guarded(respondTo))
-      }
-    }
+    const add = yield* makeGuard(path, origins)
+    yield* add("GET", path, (request) => overWebSocket(calls, request, leaving))
+    yield* add("POST", path, (request) => overHttp(calls, request))
+    const below = types.map(({ exposed }) => {
+      const own: `/${string}` = isShared ? `${path}/${exposed.type.name}` : path
+      return [own, exposed] as const
+    })
+    const document = HttpServerResponse.jsonUnsafe(openApi(below))
+    yield* add("GET", `${path}/openapi.json`, () => Effect.succeed(document))
+    for (const [own, exposed] of below) yield* addPlainRoutes(add, own, calls.connections, exposed)
   }))

@@ -5,10 +5,12 @@ import { Socket } from "effect/socket"
 import { type FromServer, HEARTBEAT, HEARTBEAT_MS, RESTARTING } from "../remote/frames.ts"
 import { nestingOf } from "../../src/protocol/nesting.ts"
 import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
-import type { Connections } from "./connections.ts"
 import { respond, respondAll } from "./exchange.ts"
 import { asksForHeartbeats, makePacedWriter, withHeartbeats } from "./heartbeats.ts"
 import type { Leaving } from "./leaving.ts"
+import { sizeRefusal } from "./messageSize.ts"
+import type { ServedCalls } from "./served.ts"
+import { NeededMessageBytes } from "./sockets.ts"
 
 const parse = (text: string): unknown => {
   try {
@@ -36,7 +38,7 @@ const MAX_UNREAD = 16
 
 /** Serves a client until its connection ends. */
 const serveSocket = (
-  connections: Connections,
+  { connections, maxBytesOf }: ServedCalls,
   socket: Socket.Socket,
   headers: Readonly<Record<string, string>>,
   leaving: Leaving | undefined
@@ -56,7 +58,8 @@ const serveSocket = (
         const message = typeof frame === "string" ? parse(frame) : undefined
         const tooDeep = nestingOf(message)
         if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
-        const isValid = yield* connection.receive(message)
+        const tooLarge = sizeRefusal(frame, message, maxBytesOf(message))
+        const isValid = yield* tooLarge === undefined ? connection.receive(message) : Effect.as(send(tooLarge), true)
         if (!isValid) return yield* close(1007, "not a message of Remote.connect")
         yield* paced.notice(message)
       }
@@ -65,18 +68,18 @@ const serveSocket = (
 
 /** `GET` with an upgrade. */
 export const overWebSocket = (
-  connections: Connections,
+  calls: ServedCalls,
   request: HttpRequest,
   leaving: Leaving | undefined
 ): Effect.Effect<HttpResponse, never, Scope.Scope> =>
-  Effect.matchEffect(request.upgrade, {
+  Effect.matchEffect(Effect.provideService(request.upgrade, NeededMessageBytes, calls.maxBytes), {
     onFailure: () =>
       Effect.succeed(
         refuse(426, "open a WebSocket here, or POST. If you did: this server can't, but Web.layerServer can")
       ),
     onSuccess: (socket) =>
       Effect.as(
-        Effect.ignore(serveSocket(connections, socket, callerHeaders(request.headers), leaving)),
+        Effect.ignore(serveSocket(calls, socket, callerHeaders(request.headers), leaving)),
         HttpServerResponse.empty()
       )
   })
@@ -87,13 +90,16 @@ const line = (response: FromServer): string => `${JSON.stringify(response)}\n`
 
 /** `POST` with one message. The responses are lines of JSON. */
 export const overHttp = (
-  connections: Connections,
-  request: HttpRequest,
-  maxBytes: number,
-  streams: ReadonlySet<string>
+  { connections, maxBytes, maxBytesOf, streams }: ServedCalls,
+  request: HttpRequest
 ): Effect.Effect<HttpResponse, never, Scope.Scope> =>
   Effect.gen(function* () {
     const message = yield* readJson(request, maxBytes)
+    // another process type at this path may take larger messages
+    const ownBytes = maxBytesOf(message)
+    if (ownBytes < maxBytes && sizeRefusal(JSON.stringify(message), message, ownBytes) !== undefined) {
+      return refuse(413, `the body has more than ${ownBytes} bytes`)
+    }
     const headers = callerHeaders(request.headers)
     const hasHeartbeats = asksForHeartbeats(message)
     const streamed = <E>(responses: Stream.Stream<FromServer, E>): HttpResponse => {
