@@ -50,7 +50,7 @@ const typeClient = (link: ClientLink, exposed: AnyExposed, isShared: boolean): T
       if (source !== undefined) return source
       throw new InvalidInput({ what: "view", detail: `"${name}" is not among the views of Remote.expose` })
     },
-    create: exposed.create ? (name, input = {}) => senderOf(CREATE)(name, input) : undefined,
+    create: exposed.create ? (name, input) => senderOf(CREATE)(name, input) : undefined,
     list: exposed.list
       ? (query = {}) =>
         senderOf(LIST)("", Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined)))

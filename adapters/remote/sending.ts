@@ -134,7 +134,9 @@ export const makeSender = (
       return Effect.useSpan(tag, { kind: "client" }, (span) =>
         Effect.gen(function* () {
           const payload: unknown = yield* Effect.try({
-            try: () => rpc.payloadSchema.make(input as never),
+            // a payload whose fields are all optional may be left out
+            try: () =>
+              rpc.payloadSchema.make((input === undefined && "fields" in rpc.payloadSchema ? {} : input) as never),
             catch: (error) => misfit(name, unfitPayload({ tag }, input, error))
           })
           const headers = Headers.merge(yield* RpcClient.CurrentHeaders, Headers.fromInput(yield* link.headers))

@@ -189,7 +189,8 @@ export const makeHandlers = (
       }
       return Stream.unwrap(Effect.gen(function* () {
         const turn = yield* Effect.acquireRelease(Effect.sync(() => turns.take(line)), ({ end }) => Effect.sync(end))
-        const elements = (yield* admitted(call, payload, turn)) as Stream.Stream<unknown, unknown>
+        // a server that leaves begins no stream, and waits for no `allow` of one
+        const elements = (yield* Effect.raceFirst(left, admitted(call, payload, turn))) as Stream.Stream<unknown, unknown>
         return Stream.suspend(() => (turn.end(), elements)).pipe(
           Stream.provideService(RpcClient.CurrentHeaders, headers),
           reportingAdmission(request),

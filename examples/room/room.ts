@@ -1,32 +1,11 @@
-/** A chat room: a process whose state is its latest lines. */
-import { Effect, Ref, Schema } from "effect"
-import { Rpc } from "effect/rpc"
-import { Process, Sworm, View } from "@sworm/sworm"
-import * as Remote from "@sworm/sworm/remote"
-
-const text = (max: number) => Schema.String.check(Schema.isNonEmpty(), Schema.isMaxLength(max))
-
-/** A line by a visitor, whose page chooses the `id`. */
-const said = { id: text(50), who: text(30), text: text(1000) }
-const Line = Schema.Struct({ ...said, at: Schema.Number })
-type Lines = ReadonlyArray<typeof Line.Type>
-
-export const Room = Process.make("Room", {
-  state: Schema.Array(Line),
-  // a line that a page sends again is said once
-  protocol: [Rpc.make("Say", { payload: said, primaryKey: ({ id }) => id })],
-  // `Say` is answered once the line is in the store, so that the loss of all nodes loses nothing
-  snapshot: "eachCall"
-})
-
-export const Latest = View.of(Room, "Latest", Schema.Array(Line), (lines) => lines)
-
-/** What pages may do. */
-export const RoomApi = Remote.expose(Room, ["Say"], { views: [Latest] })
+/** What a chat room does. Pages import only `api.ts`. */
+import { Effect, Ref } from "effect"
+import { Sworm } from "@sworm/sworm"
+import { type Line, Room } from "./api.ts"
 
 export class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], names: "durable" }) {}
 
-const latest = (lines: Lines): Lines => lines.slice(-100)
+const latest = (lines: ReadonlyArray<Line>): ReadonlyArray<Line> => lines.slice(-100)
 
 export const RoomLayer = Rooms.toLayer(Room, {
   init: () => Effect.succeed([]),

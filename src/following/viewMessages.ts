@@ -63,4 +63,4 @@ export const findViewMessage = (
 }
 
 /** Whether a refusal says that the process's node doesn't know the view. */
-export const isUnknownView = (detail: string): boolean => detail.includes(PREFIX)
+export const isUnknownView = (detail: string): boolean => detail.includes(PREFIX) && !detail.includes("its middleware")

@@ -1,5 +1,5 @@
 // The room example, started by its command, with visitors on several nodes, with and without a browser.
-import { Effect, Exit, Layer, Option, Scope, Stream } from "effect"
+import { Effect, Layer, Option, Stream } from "effect"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -8,7 +8,8 @@ import process from "node:process"
 import { WebSocket } from "ws"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as Remote from "@sworm/sworm/remote"
-import { Latest, Room, RoomApi, RoomLayer, Rooms } from "../../examples/room/room.ts"
+import { Latest, Room, RoomApi } from "../../examples/room/api.ts"
+import { RoomLayer, Rooms } from "../../examples/room/room.ts"
 import { until as soon } from "../../examples/workers/nodes.ts"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { Browser, type Page, withChromium } from "../browser.ts"
@@ -43,30 +44,21 @@ class Nodes {
   }
 }
 
-/** Requests the page of a room; returns the status. */
-const request = async (port: number, room: string, method: "GET" | "POST" = "GET"): Promise<number> =>
-  (await fetch(`http://127.0.0.1:${port}/${room}`, { method, redirect: "manual" })).status
-
 /** A visitor of a room, without a browser. */
 class Visitor {
-  readonly #scope = Scope.makeUnsafe()
-  readonly #rooms: Promise<Effect.Success<ReturnType<typeof connect>>>
+  readonly rooms: Remote.PromiseClient<typeof RoomApi> & Remote.Closable
   readonly #room: string
   texts = ""
 
   constructor(port: number, room: string) {
     this.#room = room
-    this.#rooms = Effect.runPromise(Scope.provide(connect(port), this.#scope))
-    void this.#rooms.then((rooms) => {
-      const show = (lines: ReadonlyArray<{ readonly text: string }>) =>
-        Effect.sync(() => void (this.texts = lines.map(({ text }) => text).join()))
-      Effect.runFork(Effect.forkIn(Stream.runForEach(rooms.follow(Latest, room), show), this.#scope))
-    })
+    const webSocket = (url: string) => new WebSocket(url) as never
+    this.rooms = Remote.client(RoomApi, { url: `http://127.0.0.1:${port}/api`, webSocket })
+    this.rooms.view(Latest, room).subscribe(({ value = [] }) => this.texts = value.map(({ text }) => text).join())
   }
 
-  async say(text: string, id: string = text): Promise<void> {
-    const rooms = await this.#rooms
-    await Effect.runPromise(rooms(this.#room).Say({ id, who: "ada", text }))
+  say(text: string, id: string = text): Promise<void> {
+    return this.rooms(this.#room).Say({ id, who: "ada", text })
   }
 
   hears(texts: string): Promise<void> {
@@ -74,12 +66,9 @@ class Visitor {
   }
 
   leave(): Promise<void> {
-    return Effect.runPromise(Scope.close(this.#scope, Exit.void))
+    return this.rooms.close()
   }
 }
-
-const connect = (port: number) =>
-  Remote.connect(RoomApi, { url: `http://127.0.0.1:${port}/rooms`, webSocket: (url) => new WebSocket(url) as never })
 
 describe(`examples/room, on ${currentRuntimeName}`, () => {
   it("shows the same lines on every node, and keeps them when nodes leave and die, and after a restart", async () => {
@@ -96,7 +85,7 @@ describe(`examples/room, on ${currentRuntimeName}`, () => {
       const [a, b, c] = nodes.ports as [number, number, number]
       // enough rooms that each node has some
       const rooms = await Promise.all(Array.from({ length: 8 }, async (_, i) => {
-        assert.strictEqual(await request(b, `room-${i}`, "POST"), 204)
+        assert.isTrue(await visit(b, `room-${i}`).rooms.create(`room-${i}`))
         const [here, there] = [visit(a, `room-${i}`), visit(c, `room-${i}`)]
         await here.say("one")
         await there.hears("one")
@@ -120,9 +109,10 @@ describe(`examples/room, on ${currentRuntimeName}`, () => {
       nodes = await Nodes.start(file)
       const [again] = nodes.ports as [number]
       await visit(again, "room-0").hears("one,two,three,four")
-      assert.deepStrictEqual([await request(again, "room-1"), await request(again, "rom-1")], [200, 404])
-      await visit(again, "rom-1").say("hello").then(() => assert.fail("there is no such room"), () => {})
-      assert.strictEqual(await request(again, "rom-1"), 404, "no call creates a room")
+      const stranger = visit(again, "rom-1")
+      await stranger.say("hello").then(() => assert.fail("there is no such room"), () => {})
+      const { entries } = await stranger.rooms.list()
+      assert.deepStrictEqual(entries, rooms.map((_, i) => ({ name: `room-${i}` })), "no call creates a room")
     } finally {
       await Promise.all(visitors.map((visitor) => visitor.leave()))
       await nodes.server.stop()
@@ -161,6 +151,7 @@ describe("a room after a split", () => {
 })
 
 const type = async (page: Page, who: string, text: string): Promise<void> => {
+  await page.until(`document.querySelector("form")`)
   for (const [name, value] of Object.entries({ who, text })) {
     await page.evaluate(`document.querySelector("[name=${name}]").select()`)
     await page.type(value)
@@ -168,11 +159,11 @@ const type = async (page: Page, who: string, text: string): Promise<void> => {
   await page.evaluate(`document.querySelector("button").click()`)
 }
 
-const shows = (text: string): string => `document.querySelector("ol").innerText.includes(${JSON.stringify(text)})`
+const shows = (text: string): string => `document.querySelector("ol")?.innerText.includes(${JSON.stringify(text)})`
 
 // the page is the same on all runtimes, so a single one tests it
 
-needing(onNode, withChromium).describe("the page of examples/room", () => {
+needing(onNode, withChromium).describe("the page of examples/room, with React and Vite", () => {
   let folder: string
   let nodes: Nodes
   let browser: Browser
@@ -181,8 +172,9 @@ needing(onNode, withChromium).describe("the page of examples/room", () => {
     nodes = await Nodes.start(join(folder, "rooms.db"))
     browser = await Browser.start()
     const page = await browser.open(`http://127.0.0.1:${nodes.ports[0]}`)
+    await page.until(`document.body.innerText.includes("There is no such room")`)
     await page.evaluate(`document.querySelector("button").click()`)
-    await page.until(`document.title === "lobby"`)
+    await page.until(`document.querySelector("form") && document.querySelector("nav").innerText === "lobby"`)
   }, LIMIT)
   afterAll(async () => {
     await browser?.close()
@@ -213,12 +205,15 @@ needing(onNode, withChromium).describe("the page of examples/room", () => {
     await type(here, "Ada", "before")
     await there.until(shows("before"))
     await nodes.end(c, "SIGTERM")
-    await there.until(`document.querySelector("output").innerText === "connecting"`)
+    await there.until(`document.querySelector("output").innerText === "reconnecting"`)
     await type(there, "Ben", "meanwhile")
     const back = new Server("room/node.ts", join(folder, "rooms.db"), String(c), String(b))
     try {
       await here.until(shows("meanwhile"))
-      await there.until(`!document.querySelector(".waits")`)
+      await there.until(
+        `!document.querySelector(".waits") && document.querySelector("output").innerText !== "reconnecting"`
+      )
+      await there.until(shows("meanwhile"))
       assert.strictEqual(await there.evaluate(`document.querySelectorAll("li").length`), 4)
     } finally {
       await back.stop()

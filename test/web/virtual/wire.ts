@@ -171,7 +171,12 @@ export class Wire {
     }
     const text = await new Response(init.body).text()
     const body = this.isOld ? text.replace(',"heartbeats":true', "") : text
-    const request = new Request(url, { method: "POST", headers: init.headers!, body, signal: aborting.signal })
+    const request = new Request(url, {
+      method: init.method!,
+      headers: init.headers ?? {},
+      body: body || null,
+      signal: aborting.signal
+    })
     const response = await arriving(this.#handlerOf(this.server.app)(request))
     const reader = response.body!.getReader()
     broken.catch(() => reader.cancel()).catch(() => {})
