@@ -190,7 +190,10 @@ export const makeHandlers = (
       return Stream.unwrap(Effect.gen(function* () {
         const turn = yield* Effect.acquireRelease(Effect.sync(() => turns.take(line)), ({ end }) => Effect.sync(end))
         // a server that leaves begins no stream, and waits for no `allow` of one
-        const elements = (yield* Effect.raceFirst(left, admitted(call, payload, turn))) as Stream.Stream<unknown, unknown>
+        const elements = (yield* Effect.raceFirst(left, admitted(call, payload, turn))) as Stream.Stream<
+          unknown,
+          unknown
+        >
         return Stream.suspend(() => (turn.end(), elements)).pipe(
           Stream.provideService(RpcClient.CurrentHeaders, headers),
           reportingAdmission(request),

@@ -19,6 +19,7 @@ import { storedMutants } from "./stored.ts"
 import { strictNameMutants } from "./strictNames.ts"
 import { turnMutants } from "./turns.ts"
 import { unmetMutants } from "./unmet.ts"
+import { webMutants } from "./web.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   ...registrationMutants,
@@ -39,5 +40,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...unmetMutants,
   ...reportMutants,
   ...databaseMutants,
-  ...etcdMutants
+  ...etcdMutants,
+  ...webMutants
 ]

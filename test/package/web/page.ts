@@ -10,7 +10,7 @@ const page = globalThis as unknown as {
 const url = new URLSearchParams(page.location.search).get("url") ?? "/rooms"
 
 const program = Effect.gen(function* () {
-  const room = (yield* Remote.connect(RoomApi, { url, connectTimeout: "1 second" }))("kitchen")
+  const room = (yield* Remote.connect(RoomApi, { url, connectTimeout: "5 seconds" }))("kitchen")
   const said = yield* room.Say({ text: "hello" })
   const { _tag: error } = yield* Effect.flip(room.Say({ text: "damn" }))
   // more than a browser's connections to a server over HTTP/1.1

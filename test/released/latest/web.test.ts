@@ -1,4 +1,5 @@
 // The web client of a released version works with a server of this one: pages stay open while their servers are upgraded.
+// And this version's client works with a released server, which a new page may still reach.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Queue, Ref, Schema, Stream } from "effect"
 import { HttpRouter, HttpServer } from "effect/http"
@@ -42,10 +43,21 @@ const declare = ({ Process, View }: typeof today, { expose }: typeof Remote) => 
 const NAME = "sl/ash ünïcödé 🔑"
 const TOKEN = "Bearer of the page"
 
-/** Starts a server of this version with one room, and returns its URL. */
-const serve = Effect.gen(function* () {
-  const { Room, RoomApi } = declare(today, Remote)
-  class Rooms extends today.Sworm.Service<Rooms>()("Rooms", { processes: [Room] }) {}
+/** The entries of a version; `undefined` stands for this one. */
+const load = (release: Release | undefined) =>
+  Effect.promise(async () =>
+    release === undefined ? { library: today, remote: Remote, web: Web } : {
+      library: await importReleased<typeof today>(release, "mod.js"),
+      remote: await importReleased<typeof Remote>(release, "adapters/remote/mod.js"),
+      web: await importReleased<typeof Web>(release, "adapters/web/mod.js")
+    }
+  )
+
+/** Starts a server with one room, and returns its URL. */
+const serve = Effect.fnUntraced(function* (release: Release | undefined) {
+  const { library, remote, web } = yield* load(release)
+  const { Room, RoomApi } = declare(library, remote)
+  class Rooms extends library.Sworm.Service<Rooms>()("Rooms", { processes: [Room] }) {}
   const RoomLayer = Rooms.toLayer(Room, {
     init: () => Effect.succeed([]),
     handlers: {
@@ -61,16 +73,16 @@ const serve = Effect.gen(function* () {
         )
     }
   })
-  const Routes = Web.layer(Rooms, RoomApi, {
+  const Routes = web.layer(Rooms, RoomApi, {
     path: "/rooms",
     timeout: "60 seconds",
     allow: ({ headers, name }) => Effect.succeed(name !== "private" && headers["authorization"] === TOKEN)
   })
   const services = yield* Layer.build(
     HttpRouter.serve(Routes, { disableLogger: true, disableListenLog: true }).pipe(
-      Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0" })),
+      Layer.provideMerge(web.layerServer({ listen: "127.0.0.1:0" })),
       Layer.provideMerge(Rooms.layer),
-      Layer.provide([RoomLayer, today.Memory.layer]),
+      Layer.provide([RoomLayer, library.Memory.layer]),
       Layer.fresh
     )
   )
@@ -79,29 +91,34 @@ const serve = Effect.gen(function* () {
   return `http://127.0.0.1:${port}/rooms`
 })
 
-const open = (release: Release, protocol: "http" | "websocket") =>
+type Versions = { readonly client?: Release; readonly server?: Release }
+
+const open = ({ client, server }: Versions, protocol: "http" | "websocket") =>
   Effect.gen(function* () {
-    const library = yield* Effect.promise(() => importReleased<typeof today>(release, "mod.js"))
-    const remote = yield* Effect.promise(() => importReleased<typeof Remote>(release, "adapters/remote/mod.js"))
-    assert.notStrictEqual(remote.connect, Remote.connect)
+    const { library, remote } = yield* load(client)
+    assert.strictEqual(remote.connect === Remote.connect, client === undefined)
+    const url = yield* serve(server)
     const { RoomApi, Texts } = declare(library, remote)
-    const rooms = yield* remote.connect(RoomApi, { url: yield* serve, protocol, headers: { authorization: TOKEN } })
-    return { library, remote, room: rooms(NAME), rooms, Texts }
+    const rooms = yield* remote.connect(RoomApi, { url, protocol, headers: { authorization: TOKEN } })
+    return { library, remote, room: rooms(NAME), rooms, RoomApi, Texts, url }
   })
 
-for (const release of releasesSince("7371b6d")) {
+const pairs = releasesSince("7371b6d").flatMap((release): Array<Versions> => [{ client: release }, { server: release }])
+
+for (const versions of pairs) {
+  const { client = "this version", server = "this version" } = versions
   for (const protocol of ["http", "websocket"] as const) {
-    describe(`the web client of ${release} over ${protocol}, with a server of this version`, () => {
+    describe(`the web client of ${client} over ${protocol}, with a server of ${server}`, () => {
       it.live("gets answers and declared errors", () =>
         Effect.gen(function* () {
-          const { room } = yield* open(release, protocol)
+          const { room } = yield* open(versions, protocol)
           assert.deepStrictEqual(yield* room.Say(lineOf("hello")), [lineOf("hello")])
           assert.strictEqual(wordOf(yield* Effect.flip(room.Say(lineOf("damn")))), "damn")
         }))
 
       it.live("gets Sworm's errors as those of its own version", () =>
         Effect.gen(function* () {
-          const { library, remote, rooms } = yield* open(release, protocol)
+          const { library, remote, rooms } = yield* open(versions, protocol)
           assert.instanceOf(yield* Effect.flip(rooms("private").Say(lineOf("hello"))), remote.NotAllowed)
           const missing = yield* Effect.flip(rooms("nobody").Say(lineOf("hello")))
           assert.instanceOf(missing, library.SwormError.CallError)
@@ -110,7 +127,7 @@ for (const release of releasesSince("7371b6d")) {
 
       it.live("reads streams to their end or their error", () =>
         Effect.gen(function* () {
-          const { room } = yield* open(release, protocol)
+          const { room } = yield* open(versions, protocol)
           const lines = ["one", "two", "three"].map(lineOf)
           for (const line of lines) yield* room.Say(line)
           assert.deepStrictEqual(yield* Stream.runCollect(room.Replay({ isRude: false })), lines)
@@ -124,13 +141,20 @@ for (const release of releasesSince("7371b6d")) {
 
       it.live("has a key executed once", () =>
         Effect.gen(function* () {
-          const { room } = yield* open(release, protocol)
+          const { room } = yield* open(versions, protocol)
           assert.deepStrictEqual(yield* Effect.forEach(["a", "b", "a", "c"], (key) => room.Once({ key })), [1, 2, 1, 3])
+        }))
+
+      it.live("gets a reply that is larger than a part", () =>
+        Effect.gen(function* () {
+          const { room } = yield* open(versions, protocol)
+          const line = lineOf("😀 large".repeat(4000))
+          assert.deepStrictEqual(yield* room.Say(line), [line])
         }))
 
       it.live("follows a view", () =>
         Effect.gen(function* () {
-          const { room, rooms, Texts } = yield* open(release, protocol)
+          const { room, rooms, Texts } = yield* open(versions, protocol)
           // long enough that later values are sent as differences
           const expected: Record<string, string> = { "line 0": "long ".repeat(1000) }
           yield* room.Say(lineOf(expected["line 0"]!))
@@ -147,3 +171,21 @@ for (const release of releasesSince("7371b6d")) {
     })
   }
 }
+
+describe.for(releasesSince("7371b6d"))("a server of %s", (server) => {
+  it.live("serves a store, and executes nothing that is meant for one of several process types", () =>
+    Effect.gen(function* () {
+      const { RoomApi, Texts, url } = yield* open({ server }, "websocket")
+      const options = { url, headers: { authorization: TOKEN } }
+      const closing = <C extends Remote.Closable>(client: C) =>
+        Effect.acquireRelease(Effect.succeed(client), ({ close }) => Effect.promise(close))
+      const several = yield* closing(Remote.client({ rooms: RoomApi }, options))
+      const { error } = yield* Effect.promise(() => several.rooms(NAME).Say(lineOf("lost")).result())
+      assert.include(error, { reason: "UnknownMessage" })
+      const store = (yield* closing(Remote.client(RoomApi, options))).view(Texts, NAME)
+      const texts = yield* Effect.callback((resume) =>
+        void store.subscribe(({ value }) => value && resume(Effect.succeed(value)))
+      )
+      assert.deepStrictEqual(texts, {})
+    }))
+})
