@@ -31,6 +31,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("conformance/", "memory", "withoutStores"),
     ...within("", "sql/groupCommit", "postgres/address", "postgres/checks", "postgres/lostAnswers"),
     ...within("cluster/", "bank/judge"),
+    ...within("web/", "events", "leaving", "origins", "plain"),
     ...["services/", "simulation/"],
     ...quickInRealTime
   ],
@@ -59,7 +60,7 @@ const byRuntime: ReadonlyArray<string> = [
   ...within("protocol/", "codec", "hash", "text", "wire"),
   ...within("cluster/", "cluster", "memory", "moves", "overload"),
   ...within("", "simulation/hashes", "conformance/websocket", "etcd/runtimes", "etcd/gateway", "postgres/runtimes"),
-  ...within("", "web/calls", "web/middleware", "sql/sqlite", "sql/locks", "postgres/tls"),
+  ...within("", "web/calls", "web/contract", "web/middleware", "web/server", "sql/sqlite", "sql/locks", "postgres/tls"),
   ...within("observe/", "actions", "find", "http", "imports", "proxy", "replaced", "sameId", "views"),
   ...within("discovery/", "consul", "dns", "garbage", "kubernetes", "lists", "multicast", "proxies", "self"),
   ...within("examples/", "commands", "device", "flights", "room", "two-backends", "web"),

@@ -10,6 +10,7 @@ import { listingMutants } from "./listing.ts"
 import { membershipMutants } from "./membership.ts"
 import { moveMutants } from "./moves.ts"
 import type { Mutant } from "./mutant.ts"
+import { originMutants } from "./origins.ts"
 import { pacingMutants } from "./pacing.ts"
 import { registrationMutants } from "./registration.ts"
 import { replicationMutants } from "./replication.ts"
@@ -38,6 +39,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...strictNameMutants,
   ...unmetMutants,
   ...reportMutants,
+  ...originMutants,
   ...databaseMutants,
   ...etcdMutants
 ]

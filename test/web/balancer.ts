@@ -1,7 +1,7 @@
-/** A balancer in front of web servers: haproxy, which asks them whether they are ready. */
+/** A balancer in front of web servers: haproxy or nginx, configured as docs/reach.md says. */
 import { Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { note } from "../cluster/harness.ts"
@@ -10,24 +10,37 @@ import { waitUntil } from "../cluster/wait.ts"
 import type { Need } from "../needs.ts"
 import { works } from "../programs.ts"
 
-export const hasHaproxy: boolean = works("haproxy", "-v")
+export type Balancer = "haproxy" | "nginx"
 
-export const withHaproxy: Need = {
-  isMet: hasHaproxy,
-  otherwise: `no "haproxy" in PATH: install it ("apt-get install haproxy", "brew install haproxy")`
+export const withBalancer = (balancer: Balancer): Need => ({
+  isMet: works(balancer, "-v"),
+  otherwise: `no "${balancer}" in PATH: install it ("apt-get install ${balancer}", "brew install ${balancer}")`
+})
+
+/** The block of the guide that begins with the name of this file. Only its addresses are replaced. */
+const documented = (file: string, port: number, servers: ReadonlyArray<number>): string => {
+  const blocks = readFileSync(new URL("../../docs/reach.md", import.meta.url), "utf8").split(/^```.*\n/m)
+  const block = blocks.find((text) => text.startsWith(`# ${file}\n`))
+  if (block === undefined) throw new Error(`docs/reach.md has no ${file}`)
+  let next = 0
+  const local = block.replace(/^( +server (?:\w+ )?)[\d.]+:\d+/gm, (_, start) => `${start}127.0.0.1:${servers[next++]}`)
+    .replace(/^( +(?:bind|listen)) :?80\b/m, `$1 127.0.0.1:${port}`)
+  if (next !== servers.length || !local.includes(`:${port}`)) {
+    throw new Error(`${file} has other addresses than expected`)
+  }
+  return local
 }
 
-export interface BalancerOptions {
-  /** `"tcp"`: forwards connections without looking at their requests. Default `"http"`. */
-  readonly mode?: "http" | "tcp"
-  /** Closes connections that have been idle for so many milliseconds. Default a minute. */
-  readonly idleMs?: number
+/** What a distribution's nginx.conf has around the files of conf.d: here for one process, in a folder of its own. */
+const aroundNginx = (included: string): string => {
+  const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((one) => `${one}_temp_path ${one};`).join(" ")
+  return `daemon off; master_process off; pid pid; events {}\nhttp { access_log off; ${paths}\n${included}}\n`
 }
 
-/** Starts a balancer until the scope closes, and returns its port. */
+/** Starts a balancer for three servers until the scope closes, and returns its port. */
 export const startBalancer = (
-  servers: ReadonlyArray<number>,
-  { idleMs = 60_000, mode = "http" }: BalancerOptions = {}
+  balancer: Balancer,
+  servers: ReadonlyArray<number>
 ): Effect.Effect<number, unknown, Scope.Scope> =>
   Effect.gen(function* () {
     const port = yield* freePort
@@ -35,23 +48,14 @@ export const startBalancer = (
       Effect.sync(() => mkdtempSync(join(tmpdir(), "sworm-balancer-"))),
       (folder) => Effect.sync(() => rmSync(folder, { recursive: true }))
     )
-    const configuration = [
-      "listen nodes",
-      `bind 127.0.0.1:${port}`,
-      `mode ${mode}`,
-      "timeout connect 1s",
-      ...["client", "server", "tunnel"].map((kind) => `timeout ${kind} ${idleMs}ms`),
-      "balance roundrobin",
-      "option redispatch",
-      "option httpchk GET /ready",
-      "default-server check inter 100ms fall 2 rise 1",
-      ...servers.map((port) => `server node${port} 127.0.0.1:${port}`)
-    ]
-    const file = join(folder, "haproxy.cfg")
-    writeFileSync(file, configuration.join("\n") + "\n")
+    const file = join(folder, "configuration")
+    const [configuration, args] = balancer === "haproxy"
+      ? [documented("haproxy.cfg", port, servers), ["-db", "-f", file]]
+      : [aroundNginx(documented("conf.d/sworm.conf", port, servers)), ["-p", folder, "-c", file, "-e", "stderr"]]
+    writeFileSync(file, configuration)
     yield* Effect.acquireRelease(
       Effect.sync(() => {
-        const child = spawn("haproxy", ["-db", "-f", file], { stdio: "ignore" })
+        const child = spawn(balancer, args, { stdio: "ignore" })
         note(child.pid!)
         return { child, ended: new Promise((resolve) => child.once("exit", resolve)) }
       }),

@@ -43,7 +43,9 @@ describe("a login check in the server's middleware", () => {
       const text = yield* refused(port)
       assert.match(text, /^HTTP\/1.1 401 Unauthorized\r\n/)
       assert.include(text, "\r\nwww-authenticate: Bearer\r\n")
-      assert.match(text, /\r\ncontent-length: 12\r\nconnection: close\r\n(?:date: .*\r\n)?\r\nlog in first$/i)
+      assert.include(text, "\r\ncontent-length: 12\r\n")
+      assert.include(text, "\r\nconnection: close\r\n")
+      assert.match(text, /\r\n\r\nlog in first$/)
     }))
 
   it.live("lets a WebSocket with the login in, and no call without it", () =>

@@ -1,7 +1,7 @@
 /** Nodes with a web server each, behind a balancer, restarted one after another while clients on all runtimes call. */
 import { Effect, type Scope } from "effect"
 import * as Remote from "@sworm/sworm/remote"
-import { startBalancer } from "./balancer.ts"
+import { type Balancer, startBalancer } from "./balancer.ts"
 import { END } from "./callers.ts"
 import { startCallers, startNodes } from "./processes.ts"
 import { RoomApi } from "./rooms.ts"
@@ -25,10 +25,14 @@ export interface Restarted {
 }
 
 /** Restarts each node so many times. */
-export const restartAll = (rounds: number): Effect.Effect<Restarted, unknown, Scope.Scope> =>
+export const restartAll = (
+  rounds: number,
+  balancer: Balancer = "haproxy"
+): Effect.Effect<Restarted, unknown, Scope.Scope> =>
   Effect.gen(function* () {
-    const { nodes, ports, restart } = yield* startNodes(rooms, { notice: "1 second" })
-    const url = `http://127.0.0.1:${yield* startBalancer(ports)}/rooms`
+    // behind nginx nobody asks for /ready but this test, so a server would give no notice
+    const { nodes, ports, restart } = yield* startNodes(rooms, balancer === "nginx" ? { notice: 0 } : {})
+    const url = `http://127.0.0.1:${yield* startBalancer(balancer, ports)}/rooms`
     const callers = yield* startCallers({ url, rooms, callers: 4 })
     yield* callers.moreCalls(CALLS)
     const exits: Array<number | null> = []

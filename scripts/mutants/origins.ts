@@ -1,0 +1,33 @@
+/** Mutants of the web server: which pages it admits, and which streams it runs again. */
+import { edit, type Mutant } from "./mutant.ts"
+
+export const originMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "origin-by-prefix",
+    what: "an entry of `origins` admits origins that only begin like it",
+    rule: "access",
+    edits: edit("adapters/web/origins.ts", ': ""}$`, "iu")', ': ""}`, "iu")'),
+    test: ["test/web/origins.test.ts", "and none that look alike"]
+  },
+  {
+    id: "star-with-cookies",
+    what: "a page that only the star admits calls with the cookies of its visitor",
+    rule: "access",
+    edits: edit("adapters/web/guard.ts", 'trust === "anonymous" ? withoutCredentials(request) : request', "request"),
+    test: ["test/web/origins.test.ts", "but without the login of its visitor"]
+  },
+  {
+    id: "star-past-middleware",
+    what: "such a page gets in although a middleware has seen those cookies",
+    rule: "access",
+    edits: edit("adapters/web/guard.ts", " || isUnfiltered", ""),
+    test: ["test/web/origins.test.ts", "or the request is refused"]
+  },
+  {
+    id: "finished-stream-again",
+    what: "an `EventSource` runs a finished stream again",
+    rule: "at most once",
+    edits: edit("adapters/web/events.ts", 'headers["last-event-id"] === FINISHED', "false"),
+    test: ["test/web/events.test.ts", "A finished stream is not run again"]
+  }
+]

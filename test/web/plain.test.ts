@@ -1,0 +1,57 @@
+// Plain HTTP: names in paths, payloads in queries, and the mark of refusals.
+import { assert } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { HttpRouter, HttpServerResponse } from "effect/http"
+import { itVirtual } from "../virtualTime.ts"
+import { asking, Feed, startFeeds } from "./routes.ts"
+
+itVirtual(
+  "Names of every length are reached, and other paths stay with the program's routes",
+  () =>
+    Effect.gen(function* () {
+      const { feeds, layer } = yield* startFeeds
+      const { ask } = yield* asking(Layer.merge(layer(), HttpRouter.add("GET", "/*", HttpServerResponse.text("page"))))
+      const long = [99, 100, 101, 200, 201, 512].map((length) => "Ab/;?#%2F\n:".repeat(60).slice(0, length))
+      for (const name of [...long, `x${"😀".repeat(127)}`]) {
+        const path = `/feeds/${encodeURIComponent(name)}` as const
+        assert.include((yield* ask(`POST ${path}/Clear`)).text, "NotRegistered")
+        yield* feeds.register(name, Feed, {})
+        assert.strictEqual((yield* ask(`POST ${path}/Clear`)).status, 204)
+        assert.strictEqual((yield* ask(`GET ${path}/Find?topics=x`)).text, '["x"]')
+        assert.strictEqual((yield* ask(`OPTIONS ${path}/Clear`)).status, 204)
+        assert.strictEqual((yield* ask(`GET ${path}/about`)).text, "page")
+      }
+      assert.strictEqual((yield* ask(`POST /feeds/${"x".repeat(10_000)}/Clear`)).status, 404)
+    })
+)
+
+itVirtual("A list in a query has any number of elements", () =>
+  Effect.gen(function* () {
+    const { ask } = yield* asking((yield* startFeeds).layer())
+    const found = (query: string) => Effect.map(ask(`GET /feeds/a/Find?${query}`), ({ text }) => JSON.parse(text))
+    assert.deepStrictEqual(yield* found(""), [])
+    assert.deepStrictEqual(yield* found("topics="), [""])
+    assert.deepStrictEqual(yield* found("topics=x,y"), ["x,y"])
+    assert.deepStrictEqual(yield* found("topics=x&topics=y&topics=z&max=2"), ["x", "y"])
+    assert.include((yield* found("max=1&max=2")).error, "max")
+  }))
+
+itVirtual("Only requests that no handler has seen are marked as not begun", () =>
+  Effect.gen(function* () {
+    const { ask } = yield* asking((yield* startFeeds).layer())
+    const outcomes = [
+      [ask("POST /feeds/a/Clear", { headers: { origin: "https://evil.example" } }), 403, "not-begun"],
+      [ask("POST /feeds/a/Clear", { headers: { "content-type": "text/plain" } }), 415, "not-begun"],
+      [ask("POST /feeds/a/Post", { body: { text: "x".repeat(70_000) } }), 413, "not-begun"],
+      [ask("GET /feeds/a/Find?max=many"), 400, "not-begun"],
+      [ask("POST /feeds/private/Clear"), 403, "not-begun"],
+      [ask("POST /feeds/nobody/Clear"), 404, "not-begun"],
+      [ask("POST /feeds/a/Clear"), 204, undefined],
+      [ask("POST /feeds/a/Post", { body: { text: "" } }), 422, undefined],
+      [ask("POST /feeds/a/Break"), 500, undefined]
+    ] as const
+    for (const [request, ...expected] of outcomes) {
+      const { headers, status } = yield* request
+      assert.deepStrictEqual([status, headers["sworm-refused"]], expected)
+    }
+  }))
