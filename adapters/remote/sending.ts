@@ -1,7 +1,9 @@
 /** Sends one message of the typed client: checks its payload, runs its middleware, encodes it, and decodes the response. */
 import { Cause, Effect, Exit, Schema, Tracer } from "effect"
-import { Headers } from "effect/http"
-import { type Rpc, RpcClient, type RpcMessage } from "effect/rpc"
+import type { Rpc, RpcMessage } from "effect/rpc"
+// by name, since esbuild keeps all of a module that is imported through an index
+import { fromInput, merge } from "effect/http/Headers"
+import { CurrentHeaders } from "effect/rpc/RpcClient"
 import { explained, unfitPayload } from "../../src/schemas/misfits.ts"
 import { plainSchema } from "../../src/schemas/plainSchema.ts"
 import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormError.ts"
@@ -139,7 +141,7 @@ export const makeSender = (
               rpc.payloadSchema.make((input === undefined && "fields" in rpc.payloadSchema ? {} : input) as never),
             catch: (error) => misfit(name, unfitPayload({ tag }, input, error))
           })
-          const headers = Headers.merge(yield* RpcClient.CurrentHeaders, Headers.fromInput(yield* link.headers))
+          const headers = merge(yield* CurrentHeaders, fromInput(yield* link.headers))
           return yield* wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...traceOf(span) } as never)
         }))
     })

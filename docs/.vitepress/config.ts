@@ -40,6 +40,7 @@ const using: Array<Item> = [
       page("Following a state", "/following"),
       page("Idempotent calls", "/idempotent-calls"),
       page("Reach from a browser", "/reach"),
+      page("Writing a page", "/page"),
       page("Simulating your processes", "/simulation")
     ]
   },

@@ -80,7 +80,7 @@ const serve = Effect.fnUntraced(function* (release: Release | undefined) {
   })
   const services = yield* Layer.build(
     HttpRouter.serve(Routes, { disableLogger: true, disableListenLog: true }).pipe(
-      Layer.provideMerge(web.layerServer({ listen: "127.0.0.1:0" })),
+      Layer.provideMerge(web.layerServer({ listen: "127.0.0.1:0", leaveTimeout: "1 second" })),
       Layer.provideMerge(Rooms.layer),
       Layer.provide([RoomLayer, library.Memory.layer]),
       Layer.fresh
