@@ -424,6 +424,8 @@ const manifests = (files: ReadonlyMap<string, string>): Array<string> => {
   const denoExports = deno.exports ?? {}
   const imports = deno.imports ?? {}
   const needs = Object.entries({ ...npm.dependencies, ...npm.peerDependencies })
+    // Deno's specifiers have no alternatives
+    .map(([name, range]) => [name, range.split(" || ").at(-1)!] as const)
   return [
     ...(npm.version === deno.version ? [] : [`deno.json: version ${deno.version}, package.json has ${npm.version}`]),
     ...differences(npmExports, denoExports).map((path) => `deno.json: export "${path}" differs from package.json's`),

@@ -62,6 +62,7 @@ const byRuntime: ReadonlyArray<string> = [
   ...within("cluster/", "cluster", "memory", "moves", "overload"),
   ...within("", "simulation/hashes", "conformance/websocket", "etcd/runtimes", "etcd/gateway", "postgres/runtimes"),
   ...within("", "web/calls", "web/contract", "web/middleware", "web/server", "sql/sqlite", "sql/locks", "postgres/tls"),
+  ...within("", "web/promises"),
   ...within("observe/", "actions", "find", "http", "imports", "proxy", "replaced", "sameId", "views"),
   ...within("discovery/", "consul", "dns", "garbage", "kubernetes", "lists", "multicast", "proxies", "self"),
   ...within("examples/", "commands", "device", "flights", "room", "two-backends", "web"),

@@ -1,5 +1,5 @@
 /**
- * Views of processes in Preact components. Needs the package `preact`, 10 or later, and not its `compat`.
+ * Views of processes in Preact components. Needs the package `preact`, version 10, and not its `compat`.
  *
  * @module preact
  */

@@ -1,5 +1,5 @@
 /**
- * Views of processes in React components. Needs the package `react`, 18 or later.
+ * Views of processes in React components. Needs the package `react`, 18 or 19.
  *
  * @module react
  */

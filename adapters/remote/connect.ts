@@ -66,7 +66,7 @@ export interface RemoteListing<Metadata> {
 }
 
 /** The client that `connect` returns for a declaration. */
-export type Connected<E> = E extends Exposed<infer T, infer Tags, infer V, infer C, infer L> ?
+export type EffectClient<E> = E extends Exposed<infer T, infer Tags, infer V, infer C, infer L> ?
     & RemoteClients<T, Tags, V>
     & (false extends C ? unknown : RemoteCreating<CreateSchema<T, C>>)
     & (false extends L ? unknown : RemoteListing<ListedMetadata<L>>)
@@ -150,7 +150,7 @@ export const connect: {
   <Types extends ExposedTypes>(
     exposed: Types,
     options: ConnectOptions
-  ): Effect.Effect<{ readonly [Key in keyof Types]: Connected<Types[Key]> }, never, Scope.Scope>
+  ): Effect.Effect<{ readonly [Key in keyof Types]: EffectClient<Types[Key]> }, never, Scope.Scope>
   <
     T extends Process.Any,
     Tags extends string,

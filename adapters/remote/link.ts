@@ -19,12 +19,17 @@ export interface ConnectOptions {
   readonly webSocket?: ((url: string) => WebSocketLike) | undefined
 }
 
+interface LinkSettings extends Omit<ConnectOptions, "headers"> {
+  readonly headers?: Headers.Input | ClientLink["headers"] | undefined
+}
+
 export interface ClientLink {
   /** Its requests are interrupted when the scope closes. */
   readonly transport: RemoteTransport
   readonly isWebSocket: boolean
   readonly connectMs: number
-  readonly headers: Effect.Effect<Headers.Input>
+  /** May fail with the reason why there are none. */
+  readonly headers: Effect.Effect<Headers.Input, string>
   /** The services around `connect`, among which are the client sides of middleware. */
   readonly services: Context.Context<never>
   readonly turns: CallTurns
@@ -44,7 +49,7 @@ const addressOf = (url: string, isWebSocket: boolean): string | undefined => {
 }
 
 export const makeLink = (
-  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket }: ConnectOptions
+  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket }: LinkSettings
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>
   Effect.gen(function* () {
     const open = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)

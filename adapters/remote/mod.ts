@@ -7,8 +7,8 @@
 export type { ExposedTypes, PaceOptions } from "./clients.ts"
 export {
   connect,
-  type Connected,
   type CreateArguments,
+  type EffectClient,
   type FollowFailure,
   type ListedMetadata,
   type RemoteClients,

@@ -14,7 +14,10 @@ import { ViewStores } from "./store.ts"
 type HeaderRecord = Readonly<Record<string, string | undefined>>
 
 export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
-  /** Sent with each message, for its middleware and for `allow`. A function is called for each message. */
+  /**
+   * Sent with each message, for its middleware and for `allow`. A function is called for each message; if it throws,
+   * the call fails with `Unreachable`, and views try again.
+   */
   readonly headers?: HeaderRecord | (() => HeaderRecord | Promise<HeaderRecord>) | undefined
 }
 
@@ -188,7 +191,9 @@ export const client = <E extends AnyExposed | ExposedTypes>(
     throw new InvalidInput({ what: "name of a client", detail: `"close" is taken: choose another` })
   }
   const scope = Scope.makeUnsafe()
-  const current = typeof headers === "function" ? Effect.promise(async () => await headers()) : headers
+  const current = typeof headers === "function"
+    ? Effect.tryPromise({ try: async () => await headers(), catch: (error) => `its headers failed (${error})` })
+    : headers
   // forked, since the connection's fibers would inherit the scheduler of `runSync`
   const link = Effect.runSync(
     Effect.runFork(Scope.provide(makeLink({ ...options, headers: current }), scope)).pollUnsafe()!

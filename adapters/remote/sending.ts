@@ -141,7 +141,9 @@ export const makeSender = (
               rpc.payloadSchema.make((input === undefined && "fields" in rpc.payloadSchema ? {} : input) as never),
             catch: (error) => misfit(name, unfitPayload({ tag }, input, error))
           })
-          const headers = merge(yield* CurrentHeaders, fromInput(yield* link.headers))
+          const own = yield* Effect.mapError(link.headers, (detail) =>
+            new Unreachable({ name, mayHaveRun: false, detail }))
+          const headers = merge(yield* CurrentHeaders, fromInput(own))
           return yield* wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...traceOf(span) } as never)
         }))
     })

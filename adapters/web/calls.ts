@@ -64,7 +64,7 @@ interface RequestContext {
   readonly headers: Headers.Headers
 }
 
-export type RequestHandler = (request: NamedPayload, context: RequestContext) => RemoteResult
+export type CallHandler = (request: NamedPayload, context: RequestContext) => RemoteResult
 
 const notRegistered = (name: string): object => callError(name, "NotRegistered", "no process has this name")
 
@@ -90,9 +90,9 @@ export const makeHandlers = (
   callee: CalledSworm,
   exposed: AnyExposed,
   rules: CallRules
-): ReadonlyArray<readonly [Rpc.AnyWithProps, RequestHandler]> => {
+): ReadonlyArray<readonly [Rpc.AnyWithProps, CallHandler]> => {
   const { allow, left, lookup, recheckEvery, timeout, turns } = rules
-  const handlerOf = (rpc: Rpc.AnyWithProps): RequestHandler => {
+  const handlerOf = (rpc: Rpc.AnyWithProps): CallHandler => {
     const { _tag: tag } = rpc
     const stream = streamOf(rpc)
     const view = exposed.views.find(({ name }) => name === tag)

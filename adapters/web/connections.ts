@@ -12,8 +12,11 @@ const MAX_RUNNING = 1000
 export interface ClientConnection {
   /** Takes a message of the client. Returns `false` if it is not one of the protocol: then the connection must end. */
   readonly receive: (message: unknown) => Effect.Effect<boolean>
-  /** Returns once everything that was begun has its final response, or the connection has closed. Requests that arrive later are not begun. */
-  readonly leave: Effect.Effect<void>
+  /**
+   * Returns `true` once everything that was begun has its final response, and `false` if the connection has closed before.
+   * Requests that arrive later are not begun.
+   */
+  readonly leave: Effect.Effect<boolean>
 }
 
 export interface Connections {
@@ -32,7 +35,7 @@ interface ConnectedClient {
   readonly send: (response: FromServer) => Effect.Effect<void>
   readonly running: Set<RequestId>
   isLeaving: boolean
-  readonly idle: Deferred.Deferred<void>
+  readonly idle: Deferred.Deferred<boolean>
 }
 
 const isId = (u: unknown): u is RequestId => typeof u === "string" || typeof u === "number"
@@ -84,7 +87,7 @@ export const makeConnections = (
         client.send(response),
         Effect.sync(() => {
           client.running.delete(response.requestId)
-          if (client.isLeaving && client.running.size === 0) Deferred.doneUnsafe(client.idle, Effect.void)
+          if (client.isLeaving && client.running.size === 0) Deferred.doneUnsafe(client.idle, Effect.succeed(true))
         })
       )
     }
@@ -113,7 +116,7 @@ export const makeConnections = (
         () => {
           clients.delete(id)
           // its requests are interrupted, and get no responses
-          Deferred.doneUnsafe(client.idle, Effect.void)
+          Deferred.doneUnsafe(client.idle, Effect.succeed(false))
           return Queue.offer(disconnects, id)
         }
       )
@@ -170,7 +173,7 @@ export const makeConnections = (
 
       const leave = Effect.suspend(() => {
         client.isLeaving = true
-        if (client.running.size === 0 || !clients.has(id)) return Effect.void
+        if (client.running.size === 0 || !clients.has(id)) return Effect.succeed(clients.has(id))
         const acknowledged = Effect.forEach([...client.running], (requestId) => acknowledge(id, requestId))
         return Effect.andThen(acknowledged, Deferred.await(client.idle))
       })

@@ -51,7 +51,8 @@ const serveSocket = (
     const send = (response: FromServer) =>
       unread.withPermit(Effect.suspend(() => paced.write(JSON.stringify(response))))
     const connection = yield* connections.open(send, headers)
-    yield* leaving?.join(Effect.andThen(connection.leave, close(RESTARTING.code, RESTARTING.reason))) ?? Effect.void
+    const restart = (isAnswered: boolean) => isAnswered ? close(RESTARTING.code, RESTARTING.reason) : Effect.void
+    yield* leaving?.join(Effect.flatMap(connection.leave, restart)) ?? Effect.void
     const { pull } = yield* socket.reader
     while (true) {
       for (const frame of yield* pull) {

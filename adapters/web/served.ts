@@ -9,7 +9,7 @@ import { type AnyExposed, type Creatable, type CreateSchema, type Exposed, strea
 import { qualified, unreachable } from "../remote/frames.ts"
 import { CallTurns } from "../remote/turns.ts"
 import type { Allow } from "./allowing.ts"
-import { type CalledSworm, type CallRules, makeHandlers, type RequestHandler, serverGroup } from "./calls.ts"
+import { type CalledSworm, type CallHandler, type CallRules, makeHandlers, serverGroup } from "./calls.ts"
 import { type Connections, makeConnections } from "./connections.ts"
 import type { Create } from "./creating.ts"
 import { CurrentLeaving } from "./leaving.ts"
@@ -113,7 +113,7 @@ export const serveCalls = <Self>(
     const shared = { lookup: makeLookupLimit(lookupsPerSecond), left: Deferred.await(left) }
 
     const messages = new Map<string, Rpc.AnyWithProps>()
-    const handlers = new Map<string, RequestHandler>()
+    const handlers = new Map<string, CallHandler>()
     const tags = new Map<string, string>()
     const limits = new Map<unknown, number>()
     const streams = new Set<string>()

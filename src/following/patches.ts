@@ -4,7 +4,7 @@
  */
 import { type JsonPatch, JsonPointer, type Schema } from "effect"
 
-type Operations = Array<JsonPatch.JsonPatchOperation>
+type PatchOperations = Array<JsonPatch.JsonPatchOperation>
 
 const isObject = (value: Schema.Json): value is Schema.JsonObject =>
   typeof value === "object" && value !== null && !Array.isArray(value)
@@ -13,19 +13,24 @@ const isObject = (value: Schema.Json): value is Schema.JsonObject =>
 const isIndex = (key: string): boolean => /^(?:0|[1-9]\d*)$/.test(key) && Number(key) < 2 ** 32 - 1
 
 export const patchBetween = (before: Schema.Json, after: Schema.Json): JsonPatch.JsonPatch => {
-  const patch: Operations = []
+  const patch: PatchOperations = []
   compare(before, after, "", patch)
   return patch
 }
 
-const compare = (before: Schema.Json, after: Schema.Json, path: string, patch: Operations): void => {
+const compare = (before: Schema.Json, after: Schema.Json, path: string, patch: PatchOperations): void => {
   if (Object.is(before, after)) return
   if (Array.isArray(before) && Array.isArray(after)) compareArrays(before, after, path, patch)
   else if (isObject(before) && isObject(after)) compareObjects(before, after, path, patch)
   else patch.push({ op: "replace", path, value: after })
 }
 
-const compareArrays = (before: Schema.JsonArray, after: Schema.JsonArray, path: string, patch: Operations): void => {
+const compareArrays = (
+  before: Schema.JsonArray,
+  after: Schema.JsonArray,
+  path: string,
+  patch: PatchOperations
+): void => {
   for (let at = before.length - 1; at >= after.length; at--) patch.push({ op: "remove", path: `${path}/${at}` })
   for (const [at, value] of after.entries()) {
     if (at >= before.length) patch.push({ op: "add", path: `${path}/${at}`, value })
@@ -33,7 +38,12 @@ const compareArrays = (before: Schema.JsonArray, after: Schema.JsonArray, path: 
   }
 }
 
-const compareObjects = (before: Schema.JsonObject, after: Schema.JsonObject, path: string, patch: Operations): void => {
+const compareObjects = (
+  before: Schema.JsonObject,
+  after: Schema.JsonObject,
+  path: string,
+  patch: PatchOperations
+): void => {
   const [had, has] = [Object.keys(before), Object.keys(after)]
   const pathOf = (key: string): string => `${path}/${JsonPointer.escapeToken(key)}`
   const appended = appendedKeys(had, has, before)

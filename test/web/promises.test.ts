@@ -40,6 +40,20 @@ describe.for(["websocket", "http"] as const)("the client with promises over %s",
     assert.strictEqual(error?._tag === "Rude" && error.word, "damn")
   })
 
+  it("sends nothing while its headers fail, and its stores go on afterwards", async () => {
+    let isOnline = false
+    const { kitchen, rooms } = await start({
+      protocol,
+      headers: () => isOnline ? {} : Promise.reject(new Error("offline"))
+    })
+    const { getSnapshot, subscribe } = rooms.view(Latest, "kitchen")
+    subscribe(() => {})
+    await expect(kitchen.Say({ text: "lost" })).rejects.toThrow(/offline.*not executed/)
+    await soon(() => getSnapshot().error)
+    isOnline = true
+    await soon(() => getSnapshot().value?.count === 0)
+  })
+
   it("aborts a call and its handler, and sends none that is aborted already", async () => {
     const { isBusy, kitchen } = await start({ protocol })
     const aborting = new AbortController()
