@@ -64,6 +64,18 @@ const switched = HttpServerResponse.empty({ status: 101 })
 const abort = (fiber: Fiber.Fiber<unknown>): void =>
   fiber.interruptUnsafe(undefined, HttpServerError.ClientAbort.annotation)
 
+/** The listeners of `whenClosed` that wait for each connection. */
+const waiting = new WeakMap<Duplex, Set<() => void>>()
+
+/** Calls `onClose` when a response is complete or its client has gone. One that is queued behind another has no event for that. */
+const whenClosed = ({ socket }: IncomingMessage, outgoing: ServerResponse, onClose: () => void): void => {
+  const listeners = waiting.get(socket) ?? new Set()
+  if (!waiting.has(socket)) socket.once("close", () => listeners.forEach((listener) => listener()))
+  const close = (): void => void (listeners.delete(close) && onClose())
+  waiting.set(socket, listeners.add(close))
+  outgoing.once("close", close)
+}
+
 /**
  * Closes the port after a turn of the event loop in which no connection has arrived. The kernel resets connections that
  * wait to be accepted, and their clients can't know whether their requests have begun.
@@ -108,7 +120,7 @@ export const openServer = Effect.fnUntraced(function* (
       makeRequest(incoming, body),
       (response) => respond({ outgoing, body, isHead, isLast: isLeaving() }, response)
     )
-    outgoing.once("close", () => {
+    whenClosed(incoming, outgoing, () => {
       end()
       if (!outgoing.writableEnded) abort(fiber)
     })
@@ -165,9 +177,11 @@ export const openServer = Effect.fnUntraced(function* (
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = Effect.fnUntraced(function* (app, middleware) {
     const context = yield* Effect.context<never>()
     const running = new Set<Fiber.Fiber<unknown>>()
+    const replies = new WeakMap<object, Reply>()
+    const handled = HttpEffect.toHandled(app, ({ source }, response) => replies.get(source)!(response), middleware)
     // a later app replaces an earlier one
     const run: RunApp = runApp = (request, reply) => {
-      const handled = HttpEffect.toHandled(app, (_, response) => reply(response), middleware)
+      replies.set(request.source, reply)
       const fiber = Effect.runForkWith(Context.add(context, HttpServerRequest.HttpServerRequest, request))(handled)
       running.add(fiber)
       fiber.addObserver(() => running.delete(fiber))

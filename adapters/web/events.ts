@@ -10,7 +10,7 @@ import { HttpServerResponse } from "effect/http"
 import type { FromServer } from "../remote/frames.ts"
 import type { HttpRequest, HttpResponse } from "./access.ts"
 import type { RpcResponses } from "./exchange.ts"
-import { type EncodedError, errorOf, errorResponse, isTransient } from "./statuses.ts"
+import { type EncodedError, errorOf, isTransient } from "./statuses.ts"
 
 const FINISHED = "end"
 
@@ -38,6 +38,7 @@ const isRefusal = (error: EncodedError | undefined): error is EncodedError =>
 /** Answers with the stream that `open` begins. A stream is admitted when it calls `onAdmitted`, or has an element. */
 export const respondWithEvents = Effect.fnUntraced(function* (
   { headers, method }: HttpRequest,
+  errorResponse: (error: EncodedError) => HttpResponse,
   open: (onAdmitted: () => void) => RpcResponses
 ): Effect.fn.Return<HttpResponse, never, Scope.Scope> {
   if (headers["last-event-id"] === FINISHED) return HttpServerResponse.empty({ status: 204 })

@@ -23,7 +23,7 @@ import { ONLY, respond, respondAll, type RpcResponses } from "./exchange.ts"
 import type { AddRoute } from "./guard.ts"
 import { queryPayload } from "./queries.ts"
 import { readJson } from "./rpc.ts"
-import { errorOf, errorResponse } from "./statuses.ts"
+import { errorOf, errorResponses } from "./statuses.ts"
 
 interface Succeeded {
   readonly exit: { readonly value: unknown }
@@ -70,14 +70,14 @@ export const addNamedRoute = (
 }
 
 /** Returns the function that sends a message, and answers with its outcome. */
-const callerOf =
-  (connections: Connections, rpc: Rpc.AnyWithProps, tag: string, isView: boolean) =>
-  (request: HttpRequest, name: string, payload: unknown): Answer => {
+const callerOf = (connections: Connections, rpc: Rpc.AnyWithProps, tag: string, isView: boolean) => {
+  const errorResponse = errorResponses(rpc)
+  return (request: HttpRequest, name: string, payload: unknown): Answer => {
     const named = { name, payload }
     const message = { _tag: "Request", id: ONLY, tag, payload: named, headers: [] }
     const headers = callerHeaders(request.headers)
     if (streamOf(rpc) !== undefined) {
-      return respondWithEvents(request, (onAdmitted) => {
+      return respondWithEvents(request, errorResponse, (onAdmitted) => {
         // a view is admitted with its first value
         if (isView) return wholeValues(respondAll(connections, message, headers))
         return respondAll(connections, { ...message, payload: awaitingAdmission(named, onAdmitted) }, headers)
@@ -93,6 +93,7 @@ const callerOf =
       }
     })
   }
+}
 
 /** Adds the routes of all exposed messages and views below a path. */
 export const addPlainRoutes = Effect.fnUntraced(function* (

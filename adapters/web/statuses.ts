@@ -1,6 +1,10 @@
 /** The HTTP status of each error of a call. */
+import { Schema } from "effect"
 import { HttpServerResponse } from "effect/http"
+import type { Rpc } from "effect/rpc"
+import { plainSchema } from "../../src/schemas/plainSchema.ts"
 import type { CallFailure } from "../../src/SwormError.ts"
+import { declaredErrorsOf } from "../remote/exposed.ts"
 import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
 import { type HttpResponse, NOT_BEGUN } from "./access.ts"
 
@@ -45,9 +49,15 @@ export const errorOf = (response: FromServer): EncodedError | undefined => {
   return failed?.error ?? callError("", "Crashed")
 }
 
-export const errorResponse = (error: EncodedError): HttpResponse => {
-  const status = statusOf(error)
-  return HttpServerResponse.jsonUnsafe(error, { status, headers: BEFORE_HANDLER.has(status) ? NOT_BEGUN : {} })
+/** Returns the response for each error of a message. */
+export const errorResponses = (rpc: Rpc.AnyWithProps): (error: EncodedError) => HttpResponse => {
+  // a handler that declares Sworm's errors can pass on those of its own calls, after it has run
+  const isDeclared = Schema.is(Schema.toEncoded(plainSchema(Schema.Union(declaredErrorsOf(rpc)))))
+  return (error) => {
+    const status = statusOf(error)
+    const headers = BEFORE_HANDLER.has(status) && !isDeclared(error) ? NOT_BEGUN : {}
+    return HttpServerResponse.jsonUnsafe(error, { status, headers })
+  }
 }
 
 /** Whether an error has cut a stream on its way, so that it is not finished. */

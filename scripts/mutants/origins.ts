@@ -24,6 +24,13 @@ export const originMutants: ReadonlyArray<Mutant> = [
     test: ["test/web/origins.test.ts", "or the request is refused"]
   },
   {
+    id: "forwarded-not-begun",
+    what: "the error of a handler's own call is marked as a refusal over plain HTTP",
+    rule: "at most once",
+    edits: edit("adapters/web/statuses.ts", " && !isDeclared(error)", ""),
+    test: ["test/web/plain.test.ts", "that no handler has seen"]
+  },
+  {
     id: "finished-stream-again",
     what: "an `EventSource` runs a finished stream again",
     rule: "at most once",

@@ -2,7 +2,7 @@
 import { Effect, Layer, Logger, Schema, type Scope, Stream } from "effect"
 import { HttpClientRequest, HttpEffect, HttpRouter, HttpServerRequest, type HttpServerResponse } from "effect/http"
 import { Rpc, RpcMiddleware } from "effect/rpc"
-import { Memory, Process, Sworm, View } from "@sworm/sworm"
+import { Memory, Process, Sworm, SwormError, View } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
 
@@ -20,6 +20,7 @@ export const Feed = Process.make("Feed", {
     Rpc.make("Pay", { payload: { id: Schema.String, cents: Schema.Int }, primaryKey: ({ id }) => id })
       .annotate(Process.SamePayload, true),
     Rpc.make("Break"),
+    Rpc.make("Forward", { error: SwormError.CallError }),
     Rpc.make("Find", { payload: { topics, max: Schema.optionalKey(Schema.Int) }, success: topics })
       .annotate(Process.Reads, true),
     Rpc.make("Events", { payload: { topics }, success: Schema.String, stream: true }),
@@ -31,7 +32,7 @@ export const Feed = Process.make("Feed", {
 })
 const Count = View.of(Feed, "Count", Schema.Int, (count) => count)
 const tags = ["Clear", "Post", "Pay", "Break", "Find", "Events", "Filtered", "Quiet", "Failing", "Guarded"] as const
-const FeedApi = Remote.expose(Feed, tags, { views: [Count] })
+const FeedApi = Remote.expose(Feed, [...tags, "Forward"], { views: [Count] })
 
 export class Feeds extends Sworm.Service<Feeds>()("Feeds", { processes: [Feed] }) {}
 
@@ -52,6 +53,7 @@ export const startFeeds: Effect.Effect<StartedFeeds, unknown, Scope.Scope> = Eff
       Post: ({ text }) => text === "" ? Effect.fail(new Closed()) : Effect.succeed(text.length),
       Pay: () => Effect.void,
       Break: () => Effect.die("broken"),
+      Forward: () => Effect.fail(new SwormError.CallError({ name: "b", reason: "NotRegistered", detail: "" })),
       Find: ({ max, topics }) => Effect.succeed(topics.slice(0, max)),
       Events: ({ topics }) => (runs++, Stream.fromIterable(topics)),
       Filtered: ({ filter }) => Stream.fromIterable(filter.topics),

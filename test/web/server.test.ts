@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer } from "effect"
 import { HttpRouter, HttpServer, HttpServerRequest } from "effect/http"
+import { connect } from "node:net"
 import { WebSocket } from "ws"
 import type { SwormError } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
@@ -99,4 +100,17 @@ it.live("A leaving server doesn't wait for the call of a page that is closed", (
     yield* waitUntil("the port is closed", isClosed)
     page.close()
     yield* Fiber.join(left)
+  }))
+
+it.live("Nor for pipelined requests of a connection that is closed", () =>
+  Effect.gen(function* () {
+    let begun = 0
+    const allow = () => Effect.sync(() => ++begun > 0)
+    const { leave, port } = yield* serve(yield* node, { allow }, { leaveTimeout: "1 hour" })
+    const socket = connect(port, "127.0.0.1").resume()
+    socket.write(head("GET /rooms/kitchen/Latest").repeat(2))
+    // Bun begins the second one only after the first
+    yield* waitUntil("they have begun", () => begun >= ("Bun" in globalThis ? 1 : 2))
+    socket.destroy()
+    yield* leave
   }))
