@@ -242,10 +242,10 @@ describe("[U6] the installed package", () => {
     }, timeout_ms)
 
     it("is small", () => {
-      // without effect
-      assert.isBelow(sizeOf("own.js"), 10_000)
-      assert.isBelow(sizeOf("esbuild.js"), 175_000)
-      assert.isBelow(sizeOf("rolldown.js"), 60_000)
+      // without effect, whose `RpcClient` it does without
+      assert.isBelow(sizeOf("own.js"), 12_000)
+      assert.isBelow(sizeOf("esbuild.js"), 170_000)
+      assert.isBelow(sizeOf("rolldown.js"), 54_000)
     })
 
     needing(withChromium).it("calls, reads streams, and reaches no server of another origin", async () => {
