@@ -94,9 +94,13 @@ const make = Effect.fnUntraced(function* (
   })
 
   const leave = Effect.gen(function* () {
-    leaving.announce()
-    if (hasBalancer) yield* Effect.sleep(notice)
+    if (hasBalancer && Duration.toMillis(notice) > 0) {
+      leaving.announce()
+      yield* Effect.sleep(notice)
+    }
+    // without notice the port closes first, while a proxy still uses the connections that it has and opens no new ones
     yield* stopAccepting
+    leaving.announce()
     // a request that was under way may have opened a WebSocket
     yield* Effect.timeoutOption(Effect.all([leaving.finish, answered, leaving.finish]), leaveTimeout)
   })
