@@ -13,12 +13,14 @@ const compileMessage = (type: string, rpc: Rpc.Any): Message => {
   const { _tag, errorSchema, middlewares, payloadSchema, successSchema } = rpc as Rpc.AnyWithProps
   const isStream = RpcSchema.isStreamSchema(successSchema)
   const payload = compiled(orderedSchema(payloadSchema))
+  const hasFields = "fields" in payloadSchema
   const middleware = [...middlewares]
   const errors = [isStream ? successSchema.error : errorSchema, ...middleware.map(({ error }) => error)]
   return {
     type,
     tag: _tag,
-    make: (input) => payload.make(input as never),
+    // a payload whose fields are all optional may be left out
+    make: (input) => payload.make((input === undefined && hasFields ? {} : input) as never),
     payload: plainCodec(payloadSchema, `payload of "${_tag}": `),
     success: isStream
       ? plainCodec(successSchema.success, `element of "${_tag}": `)

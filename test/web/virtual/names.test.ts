@@ -129,6 +129,16 @@ itVirtual("Without opting in, a client neither creates nor lists", () =>
     assert.strictEqual(yield* market.count(), 0)
   }))
 
+itVirtual(
+  "A payload with only optional fields may be left out, in the cluster as by a client",
+  () =>
+    Effect.gen(function* () {
+      const { market, purses } = yield* open("websocket")
+      yield* purses.create("a", { owner: "Ben" })
+      assert.deepStrictEqual([yield* market.client(Purse, "a").Get(), yield* purses("a").Get()], ["Ben", "Ben"])
+    })
+)
+
 itVirtual("A call that is sent right after create finds the process", () =>
   Effect.gen(function* () {
     const { lots } = yield* open("websocket")
