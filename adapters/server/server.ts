@@ -91,9 +91,10 @@ const closePort = (server: Server): Effect.Effect<void> =>
         return resume(Effect.void)
       }
       hasAccepted = false
-      setImmediate(turn)
+      // Deno accepts nothing between two immediates, and on Node a timer comes before the poll for connections
+      setTimeout(() => setImmediate(turn), 1)
     }
-    setImmediate(turn)
+    turn()
   })
 
 /** Listens until the scope closes. Requests get 503 while no app is served. */

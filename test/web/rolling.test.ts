@@ -6,11 +6,12 @@ import * as Remote from "@sworm/sworm/remote"
 import { survivors, timeout_ms } from "../cluster/harness.ts"
 import { needing } from "../needs.ts"
 import { startBalancer, withBalancer } from "./balancer.ts"
-import { notOnce, restartAll } from "./rolling.ts"
+import { HTTP_CALLERS, notOnce, restartAll } from "./rolling.ts"
 import { Latest, node, Room, RoomApi, serve } from "./rooms.ts"
 
 for (const balancer of ["haproxy", "nginx"] as const) {
   const { live } = needing(withBalancer(balancer))
+  const fails = balancer === "haproxy" ? "fails no call" : "fails only calls that meet a closing port"
 
   live(
     `${balancer} passes the server's own pages, names with a slash, and streams at once`,
@@ -35,20 +36,19 @@ for (const balancer of ["haproxy", "nginx"] as const) {
   )
 
   live(
-    `A rolling restart behind ${balancer} fails no call, executes none twice, and interrupts no listener`,
+    `A rolling restart behind ${balancer} ${fails}, executes none twice, and interrupts no listener`,
     () =>
       Effect.gen(function* () {
         const restarted = yield* restartAll(1, balancer)
         assert.deepStrictEqual(restarted.exits, [0, 0, 0])
-        // nginx has no health checks, so one connection may arrive in the instant in which a port closes
+        // nginx has no health checks, so each caller's one request may arrive in the instant in which a server closes
         const reset = restarted.failures.filter((failure) =>
           balancer === "nginx" && / http .*status 502.*may have been executed/s.test(failure)
         )
-        assert.deepStrictEqual(restarted.failures, reset.slice(0, restarted.exits.length))
+        assert.deepStrictEqual(restarted.failures, reset.slice(0, restarted.exits.length * HTTP_CALLERS))
         assert.strictEqual(notOnce(restarted), 0)
         assert.lengthOf(restarted.heard, 9)
         for (const { lines, room } of restarted.heard) assert.deepStrictEqual(lines, restarted.said[room])
-        console.log("FIG", balancer, restarted.calls, restarted.longestMs, restarted.failures)
       }).pipe(Effect.scoped),
     timeout_ms
   )

@@ -9,6 +9,10 @@ import { RoomApi } from "./rooms.ts"
 /** Answered calls of each runtime's clients between two restarts. */
 const CALLS = 50
 
+/** Callers of each runtime over each protocol. */
+const CALLERS = 4
+export const HTTP_CALLERS: number = 3 * CALLERS
+
 const rooms = ["kitchen", "garden", "attic"]
 
 export interface Restarted {
@@ -33,7 +37,7 @@ export const restartAll = (
     // behind nginx nobody asks for /ready but this test, so a server would give no notice
     const { nodes, ports, restart } = yield* startNodes(rooms, balancer === "nginx" ? { notice: 0 } : {})
     const url = `http://127.0.0.1:${yield* startBalancer(balancer, ports)}/rooms`
-    const callers = yield* startCallers({ url, rooms, callers: 4 })
+    const callers = yield* startCallers({ url, rooms, callers: CALLERS })
     yield* callers.moreCalls(CALLS)
     const exits: Array<number | null> = []
     for (let round = 0; round < rounds; round++) {
