@@ -39,7 +39,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
   long: [
     ...within("", "conformance/etcd", "conformance/gossip-lossy", "conformance/coldNames"),
     ...["model/", "linearizability/"],
-    ...within("", "architecture", "etcd/histories"),
+    ...within("", "architecture", "etcd/histories", "web/virtual/connections"),
     ...within("protocol/", "keyedAnswers", "largeMap", "packedEntries"),
     ...within("services/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
     ...within("services/handoff/", "constantLoad", "largeStates", "manyMoves"),
@@ -62,6 +62,7 @@ const byRuntime: ReadonlyArray<string> = [
   ...within("cluster/", "cluster", "memory", "moves", "overload"),
   ...within("", "simulation/hashes", "conformance/websocket", "etcd/runtimes", "etcd/gateway", "postgres/runtimes"),
   ...within("", "web/calls", "web/contract", "web/middleware", "web/server", "sql/sqlite", "sql/locks", "postgres/tls"),
+  ...within("", "web/promises"),
   ...within("observe/", "actions", "find", "http", "imports", "proxy", "replaced", "sameId", "views"),
   ...within("discovery/", "consul", "dns", "garbage", "kubernetes", "lists", "multicast", "proxies", "self"),
   ...within("examples/", "commands", "device", "flights", "room", "two-backends", "web"),
