@@ -114,9 +114,9 @@ const screened = (
   return HttpServerResponse.jsonUnsafe({ error: why }, { status, headers: { connection: "close", ...challenge } })
 }
 
-type Endpoints = Layer.Layer<never, never, HttpRouter.HttpRouter>
+type EndpointRoutes = Layer.Layer<never, never, HttpRouter.HttpRouter>
 
-const appOf = Effect.fnUntraced(function* (endpoints: Endpoints) {
+const appOf = Effect.fnUntraced(function* (endpoints: EndpointRoutes) {
   const scope = yield* Effect.scope
   const route = yield* HttpRouter.toHttpEffect(endpoints)
   // an action is finished even if its client disconnects
@@ -129,7 +129,7 @@ const appOf = Effect.fnUntraced(function* (endpoints: Endpoints) {
 
 /** Listens until the scope closes; returns the address. */
 export const serve = Effect.fnUntraced(function* (
-  endpoints: Endpoints,
+  endpoints: EndpointRoutes,
   { listen = variable("SWORM_SHOWN_AT") ?? "127.0.0.1:4180", token: given }: ServeOptions
 ): Effect.fn.Return<string, TransportError | InvalidInput, Scope.Scope> {
   const token = given === undefined ? undefined : tokenOf(given)

@@ -12,18 +12,18 @@ import {
 import type { Socket } from "effect/socket"
 import { Buffer } from "node:buffer"
 import type { IncomingMessage } from "node:http"
-import type { RequestBody } from "./requestBody.ts"
+import type { IncomingBody } from "./incomingBody.ts"
 
 type Contract = HttpServerRequest.HttpServerRequest
-type Failure = HttpServerError.HttpServerError
+type RequestFailure = HttpServerError.HttpServerError
 type Overrides = Parameters<Contract["modify"]>[0]
 
 /** The parts of a request that its modified copies share, so that the body is read once. */
 interface SharedParts {
-  readonly body: RequestBody
+  readonly body: IncomingBody
   /** `undefined`: the request doesn't ask for a WebSocket. */
   readonly webSocket: Effect.Effect<Socket.Socket> | undefined
-  bytes?: Effect.Effect<ArrayBuffer, Failure>
+  bytes?: Effect.Effect<ArrayBuffer, RequestFailure>
   multipart?: Contract["multipart"]
 }
 
@@ -71,16 +71,18 @@ class NodeRequest extends Inspectable.Class implements Contract {
     return Cookies.parseHeader(this.headers["cookie"] ?? "")
   }
 
-  #unreadable(details: Omit<ConstructorParameters<typeof HttpServerError.RequestParseError>[0], "request">): Failure {
+  #unreadable(
+    details: Omit<ConstructorParameters<typeof HttpServerError.RequestParseError>[0], "request">
+  ): RequestFailure {
     const reason = new HttpServerError.RequestParseError({ request: this, ...details })
     return new HttpServerError.HttpServerError({ reason })
   }
 
-  get stream(): Stream.Stream<Uint8Array, Failure> {
+  get stream(): Stream.Stream<Uint8Array, RequestFailure> {
     return Stream.mapError(this.#shared.body.chunks, (cause) => this.#unreadable({ cause }))
   }
 
-  get arrayBuffer(): Effect.Effect<ArrayBuffer, Failure> {
+  get arrayBuffer(): Effect.Effect<ArrayBuffer, RequestFailure> {
     return this.#shared.bytes ??= once(Effect.gen({ self: this }, function* () {
       const maxBytes = Number((yield* HttpIncomingMessage.MaxBodySize) ?? Infinity)
       const tooLarge = Effect.failSync(() =>
@@ -98,11 +100,11 @@ class NodeRequest extends Inspectable.Class implements Contract {
     }))
   }
 
-  get text(): Effect.Effect<string, Failure> {
+  get text(): Effect.Effect<string, RequestFailure> {
     return Effect.map(this.arrayBuffer, (bytes) => decoder.decode(bytes))
   }
 
-  get json(): Effect.Effect<Schema.Json, Failure> {
+  get json(): Effect.Effect<Schema.Json, RequestFailure> {
     return Effect.flatMap(this.text, (text) =>
       Effect.try({
         try: () => text === "" ? null : JSON.parse(text) as Schema.Json,
@@ -110,7 +112,7 @@ class NodeRequest extends Inspectable.Class implements Contract {
       }))
   }
 
-  get urlParamsBody(): Effect.Effect<UrlParams.UrlParams, Failure> {
+  get urlParamsBody(): Effect.Effect<UrlParams.UrlParams, RequestFailure> {
     // `URLSearchParams` drops one leading "?", which must not be the body's own
     return Effect.map(this.text, (text) => UrlParams.fromInput(new URLSearchParams(`?${text}`)))
   }
@@ -126,11 +128,11 @@ class NodeRequest extends Inspectable.Class implements Contract {
     return this.#shared.multipart ??= once(Multipart.toPersisted(this.multipartStream))
   }
 
-  get upgrade(): Effect.Effect<Socket.Socket, Failure> {
+  get upgrade(): Effect.Effect<Socket.Socket, RequestFailure> {
     return this.upgradeWith({})
   }
 
-  upgradeWith({ headers }: Parameters<Contract["upgradeWith"]>[0]): Effect.Effect<Socket.Socket, Failure> {
+  upgradeWith({ headers }: Parameters<Contract["upgradeWith"]>[0]): Effect.Effect<Socket.Socket, RequestFailure> {
     const { webSocket } = this.#shared
     if (webSocket === undefined) return Effect.fail(this.#unreadable({ description: "it asks for no WebSocket" }))
     if (Object.keys(Headers.fromInput(headers)).length === 0) return webSocket
@@ -148,7 +150,7 @@ class NodeRequest extends Inspectable.Class implements Contract {
 
 export const makeRequest = (
   incoming: IncomingMessage,
-  body: RequestBody,
+  body: IncomingBody,
   webSocket?: Effect.Effect<Socket.Socket>
 ): Contract => {
   const { headers, url = "/" } = incoming

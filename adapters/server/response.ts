@@ -4,15 +4,15 @@ import { Cookies, type HttpBody, HttpServerResponse } from "effect/http"
 import { Buffer } from "node:buffer"
 import { type ServerResponse, STATUS_CODES, validateHeaderName, validateHeaderValue } from "node:http"
 import { Readable } from "node:stream"
-import type { RequestBody } from "./requestBody.ts"
+import type { IncomingBody } from "./incomingBody.ts"
 
-type AppResponse = HttpServerResponse.HttpServerResponse
+export type AppResponse = HttpServerResponse.HttpServerResponse
 type HeaderFields = Record<string, string | Array<string>>
 
 /** A request's way back. */
 export interface Recipient {
   readonly outgoing: ServerResponse
-  readonly body: RequestBody
+  readonly body: IncomingBody
   readonly isHead: boolean
   /** Whether the server wants the connection closed after this response. */
   readonly isLast: boolean

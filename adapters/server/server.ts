@@ -12,13 +12,12 @@ import type { TransportError } from "../../src/SwormError.ts"
 import type { Address } from "../websocket/address.ts"
 import { openPort } from "../websocket/listening.ts"
 import { makeRequest } from "./request.ts"
-import { RequestBody } from "./requestBody.ts"
-import { respond } from "./response.ts"
+import { IncomingBody } from "./incomingBody.ts"
+import { type AppResponse, respond } from "./response.ts"
 import { RequestsUnderWay } from "./underWay.ts"
 import { onlyWebSockets, refusalOf, type WebSocketAcceptor } from "./upgrades.ts"
 
 type AppRequest = HttpServerRequest.HttpServerRequest
-type AppResponse = HttpServerResponse.HttpServerResponse
 
 /** Balancers keep idle connections for 60 seconds, and a request that meets the server's close fails. */
 export const IDLE_MS = 75_000
@@ -53,10 +52,10 @@ export interface OpenPort {
   readonly answered: Effect.Effect<void>
 }
 
-type Reply = (response: AppResponse) => Effect.Effect<unknown>
+type SendResponse = (response: AppResponse) => Effect.Effect<unknown>
 
 /** Runs an app for a request. */
-type RunApp = (request: AppRequest, reply: Reply) => Fiber.Fiber<unknown>
+type RunApp = (request: AppRequest, reply: SendResponse) => Fiber.Fiber<unknown>
 
 const unavailable = HttpServerResponse.empty({ status: 503 })
 const switched = HttpServerResponse.empty({ status: 101 })
@@ -115,7 +114,7 @@ export const openServer = Effect.fnUntraced(function* (
     // a client may reset the connection at any time
     incoming.on("error", () => {})
     const end = underWay.begin()
-    const body = new RequestBody(incoming, invite)
+    const body = new IncomingBody(incoming, invite)
     const isHead = incoming.method === "HEAD"
     const fiber = handle(
       makeRequest(incoming, body),
@@ -132,7 +131,7 @@ export const openServer = Effect.fnUntraced(function* (
     upgraded.add(stream)
     const end = underWay.begin()
     const scope = Scope.makeUnsafe()
-    const body = new RequestBody(incoming)
+    const body = new IncomingBody(incoming)
     let isOpen = false
     const onOpen = (): void => {
       isOpen = true
@@ -178,7 +177,7 @@ export const openServer = Effect.fnUntraced(function* (
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = Effect.fnUntraced(function* (app, middleware) {
     const context = yield* Effect.context<never>()
     const running = new Set<Fiber.Fiber<unknown>>()
-    const replies = new WeakMap<object, Reply>()
+    const replies = new WeakMap<object, SendResponse>()
     const handled = HttpEffect.toHandled(app, ({ source }, response) => replies.get(source)!(response), middleware)
     // a later app replaces an earlier one
     const run: RunApp = runApp = (request, reply) => {

@@ -3,7 +3,7 @@ import { type HttpServerRequest, HttpServerResponse } from "effect/http"
 
 export type HttpRequest = HttpServerRequest.HttpServerRequest
 export type HttpResponse = HttpServerResponse.HttpServerResponse
-type RequestHeaders = Readonly<Record<string, string | undefined>>
+export type RequestHeaders = Readonly<Record<string, string | undefined>>
 
 /** Headers of the connection and the body, which say nothing about the caller. */
 const OMITTED =

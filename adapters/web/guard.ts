@@ -4,7 +4,7 @@ import { Headers, HttpRouter, HttpServerRequest, HttpServerResponse } from "effe
 import { exactMs } from "../../src/util/clocks.ts"
 import { rareWarnings, warn } from "../../src/util/log.ts"
 import { EXPOSED, type HttpRequest, type HttpResponse, isJson, refuse } from "./access.ts"
-import { credentialsIn, parseOrigins, type Trust, trustOf } from "./origins.ts"
+import { credentialsIn, type PageTrust, parseOrigins, trustOf } from "./origins.ts"
 
 /** Changes a request before any middleware sees it. */
 export type RequestFilter = (request: HttpRequest) => HttpRequest
@@ -21,16 +21,20 @@ export type AddRoute = (
   respond: (request: HttpRequest) => Effect.Effect<HttpResponse, never, Scope.Scope | HttpRouter.RouteContext>
 ) => Effect.Effect<void>
 
-type Fields = Readonly<Record<string, string>>
+type ResponseHeaders = Readonly<Record<string, string>>
 
 /** Headers of a streamed response, which nginx and caches would collect otherwise. */
-const UNBUFFERED: Fields = { "cache-control": "no-store", "x-accel-buffering": "no" }
+const UNBUFFERED: ResponseHeaders = { "cache-control": "no-store", "x-accel-buffering": "no" }
 
 /**
  * Headers that let a page of another origin read the response. The typed client always sends credentials, and browsers
  * refuse `*` then; an anonymous page's credentials are dropped here instead.
  */
-const corsHeaders = ({ headers: { origin } }: HttpRequest, trust: Trust, isTypedClient: boolean): Fields => {
+const corsHeaders = (
+  { headers: { origin } }: HttpRequest,
+  trust: PageTrust,
+  isTypedClient: boolean
+): ResponseHeaders => {
   if (origin === undefined || trust === "own" || trust === "refused") return { vary: "origin" }
   const allowed = trust === "listed" || isTypedClient
     ? { "access-control-allow-origin": origin, "access-control-allow-credentials": "true" }
@@ -92,7 +96,7 @@ export const makeGuard = Effect.fnUntraced(function* (
     )
   }
 
-  const refusalOf = ({ headers, method }: HttpRequest, trust: Trust): HttpResponse | undefined => {
+  const refusalOf = ({ headers, method }: HttpRequest, trust: PageTrust): HttpResponse | undefined => {
     // credentials that have passed the filter, as by a rewritten URL, may have satisfied a middleware
     const isUnfiltered = trust === "anonymous" && filters !== undefined && credentialsIn(headers).length > 0
     if (trust === "refused" || isUnfiltered) {

@@ -1,6 +1,5 @@
 /** Which pages may call: the option `origins`, and what browsers state about the page that sends a request. */
-
-type RequestHeaders = Readonly<Record<string, string | undefined>>
+import type { RequestHeaders } from "./access.ts"
 
 /** The entries of the option `origins`. */
 export interface Origins {
@@ -60,13 +59,13 @@ const isOfHost = (origin: string, host: string | undefined): boolean => {
  * - `anonymous`: a page that only `"*"` admits. It must not act with the login of its visitor.
  * - `refused`: any other page.
  */
-export type Trust = "listed" | "own" | "anonymous" | "refused"
+export type PageTrust = "listed" | "own" | "anonymous" | "refused"
 
 /**
  * Judges the page that sent a request. Browsers state its origin and, except for WebSockets in some of them, whether it is
  * this server's, whatever a proxy does to `host`. Other clients send neither.
  */
-export const trustOf = ({ host, origin, "sec-fetch-site": site }: RequestHeaders, origins: Origins): Trust => {
+export const trustOf = ({ host, origin, "sec-fetch-site": site }: RequestHeaders, origins: Origins): PageTrust => {
   if (origin !== undefined && origins.isListed(origin)) return "listed"
   const isOwn = site === undefined
     ? origin === undefined || isOfHost(origin, host)

@@ -53,13 +53,13 @@ const NAME_PARTS = ["name", "name1", "name2", "name3", "name4", "name5"]
 /** The segment of a long name. Each part has one way to match, so the expression doesn't backtrack. */
 const LONG_NAME = NAME_PARTS.map((part, at) => `:${part}(${at === 0 ? "" : "[^]{0,99}$|"}[^]{100})`).join("")
 
-type Answer = Effect.Effect<HttpResponse, HttpResponse, Scope.Scope>
+type RouteOutcome = Effect.Effect<HttpResponse, HttpResponse, Scope.Scope>
 
 /** Adds the route `{path}/{name}/{last}`. `answer` may fail with a refusal. */
 export const addNamedRoute = (
   add: AddRoute,
   [method, path, last]: readonly [method: "GET" | "POST", path: `/${string}`, last: string],
-  answer: (request: HttpRequest, name: string) => Answer
+  answer: (request: HttpRequest, name: string) => RouteOutcome
 ): Effect.Effect<void> => {
   const respondTo = (request: HttpRequest) =>
     Effect.flatMap(HttpRouter.params, (params) => answer(request, NAME_PARTS.map((part) => params[part]).join("")))
@@ -72,7 +72,7 @@ export const addNamedRoute = (
 /** Returns the function that sends a message, and answers with its outcome. */
 const callerOf = (connections: Connections, rpc: Rpc.AnyWithProps, tag: string, isView: boolean) => {
   const errorResponse = errorResponses(rpc)
-  return (request: HttpRequest, name: string, payload: unknown): Answer => {
+  return (request: HttpRequest, name: string, payload: unknown): RouteOutcome => {
     const named = { name, payload }
     const message = { _tag: "Request", id: ONLY, tag, payload: named, headers: [] }
     const headers = callerHeaders(request.headers)

@@ -10,7 +10,7 @@ const LINGER_MS = 1000
 
 const CHANGES = ["readable", "end", "close"] as const
 
-export class RequestBody {
+export class IncomingBody {
   readonly #incoming: IncomingMessage
   /** Sends `100 Continue`. Invariant: defined while the client waits for that. */
   #invite: (() => void) | undefined
