@@ -9,7 +9,9 @@ import { ambiguousTypes } from "./typeNames.ts"
 const adapterPackages: Readonly<Record<string, ReadonlyArray<string>>> = {
   websocket: ["ws"],
   web: ["ws"],
-  postgres: ["@effect/sql-pg"]
+  postgres: ["@effect/sql-pg"],
+  react: ["react"],
+  preact: ["preact"]
 }
 
 /** Sources of the page: the packages that they import are bundled into it, and no program needs them. */
@@ -53,7 +55,7 @@ const apart: Readonly<Record<string, ReadonlyArray<string>>> = {
 /** Rooms that contracts may import: those below all of them, and for single files those that implement them. */
 const underContracts = ["protocol", "util", "schemas"]
 const entrances: Readonly<Record<string, ReadonlyArray<string>>> = {
-  "src/Sworm.ts": ["calls", "process"],
+  "src/Sworm.ts": ["calls", "following", "process"],
   "src/Daemons.ts": ["process"],
   "src/VirtualNetwork.ts": ["transport"]
 }
@@ -78,8 +80,11 @@ const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   etcd: ["http"],
   postgres: ["sql"],
   discovery: ["websocket", "etcd", "http"],
-  observe: ["websocket", "http"],
-  web: ["remote", "websocket"],
+  server: ["websocket"],
+  observe: ["server", "websocket", "http"],
+  web: ["remote", "server", "websocket"],
+  react: ["remote"],
+  preact: ["remote"],
   cli: ["observe", "http", "postgres", "sql", "websocket"]
 }
 
@@ -419,6 +424,8 @@ const manifests = (files: ReadonlyMap<string, string>): Array<string> => {
   const denoExports = deno.exports ?? {}
   const imports = deno.imports ?? {}
   const needs = Object.entries({ ...npm.dependencies, ...npm.peerDependencies })
+    // Deno's specifiers have no alternatives
+    .map(([name, range]) => [name, range.split(" || ").at(-1)!] as const)
   return [
     ...(npm.version === deno.version ? [] : [`deno.json: version ${deno.version}, package.json has ${npm.version}`]),
     ...differences(npmExports, denoExports).map((path) => `deno.json: export "${path}" differs from package.json's`),

@@ -1,13 +1,16 @@
 /** The routes of the typed client: messages of effect's `RpcClient` over a WebSocket, or one in each HTTP request. */
-import { ByteSize, Effect, type Scope, Semaphore, Stream } from "effect"
+import { ByteSize, Effect, Fiber, type Scope, Semaphore, Stream } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { Socket } from "effect/socket"
-import { type FromServer, RESTARTING } from "../remote/frames.ts"
+import { type FromServer, HEARTBEAT, HEARTBEAT_MS, RESTARTING } from "../remote/frames.ts"
 import { nestingOf } from "../../src/protocol/nesting.ts"
 import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
-import type { Connections } from "./connections.ts"
 import { respond, respondAll } from "./exchange.ts"
+import { asksForHeartbeats, makePacedWriter, withHeartbeats } from "./heartbeats.ts"
 import type { Leaving } from "./leaving.ts"
+import { sizeRefusal } from "./messageSize.ts"
+import type { ServedCalls } from "./served.ts"
+import { NeededMessageBytes } from "./sockets.ts"
 
 const parse = (text: string): unknown => {
   try {
@@ -35,7 +38,7 @@ const MAX_UNREAD = 16
 
 /** Serves a client until its connection ends. */
 const serveSocket = (
-  connections: Connections,
+  { connections, maxBytesOf }: ServedCalls,
   socket: Socket.Socket,
   headers: Readonly<Record<string, string>>,
   leaving: Leaving | undefined
@@ -44,59 +47,78 @@ const serveSocket = (
     const writer = yield* socket.writer
     const close = (code: number, reason: string) => Effect.ignore(writer.write(new Socket.CloseEvent(code, reason)))
     const unread = Semaphore.makeUnsafe(MAX_UNREAD)
+    const paced = makePacedWriter((text) => Effect.ignore(writer.write(text)))
     const send = (response: FromServer) =>
-      unread.withPermit(Effect.suspend(() => Effect.ignore(writer.write(JSON.stringify(response)))))
+      unread.withPermit(Effect.suspend(() => paced.write(JSON.stringify(response))))
     const connection = yield* connections.open(send, headers)
-    yield* leaving?.join(Effect.andThen(connection.leave, close(RESTARTING.code, RESTARTING.reason))) ?? Effect.void
+    const restart = (isAnswered: boolean) => isAnswered ? close(RESTARTING.code, RESTARTING.reason) : Effect.void
+    yield* leaving?.join(Effect.flatMap(connection.leave, restart)) ?? Effect.void
     const { pull } = yield* socket.reader
     while (true) {
       for (const frame of yield* pull) {
         const message = typeof frame === "string" ? parse(frame) : undefined
         const tooDeep = nestingOf(message)
         if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
-        const isValid = yield* connection.receive(message)
+        const tooLarge = sizeRefusal(frame, message, maxBytesOf(message))
+        const isValid = yield* tooLarge === undefined ? connection.receive(message) : Effect.as(send(tooLarge), true)
         if (!isValid) return yield* close(1007, "not a message of Remote.connect")
+        yield* paced.notice(message)
       }
     }
   })
 
 /** `GET` with an upgrade. */
 export const overWebSocket = (
-  connections: Connections,
+  calls: ServedCalls,
   request: HttpRequest,
   leaving: Leaving | undefined
 ): Effect.Effect<HttpResponse, never, Scope.Scope> =>
-  Effect.matchEffect(request.upgrade, {
+  Effect.matchEffect(Effect.provideService(request.upgrade, NeededMessageBytes, calls.maxBytes), {
     onFailure: () =>
       Effect.succeed(
         refuse(426, "open a WebSocket here, or POST. If you did: this server can't, but Web.layerServer can")
       ),
     onSuccess: (socket) =>
       Effect.as(
-        Effect.ignore(serveSocket(connections, socket, callerHeaders(request.headers), leaving)),
+        Effect.ignore(serveSocket(calls, socket, callerHeaders(request.headers), leaving)),
         HttpServerResponse.empty()
       )
   })
+
+const NDJSON = { contentType: "application/x-ndjson" } as const
 
 const line = (response: FromServer): string => `${JSON.stringify(response)}\n`
 
 /** `POST` with one message. The responses are lines of JSON. */
 export const overHttp = (
-  connections: Connections,
-  request: HttpRequest,
-  maxBytes: number,
-  streams: ReadonlySet<string>
-): Effect.Effect<HttpResponse> =>
+  { connections, maxBytes, maxBytesOf, streams }: ServedCalls,
+  request: HttpRequest
+): Effect.Effect<HttpResponse, never, Scope.Scope> =>
   Effect.gen(function* () {
     const message = yield* readJson(request, maxBytes)
-    const headers = callerHeaders(request.headers)
-    if (streams.has((Object(message) as { readonly tag: string }).tag)) {
-      const lines = Stream.encodeText(Stream.map(respondAll(connections, message, headers), line))
-      return HttpServerResponse.stream(lines, { contentType: "application/x-ndjson" })
+    // another process type at this path may take larger messages
+    const ownBytes = maxBytesOf(message)
+    if (ownBytes < maxBytes && sizeRefusal(JSON.stringify(message), message, ownBytes) !== undefined) {
+      return refuse(413, `the body has more than ${ownBytes} bytes`)
     }
-    const response = yield* Effect.mapError(
+    const headers = callerHeaders(request.headers)
+    const hasHeartbeats = asksForHeartbeats(message)
+    const streamed = <E>(responses: Stream.Stream<FromServer, E>): HttpResponse => {
+      const lines = Stream.map(responses, line)
+      return HttpServerResponse.stream(Stream.encodeText(hasHeartbeats ? withHeartbeats(lines) : lines), NDJSON)
+    }
+    if (streams.has((Object(message) as { readonly tag: string }).tag)) {
+      return streamed(respondAll(connections, message, headers))
+    }
+    const answered = Effect.mapError(
       respond(connections, message, headers),
       () => refuse(400, "the body is not a message of Remote.connect")
     )
-    return HttpServerResponse.text(line(response), { contentType: "application/x-ndjson" })
+    if (!hasHeartbeats) return HttpServerResponse.text(line(yield* answered), NDJSON)
+    // only a call that takes long needs a streamed response
+    const answer = Fiber.join(yield* Effect.forkScoped(answered, { startImmediately: true }))
+    return yield* Effect.timeoutOrElse(
+      Effect.map(answer, (response) => HttpServerResponse.text(`${HEARTBEAT}\n${line(response)}`, NDJSON)),
+      { duration: HEARTBEAT_MS, orElse: () => Effect.succeed(streamed(Stream.fromEffect(answer))) }
+    )
   }).pipe(Effect.catch(Effect.succeed))

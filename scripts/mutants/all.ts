@@ -10,6 +10,7 @@ import { listingMutants } from "./listing.ts"
 import { membershipMutants } from "./membership.ts"
 import { moveMutants } from "./moves.ts"
 import type { Mutant } from "./mutant.ts"
+import { originMutants } from "./origins.ts"
 import { pacingMutants } from "./pacing.ts"
 import { registrationMutants } from "./registration.ts"
 import { replicationMutants } from "./replication.ts"
@@ -19,6 +20,7 @@ import { storedMutants } from "./stored.ts"
 import { strictNameMutants } from "./strictNames.ts"
 import { turnMutants } from "./turns.ts"
 import { unmetMutants } from "./unmet.ts"
+import { webMutants } from "./web.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   ...registrationMutants,
@@ -38,6 +40,8 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...strictNameMutants,
   ...unmetMutants,
   ...reportMutants,
+  ...originMutants,
   ...databaseMutants,
-  ...etcdMutants
+  ...etcdMutants,
+  ...webMutants
 ]

@@ -1,13 +1,17 @@
 /** Nodes with a web server each, behind a balancer, restarted one after another while clients on all runtimes call. */
 import { Effect, type Scope } from "effect"
 import * as Remote from "@sworm/sworm/remote"
-import { startBalancer } from "./balancer.ts"
+import { type Balancer, startBalancer } from "./balancer.ts"
 import { END } from "./callers.ts"
 import { startCallers, startNodes } from "./processes.ts"
 import { RoomApi } from "./rooms.ts"
 
 /** Answered calls of each runtime's clients between two restarts. */
 const CALLS = 50
+
+/** Callers of each runtime over each protocol. */
+const CALLERS = 4
+export const HTTP_CALLERS: number = 3 * CALLERS
 
 const rooms = ["kitchen", "garden", "attic"]
 
@@ -25,11 +29,15 @@ export interface Restarted {
 }
 
 /** Restarts each node so many times. */
-export const restartAll = (rounds: number): Effect.Effect<Restarted, unknown, Scope.Scope> =>
+export const restartAll = (
+  rounds: number,
+  balancer: Balancer = "haproxy"
+): Effect.Effect<Restarted, unknown, Scope.Scope> =>
   Effect.gen(function* () {
-    const { nodes, ports, restart } = yield* startNodes(rooms, { notice: "1 second" })
-    const url = `http://127.0.0.1:${yield* startBalancer(ports)}/rooms`
-    const callers = yield* startCallers({ url, rooms, callers: 4 })
+    // behind nginx nobody asks for /ready but this test, so a server would give no notice
+    const { nodes, ports, restart } = yield* startNodes(rooms, balancer === "nginx" ? { notice: 0 } : {})
+    const url = `http://127.0.0.1:${yield* startBalancer(balancer, ports)}/rooms`
+    const callers = yield* startCallers({ url, rooms, callers: CALLERS })
     yield* callers.moreCalls(CALLS)
     const exits: Array<number | null> = []
     for (let round = 0; round < rounds; round++) {
