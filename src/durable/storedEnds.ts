@@ -58,12 +58,19 @@ export class StoredEnds {
    */
   isFinal(sworm: string, name: string, epoch: number): Effect.Effect<boolean, Unavailable> {
     const { authority, directory } = this.#core.parts
-    if (authority === undefined && !directory.isStored(sworm)) return Effect.succeed(true)
+    const operation = `unregister "${name}"`
+    // a node that leaves keeps no names any more, but may still be writing the end
+    const written = this.#durable.settled(sworm, name, operation)
+    if (authority === undefined && !directory.isStored(sworm)) return Effect.as(written, true)
     return Effect.gen({ self: this }, function* () {
       // listeners learn of an end just before its tombstone is written
       yield* Effect.yieldNow
       if (authority !== undefined && !(yield* this.#isAccepted(sworm, name, epoch))) return false
-      yield* this.kept(sworm, [[name, directory.view(sworm, name).tombed]]) ?? Effect.void
+      const kept = this.kept(sworm, [[name, directory.view(sworm, name).tombed]])
+      if (kept === undefined && directory.isStored(sworm)) {
+        return yield* new Unavailable({ operation, detail: `no node that keeps the names of "${sworm}" is there` })
+      }
+      yield* kept ?? written
       return true
     })
   }
