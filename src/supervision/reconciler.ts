@@ -24,6 +24,7 @@ import { keyOf } from "../util/keyOf.ts"
 import { Review } from "../util/slices.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import type { ConflictResolver } from "./conflict.ts"
+import { catchesUp } from "../snapshots/catchUp.ts"
 import type { Recall } from "../snapshots/recall.ts"
 import { ColdOrphans } from "./coldOrphans.ts"
 import { LongWaits } from "./longWaits.ts"
@@ -263,7 +264,9 @@ export class Reconciler {
       }
       case "Renew": {
         const { epoch, isStale, registrations } = decision
-        const continuity = isStale === true ? core.parts.stamps.next(core.parts.wallMs()) : mine!.continuity
+        // a copy that catches up with the store stays in its lineage: a new one would lose against an older snapshot
+        const isAnew = isStale === true && (process === undefined || !catchesUp(core, process))
+        const continuity = isAnew ? core.parts.stamps.next(core.parts.wallMs()) : mine!.continuity
         return void core.names.apply(sworm, name, { _tag: "Rise", epoch, registrations, continuity })
       }
       case "GoLive":
