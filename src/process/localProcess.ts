@@ -544,7 +544,8 @@ export class LocalProcess extends Arriving {
   freeze(): Effect.Effect<void> {
     return Effect.suspend(() => {
       this.freezeNow()
-      return this.freezesAtOnce ? Effect.void : Effect.andThen(this.idle(), this.stopRun())
+      if (this.freezesAtOnce) return Effect.void
+      return Effect.flatMap(this.idle(), () => this.status === "running" ? Effect.void : this.stopRun())
     })
   }
 

@@ -462,7 +462,7 @@ export abstract class Mailbox {
     this.#answer(envelope, exit, isLast ? crashOf(exit) : undefined)
     if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
     if (this.published !== undefined) this.publishHandled()
-    if (this.isFree) this.#whenIdle?.()
+    if (this.isFree || this.status === "running") this.#whenIdle?.()
     this.pump()
   }
 
@@ -564,7 +564,7 @@ export abstract class Mailbox {
     const crash = crashOf(exit) ?? pending
     if (this.published !== undefined && crash === undefined) this.publishHandled()
     this.#answer(envelope, exit, crash)
-    if (this.isFree) this.#whenIdle?.()
+    if (this.isFree || this.status === "running") this.#whenIdle?.()
     this.pump()
   }
 
@@ -594,7 +594,7 @@ export abstract class Mailbox {
     return waiting
   }
 
-  /** Completes when no message is being handled. */
+  /** Completes when no message is being handled, or when the process has restarted and serves again. */
   protected idle(): Effect.Effect<void> {
     return Effect.callback<void>((resume) => {
       if (this.isFree) return resume(Effect.void)

@@ -45,6 +45,14 @@ describe("a seed of the bank", () => {
     assert.deepStrictEqual((await simulate(planOf(3661037, { nodes: 3 }))).violations, [])
   }, TIMEOUT_MS)
 
+  it.each([
+    ["keeps the state of a name whose end a leaving node could not store", 3680090, 3],
+    ["keeps what a copy of a withdrawn move has acknowledged", 3681043, 3],
+    ["goes on when a process crashes while a merge waits for its turn", 5681067, 5]
+  ])("%s", async (_, seed, nodes) => {
+    assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
+  }, TIMEOUT_MS)
+
   it("keeps the rest of its script when a feature is switched off", () => {
     const rest = planOf(1).script.filter((step) => !("operation" in step) || step.operation._tag !== "Read")
     assert.isBelow(rest.length, planOf(1).script.length)
