@@ -267,7 +267,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/services/registration/onceOnly.test.ts",
-      "[R7] has a higher epoch after the merge than both copies had"
+      "leaves nothing of the closed copy after the merge"
     ]
   },
   {

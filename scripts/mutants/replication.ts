@@ -138,7 +138,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "this.replica.sweep(Math.min(this.#seenByAll.version, ...seen))",
       "this.replica.sweep(Math.min(0, ...seen))"
     ),
-    test: ["test/services/registration/growth.test.ts", "metadata are set again"]
+    test: ["test/services/registration/growth.test.ts", "other names are registered and unregistered"]
   },
   {
     id: "dead-dropped-at-once",
