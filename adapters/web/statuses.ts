@@ -39,8 +39,12 @@ const statusOf = (error: EncodedError): number => {
   return error._tag === "NotAllowed" ? NOT_ALLOWED : DECLARED
 }
 
-/** Statuses of calls that no handler has seen. `Encoding` is not among them: it may be the reply's. */
+/** Statuses of calls that no handler has seen. */
 const BEFORE_HANDLER: ReadonlySet<number> = new Set([NOT_ALLOWED, 404, CONFLICT, 503])
+
+/** Whether the server has found the request wrong. An `Encoding` from the cluster has no detail, and may be the reply's. */
+const isUnfit = ({ _tag, detail, reason }: EncodedError): boolean =>
+  _tag === "CallError" && reason === "Encoding" && Boolean(detail)
 
 /** The encoded error of a final response; `undefined` if it has succeeded. */
 export const errorOf = (response: FromServer): EncodedError | undefined => {
@@ -55,7 +59,7 @@ export const errorResponses = (rpc: Rpc.AnyWithProps): (error: EncodedError) => 
   const isDeclared = Schema.is(Schema.toEncoded(plainSchema(Schema.Union(declaredErrorsOf(rpc)))))
   return (error) => {
     const status = statusOf(error)
-    const headers = BEFORE_HANDLER.has(status) && !isDeclared(error) ? NOT_BEGUN : {}
+    const headers = (BEFORE_HANDLER.has(status) || isUnfit(error)) && !isDeclared(error) ? NOT_BEGUN : {}
     return HttpServerResponse.jsonUnsafe(error, { status, headers })
   }
 }

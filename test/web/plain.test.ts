@@ -44,6 +44,7 @@ itVirtual("Only requests that no handler has seen are marked as not begun", () =
       [ask("POST /feeds/a/Clear", { headers: { "content-type": "text/plain" } }), 415, "not-begun"],
       [ask("POST /feeds/a/Post", { body: { text: "x".repeat(70_000) } }), 413, "not-begun"],
       [ask("GET /feeds/a/Find?max=many"), 400, "not-begun"],
+      [ask("POST /feeds/a/Post", { body: { text: 2 } }), 400, "not-begun"],
       [ask("POST /feeds/private/Clear"), 403, "not-begun"],
       [ask("POST /feeds/nobody/Clear"), 404, "not-begun"],
       [ask("POST /feeds/a/Clear"), 204, undefined],

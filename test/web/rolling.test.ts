@@ -1,9 +1,10 @@
 // The configurations of docs/reach.md: what passes through them, and a rolling restart behind them.
 import { afterAll, assert } from "@effect/vitest"
-import { Effect, Option, Stream } from "effect"
+import { Effect, Fiber, Option, Stream } from "effect"
 import { WebSocket } from "ws"
 import * as Remote from "@sworm/sworm/remote"
 import { survivors, timeout_ms } from "../cluster/harness.ts"
+import { waitUntil } from "../cluster/wait.ts"
 import { needing } from "../needs.ts"
 import { startBalancer, withBalancer } from "./balancer.ts"
 import { HTTP_CALLERS, notOnce, restartAll } from "./rolling.ts"
@@ -31,6 +32,23 @@ for (const balancer of ["haproxy", "nginx"] as const) {
         const quiet = yield* Effect.promise(() => fetch(`${url}/a%2Fb/Listen?from=0`))
         assert.strictEqual(quiet.status, 200)
         yield* Effect.promise(() => quiet.body!.cancel())
+      }).pipe(Effect.scoped),
+    timeout_ms
+  )
+
+  live(
+    `${balancer} tells the server that a caller has left, which interrupts its handler`,
+    () =>
+      Effect.gen(function* () {
+        const rooms = yield* node
+        const { port } = yield* serve(rooms, { timeout: "10 minutes" }, { notice: 0 })
+        const url = `http://127.0.0.1:${yield* startBalancer(balancer, [port, port, port])}/rooms/kitchen/Wait`
+        const init = { method: "POST", headers: { "content-type": "application/json" }, body: '{"ms":600000}' }
+        const waiting = yield* Effect.forkChild(Effect.promise((signal) => fetch(url, { ...init, signal })))
+        const isFree = Effect.isSuccess(rooms.client(Room, "kitchen", { timeout: 200 }).Wait({ ms: 0 }))
+        yield* waitUntil("the room is busy", Effect.map(isFree, (is) => !is))
+        yield* Fiber.interrupt(waiting)
+        yield* Effect.timeout(waitUntil("the room is free", isFree), "30 seconds")
       }).pipe(Effect.scoped),
     timeout_ms
   )
