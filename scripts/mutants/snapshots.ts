@@ -68,8 +68,9 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       {
         file: "src/snapshots/keptForOthers.ts",
         find: "    if (top === undefined) return this.table.drop(key)\n",
-        replace: ""
-      }
+        replace: "    if (top === undefined) return\n"
+      },
+      { file: "src/snapshots/keptForOthers.ts", find: "kept.epoch <= view.endedEpoch || ", replace: "" }
     ],
     test: [tests, "is deleted with its registration: a new one starts from its args"]
   },
