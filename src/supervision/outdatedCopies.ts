@@ -130,13 +130,14 @@ export class OutdatedCopies {
 
   #isOtherQuiet(copy: Outdated): Effect.Effect<boolean> {
     const { name, quiet, sworm } = copy
-    const { nowMs, processes } = this.#core.parts
+    const { node, nowMs, processes } = this.#core.parts
     const isSafe = this.#stored.isFenced && processes.get(sworm, name)?.snapshots?.isEachCall === true
     if (!isSafe || (quiet !== undefined && nowMs() - quiet.sinceMs < QUIET_MS)) return Effect.succeed(false)
     return Effect.match(this.#stored.get(sworm, name), {
       onFailure: () => false,
       onSuccess: (last) => {
-        const snapshot = `${last?.holder} ${last?.epoch} ${last?.seq}`
+        // a copy that only the store of names refuses goes on writing snapshots itself
+        const snapshot = last?.holder === node.section ? "own" : `${last?.holder} ${last?.epoch} ${last?.seq}`
         if (snapshot === quiet?.snapshot) return true
         // the entry is replaced with each refusal
         const current = this.#copies.get(keyOf(sworm, name))

@@ -48,7 +48,8 @@ describe("a seed of the bank", () => {
   it.each([
     ["keeps the state of a name whose end a leaving node could not store", 3680090, 3],
     ["keeps what a copy of a withdrawn move has acknowledged", 3681043, 3],
-    ["goes on when a process crashes while a merge waits for its turn", 5681067, 5]
+    ["goes on when a process crashes while a merge waits for its turn", 5681067, 5],
+    ["goes on when a lost copy has written the record, and this one the snapshots", 2693042, 2]
   ])("%s", async (_, seed, nodes) => {
     assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
   }, TIMEOUT_MS)
