@@ -32,8 +32,9 @@ const QUIET_MS = 15_000
 interface Outdated {
   readonly sworm: string
   readonly name: string
-  /** The record that the store keeps instead; without a claim if only the other copy's snapshot is known. */
+  /** The record that the store keeps instead; without `isRecord`, what the other copy's snapshot tells of it. */
   readonly stored: DurableName
+  readonly isRecord: boolean
   /** The other copy's last snapshot, and when it was first seen. */
   quiet: { readonly snapshot: string; readonly sinceMs: number } | undefined
 }
@@ -63,7 +64,7 @@ export class OutdatedCopies {
       if (areEnded(claim.registrations, ended)) this.#core.parts.fork(this.#ends.endHere(sworm, name))
       return
     }
-    this.#note(sworm, name, stored)
+    this.#note(sworm, name, stored, true)
   }
 
   /** The other copy may have no record: its name isn't durable, or it was lost between its writes to the two stores. */
@@ -75,23 +76,23 @@ export class OutdatedCopies {
     const isLost = members.member(nodeOf(holder)) === undefined
       ? processes.hosted(sworm)?.names === "durable"
       : members.isGone(holder)
-    if (!isLost || epoch <= (this.#copies.get(keyOf(sworm, name))?.stored.epoch ?? -1)) return
-    this.#note(sworm, name, { epoch, holder, claim: undefined, ended: [] })
+    if (!isLost || this.#copies.get(keyOf(sworm, name))?.isRecord === true) return
+    this.#note(sworm, name, { epoch, holder, claim: undefined, ended: [] }, false)
   }
 
-  #note(sworm: string, name: string, stored: DurableName): void {
+  #note(sworm: string, name: string, stored: DurableName, isRecord: boolean): void {
     const key = keyOf(sworm, name)
-    this.#copies.set(key, { sworm, name, stored, quiet: this.#copies.get(key)?.quiet })
+    this.#copies.set(key, { sworm, name, stored, isRecord, quiet: this.#copies.get(key)?.quiet })
     if (this.#isLooking) return
     this.#isLooking = true
     this.#core.parts.fork(this.#look)
   }
 
-  /** Whether the store keeps another copy: changes of this one are lost with it. */
+  /** Whether the store of names keeps another copy: changes of this one are lost with it. */
   has({ epoch, name, sworm }: LocalProcess): boolean {
     if (this.#copies.size === 0) return false
     const copy = this.#copies.get(keyOf(sworm, name))
-    return copy !== undefined && epoch <= copy.stored.epoch
+    return copy?.isRecord === true && epoch <= copy.stored.epoch
   }
 
   #claimOf(sworm: string, name: string): Claim | undefined {

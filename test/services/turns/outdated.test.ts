@@ -108,6 +108,19 @@ it.each([false, true])(
   }
 )
 
+it("a copy whose rival is lost takes over the groups of its record", async () => {
+  const books = await new Books().open()
+  const { town } = books
+  await books.done("a", "+before")
+  await town.part(["a"], ["b"])
+  await town.get("b", (bank) => bank.join("there", NAME))
+  await books.done("b", "+there")
+  town.world.crash("b")
+  await books.do("a", "+refused")
+  await town.pass(20_000)
+  assert.lengthOf(await town.get("a", (bank) => bank.members("there")), 1)
+})
+
 describe.each([false, true])("without durable names, a copy whose rival is lost (resolveConflict: %s)", (merges) => {
   it.each(["stays away", "restarts"])("goes on from the rival's stored state if its node %s", async (then) => {
     const books = await new Books({ names: "memory", merges }).open()
