@@ -10,6 +10,8 @@ const atomic = "test/services/turns/atomic.test.ts"
 const outdated = "test/services/turns/outdated.test.ts"
 const timers = "test/services/turns/timers.test.ts"
 
+const withoutUndo = edit(snapshots, "if (isLost && this.#process.hasStore) this.#undo(envelope)", "")
+
 export const turnMutants: ReadonlyArray<Mutant> = [
   {
     id: "starts-without-store",
@@ -100,7 +102,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "unstored-merged",
     what: "a superseded copy hands a turn that it could not store to the merge",
     rule: "rule 3",
-    edits: edit(snapshots, "if (isLost && this.#process.hasStore) this.#undo(envelope)", ""),
+    edits: withoutUndo,
     test: ["test/simulation/bank/simulate.test.ts", "merges no timer of a turn"]
   },
   {
@@ -189,12 +191,15 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "sleeper-not-merged",
     what: "an outdated copy with `resolveConflict` overwrites the state of one that has left memory",
     rule: "rule 5",
-    edits: edit(
-      "src/snapshots/catchUp.ts",
-      "catchesUp(core, process) || mergesStored(core, process)",
-      "catchesUp(core, process)"
-    ),
-    test: ["test/simulation/bank/simulate.test.ts", "fell asleep before it met an outdated one"]
+    edits: [
+      ...edit(
+        "src/snapshots/catchUp.ts",
+        "catchesUp(core, process) || mergesStored(core, process)",
+        "catchesUp(core, process)"
+      ),
+      ...edit("src/supervision/outdatedCopies.ts", "noteStoreUnread(true)", "noteStoreUnread(false)")
+    ],
+    test: [outdated, "takes in what that has stored"]
   },
   {
     id: "replica-answers-early",
@@ -239,24 +244,30 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "an outdated copy that could not merge the stored state overwrites it",
     rule: "rule 5",
     edits: edit("src/supervision/outdatedCopies.ts", "noteStoreUnread(true)", "noteStoreUnread(false)"),
-    test: [outdated, "if it has resolveConflict"]
+    test: [outdated, "also without durable names"]
   },
   {
     id: "dropped-turn-keeps-timer",
     what: "a copy that continues from a state without timers keeps those of its unstored turn",
     rule: "rule 2",
-    edits: edit(
-      "src/snapshots/mergeInto.ts",
-      "agendaOf(claimed ?? listed)",
-      "(claimed === undefined ? mine.agenda : agendaOf(claimed))"
-    ),
+    edits: [
+      ...edit(
+        "src/snapshots/mergeInto.ts",
+        "agendaOf(claimed ?? listed)",
+        "(claimed === undefined ? mine.agenda : agendaOf(claimed))"
+      ),
+      ...withoutUndo
+    ],
     test: [outdated, "without the turn's timer"]
   },
   {
     id: "move-lists-unstored-timer",
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
-    edits: edit("src/process/timed.ts", "this.snapshots?.hasMovedHere === true ? undefined : ", ""),
+    edits: [
+      ...edit("src/process/timed.ts", "this.snapshots?.hasMovedHere === true ? undefined : ", ""),
+      ...withoutUndo
+    ],
     test: [outdated, "if it moves first"]
   },
   {

@@ -139,7 +139,11 @@ describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
     await town.form("a", "b")
     await town.get("a", (rooms) => rooms.register(NAME, Room, {}))
     await town.ended(town.moving(NAME, "b", "a"))
-    await town.get("b", (rooms) => rooms.client(Room, NAME).Close())
+    // "a" erases its released claim, and so doesn't end the name itself
+    await town.pass(10_000)
+    // like a node of an earlier release, it asks no other to store the end
+    town.world.network.partition(["a"], ["b"])
+    town.begin("b", (rooms) => rooms.unregister(NAME))
     await town.until("its end is stored", () => Effect.runSync(stores.names.list("Rooms", { limit: 1 })).length === 0)
   })
 

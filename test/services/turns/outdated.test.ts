@@ -4,12 +4,13 @@ import { Effect, Exit } from "effect"
 import { Account, Books, NAME, Sleeper } from "./accounts.ts"
 
 /** Books whose snapshot store delays the writes of a node, or all fences and writes, as long as `held` says so. */
-const withHeldStore = (merges = false) => {
+const withHeldStore = (merges = false, names: "durable" | "memory" = "durable") => {
   const held = { writesOf: "", isAll: false }
   const until = <A, E>(isFree: () => boolean, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.suspend(() => isFree() ? work : Effect.delay(until(isFree, work), 10))
   const books = new Books({
     merges,
+    names,
     store: ({ fenced, ...store }) => ({
       ...store,
       fenced: {
@@ -43,8 +44,8 @@ it("a node that has started behind a split, and knows no other, overwrites nothi
 
 describe("an outdated copy with a turn that waits for the stores", () => {
   /** "a" has missed a change of a copy that is lost, and has raised its epoch above that copy's without its state. */
-  const outdated = async (merges: boolean) => {
-    const { books, held } = withHeldStore(merges)
+  const outdated = async (merges: boolean, names?: "memory") => {
+    const { books, held } = withHeldStore(merges, names)
     const { stores, town } = books
     await books.open(Account, ["a", "b"])
     await books.done("a", "+before")
@@ -83,6 +84,11 @@ describe("an outdated copy with a turn that waits for the stores", () => {
 
   it("merges the stored state, if it has resolveConflict", async () => {
     const { linesWithStores } = await outdated(true)
+    assert.includeMembers([...await linesWithStores()], ["before", "there"])
+  })
+
+  it("merges it also without durable names", async () => {
+    const { linesWithStores } = await outdated(true, "memory")
     assert.includeMembers([...await linesWithStores()], ["before", "there"])
   })
 })
