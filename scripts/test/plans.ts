@@ -25,7 +25,7 @@ export type Stage = TestStage | ScriptStage
 type Files = ReadonlyArray<string>
 
 /** Number of shares into which the tests in real time and the mutants are divided. Each run of CI has one. */
-export const SHARES = 12
+export const SHARES = 24
 
 const of = (files: Files, ...suites: ReadonlyArray<Suite>): Files =>
   files.filter((file) => suites.includes(suiteOf(file)))
