@@ -4,10 +4,10 @@
  */
 import { PerformanceObserver } from "node:perf_hooks"
 import process from "node:process"
-import type { NameEntry } from "../src/protocol/claims.ts"
-import { nameKey } from "../src/protocol/entries.ts"
-import { type ClaimShape, plainEntry } from "../src/protocol/plainClaims.ts"
-import { Replica } from "../src/protocol/replica.ts"
+import type { NameEntry } from "../src/protocol/rules/claims.ts"
+import { nameKey } from "../src/protocol/wire/entries.ts"
+import { type ClaimShape, plainEntry } from "../src/protocol/wire/plainClaims.ts"
+import { Replica } from "../src/protocol/rules/replica.ts"
 import { pause } from "./cluster/nodes.ts"
 
 const NAMES = Number(process.argv[2] ?? 10_000_000)

@@ -24,6 +24,7 @@ const bundled = ["adapters/observe/page/css.ts", "adapters/observe/page/js.ts"]
 export const rooms: ReadonlyArray<string> = [
   "protocol",
   "util",
+  "hosted",
   "schemas",
   "transport",
   "following",
@@ -53,7 +54,7 @@ const apart: Readonly<Record<string, ReadonlyArray<string>>> = {
 }
 
 /** Rooms that contracts may import: those below all of them, and for single files those that implement them. */
-const underContracts = ["protocol", "util", "schemas"]
+const underContracts = ["protocol", "util", "hosted", "schemas"]
 const entrances: Readonly<Record<string, ReadonlyArray<string>>> = {
   "src/Sworm.ts": ["calls", "following", "process"],
   "src/Daemons.ts": ["process"],
@@ -67,10 +68,10 @@ const underAdapters: Readonly<Record<string, ReadonlyArray<string>>> = {
   postgres: ["store", "services"],
   backend: ["backend", "store", "services"],
   memory: ["calls", "services"],
-  observe: ["calls", "services"],
+  observe: ["calls", "hosted", "schemas", "services"],
   cli: ["services"],
   remote: ["schemas"],
-  web: ["calls", "process", "schemas"],
+  web: ["calls", "hosted", "process", "schemas"],
   websocket: ["transport"]
 }
 
@@ -106,7 +107,7 @@ const impure = [
 ]
 
 /** Files with a single allowed importer: all events of a name go through `node/names.ts`. */
-const drivers: Readonly<Record<string, string>> = { "src/protocol/transitions.ts": "src/node/names.ts" }
+const drivers: Readonly<Record<string, string>> = { "src/protocol/rules/transitions.ts": "src/node/names.ts" }
 
 /** A write of a name's entry. Only `node/names.ts` may do that, and a store's backend. */
 const writesNames = /\bsections\.write\(nameKey/u

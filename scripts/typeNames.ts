@@ -17,7 +17,7 @@ const publicTypes: Readonly<Record<string, ReadonlyArray<string>>> = {
   RangeResult: etcdAndStore,
   Self: ["src/Discovery.ts", "src/Process.ts"],
   Services: ["adapters/memory/mod.ts", "adapters/websocket/mod.ts", "src/services/services.ts"],
-  Status: ["adapters/etcd/types.ts", "src/protocol/members.ts"],
+  Status: ["adapters/etcd/types.ts", "src/protocol/rules/members.ts"],
   Step: ["src/store/sharedStore.ts", "src/testing/simulation/Script.ts"],
   Transaction: etcdAndStore,
   TransactionResult: etcdAndStore,

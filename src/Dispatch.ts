@@ -2,10 +2,10 @@
 import { type Context, Duration, type Effect, type Stream } from "effect"
 import type { Headers } from "effect/http"
 import { ofBackend } from "./util/advising.ts"
-import type { Message } from "./Hosted.ts"
+import type { Message } from "./hosted/hosted.ts"
 import type { CallError } from "./SwormError.ts"
 import type { AnyView } from "./View.ts"
-import type { ViewFrame } from "./ViewFrame.ts"
+import type { ViewFrame } from "./schemas/viewFrame.ts"
 
 export interface CallOptions {
   /** How long the caller waits for the response, 24 days at most. Default 5 seconds. */

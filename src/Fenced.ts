@@ -30,7 +30,7 @@
  */
 import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 import { KeyValueStore } from "effect/persistence"
-import { textOf } from "./protocol/failures.ts"
+import { textOf } from "./protocol/wire/failures.ts"
 import type { FencingToken } from "./Process.ts"
 import { plainSchema } from "./schemas/plainSchema.ts"
 import { holderOf } from "./util/continuityOf.ts"

@@ -1,11 +1,11 @@
 /** The nodes of the cluster, and their status. */
 import { Context, Effect, type Stream } from "effect"
-import type { Status } from "./protocol/members.ts"
+import type { Status } from "./protocol/rules/members.ts"
 import { ofBackend } from "./util/advising.ts"
 import { differencesOf } from "./util/differencesOf.ts"
 import type { InvalidInput, Unavailable } from "./SwormError.ts"
 
-export type { Status } from "./protocol/members.ts"
+export type { Status } from "./protocol/rules/members.ts"
 
 export interface Member {
   readonly id: string

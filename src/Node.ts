@@ -1,6 +1,6 @@
 /** The identity of this node. */
 import { Clock, Context, Effect, Layer, Random } from "effect"
-import { type SectionId, sectionId } from "./protocol/ids.ts"
+import { type SectionId, sectionId } from "./protocol/rules/ids.ts"
 import { InvalidInput } from "./SwormError.ts"
 
 export interface Node {

@@ -19,8 +19,8 @@
  * )
  * ```
  */
-import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/hash.ts"
-import { compareText } from "./protocol/ids.ts"
+import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/rules/hash.ts"
+import { compareText } from "./protocol/rules/ids.ts"
 import { gatedPick, pickOf } from "./util/withoutQuorum.ts"
 
 /** A member that placement may choose: alive, synced, hosting the sworm and the process type. */

@@ -2,9 +2,9 @@
  * The names and groups of all sworms, readable on every node. Methods take the id of a sworm, which scopes the names.
  */
 import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
-import type { EndReason } from "./protocol/claims.ts"
+import type { EndReason } from "./protocol/rules/claims.ts"
 import { ofBackend } from "./util/advising.ts"
-import type { Answering } from "./Hosted.ts"
+import type { Answering } from "./hosted/hosted.ts"
 import type {
   InvalidInput,
   NameTaken,
@@ -15,7 +15,7 @@ import type {
   Unavailable
 } from "./SwormError.ts"
 
-export type { EndReason } from "./protocol/claims.ts"
+export type { EndReason } from "./protocol/rules/claims.ts"
 
 /** The holder of a name has changed. `ref` is missing if nobody has it any more. */
 export interface RegistryChange {

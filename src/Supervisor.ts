@@ -1,10 +1,10 @@
 /** Starts processes where placement says, restarts them, and stops them. */
 import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
-import type { Link, SpecOptions } from "./protocol/claims.ts"
+import type { Link, SpecOptions } from "./protocol/rules/claims.ts"
 import type { Placement } from "./Placement.ts"
 import type { Restart } from "./Process.ts"
 import { ofBackend } from "./util/advising.ts"
-import type { Hosted } from "./Hosted.ts"
+import type { Hosted } from "./hosted/hosted.ts"
 import type { InvalidInput, NotRegistered, ProcessRef, RegisterError, Unavailable } from "./SwormError.ts"
 
 /** The specification that a process is started from. */

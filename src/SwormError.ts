@@ -3,7 +3,7 @@
  * went wrong and what to do.
  */
 import { Schema } from "effect"
-import { type ErrorClass, TaggedError } from "./readable.ts"
+import { type ErrorClass, TaggedError } from "./util/readable.ts"
 
 /** A process as it was when it was looked up: which node ran it, at which epoch. */
 export interface ProcessRef {

@@ -1,11 +1,11 @@
 /** Sends frames between nodes. */
 import { Context, type Effect } from "effect"
-import type { Lane } from "./protocol/relayFrames.ts"
-import type { Run } from "./protocol/runs.ts"
-import type { Visitor } from "./protocol/visitors.ts"
+import type { Lane } from "./protocol/wire/relayFrames.ts"
+import type { Run } from "./protocol/rules/runs.ts"
+import type { Visitor } from "./protocol/rules/visitors.ts"
 import type { TransportError } from "./SwormError.ts"
 
-export type { Lane } from "./protocol/relayFrames.ts"
+export type { Lane } from "./protocol/wire/relayFrames.ts"
 
 /** A node at the other end of an authenticated connection. */
 export interface Peer {

@@ -4,8 +4,8 @@
  */
 import { Clock, Context, Effect, Layer, type Scope } from "effect"
 import { Node } from "./Node.ts"
-import { seededRandom } from "./protocol/random.ts"
-import { ALIVE_MS, type Run, sameId } from "./protocol/runs.ts"
+import { seededRandom } from "./protocol/rules/random.ts"
+import { ALIVE_MS, type Run, sameId } from "./protocol/rules/runs.ts"
 import { TransportError } from "./SwormError.ts"
 import * as Relaying from "./transport/relaying.ts"
 import { type Peer, Transport, type TransportEvents } from "./Transport.ts"

@@ -80,7 +80,7 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   [
     "only the driver of names imports the transitions",
     "src/calls/caller.ts",
-    `import { a } from "../protocol/transitions.ts"`,
+    `import { a } from "../protocol/rules/transitions.ts"`,
     "only src/node/names.ts may import"
   ],
   [

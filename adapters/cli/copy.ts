@@ -2,7 +2,7 @@
 import { Console, Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
-import { asLine } from "../../src/protocol/text.ts"
+import { asLine } from "../../src/protocol/wire/text.ts"
 import { type CopyProgress, copyStore } from "../sql/copy/copy.ts"
 import { faint, good } from "./output.ts"
 import { databaseAt, isAddress, isAmbiguous, withoutPassword } from "./postgres.ts"

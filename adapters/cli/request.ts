@@ -1,7 +1,7 @@
 /** The HTTP client of the command, for the endpoints of `@sworm/sworm/observe`. */
 import { Context, Data, Effect, Schedule, Stream } from "effect"
 import { isIPv6 } from "node:net"
-import { asLine } from "../../src/protocol/text.ts"
+import { asLine } from "../../src/protocol/wire/text.ts"
 import { fetchPastProxies } from "../http/fetch.ts"
 import { isShowable } from "../http/token.ts"
 

@@ -1,6 +1,6 @@
 /** A source of node addresses. Unlike a `Discovery`, it fails when it can't find out. */
 import { type Effect, Schema, type Stream } from "effect"
-import { type ErrorClass, TaggedError } from "../../src/readable.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 
 export interface Source {
   /** Name for the log, like `DNS of "nodes.example"`. */

@@ -1,6 +1,6 @@
 /** The errors of the etcd client: a closed set of reasons that a caller can act upon. */
 import { Schema } from "effect"
-import { type ErrorClass, TaggedError } from "../../src/readable.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 
 const reasons = [
   "Unreachable",

@@ -3,7 +3,7 @@
  * peer after the other.
  */
 import { Clock, Effect } from "effect"
-import { Channel } from "../../src/protocol/wire.ts"
+import { Channel } from "../../src/protocol/wire/wire.ts"
 import type { Transport } from "../../src/Transport.ts"
 import { later } from "../../src/util/alarms.ts"
 import { steadyMs } from "../../src/util/clocks.ts"

@@ -1,7 +1,7 @@
 /** Connects to the addresses from discovery and to unconnected members, and logs those that can't be reached. */
 import { Effect } from "effect"
 import type { Discovery } from "../../src/Discovery.ts"
-import type { MemberRecord } from "../../src/protocol/members.ts"
+import type { MemberRecord } from "../../src/protocol/rules/members.ts"
 import type { TransportError } from "../../src/SwormError.ts"
 import type { Dialler } from "../../src/transport/dialler.ts"
 import { Sharing } from "../../src/transport/sharedAddresses.ts"

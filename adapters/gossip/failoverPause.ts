@@ -4,7 +4,7 @@
  * here, or the last node of a cluster would never start the names of the others.
  */
 import type { EngineEvents, Members } from "../../src/backend/backend.ts"
-import { isGone, type MemberRecord } from "../../src/protocol/members.ts"
+import { isGone, type MemberRecord } from "../../src/protocol/rules/members.ts"
 import type { After } from "../../src/util/alarms.ts"
 
 export interface FailoverPauseParts extends Pick<EngineEvents, "onCaughtUp" | "thoughtDead"> {

@@ -2,10 +2,19 @@
  * The wire format of replication and membership messages, as positional arrays. Decoders accept any input, and either
  * return a well-formed message or throw `BadFrame`: no message is applied in part.
  */
-import { decodeValue, encodeValue } from "../../src/protocol/entries.ts"
-import type { Status, Update } from "../../src/protocol/members.ts"
-import { asArray, asCount, asFlag, asIndexOf, asSection, asText, asTexts, fail } from "../../src/protocol/reading.ts"
-import type { AnyDelta, Delta } from "../../src/protocol/deltas.ts"
+import { decodeValue, encodeValue } from "../../src/protocol/wire/entries.ts"
+import type { Status, Update } from "../../src/protocol/rules/members.ts"
+import {
+  asArray,
+  asCount,
+  asFlag,
+  asIndexOf,
+  asSection,
+  asText,
+  asTexts,
+  fail
+} from "../../src/protocol/wire/reading.ts"
+import type { AnyDelta, Delta } from "../../src/protocol/rules/deltas.ts"
 import type { SwimMessage } from "./swim/messages.ts"
 
 // ---- replication

@@ -3,7 +3,7 @@
  * new cluster if there is none.
  */
 import { Clock, Effect, Latch } from "effect"
-import { compareText } from "../../src/protocol/ids.ts"
+import { compareText } from "../../src/protocol/rules/ids.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
 import { info, warn } from "../../src/util/log.ts"
 import type { GossipMembers } from "./members.ts"

@@ -2,9 +2,9 @@
  * Extracts the values by which an implausible message is detected: epochs from the future, and versions that this node
  * never wrote.
  */
-import type { NameEntry } from "../../src/protocol/claims.ts"
-import type { SectionId } from "../../src/protocol/ids.ts"
-import { PackedEntries } from "../../src/protocol/packedEntries.ts"
+import type { NameEntry } from "../../src/protocol/rules/claims.ts"
+import type { SectionId } from "../../src/protocol/rules/ids.ts"
+import { PackedEntries } from "../../src/protocol/wire/packedEntries.ts"
 import type { SyncMessage } from "./frames.ts"
 
 /** The highest epoch in a message. */

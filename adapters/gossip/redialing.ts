@@ -4,7 +4,7 @@
  */
 import { Effect, FiberMap, type Scope, Semaphore } from "effect"
 import { Redials } from "./swim/redials.ts"
-import type { MemberRecord } from "../../src/protocol/members.ts"
+import type { MemberRecord } from "../../src/protocol/rules/members.ts"
 import type { ResolvedGossipOptions } from "./Options.ts"
 
 /** Limits for concurrent dials: to members that no peer reaches, and to those that a peer reaches. */

@@ -16,13 +16,13 @@
  * then dropped; its last version is remembered (`buried`), so that no peer's copy brings it back.
  */
 import { type Effect, Exit } from "effect"
-import type { NameEntry } from "../../src/protocol/claims.ts"
-import { nodeOf, type SectionId, sectionId } from "../../src/protocol/ids.ts"
-import type { VersionVector } from "../../src/protocol/deltas.ts"
-import { type OnChange, Replica } from "../../src/protocol/replica.ts"
+import type { NameEntry } from "../../src/protocol/rules/claims.ts"
+import { nodeOf, type SectionId, sectionId } from "../../src/protocol/rules/ids.ts"
+import type { VersionVector } from "../../src/protocol/rules/deltas.ts"
+import { type OnChange, Replica } from "../../src/protocol/rules/replica.ts"
 import { packSync, unpackSync } from "./deltaFrames.ts"
 import type { SyncMessage } from "./frames.ts"
-import { BadFrame, Channel } from "../../src/protocol/wire.ts"
+import { BadFrame, Channel } from "../../src/protocol/wire/wire.ts"
 import type { After } from "../../src/util/alarms.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import type { Peer, Transport } from "../../src/Transport.ts"

@@ -4,7 +4,7 @@
  */
 import { Context, Effect, Exit, Metric } from "effect"
 import type { CallCounts, CallObserver } from "../../src/calls/observing.ts"
-import type { Message } from "../../src/Hosted.ts"
+import type { Message } from "../../src/hosted/hosted.ts"
 import {
   CallError,
   Forbidden,

@@ -7,7 +7,7 @@ import { HttpRouter } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/services/inside.ts"
-import { applyFrame } from "../../src/ViewFrame.ts"
+import { applyFrame } from "../../src/schemas/viewFrame.ts"
 import { refuse, streamed, text, withQuery } from "./routes.ts"
 
 const EVERY_MS = 1000

@@ -1,7 +1,7 @@
 /** The errors of the store in PostgreSQL: a closed set of reasons that a caller can act upon. */
 import { Schema } from "effect"
 import type { SqlError } from "effect/sql"
-import { type ErrorClass, TaggedError } from "../../src/readable.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 import { CHANGES_LOST, LEASE_ENDED, WRONG_ISOLATION } from "./tables.ts"
 
 const reasons = [

@@ -1,6 +1,6 @@
 /** Errors of the way between a client and the cluster. What the cluster answers itself is a `CallError`. */
 import { Schema } from "effect"
-import { type ErrorClass, TaggedError } from "../../src/readable.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 
 const UnreachableBase: ErrorClass<
   Unreachable,

@@ -3,7 +3,7 @@ import { Cause, type Duration, Effect, Fiber, Option, Schema, Stream } from "eff
 import type { Headers } from "effect/http"
 import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
 import { framesOf } from "../../src/calls/client.ts"
-import type { PlainConversion } from "../../src/Hosted.ts"
+import type { PlainConversion } from "../../src/hosted/hosted.ts"
 import type * as Process from "../../src/Process.ts"
 import { explained } from "../../src/schemas/misfits.ts"
 import { plainSchema } from "../../src/schemas/plainSchema.ts"

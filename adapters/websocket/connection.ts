@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer"
 import type { WebSocket } from "ws"
-import { asLine, firstBytes } from "../../src/protocol/text.ts"
+import { asLine, firstBytes } from "../../src/protocol/wire/text.ts"
 import type { Lane, Peer } from "../../src/Transport.ts"
 import { LentFrames } from "./lentFrames.ts"
 import type { Pulse } from "./pulse.ts"

@@ -4,7 +4,7 @@
  */
 import type { WebSocket } from "ws"
 import type { TransportError } from "../../src/SwormError.ts"
-import { isSameId, type Run } from "../../src/protocol/runs.ts"
+import { isSameId, type Run } from "../../src/protocol/rules/runs.ts"
 import type { Peer } from "../../src/Transport.ts"
 import type { Address } from "./address.ts"
 import { Code, type Connection, reasonOf } from "./connection.ts"

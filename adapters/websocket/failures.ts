@@ -1,5 +1,5 @@
 /** Translates socket errors into their cause and what to do about it. Each runtime words them differently. */
-import { asLine } from "../../src/protocol/text.ts"
+import { asLine } from "../../src/protocol/wire/text.ts"
 import type { TransportError } from "../../src/SwormError.ts"
 
 const unresolved = "the name does not resolve: check it, or give an IP address"

@@ -13,10 +13,10 @@
  */
 import { Buffer } from "node:buffer"
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto"
-import { HASH_ID } from "../../src/protocol/hash.ts"
-import { sameId } from "../../src/protocol/runs.ts"
+import { HASH_ID } from "../../src/protocol/rules/hash.ts"
+import { sameId } from "../../src/protocol/rules/runs.ts"
 import { isNodeId } from "../../src/Node.ts"
-import { commonVersion, SPOKEN, type Versions, versionsText } from "../../src/protocol/versions.ts"
+import { commonVersion, SPOKEN, type Versions, versionsText } from "../../src/protocol/rules/versions.ts"
 import { TransportError } from "../../src/SwormError.ts"
 import type { Peer } from "../../src/Transport.ts"
 import { parseAddress } from "./address.ts"

@@ -1,11 +1,11 @@
 /** Admission of visitors: nodes that are no members, with secrets and rights of their own. */
-import type { Right, Visitor } from "../../src/protocol/visitors.ts"
+import type { Right, Visitor } from "../../src/protocol/rules/visitors.ts"
 import { TransportError } from "../../src/SwormError.ts"
 import type { Peer } from "../../src/Transport.ts"
 import { type Hello, isProof } from "./handshake.ts"
 import { type Secret, secretsOf } from "./secrets.ts"
 
-export type { Right } from "../../src/protocol/visitors.ts"
+export type { Right } from "../../src/protocol/rules/visitors.ts"
 
 /** A kind of visitor: its secret and its rights. */
 export interface VisitorOptions {

@@ -1,7 +1,7 @@
 /** Implements the commands of the cluster benchmarks with the library. */
 import { type Context, Effect, Exit, Option, Scope } from "effect"
 import { Membership, Supervisor, Transport } from "@sworm/sworm"
-import { hash32, rendezvous } from "../../src/protocol/hash.ts"
+import { hash32, rendezvous } from "../../src/protocol/rules/hash.ts"
 import { callSteadily } from "./calling.ts"
 import {
   type Answered,

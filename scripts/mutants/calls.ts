@@ -1,7 +1,7 @@
 /** Faults in calls, which are executed at most once, and are answered or fail. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const calls = "src/protocol/calls.ts"
+const calls = "src/protocol/rules/calls.ts"
 
 export const callMutants: ReadonlyArray<Mutant> = [
   {

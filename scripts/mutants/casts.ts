@@ -3,7 +3,7 @@
  */
 import { edit, type Mutant } from "./mutant.ts"
 
-const casts = "src/protocol/casts.ts"
+const casts = "src/protocol/rules/casts.ts"
 const caster = "src/calls/caster.ts"
 const receiver = "src/calls/castReceiver.ts"
 const mover = "src/handoff/source.ts"

@@ -1,8 +1,8 @@
 /** Faults in the order of claims, in a node's decision about a name, and in failover: R3, R4, R5, R8. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const claims = "src/protocol/claims.ts"
-const decide = "src/protocol/decide.ts"
+const claims = "src/protocol/rules/claims.ts"
+const decide = "src/protocol/rules/decide.ts"
 const reconciler = "src/supervision/reconciler.ts"
 const fence = "src/placement/quorum.ts"
 

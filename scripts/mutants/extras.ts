@@ -36,7 +36,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     id: "latest-failure-only",
     what: "of two linked processes that fail at the same time, the others follow the one whose clock is ahead",
     rule: "links",
-    edits: edit("src/protocol/claimExtras.ts", "isCurrent ? stamp :", "isCurrent ? link.answered :"),
+    edits: edit("src/protocol/rules/claimExtras.ts", "isCurrent ? stamp :", "isCurrent ? link.answered :"),
     seeds: [],
     test: ["test/protocol/claimExtras.test.ts", "restarts for each failure that it learns of"]
   },
@@ -44,7 +44,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     id: "late-link-followed-again",
     what: "a process that is linked late, after an unlink, restarts again for a failure that it has followed",
     rule: "links",
-    edits: edit("src/protocol/claimExtras.ts", ": Math.max(stamp, link.answered)", ": link.answered"),
+    edits: edit("src/protocol/rules/claimExtras.ts", ": Math.max(stamp, link.answered)", ": link.answered"),
     seeds: [],
     test: ["test/protocol/claimExtras.test.ts", "follows no failure again under an older link"]
   },
@@ -53,7 +53,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     what: "declaring a link again counts as a failure of its processes",
     rule: "links",
     edits: edit(
-      "src/protocol/claimExtras.ts",
+      "src/protocol/rules/claimExtras.ts",
       "return { ...link, failed: before.failed, answered }",
       "return { ...link, failed: link.answered, answered }"
     ),

@@ -1,7 +1,7 @@
 /** Mutants of messages with a key: callers, payloads, and how long answers are remembered. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const answers = "src/protocol/keyedAnswers.ts"
+const answers = "src/protocol/rules/keyedAnswers.ts"
 const calls = "src/process/keyedCalls.ts"
 const tests = "test/services/process/keyOptions.test.ts"
 

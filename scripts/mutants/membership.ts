@@ -64,14 +64,18 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "older-run-believed",
     what: "updates about an earlier boot of a node are applied",
     rule: "H8, H9",
-    edits: edit("src/protocol/members.ts", "? b.boot > a.boot", "? b.boot !== a.boot"),
+    edits: edit("src/protocol/rules/members.ts", "? b.boot > a.boot", "? b.boot !== a.boot"),
     test: ["test/gossip/swim.test.ts", "[H8]"]
   },
   {
     id: "lower-incarnation-believed",
     what: "an old update makes a dead member alive again",
     rule: "R14",
-    edits: edit("src/protocol/members.ts", "? b.incarnation > a.incarnation", "? b.incarnation !== a.incarnation"),
+    edits: edit(
+      "src/protocol/rules/members.ts",
+      "? b.incarnation > a.incarnation",
+      "? b.incarnation !== a.incarnation"
+    ),
     test: ["test/gossip/swim.test.ts", "[P76]"]
   },
   {
@@ -131,7 +135,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "timestamps follow the wall clock back when it is set",
     rule: "H30",
     edits: edit(
-      "src/protocol/stamp.ts",
+      "src/protocol/rules/stamp.ts",
       "this.#last = Math.max(this.#last + 1, nowMs * COUNTER)",
       "this.#last = nowMs * COUNTER"
     ),
@@ -164,7 +168,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "two member lists with the same ids count as equal, whatever the status of each",
     rule: "SWIM",
     edits: edit(
-      "src/protocol/members.ts",
+      "src/protocol/rules/members.ts",
       "`${incarnation}/${status}`",
       "`${0 * incarnation}/${status}`"
     ),

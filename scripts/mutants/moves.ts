@@ -10,7 +10,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a prepared copy serves without a commit while its living source holds the name",
     rule: "R6, H7",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       "if (preparedFrom === undefined || isGone(preparedFrom)) return true",
       "if (self !== undefined) return true"
     ),
@@ -29,7 +29,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a prepared copy whose source is gone waits for its commit for ever",
     rule: "R6",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       "if (preparedFrom === undefined || isGone(preparedFrom)) return true",
       "if (preparedFrom === undefined && isGone(self)) return true"
     ),
@@ -40,7 +40,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a prepared copy ignores that its source has resumed above the offer",
     rule: "R6, H7",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       "if (source !== undefined && source.successor !== self && source.continuity <= prepared.continuity) {",
       "if (source !== undefined && source.successor !== self && source.epoch < 0) {"
     ),
@@ -52,7 +52,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "all wait for a copy whose offer was withdrawn, after the next target has died",
     rule: "R6, H7",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `  if (isOver && !local.isGone(local.preparedFrom!)) return { _tag: "Close" }\n`,
       ""
     ),
@@ -63,7 +63,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a copy with a withdrawn offer at the same epoch ignores that the name was given to another node",
     rule: "R6, H7",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       "if (source.epoch > prepared.epoch || isGivenAway(source, local)) return true",
       "if (source.epoch > prepared.epoch) return true"
     ),
@@ -81,7 +81,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the home starts a released name from its args before its successor's claim has arrived",
     rule: "R6, R8",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `mode === "released" && (successor === undefined || isGone(successor) || (successor === self && mine === undefined))`,
       `mode === "released" && (successor === undefined || isGone(successor) || mine === undefined || self !== successor)`
     ),
@@ -98,7 +98,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
         "const epoch = Math.min(claim.epoch, offered)"
       ),
       ...edit(
-        "src/protocol/decide.ts",
+        "src/protocol/rules/decide.ts",
         `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
         `if (top.claim.mode === "prepared" && !elsewhere) return undefined`
       )
@@ -110,7 +110,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a source whose name is prepared elsewhere serves again below that copy",
     rule: "R6, H7",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
       `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: mine.epoch }`
     ),
@@ -121,7 +121,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a source whose name is prepared elsewhere, without a current move, doesn't resume",
     rule: "R6, H7",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
       `if (top.claim.mode === "prepared" && !elsewhere) return undefined`
     ),
@@ -132,7 +132,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a frozen copy whose claim is first again stays frozen",
     rule: "R6, R7",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `if (running === "frozen") return { _tag: "Resume", epoch }`,
       `if (running === "frozen") return undefined`
     ),
@@ -143,7 +143,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a copy that was frozen to be merged stays frozen when the surviving one is gone",
     rule: "R4, R7, H18",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `return running !== "no" ? {`,
       `return running === "live" ? {`
     ),
@@ -154,7 +154,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a frozen copy that is first again serves at its old epoch",
     rule: "R6",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `if (running === "frozen") return { _tag: "Resume", epoch }`,
       `if (running === "frozen") return { _tag: "Resume", epoch: top.claim.epoch }`
     ),
@@ -232,7 +232,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a superseded copy never finds out that it was merged, and doesn't close",
     rule: "R7, H18",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `    if (top.claim.merged.includes(claimId(mine.epoch, self))) return { _tag: "Close" }\n`,
       ""
     ),
@@ -247,7 +247,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a superseded copy closes before the surviving one has its state",
     rule: "R7, H18",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       "if (top.claim.merged.includes(claimId(mine.epoch, self)))",
       "if (serves(top) || top.claim.merged.includes(claimId(mine.epoch, self)))"
     ),

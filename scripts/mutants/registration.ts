@@ -134,7 +134,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a claim that ends is erased without a tombstone",
     rule: "R2, H2, H4",
     edits: edit(
-      "src/protocol/transitions.ts",
+      "src/protocol/rules/transitions.ts",
       "return { claim: undefined, tombstone: { registrations: endsOf(tombstone, event.registrations), epoch, reason } }",
       "return { claim: undefined, tombstone: epoch < 0 ? { registrations: [], epoch, reason } : tombstone }"
     ),

@@ -1,11 +1,11 @@
 /** Faults in replication, and in dropping replicated data: R9 to R12. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const replica = "src/protocol/replica.ts"
-const deltas = "src/protocol/deltas.ts"
+const replica = "src/protocol/rules/replica.ts"
+const deltas = "src/protocol/rules/deltas.ts"
 const replication = "adapters/gossip/replication.ts"
 const garbageCollector = "src/registration/garbageCollector.ts"
-const collection = "src/protocol/garbage.ts"
+const collection = "src/protocol/rules/garbage.ts"
 
 /** An edit of `deltas.ts` that can tell the node's own section from the others. */
 const inOthers = (before: string, after: string): Mutant["edits"] => [
@@ -258,7 +258,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "a forgotten node waits for a claim that others have kept for it",
     rule: "R11",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       `    if (top.claim.mode === "released" && top.claim.successor === self) {\n      return { _tag: "Renew"`,
       `    if (false as boolean) {\n      return { _tag: "Renew"`
     ),
@@ -272,7 +272,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "a successor without a copy doesn't decline a name while another copy is below",
     rule: "R8",
     edits: edit(
-      "src/protocol/decide.ts",
+      "src/protocol/rules/decide.ts",
       "if (best.section !== self) return declined",
       "if (best.section !== self) return undefined"
     ),
@@ -377,7 +377,11 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     id: "missed-marks-unnoticed",
     what: "a copy that has missed the marks of erased keys keeps those keys for ever",
     rule: "R11, R12",
-    edits: edit("src/protocol/replica.ts", "delta.swept > Math.max(have, section.begunAt)", "delta.swept > Infinity"),
+    edits: edit(
+      "src/protocol/rules/replica.ts",
+      "delta.swept > Math.max(have, section.begunAt)",
+      "delta.swept > Infinity"
+    ),
     test: ["test/protocol/replica.test.ts", "[R11] a copy that nobody waited for"]
   }
 ]

@@ -1,7 +1,7 @@
 /** Faults in snapshots: no acknowledged change is lost with a node, and no ended state returns. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const table = "src/protocol/snapshots.ts"
+const table = "src/protocol/rules/snapshots.ts"
 const when = "src/process/takeSnapshots.ts"
 const where = "src/snapshots/ownSnapshots.ts"
 const recall = "src/snapshots/recall.ts"
@@ -110,7 +110,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "nothing-found-is-all",
     what: "the lack of a state at one epoch counts for earlier epochs, too",
     rule: "H23, R7",
-    edits: edit("src/protocol/snapshots.ts", "(gone.seq > 0 || seq === 0)", "gone.seq >= 0"),
+    edits: edit("src/protocol/rules/snapshots.ts", "(gone.seq > 0 || seq === 0)", "gone.seq >= 0"),
     test: ["test/protocol/snapshots.test.ts", "covers nothing of a holder without a snapshot, and says so"]
   },
   {

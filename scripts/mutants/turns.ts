@@ -145,21 +145,21 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "ticks-missed-asleep",
     what: "a name that a repeated timer wakes gets no message",
     rule: "rule 4",
-    edits: edit("src/protocol/timers.ts", "return tickMs <= wallMs ? [fired(timer, tickMs)] : []", "return []"),
+    edits: edit("src/protocol/rules/timers.ts", "return tickMs <= wallMs ? [fired(timer, tickMs)] : []", "return []"),
     test: [timers, "gets one message for each period"]
   },
   {
     id: "init-replaces-overdue",
     what: "init replaces a timer that is overdue",
     rule: "rule 4",
-    edits: edit("src/protocol/timers.ts", "before.atMs <= wallMs && (", "before.atMs < 0 && ("),
+    edits: edit("src/protocol/rules/timers.ts", "before.atMs <= wallMs && (", "before.atMs < 0 && ("),
     test: [timers, "gets an overdue message once"]
   },
   {
     id: "merge-revives-timer",
     what: "a merge brings back a timer that one copy has consumed",
     rule: "rule 4",
-    edits: edit("src/protocol/timers.ts", ".filter((timer) => !ended.has(keyOf(timer)))", ""),
+    edits: edit("src/protocol/rules/timers.ts", ".filter((timer) => !ended.has(keyOf(timer)))", ""),
     test: ["test/protocol/timers.test.ts", "are merged alike both ways"]
   },
   {

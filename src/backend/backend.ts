@@ -5,12 +5,12 @@
  */
 import type { Effect, Scope, Stream } from "effect"
 import type { MemberChange } from "../Membership.ts"
-import type { Claim, NameEntry } from "../protocol/claims.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import type { Arrivals } from "../protocol/arrivals.ts"
-import type { VersionVector } from "../protocol/deltas.ts"
-import type { Replica } from "../protocol/replica.ts"
-import type { Announcement, MemberRecord } from "../protocol/members.ts"
+import type { Claim, NameEntry } from "../protocol/rules/claims.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { Arrivals } from "../protocol/rules/arrivals.ts"
+import type { VersionVector } from "../protocol/rules/deltas.ts"
+import type { Replica } from "../protocol/rules/replica.ts"
+import type { Announcement, MemberRecord } from "../protocol/rules/members.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 

@@ -1,8 +1,8 @@
 /** Views of the members for placement and the selection of registrars. */
 import type { Member } from "../Membership.ts"
-import { hash32, mix32 } from "../protocol/hash.ts"
-import { compareText, type SectionId, sectionId } from "../protocol/ids.ts"
-import type { MemberRecord } from "../protocol/members.ts"
+import { hash32, mix32 } from "../protocol/rules/hash.ts"
+import { compareText, type SectionId, sectionId } from "../protocol/rules/ids.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 import type { Transport } from "../Transport.ts"
 import type { Members, View } from "./backend.ts"
 

@@ -14,11 +14,11 @@
  * process is (PROTOCOL H21).
  */
 import { Effect, Exit, Stream, type Tracer } from "effect"
-import { msgpack } from "../protocol/codec.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { numbersFrom } from "../protocol/numbering.ts"
-import { weigh } from "../protocol/weigh.ts"
-import { Channel } from "../protocol/wire.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { numbersFrom } from "../protocol/rules/numbering.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
+import { Channel } from "../protocol/wire/wire.ts"
 import { CallError, type CallFailure, Forbidden, KeyReused, Overloaded, StoreUnavailable } from "../SwormError.ts"
 import { asRepeatable } from "./repeatable.ts"
 import type { Callee } from "../Dispatch.ts"
@@ -33,11 +33,11 @@ import {
   type Reply,
   STREAM,
   SUCCESS
-} from "../protocol/callFrames.ts"
+} from "../protocol/wire/callFrames.ts"
 import type { Location, Locator } from "./locator.ts"
 import { type After, Alarms } from "../util/alarms.ts"
 import { Forwarding } from "./forwarding.ts"
-import type { Message } from "../Hosted.ts"
+import type { Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { isDone } from "../util/done.ts"
 import { onExitOfBegun } from "../util/immediate.ts"

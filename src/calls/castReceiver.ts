@@ -3,13 +3,13 @@
  * once. A cast for a process that is elsewhere is forwarded (PROTOCOL H22).
  */
 import type { Effect, Exit } from "effect"
-import type { CastLog, CastNumber, CastProgress } from "../protocol/casts.ts"
-import { msgpack } from "../protocol/codec.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { asCount, asText, Channel, optional } from "../protocol/wire.ts"
+import type { CastLog, CastNumber, CastProgress } from "../protocol/rules/casts.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { asCount, asText, Channel, optional } from "../protocol/wire/wire.ts"
 import { CallError } from "../SwormError.ts"
 import type { Transport } from "../Transport.ts"
-import { CAST, type Forwarded, isNumbered, MAX_HOPS, type Numbered } from "../protocol/callFrames.ts"
+import { CAST, type Forwarded, isNumbered, MAX_HOPS, type Numbered } from "../protocol/wire/callFrames.ts"
 import { CastsToWake } from "./castsToWake.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
 import { decodeHeaders, laterFields } from "./headers.ts"

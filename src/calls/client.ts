@@ -7,7 +7,7 @@ import { CallError, InvalidInput, type ProcessRef, type RegisterError } from "..
 import type { EnsureError, FollowOptions, RegisterOptions, SwormClient, Watched } from "../SwormClient.ts"
 import type { LinkOptions, PlanChange, ResetOptions, StartRequest, Supervisor, SupervisorEvent } from "../Supervisor.ts"
 import type { AnyView } from "../View.ts"
-import type { ErasedImplementation, HostedType, Message } from "../Hosted.ts"
+import type { ErasedImplementation, HostedType, Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { begun, immediate } from "../util/immediate.ts"
 import { specOptions } from "../process/options.ts"

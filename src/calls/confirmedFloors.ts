@@ -1,6 +1,6 @@
 /** The floors of callers that other nodes have confirmed: see `image/handled.ts`. */
 import type { Floors } from "../image/handled.ts"
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import type { LocalDispatch } from "./dispatch.ts"
 
 /** Limit of remembered nodes; others get everything again. */

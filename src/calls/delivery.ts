@@ -8,10 +8,10 @@
  */
 import { Exit, type Stream, type Tracer } from "effect"
 import type { Headers } from "effect/http"
-import { CallTable, type MovedCall } from "../protocol/calls.ts"
-import { msgpack } from "../protocol/codec.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { Channel } from "../protocol/wire.ts"
+import { CallTable, type MovedCall } from "../protocol/rules/calls.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { Channel } from "../protocol/wire/wire.ts"
 import type { CallFailure } from "../SwormError.ts"
 import type { Transport } from "../Transport.ts"
 import {
@@ -25,9 +25,9 @@ import {
   type Reply,
   STREAM,
   timerOf
-} from "../protocol/callFrames.ts"
+} from "../protocol/wire/callFrames.ts"
 import { findViewMessage } from "../following/viewMessages.ts"
-import type { Message } from "../Hosted.ts"
+import type { Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { CastReceiver, type CastReceiverParts } from "./castReceiver.ts"
 import type { LocalProcess } from "../process/localProcess.ts"

@@ -3,11 +3,11 @@
  * and follows the process from there (PROTOCOL H21).
  */
 import { Exit } from "effect"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { CALL, type Forwarded, type Reply } from "../protocol/callFrames.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { CALL, type Forwarded, type Reply } from "../protocol/wire/callFrames.ts"
 import { laterFields } from "./headers.ts"
 import type { Locator } from "./locator.ts"
-import type { Message } from "../Hosted.ts"
+import type { Message } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
 import { callError, type Envelope, NO_CHAIN } from "../process/mailbox.ts"

@@ -5,8 +5,8 @@
 import { Fiber } from "effect"
 import { Headers } from "effect/http"
 import { RpcClient } from "effect/rpc"
-import type { Message } from "../Hosted.ts"
-import type { Forwarded, SpanId } from "../protocol/callFrames.ts"
+import type { Message } from "../hosted/hosted.ts"
+import type { Forwarded, SpanId } from "../protocol/wire/callFrames.ts"
 import { encodeSpan } from "../process/tracing.ts"
 
 /** Returns the headers of the running fiber, if the message has middleware that may read them. */

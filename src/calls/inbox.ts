@@ -3,8 +3,8 @@
  * that it goes on answering health checks. It estimates the waiting time, and refuses calls at once that would be too
  * late.
  */
-import { CALL } from "../protocol/callFrames.ts"
-import type { SectionId } from "../protocol/ids.ts"
+import { CALL } from "../protocol/wire/callFrames.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 
 /** Length of a turn; other tasks of the node run in between. */
 const TURN_MS = 5

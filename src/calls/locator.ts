@@ -1,6 +1,6 @@
 /** Locates names: the interface that calls and casts use. */
 import type { Effect } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 
 /** Location of a name. */
 export interface Location {

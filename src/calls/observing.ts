@@ -1,7 +1,7 @@
 /** Call metrics and tracing of this node's own calls. They cost nothing while nobody uses them. */
 import { Context, Effect, type Exit } from "effect"
 import type { Callee } from "../Dispatch.ts"
-import type { Message } from "../Hosted.ts"
+import type { Message } from "../hosted/hosted.ts"
 import { isOver } from "../util/done.ts"
 
 /** Whether messages to processes of the same node have spans, too. */

@@ -1,5 +1,5 @@
 /** Calls of this node that wait for a response, by number. */
-import type { Reply } from "../protocol/callFrames.ts"
+import type { Reply } from "../protocol/wire/callFrames.ts"
 
 /** A call without a response is repeated after this time, under its number: the call or the response may be lost. */
 const RESEND_MS = 500

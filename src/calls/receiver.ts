@@ -3,9 +3,9 @@
  * inbox if they arrive faster than the node handles them; `delivery.ts` hands them to their processes.
  */
 import { Effect, Metric } from "effect"
-import { msgpack } from "../protocol/codec.ts"
-import { nodeOf, type SectionId, sectionId } from "../protocol/ids.ts"
-import { asArray, asCount, asText, asTexts, Channel } from "../protocol/wire.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { nodeOf, type SectionId, sectionId } from "../protocol/rules/ids.ts"
+import { asArray, asCount, asText, asTexts, Channel } from "../protocol/wire/wire.ts"
 import type { Peer, Transport } from "../Transport.ts"
 import {
   CALL,
@@ -21,8 +21,8 @@ import {
   refusal,
   REPLY,
   type Reply
-} from "../protocol/callFrames.ts"
-import { refusesCall } from "../protocol/visitors.ts"
+} from "../protocol/wire/callFrames.ts"
+import { refusesCall } from "../protocol/rules/visitors.ts"
 import type { Refuse } from "../transport/refusing.ts"
 import type { Locator } from "./locator.ts"
 import { CallDelivery } from "./delivery.ts"

@@ -1,9 +1,9 @@
 /** Responses to calls, as frames carry them. */
 import { Exit } from "effect"
-import { msgpack } from "../protocol/codec.ts"
-import { CALL_ERROR, FAILURE, KEY_REUSED, refusal, REPLY, SUCCESS } from "../protocol/callFrames.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { CALL_ERROR, FAILURE, KEY_REUSED, refusal, REPLY, SUCCESS } from "../protocol/wire/callFrames.ts"
 import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
-import type { Message } from "../Hosted.ts"
+import type { Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 
 export type EncodedResponse = readonly [kind: number, value: unknown]

@@ -4,12 +4,12 @@
  * reader slows the stream down (flow control).
  */
 import { Cause, Effect, Exit, Fiber, Latch, Stream } from "effect"
-import { msgpack } from "../protocol/codec.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import { weigh } from "../protocol/weigh.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
 import { CallError } from "../SwormError.ts"
-import { CALL_ERROR, CANCEL, CHUNK, END, MORE } from "../protocol/callFrames.ts"
-import type { Message } from "../Hosted.ts"
+import { CALL_ERROR, CANCEL, CHUNK, END, MORE } from "../protocol/wire/callFrames.ts"
+import type { Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 
 /** Window: chunks in flight or waiting for the reader. */

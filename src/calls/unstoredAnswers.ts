@@ -2,9 +2,9 @@
  * Responses that came with a replica's snapshot, which the snapshot store may lack. A caller that repeats such a call waits
  * until the process has stored that state: otherwise a loss of all nodes would take an acknowledged change along.
  */
-import type { MovedCall } from "../protocol/calls.ts"
-import { CALL_ERROR } from "../protocol/callFrames.ts"
-import type { SectionId } from "../protocol/ids.ts"
+import type { MovedCall } from "../protocol/rules/calls.ts"
+import { CALL_ERROR } from "../protocol/wire/callFrames.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 
 /** Calls back once: whether the present image has been stored. */
 export type OnceStored = (settle: (isStored: boolean) => void) => void

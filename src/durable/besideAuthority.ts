@@ -8,9 +8,9 @@
  * While a member lacks the option, no name leaves memory, and one host brings back those that have.
  */
 import { Effect, Schedule } from "effect"
-import type { NameEntry } from "../protocol/claims.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import { parseKey } from "../protocol/wire.ts"
+import type { NameEntry } from "../protocol/rules/claims.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 import { info } from "../util/log.ts"
 import type { DurableNames } from "./durableNames.ts"

@@ -7,7 +7,7 @@
  * is tried again beside the cursor.
  */
 import { Effect } from "effect"
-import { KEEP_ENDS_MS } from "../protocol/durableNames.ts"
+import { KEEP_ENDS_MS } from "../protocol/rules/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import type { WakeOutcome } from "../Registry.ts"
 import type { DurableNames } from "./durableNames.ts"

@@ -13,9 +13,9 @@
  * - if its state is in no store.
  */
 import { Effect } from "effect"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import type { Claim } from "../protocol/claims.ts"
-import { dueAt } from "../protocol/durableNames.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { dueAt } from "../protocol/rules/durableNames.ts"
 import { expireAnswers } from "../process/keyedCalls.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"

@@ -5,10 +5,10 @@
  * keeps one: the two are merged. The registry is read before the store, so a name that falls asleep in between is not missed.
  */
 import { Effect, Option, Schedule, Stream } from "effect"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import type { Claim } from "../protocol/claims.ts"
-import { areEnded } from "../protocol/durableNames.ts"
-import { asArray, asCount, asText, asTexts, optional } from "../protocol/wire.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { areEnded } from "../protocol/rules/durableNames.ts"
+import { asArray, asCount, asText, asTexts, optional } from "../protocol/wire/wire.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Host } from "../placement/hosts.ts"

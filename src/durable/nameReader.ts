@@ -1,6 +1,6 @@
 /** Reads records of durable names: those that are asked for at the same time are read together. */
 import { Deferred, Effect, Exit } from "effect"
-import type { DurableName } from "../protocol/durableNames.ts"
+import type { DurableName } from "../protocol/rules/durableNames.ts"
 import type { StoreAccess } from "./storeAccess.ts"
 
 const MAX_BATCH = 1000

@@ -1,6 +1,6 @@
 /**
  * Writes this node's durable names into the store, in batches: all that is noted while one batch is written goes into
- * the next. A record is read before it is replaced, and `protocol/durableNames.ts` decides what it becomes.
+ * the next. A record is read before it is replaced, and `protocol/rules/durableNames.ts` decides what it becomes.
  *
  * Faults:
  * - The store fails or does not answer: the names are tried again, with growing pauses, until they are written.
@@ -17,8 +17,8 @@ import {
   type NameWrite,
   type WriteOutcome,
   written
-} from "../protocol/durableNames.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
+} from "../protocol/rules/durableNames.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { StoredName } from "../NameStore.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { StoreAccess } from "./storeAccess.ts"

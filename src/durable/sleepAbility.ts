@@ -3,8 +3,8 @@
  * strict backend only those with the option `sleepingNames` can: the programs of others count on a complete registry.
  */
 import { Effect, Exit } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
-import type { MemberRecord } from "../protocol/members.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { sectionOf } from "../backend/views.ts"

@@ -3,8 +3,8 @@
  * backend since. Only the store of names has followed that, so a failover compares the claim of a lost node with the record.
  */
 import { Effect } from "effect"
-import { union } from "../protocol/claims.ts"
-import { areEnded, claimToWake } from "../protocol/durableNames.ts"
+import { union } from "../protocol/rules/claims.ts"
+import { areEnded, claimToWake } from "../protocol/rules/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import type { DurableNames } from "./durableNames.ts"

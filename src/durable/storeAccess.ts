@@ -2,8 +2,8 @@
 import { Effect, Exit } from "effect"
 import type { NameStore, StoredName } from "../NameStore.ts"
 import type { Reports } from "../node/reports.ts"
-import { decodeDurableName, type DurableName } from "../protocol/durableNames.ts"
-import { textOf } from "../protocol/failures.ts"
+import { decodeDurableName, type DurableName } from "../protocol/rules/durableNames.ts"
+import { textOf } from "../protocol/wire/failures.ts"
 import { describe } from "../util/describe.ts"
 
 const TIMEOUT_MS = 5000

@@ -3,8 +3,8 @@
  * don't host the sworm ask one that does.
  */
 import { Effect } from "effect"
-import type { RegistrationId } from "../protocol/ids.ts"
-import { asArray, asText, asTexts, nameKey } from "../protocol/wire.ts"
+import type { RegistrationId } from "../protocol/rules/ids.ts"
+import { asArray, asText, asTexts, nameKey } from "../protocol/wire/wire.ts"
 import { ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { Method } from "../requests/requests.ts"

@@ -13,11 +13,11 @@
  *   and get the reason if they time out.
  */
 import { Deferred, Effect, Exit } from "effect"
-import type { Claim } from "../protocol/claims.ts"
-import { areEnded, claimToWake, type DurableName } from "../protocol/durableNames.ts"
-import { hash32, rendezvous } from "../protocol/hash.ts"
-import { nodeOf, type SectionId, sectionId } from "../protocol/ids.ts"
-import { asText, asTexts } from "../protocol/wire.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { areEnded, claimToWake, type DurableName } from "../protocol/rules/durableNames.ts"
+import { hash32, rendezvous } from "../protocol/rules/hash.ts"
+import { nodeOf, type SectionId, sectionId } from "../protocol/rules/ids.ts"
+import { asText, asTexts } from "../protocol/wire/wire.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Host } from "../placement/hosts.ts"

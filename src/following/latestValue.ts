@@ -4,8 +4,8 @@
  */
 import { Effect, Exit, type Schema, Stream } from "effect"
 import type { CallError } from "../SwormError.ts"
-import type { ViewFrame } from "../ViewFrame.ts"
-import { weigh } from "../protocol/weigh.ts"
+import type { ViewFrame } from "../schemas/viewFrame.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
 import { patchBetween } from "./patches.ts"
 
 /** Interval at which a reader that is not due yet looks whether there is an end. */

@@ -7,7 +7,7 @@ import type { StateView, StopReason } from "../Process.ts"
 import { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import type { OnEnd } from "../util/openStream.ts"
-import type { ViewFrame } from "../ViewFrame.ts"
+import type { ViewFrame } from "../schemas/viewFrame.ts"
 import { LatestValue } from "./latestValue.ts"
 import { codecOf, encodeView } from "./viewCodecs.ts"
 

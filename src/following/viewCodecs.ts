@@ -1,8 +1,8 @@
 /** Codecs of the values of views, compiled at their first use. */
 import { Exit, SchemaAST } from "effect"
-import type { PlainCodec } from "../Hosted.ts"
+import type { PlainCodec } from "../hosted/hosted.ts"
 import type { StateView } from "../Process.ts"
-import { textOf } from "../protocol/failures.ts"
+import { textOf } from "../protocol/wire/failures.ts"
 import { plainCodec } from "../schemas/plainCodec.ts"
 import { isOpen } from "../schemas/unchecked.ts"
 

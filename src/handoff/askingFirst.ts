@@ -7,7 +7,7 @@
  */
 import { Effect, Ref } from "effect"
 import type { HandoffAnswer } from "../Handoff.ts"
-import type { ErasedImplementation } from "../Hosted.ts"
+import type { ErasedImplementation } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { ReadingSelf } from "../process/readingSelf.ts"
 

@@ -3,10 +3,10 @@
  * over the name resumes from such a state, or waits for a node that can read it (PROTOCOL R4).
  */
 import { Effect, Ref } from "effect"
-import { hash32, score } from "../protocol/hash.ts"
-import { claimId, type SectionId } from "../protocol/ids.ts"
-import { encodeSnapshot, type Snapshot } from "../protocol/snapshots.ts"
-import { asArray } from "../protocol/wire.ts"
+import { hash32, score } from "../protocol/rules/hash.ts"
+import { claimId, type SectionId } from "../protocol/rules/ids.ts"
+import { encodeSnapshot, type Snapshot } from "../protocol/rules/snapshots.ts"
+import { asArray } from "../protocol/wire/wire.ts"
 import { describe } from "../util/describe.ts"
 import { encodeState, packImage } from "../image/formats.ts"
 import { capture } from "../image/image.ts"

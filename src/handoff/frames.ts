@@ -1,7 +1,7 @@
 /** The messages between the source and the target of a move, as plain data. */
-import type { CastNumber } from "../protocol/casts.ts"
-import type { Claim } from "../protocol/claims.ts"
-import { weigh } from "../protocol/weigh.ts"
+import type { CastNumber } from "../protocol/rules/casts.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
 import {
   asArray,
   asBytes,
@@ -12,8 +12,8 @@ import {
   decodeClaim,
   encodeClaim,
   optional
-} from "../protocol/wire.ts"
-import type { Forwarded } from "../protocol/callFrames.ts"
+} from "../protocol/wire/wire.ts"
+import type { Forwarded } from "../protocol/wire/callFrames.ts"
 import { decodeHeaders } from "../calls/headers.ts"
 import { decodeHandled, type HandledTable } from "../image/handled.ts"
 import type { Envelope } from "../process/mailbox.ts"

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import type { MemberRecord } from "../protocol/members.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 import { partWith, warnOfUnfit } from "./entrusting.ts"
 import { endsHere, endWithCluster, reportStaying } from "./losses.ts"
 import type { Mover } from "./source.ts"

@@ -1,10 +1,10 @@
 /** Processes that end with a leaving node, because no other has taken them: counted, reported as events, and logged. */
 import { Effect, Metric } from "effect"
-import { extrasOf } from "../protocol/claimExtras.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Core } from "../node/core.ts"
 import { statesLost } from "../node/reports.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../snapshots/formerHolders.ts"
 import { warn } from "../util/log.ts"
 

@@ -1,8 +1,8 @@
 /** Packing: freezes a process for its move, and encodes its state. */
 import { Effect, Exit, Ref } from "effect"
-import { textOf } from "../protocol/failures.ts"
+import { textOf } from "../protocol/wire/failures.ts"
 import type { HandoffAnswer } from "../Handoff.ts"
-import type { ErasedImplementation } from "../Hosted.ts"
+import type { ErasedImplementation } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { encodeState } from "../image/formats.ts"
 import { capture } from "../image/image.ts"
@@ -10,7 +10,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { HandoffError, type HandoffFailure } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import { storesBeforeMove } from "../snapshots/catchUp.ts"
-import { bytesAbove, weigh } from "../protocol/weigh.ts"
+import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
 import { askFirst, stillHolds } from "./askingFirst.ts"
 
 export interface Packed {

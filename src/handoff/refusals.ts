@@ -2,7 +2,7 @@
  * Rejected offers. Other nodes are tried before a node that has rejected a process. One rejection says nothing about other nodes:
  * that node may run another version of the program, which can't read the state.
  */
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure } from "../SwormError.ts"
 import type { Members } from "../backend/backend.ts"

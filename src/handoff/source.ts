@@ -10,8 +10,8 @@
  * to the target, whatever fails.
  */
 import { Effect, Exit } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
-import { weigh } from "../protocol/weigh.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
 import { isDone, outcomes, whenDone } from "../util/done.ts"
 import { encodeAttachments } from "../image/formats.ts"
 import { attachmentsOf } from "../image/image.ts"

@@ -7,14 +7,14 @@
  * Faults:
  * - This node can't run the process: it rejects the offer with a reason, and the process resumes at the source.
  * - The commit does not arrive: the copy serves once the claim of the source is released, or the source is dead
- *   (`GoLive` of `protocol/decide.ts`).
+ *   (`GoLive` of `protocol/rules/decide.ts`).
  * - The source has withdrawn the offer: the copy closes (`Close`).
  */
 import { type Cause, Effect, Exit } from "effect"
-import { hasOtherCopy, latestEpoch } from "../protocol/claims.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import { weigh } from "../protocol/weigh.ts"
-import { asArray, BadFrame } from "../protocol/wire.ts"
+import { hasOtherCopy, latestEpoch } from "../protocol/rules/claims.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
+import { asArray, BadFrame } from "../protocol/wire/wire.ts"
 import { attempted, isDone, outcomes } from "../util/done.ts"
 import { describe } from "../util/describe.ts"
 import { decodeAttachments, decodeImage } from "../image/formats.ts"

@@ -3,8 +3,8 @@
  * one request where the target knows that.
  */
 import { Effect, Exit } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
-import { asArray } from "../protocol/wire.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { asArray } from "../protocol/wire/wire.ts"
 import type { Floors } from "../image/handled.ts"
 import { sectionOf } from "../backend/views.ts"
 import { encodeAttachments } from "../image/formats.ts"

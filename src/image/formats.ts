@@ -6,11 +6,11 @@
  * the form of an answer that expired long ago: they drop it, and use the timers of the claim.
  */
 import { Exit, SchemaAST } from "effect"
-import type { HostedType, PlainCodec } from "../Hosted.ts"
-import { msgpack } from "../protocol/codec.ts"
-import { decodeTimer, encodeTimer } from "../protocol/entries.ts"
-import { joined, KeyedAnswers, type Moment } from "../protocol/keyedAnswers.ts"
-import { asArray, asFlag, asTexts } from "../protocol/reading.ts"
+import type { HostedType, PlainCodec } from "../hosted/hosted.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { decodeTimer, encodeTimer } from "../protocol/wire/entries.ts"
+import { joined, KeyedAnswers, type Moment } from "../protocol/rules/keyedAnswers.ts"
+import { asArray, asFlag, asTexts } from "../protocol/wire/reading.ts"
 import { collectUnknownFields, withUnknownFields } from "../schemas/unknownFields.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
 import { type AttachedBytes, pack, type PackedState, unpack } from "./packedState.ts"

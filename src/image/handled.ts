@@ -3,11 +3,11 @@
  * waits for. Without it the next holder would execute late copies of old calls again. The node keeps it, and not the process,
  * since it must outlive the process; so it is captured when an image is sent, and installed once the copy has started.
  */
-import type { CallTable, MovedCall } from "../protocol/calls.ts"
-import type { CastProgress } from "../protocol/casts.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import { asArray, asCount, asSection, asText } from "../protocol/reading.ts"
-import { CALL_ERROR, STREAM } from "../protocol/callFrames.ts"
+import type { CallTable, MovedCall } from "../protocol/rules/calls.ts"
+import type { CastProgress } from "../protocol/rules/casts.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { asArray, asCount, asSection, asText } from "../protocol/wire/reading.ts"
+import { CALL_ERROR, STREAM } from "../protocol/wire/callFrames.ts"
 import { keyOf } from "../util/keyOf.ts"
 
 /** A process, as its table sees it. */

@@ -4,9 +4,9 @@
  * The calls that it has handled travel with it (`handled.ts`).
  */
 import { Effect, Ref } from "effect"
-import type { HostedType } from "../Hosted.ts"
-import { KeyedAnswers } from "../protocol/keyedAnswers.ts"
-import type { TimerList } from "../protocol/timers.ts"
+import type { HostedType } from "../hosted/hosted.ts"
+import { KeyedAnswers } from "../protocol/rules/keyedAnswers.ts"
+import type { TimerList } from "../protocol/rules/timers.ts"
 import type { UnknownFields } from "../schemas/unknownFields.ts"
 
 /** The future of an `"eachCall"` process, as its turns have decided it. */

@@ -1,11 +1,11 @@
 /** Merges two images of one process: after a network partition, or when a snapshot is all that is left of a lost copy. */
-import { textOf } from "../protocol/failures.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { stampMillis } from "../protocol/stamp.ts"
-import { mergedTimers } from "../protocol/timers.ts"
+import { textOf } from "../protocol/wire/failures.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { stampMillis } from "../protocol/rules/stamp.ts"
+import { mergedTimers } from "../protocol/rules/timers.ts"
 import type { ConflictSide } from "../Process.ts"
-import type { HostedType } from "../Hosted.ts"
-import { KeyedAnswers } from "../protocol/keyedAnswers.ts"
+import type { HostedType } from "../hosted/hosted.ts"
+import { KeyedAnswers } from "../protocol/rules/keyedAnswers.ts"
 import { mergeUnknownFields } from "../schemas/unknownFields.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
 

@@ -1,8 +1,8 @@
 /** Encoded states as bytes (MessagePack), as snapshots store them, with the answers that belong to them. */
-import { msgpack } from "../protocol/codec.ts"
-import { type AnswerBlock, joined } from "../protocol/keyedAnswers.ts"
-import { areSame, diff, type Patch, type SplitPatch } from "../protocol/patches.ts"
-import { asArray, asBytes, optional } from "../protocol/reading.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { type AnswerBlock, joined } from "../protocol/rules/keyedAnswers.ts"
+import { areSame, diff, type Patch, type SplitPatch } from "../protocol/wire/patches.ts"
+import { asArray, asBytes, optional } from "../protocol/wire/reading.ts"
 
 /** Maximum unused part of a buffer, as a share of the state in it. Otherwise the state is copied. */
 const MAX_SLACK = 0.25

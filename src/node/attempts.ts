@@ -3,9 +3,9 @@
  * metadata.
  */
 import { Effect, Exit, Random } from "effect"
-import { notPlain } from "../protocol/plain.ts"
-import { weigh } from "../protocol/weigh.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
+import { notPlain } from "../protocol/wire/plain.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { attempted, isDone, whenDone } from "../util/done.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
 import type { Core } from "./core.ts"

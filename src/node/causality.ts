@@ -3,7 +3,7 @@
  * sender has seen, and the receiver waits until it has seen the same.
  */
 import { Effect } from "effect"
-import { asArray, asCount } from "../protocol/reading.ts"
+import { asArray, asCount } from "../protocol/wire/reading.ts"
 import type { Causality } from "../backend/backend.ts"
 import type { Requests } from "../requests/requests.ts"
 

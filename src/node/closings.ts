@@ -3,8 +3,8 @@
  * node starts the next copy: the resources of both would be open at once. The removal of a stored state holds the mark, too.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { nodeOf } from "../protocol/ids.ts"
-import { closingKey } from "../protocol/wire.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import { closingKey } from "../protocol/wire/wire.ts"
 import type { StopReason } from "../Process.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"

@@ -2,7 +2,7 @@
  * The recent events of a node, for the page. Alike events that follow each other are one entry with a count. Important ones
  * stay for a day, whatever else happens. The log takes 1.5 MB at most.
  */
-import type { MemberRecord } from "../protocol/members.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 import { Signal } from "../util/signal.ts"
 
 /** Each of the two buffers has this many entries. */

@@ -1,9 +1,9 @@
 /** Starts and stops processes on this node. */
 import { Effect, Exit } from "effect"
-import type { Claim, Spec } from "../protocol/claims.ts"
+import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import { isDone } from "../util/done.ts"
 import { countProcess, onExitOfBegun } from "../util/immediate.ts"
-import type { Hosted, HostedType } from "../Hosted.ts"
+import type { Hosted, HostedType } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { decodeAttachments, decodeImage } from "../image/formats.ts"
 import { momentOf } from "../process/keyedCalls.ts"

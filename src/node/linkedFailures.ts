@@ -1,5 +1,5 @@
 /** Failures of linked processes: which of them the processes of this node have restarted for, and which are due. */
-import type { Claim, Link } from "../protocol/claims.ts"
+import type { Claim, Link } from "../protocol/rules/claims.ts"
 import {
   answerAll,
   type AnsweredFailures,
@@ -9,7 +9,7 @@ import {
   isSameLink,
   mustFollow,
   stampsOf
-} from "../protocol/claimExtras.ts"
+} from "../protocol/rules/claimExtras.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Names } from "./names.ts"
 import type { CoreParts } from "./parts.ts"

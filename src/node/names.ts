@@ -1,12 +1,12 @@
 /**
- * The driver of `protocol/transitions.ts`, and the only file that writes claims and tombstones of this node. Other rooms
+ * The driver of `protocol/rules/transitions.ts`, and the only file that writes claims and tombstones of this node. Other rooms
  * send events; the driver checks them, writes the result into this node's section, and lets the process serve.
  */
-import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/claims.ts"
-import { applyChange, extrasOf, withExtras } from "../protocol/claimExtras.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import { outputOf, type Transition, transition } from "../protocol/transitions.ts"
-import { BadFrame, nameKey, parseKey } from "../protocol/wire.ts"
+import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/rules/claims.ts"
+import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { outputOf, type Transition, transition } from "../protocol/rules/transitions.ts"
+import { BadFrame, nameKey, parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { fault } from "../util/log.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Hosts } from "../placement/hosts.ts"
-import { asTexts } from "../protocol/wire.ts"
+import { asTexts } from "../protocol/wire/wire.ts"
 import { Method } from "../requests/requests.ts"
 import type { CoreParts } from "./parts.ts"
 

@@ -1,8 +1,8 @@
 /** The members that host a sworm, as placement sees them, with their loads. */
 import type { Effect } from "effect"
 import type { Candidate } from "../Placement.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import type { MemberRecord } from "../protocol/members.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 import { onExitOfBegun } from "../util/immediate.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
 import type { Directory } from "../registry/directory.ts"

@@ -1,8 +1,8 @@
 /** Decides where names belong: filters the members that may have them, and applies the sworm's placement. */
-import { textOf } from "../protocol/failures.ts"
+import { textOf } from "../protocol/wire/failures.ts"
 import type { Candidate, PlacementContext } from "../Placement.ts"
-import { hash32, rendezvous } from "../protocol/hash.ts"
-import type { Hosted } from "../Hosted.ts"
+import { hash32, rendezvous } from "../protocol/rules/hash.ts"
+import type { Hosted } from "../hosted/hosted.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
 import { pickOf } from "../util/withoutQuorum.ts"
 import type { Members } from "../backend/backend.ts"

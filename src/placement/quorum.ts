@@ -8,9 +8,9 @@
  * node then.
  */
 import { Effect, type Scope } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
-import { asArray, asCount, asText } from "../protocol/wire.ts"
-import type { Hosted } from "../Hosted.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { asArray, asCount, asText } from "../protocol/wire/wire.ts"
+import type { Hosted } from "../hosted/hosted.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
 import type { Authority, Members } from "../backend/backend.ts"
 import type { Hosts } from "./hosts.ts"

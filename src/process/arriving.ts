@@ -3,9 +3,9 @@
  * messages that were queued at the source.
  */
 import type { Effect } from "effect"
-import type { Numbered } from "../protocol/callFrames.ts"
-import { CastLog } from "../protocol/casts.ts"
-import type { SectionId } from "../protocol/ids.ts"
+import type { Numbered } from "../protocol/wire/callFrames.ts"
+import { CastLog } from "../protocol/rules/casts.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import type { StartFailed } from "../SwormError.ts"
 import type { GivenState } from "./processCode.ts"
 import { TimedProcess } from "./timed.ts"

@@ -1,7 +1,7 @@
 /** Compiles the schemas of a process type to codecs, once for each node. */
 import { Context, Exit, Schema } from "effect"
 import { type Rpc, RpcSchema } from "effect/rpc"
-import type { ErasedImplementation, HostedType, Message, PlainCodec } from "../Hosted.ts"
+import type { ErasedImplementation, HostedType, Message, PlainCodec } from "../hosted/hosted.ts"
 import type * as Process from "../Process.ts"
 import { compiled, plainCodec } from "../schemas/plainCodec.ts"
 import { orderedSchema } from "../schemas/plainSchema.ts"

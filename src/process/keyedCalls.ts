@@ -9,9 +9,9 @@
  * - Answers belong to the state: they are in the same snapshots, move along with it, and are reset with it after a crash.
  */
 import { Cause, Duration, Effect, Exit, PrimaryKey } from "effect"
-import type { HostedType, Message } from "../Hosted.ts"
+import type { HostedType, Message } from "../hosted/hosted.ts"
 import { answersOf, openAnswers } from "../image/image.ts"
-import { CALL_ERROR, FAILURE, OTHER_PAYLOAD, SUCCESS } from "../protocol/callFrames.ts"
+import { CALL_ERROR, FAILURE, OTHER_PAYLOAD, SUCCESS } from "../protocol/wire/callFrames.ts"
 import {
   type KeyedAnswers,
   type Moment,
@@ -19,10 +19,10 @@ import {
   type PlainAnswer,
   REMEMBER_MS,
   scopedId
-} from "../protocol/keyedAnswers.ts"
-import { textOf } from "../protocol/failures.ts"
-import { payloadFingerprint } from "../protocol/payloadFingerprint.ts"
-import { weigh } from "../protocol/weigh.ts"
+} from "../protocol/rules/keyedAnswers.ts"
+import { textOf } from "../protocol/wire/failures.ts"
+import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
 import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { callError, type Envelope } from "./mailbox.ts"

@@ -1,9 +1,9 @@
 /** The processes of this node, by sworm and name, and the sworms that it hosts. */
 import { keyOf } from "../util/keyOf.ts"
-import { LargeMap } from "../protocol/largeMap.ts"
+import { LargeMap } from "../protocol/table/largeMap.ts"
 import { HASH_SEED } from "../util/hashSeed.ts"
 import type { AdoptedProcess } from "./adoptedProcess.ts"
-import type { Hosted } from "../Hosted.ts"
+import type { Hosted } from "../hosted/hosted.ts"
 import type { LocalProcess } from "./localProcess.ts"
 
 export class LocalProcesses {

@@ -1,9 +1,9 @@
 /** Checks the options of processes, and merges those of a registration, its process type and the sworm. */
 import { Duration } from "effect"
-import type { ResolvedProcessOptions, SnapshotPlan } from "../Hosted.ts"
+import type { ResolvedProcessOptions, SnapshotPlan } from "../hosted/hosted.ts"
 import type * as Process from "../Process.ts"
-import type { SpecOptions } from "../protocol/claims.ts"
-import { REMEMBER_MS } from "../protocol/keyedAnswers.ts"
+import type { SpecOptions } from "../protocol/rules/claims.ts"
+import { REMEMBER_MS } from "../protocol/rules/keyedAnswers.ts"
 import { always, atLeast, check, interval, type Rules, time } from "../util/numericOptions.ts"
 
 type Limit = NonNullable<Process.ProcessOptions["restartLimit"]>

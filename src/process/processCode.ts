@@ -14,10 +14,10 @@
  */
 import { Context, Deferred, Duration, Effect, Exit, Fiber, Ref, Scope, type Stream } from "effect"
 import type { FencingToken, Self, StopReason } from "../Process.ts"
-import type { Spec } from "../protocol/claims.ts"
+import type { Spec } from "../protocol/rules/claims.ts"
 import { StartFailed } from "../SwormError.ts"
 import { isDone } from "../util/done.ts"
-import type { ErasedImplementation, Hosted, HostedType, ResolvedProcessOptions } from "../Hosted.ts"
+import type { ErasedImplementation, Hosted, HostedType, ResolvedProcessOptions } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { optionsFor } from "./options.ts"
 import { type Image, installAttachments, installUnknownFields } from "../image/image.ts"

@@ -1,7 +1,7 @@
 /** Resources of a resident process: its scope, the fiber of `run`, and the reply streams that are being read. */
 import { Context, Deferred, Effect, Exit, Fiber, Scope, Stream } from "effect"
 import type { StopReason } from "../Process.ts"
-import { textOf } from "../protocol/failures.ts"
+import { textOf } from "../protocol/wire/failures.ts"
 import { CallError } from "../SwormError.ts"
 import { openStream } from "../util/openStream.ts"
 import { CurrentProcess } from "./currentProcess.ts"

@@ -19,9 +19,9 @@
  * - The process crashes: it restarts from `last`.
  */
 import { Cause, Effect, Exit, type Fiber, Semaphore } from "effect"
-import type { MovedCall } from "../protocol/calls.ts"
-import { textOf } from "../protocol/failures.ts"
-import type { ClaimId, SectionId } from "../protocol/ids.ts"
+import type { MovedCall } from "../protocol/rules/calls.ts"
+import { textOf } from "../protocol/wire/failures.ts"
+import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import {
   afterAll,
   afterCopy,
@@ -30,8 +30,8 @@ import {
   type HolderState,
   isIn,
   type SnapshotId
-} from "../protocol/snapshots.ts"
-import type { SnapshotPlan } from "../Hosted.ts"
+} from "../protocol/rules/snapshots.ts"
+import type { SnapshotPlan } from "../hosted/hosted.ts"
 import { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"
@@ -45,7 +45,7 @@ import {
   install,
   installAttachments
 } from "../image/image.ts"
-import { earliestMs } from "../protocol/timers.ts"
+import { earliestMs } from "../protocol/rules/timers.ts"
 import { momentOf } from "./keyedCalls.ts"
 import { type BeforeAnswer, callError, type Envelope } from "./mailbox.ts"
 import { bytesOf, equal, type PackedState, unpackState } from "../image/packedState.ts"

@@ -4,8 +4,8 @@
  * fields of W3C Trace Context: trace id and span id in hex, and whether the trace is sampled.
  */
 import { Effect, Tracer } from "effect"
-import type { Message } from "../Hosted.ts"
-import type { SpanId } from "../protocol/callFrames.ts"
+import type { Message } from "../hosted/hosted.ts"
+import type { SpanId } from "../protocol/wire/callFrames.ts"
 
 interface Of {
   readonly sworm: string

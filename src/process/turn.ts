@@ -17,7 +17,7 @@
  */
 import { Cause, Context, Effect, Exit } from "effect"
 import { answersOf, capture, type Carrier, type Image, install } from "../image/image.ts"
-import type { TimerList } from "../protocol/timers.ts"
+import type { TimerList } from "../protocol/rules/timers.ts"
 
 /** The process whose handler runs. */
 export interface TurnOwner extends Carrier {

@@ -5,11 +5,11 @@
  */
 import { Duration, Effect, type Scope, Semaphore } from "effect"
 import type { AdoptOptions } from "../Registry.ts"
-import type { Answering } from "../Hosted.ts"
+import type { Answering } from "../hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"
 import { AdoptedProcess } from "../process/adoptedProcess.ts"
-import { type Claim, union } from "../protocol/claims.ts"
+import { type Claim, union } from "../protocol/rules/claims.ts"
 import type { ProcessRef, RegisterError } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Registering } from "./register.ts"

@@ -3,7 +3,7 @@
  * two processes may have the same one. A process that was registered under it keeps it, otherwise the process whose claim
  * comes first in the order of `compareClaims`. The others lose it: each holder removes it from its own claim.
  */
-import { extrasOf } from "../protocol/claimExtras.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 

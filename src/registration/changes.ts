@@ -4,9 +4,9 @@
  */
 import { Effect } from "effect"
 import type { Location } from "../calls/locator.ts"
-import type { Change } from "../protocol/claimExtras.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { asArray, asCount, asText, decodeChange, encodeChange } from "../protocol/wire.ts"
+import type { Change } from "../protocol/rules/claimExtras.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { asArray, asCount, asText, decodeChange, encodeChange } from "../protocol/wire/wire.ts"
 import { type InvalidInput, NotOwner, NotRegistered, type Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, checkMetadata, retryingUntilKept } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"

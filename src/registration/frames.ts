@@ -1,9 +1,9 @@
 /** Registrations on the wire, with the limits and timeouts of their data. */
 import { Effect, Exit } from "effect"
-import type { Spec, SpecOptions } from "../protocol/claims.ts"
-import type { RegistrationId, SectionId } from "../protocol/ids.ts"
-import { weigh } from "../protocol/weigh.ts"
-import { asArray, asCount, asFlag, asMillis, asText, decodeSpec, encodeSpec, optional } from "../protocol/wire.ts"
+import type { Spec, SpecOptions } from "../protocol/rules/claims.ts"
+import type { RegistrationId, SectionId } from "../protocol/rules/ids.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
+import { asArray, asCount, asFlag, asMillis, asText, decodeSpec, encodeSpec, optional } from "../protocol/wire/wire.ts"
 import type { Grouping } from "../requests/grouped.ts"
 import { Method } from "../requests/requests.ts"
 import { isDone } from "../util/done.ts"

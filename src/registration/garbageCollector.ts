@@ -4,11 +4,11 @@
  * node keeps too many tombstones alive, it is evicted early (R11).
  */
 import { Effect } from "effect"
-import { covers, type DeadSections, isSpent, leftover } from "../protocol/garbage.ts"
-import { type Claim, type NameEntry, registrationsOf } from "../protocol/claims.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import type { VersionVector } from "../protocol/deltas.ts"
-import { type GivenUpEntry, type MetaEntry, nameKey, parseKey } from "../protocol/wire.ts"
+import { covers, type DeadSections, isSpent, leftover } from "../protocol/rules/garbage.ts"
+import { type Claim, type NameEntry, registrationsOf } from "../protocol/rules/claims.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { VersionVector } from "../protocol/rules/deltas.ts"
+import { type GivenUpEntry, type MetaEntry, nameKey, parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 import type { Aging } from "../node/names.ts"
 import { registrarOf } from "./registrarOf.ts"

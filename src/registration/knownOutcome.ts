@@ -1,6 +1,6 @@
 /** The outcome of a registration that this node can tell from its own entries. */
 import { Exit } from "effect"
-import { nodeOf, type RegistrationId } from "../protocol/ids.ts"
+import { nodeOf, type RegistrationId } from "../protocol/rules/ids.ts"
 import { NameTaken, type RegisterError, Unregistered } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import type { Registered } from "./frames.ts"

@@ -4,7 +4,7 @@
  * it, and another node may have taken over.
  */
 import { Effect, type Scope } from "effect"
-import type { Claim } from "../protocol/claims.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Ticker } from "../util/ticking.ts"

@@ -3,8 +3,8 @@
  * confirms with the holder that the process runs there.
  */
 import { Effect, Option } from "effect"
-import { nodeOf } from "../protocol/ids.ts"
-import { asArray, asCount, asFlag, asText, asTexts } from "../protocol/wire.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import { asArray, asCount, asFlag, asText, asTexts } from "../protocol/wire/wire.ts"
 import type { Lookup } from "../Registry.ts"
 import type { Location } from "../calls/locator.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"

@@ -5,7 +5,7 @@
  * than the first request. With an external store, the store decides who has the name.
  */
 import { Effect, Exit } from "effect"
-import { nodeOf, type RegistrationId, type SectionId } from "../protocol/ids.ts"
+import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { NameTaken, type ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, soon } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"

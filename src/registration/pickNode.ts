@@ -1,6 +1,6 @@
 /** Selects the node that starts a newly registered name, or explains why there is none. */
 import { Effect, Exit } from "effect"
-import { asArray, asFlag, asText, asTexts } from "../protocol/wire.ts"
+import { asArray, asFlag, asText, asTexts } from "../protocol/wire/wire.ts"
 import { AGAIN, ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { askInformed } from "./outdatedRefusals.ts"

@@ -3,8 +3,8 @@
  * there is an outcome. Returns when the claim is replicated.
  */
 import { Effect, Exit } from "effect"
-import { nodeOf, type RegistrationId, registrationId, type SectionId } from "../protocol/ids.ts"
-import { nameKey } from "../protocol/wire.ts"
+import { nodeOf, type RegistrationId, registrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
 import { beginEach } from "../util/beginEach.ts"
 import { isDone, outcomes, whenDone } from "../util/done.ts"
 import { mapInSlices } from "../util/slices.ts"

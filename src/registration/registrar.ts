@@ -18,8 +18,8 @@
  * - The registrar does not respond: it may have made the registration (H12, `lostAnswers.ts`).
  */
 import { Deferred, Effect, Exit } from "effect"
-import { nodeOf, type RegistrationId, type SectionId } from "../protocol/ids.ts"
-import { asTexts, encodeSpec } from "../protocol/wire.ts"
+import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { asTexts, encodeSpec } from "../protocol/wire/wire.ts"
 import { beginEach } from "../util/beginEach.ts"
 import { isDone, isOver, whenDone } from "../util/done.ts"
 import { onExitOfBegun } from "../util/immediate.ts"

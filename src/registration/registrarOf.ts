@@ -1,5 +1,5 @@
 /** Selects the node that serialises the registrations of a name. */
-import { hash32, rendezvous } from "../protocol/hash.ts"
+import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import type { Members } from "../backend/backend.ts"
 
 /**

@@ -3,10 +3,10 @@
  * `init` does.
  */
 import { Effect, Exit } from "effect"
-import type { Claim, Spec } from "../protocol/claims.ts"
-import { NO_EXTRAS } from "../protocol/claimExtras.ts"
-import type { RegistrationId } from "../protocol/ids.ts"
-import { asArray, asCount, asText } from "../protocol/wire.ts"
+import type { Claim, Spec } from "../protocol/rules/claims.ts"
+import { NO_EXTRAS } from "../protocol/rules/claimExtras.ts"
+import type { RegistrationId } from "../protocol/rules/ids.ts"
+import { asArray, asCount, asText } from "../protocol/wire/wire.ts"
 import { isDone, whenDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"

@@ -3,8 +3,8 @@
  * that is known, the registrar grants the name to nobody else, and starts this registration nowhere else (H14).
  */
 import { Effect } from "effect"
-import { nodeOf, type RegistrationId, type SectionId } from "../protocol/ids.ts"
-import { asTexts } from "../protocol/wire.ts"
+import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { asTexts } from "../protocol/wire/wire.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"

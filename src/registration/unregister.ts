@@ -2,9 +2,9 @@
  * Ends registrations (PROTOCOL R2, H2, H26): the holder writes a tombstone in place of its claim, and closes the process.
  */
 import { Effect, Exit } from "effect"
-import { type EndReason, union } from "../protocol/claims.ts"
-import { lapseOf, nodeOf, type SectionId } from "../protocol/ids.ts"
-import { asArray, asCount, asText, asTexts, nameKey } from "../protocol/wire.ts"
+import { type EndReason, union } from "../protocol/rules/claims.ts"
+import { lapseOf, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { asArray, asCount, asText, asTexts, nameKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying, retryingUntilKept } from "../node/attempts.ts"

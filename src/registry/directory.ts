@@ -1,8 +1,8 @@
 /** The index over all replicated entries: who has which name, the groups, and the hosts of each sworm. */
 import { Effect, Option } from "effect"
-import type { Arrivals } from "../protocol/arrivals.ts"
-import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../protocol/claims.ts"
-import { compareText, nodeOf, type SectionId } from "../protocol/ids.ts"
+import type { Arrivals } from "../protocol/rules/arrivals.ts"
+import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../protocol/rules/claims.ts"
+import { compareText, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import {
   type GivenUpEntry,
   type MetaEntry,
@@ -10,7 +10,7 @@ import {
   parseKey,
   parseStoreKey,
   parseUndecodableKey
-} from "../protocol/wire.ts"
+} from "../protocol/wire/wire.ts"
 import type { Entry, RegistryChange } from "../Registry.ts"
 import type { Location } from "../calls/locator.ts"
 import type { ProcessRef } from "../SwormError.ts"

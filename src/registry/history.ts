@@ -1,8 +1,14 @@
 /** Recent changes of names, and events of this node's processes, kept in memory to explain what happened to a process. */
-import type { Held } from "../protocol/claims.ts"
-import { type Account, accountOf, accountOfNote, type HolderChange, type NotedHolder } from "../protocol/history.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import { stampMillis } from "../protocol/stamp.ts"
+import type { Held } from "../protocol/rules/claims.ts"
+import {
+  type Account,
+  accountOf,
+  accountOfNote,
+  type HolderChange,
+  type NotedHolder
+} from "../protocol/rules/history.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { stampMillis } from "../protocol/rules/stamp.ts"
 import type { Slot } from "./nameEntries.ts"
 import { type NotedProcess, ProcessNotes } from "./processNotes.ts"
 

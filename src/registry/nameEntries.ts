@@ -1,8 +1,8 @@
 /** The entries that all sections have for a name. */
 import { Option } from "effect"
-import { type Claim, type Held, type NameEntry, type NameView, viewOf } from "../protocol/claims.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
+import { type Claim, type Held, type NameEntry, type NameView, viewOf } from "../protocol/rules/claims.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Entry } from "../Registry.ts"
 import type { ProcessRef } from "../SwormError.ts"
 

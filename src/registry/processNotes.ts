@@ -1,5 +1,5 @@
 /** A bounded table of what has happened to the processes of this node. Repetitions are counted, and take no room. */
-import type { ProcessNote } from "../protocol/history.ts"
+import type { ProcessNote } from "../protocol/rules/history.ts"
 
 export interface NotedProcess {
   readonly sworm: string

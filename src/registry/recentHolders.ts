@@ -1,7 +1,7 @@
 /** Caches who has resting names, so that those which are looked up often are not read from cold storage each time. */
 import { Option } from "effect"
 import type { Location } from "../calls/locator.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { ProcessRef } from "../SwormError.ts"
 
 /** Limit of cached names, which take 30 MB. A cache that is full is emptied. */

@@ -1,5 +1,5 @@
 /** Values other than claims that sections have, by sworm and name. */
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 
 const NOTHING: ReadonlyMap<SectionId, never> = new Map<SectionId, never>()
 

@@ -1,11 +1,11 @@
 /**
  * Names that rest. A node has an entry for every name of the cluster; those that have not changed for a while move to the
- * replica's cold storage (`protocol/coldNames.ts`), and have no slot here. On a node with many names, new ones begin there.
+ * replica's cold storage (`protocol/table/coldNames.ts`), and have no slot here. On a node with many names, new ones begin there.
  * Reading such a name makes a temporary slot; a change takes the name out of cold storage first.
  */
 import { Context } from "effect"
-import type { ColdHolder, ColdName } from "../protocol/coldNames.ts"
-import type { SectionId } from "../protocol/ids.ts"
+import type { ColdHolder, ColdName } from "../protocol/table/coldNames.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { ChangedNames } from "./changedNames.ts"
 import { Slot } from "./nameEntries.ts"

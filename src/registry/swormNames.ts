@@ -1,9 +1,9 @@
 /** The index of one sworm: its names, aliases, groups and hosts, and how many names each node has. */
-import type { Held } from "../protocol/claims.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import { LargeMap } from "../protocol/largeMap.ts"
+import type { Held } from "../protocol/rules/claims.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { LargeMap } from "../protocol/table/largeMap.ts"
 import { HASH_SEED } from "../util/hashSeed.ts"
-import type { Offer } from "../protocol/wire.ts"
+import type { Offer } from "../protocol/wire/wire.ts"
 import type { Slot } from "./nameEntries.ts"
 import { NameFilter } from "./nameFilter.ts"
 

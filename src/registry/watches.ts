@@ -3,9 +3,9 @@
  * per name, so a slow reader misses intermediate steps, but never the final state.
  */
 import { Effect, Equal, Stream } from "effect"
-import type { Held } from "../protocol/claims.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import { claimId, type SectionId, sectionOfClaim } from "../protocol/ids.ts"
+import type { Held } from "../protocol/rules/claims.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { claimId, type SectionId, sectionOfClaim } from "../protocol/rules/ids.ts"
 import type { DownReason, Entry, MonitorEvent, WatchEvent, WatchTarget } from "../Registry.ts"
 import type { ProcessRef } from "../SwormError.ts"
 import { entryOf, type Slot } from "./nameEntries.ts"

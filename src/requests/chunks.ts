@@ -3,9 +3,9 @@
  * is missing. Few are in flight to a peer at a time, so that other messages get through between them. Lost, duplicated
  * and reordered chunks do no harm, since each names its message and its index.
  */
-import { msgpack } from "../protocol/codec.ts"
-import { type SectionId, sectionId } from "../protocol/ids.ts"
-import { asArray, asBytes, asCount, asFlag, BadFrame } from "../protocol/wire.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { type SectionId, sectionId } from "../protocol/rules/ids.ts"
+import { asArray, asBytes, asCount, asFlag, BadFrame } from "../protocol/wire/wire.ts"
 import type { Peer } from "../Transport.ts"
 
 /** Kinds of frames about a chunked message: the first field of each. */

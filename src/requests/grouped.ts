@@ -3,7 +3,7 @@
  * response has an element for each name. After that each name continues as if it had sent its own request.
  */
 import { Effect, Exit } from "effect"
-import { asArray } from "../protocol/wire.ts"
+import { asArray } from "../protocol/wire/wire.ts"
 import { beginEach } from "../util/beginEach.ts"
 import { mapInSlices } from "../util/slices.ts"
 import type { NoAnswer, Requests } from "./requests.ts"

@@ -2,7 +2,7 @@
  * Batches messages: those that are sent to one node within a turn share a frame. The first message of a turn is sent at
  * once, so that a single one is neither delayed nor overtaken by what its sender does next.
  */
-import { msgpack } from "../protocol/codec.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
 
 /** Maximum number of messages in a frame, which its receiver handles without a break. */
 const MAX_MESSAGES = 512

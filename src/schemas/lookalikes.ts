@@ -6,7 +6,7 @@
 import { Effect, Exit, Formatter, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 import { difference, kindOf } from "./arrivals.ts"
-import type { HostedType, PlainCodec } from "../Hosted.ts"
+import type { HostedType, PlainCodec } from "../hosted/hosted.ts"
 import { warn } from "../util/log.ts"
 import { spares } from "./unionMembers.ts"
 import { isExact } from "./plainSchema.ts"

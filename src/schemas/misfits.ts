@@ -1,6 +1,6 @@
 /** Readable errors of schemas: what was expected, and in which field. */
 import { Exit, SchemaIssue } from "effect"
-import type { Message, PlainConversion } from "../Hosted.ts"
+import type { Message, PlainConversion } from "../hosted/hosted.ts"
 
 export type Path = ReadonlyArray<PropertyKey>
 

@@ -1,7 +1,7 @@
 /** Codecs between the values of a schema and plain data. */
 import { Schema, SchemaAST } from "effect"
 import * as SchemaJITCompiler from "effect/schema/SchemaJITCompiler"
-import type { PlainCodec } from "../Hosted.ts"
+import type { PlainCodec } from "../hosted/hosted.ts"
 import { explained } from "./misfits.ts"
 import { plainSchema } from "./plainSchema.ts"
 import { checked, isOpen } from "./unchecked.ts"

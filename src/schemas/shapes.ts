@@ -1,6 +1,6 @@
 /** Describes the encoded form of a schema as plain data, to compare it between nodes. */
 import { Schema, SchemaAST } from "effect"
-import { type Field, hashOf, type Shape, unknown } from "../protocol/shapes.ts"
+import { type Field, hashOf, type Shape, unknown } from "../protocol/rules/shapes.ts"
 
 /** Limit of parts that are sent to other nodes; of a larger schema only a hash. */
 const MAX_PARTS = 300

@@ -3,8 +3,8 @@
  * they are encoded, like values that do not fit a schema.
  */
 import { Exit, type SchemaAST } from "effect"
-import { msgpack } from "../protocol/codec.ts"
-import type { PlainConversion } from "../Hosted.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import type { PlainConversion } from "../hosted/hosted.ts"
 import { type Path, showPath } from "./misfits.ts"
 
 /** Whether the encoding of a schema is unconstrained. */

@@ -1,5 +1,5 @@
 /** Call times as nodes send them to each other and as they are shown: the JSON of `/times` and `/nodes`. */
-import { asArray, asMillis, asText, optional } from "../protocol/reading.ts"
+import { asArray, asMillis, asText, optional } from "../protocol/wire/reading.ts"
 import { PARTS } from "../process/recordedCalls.ts"
 import type { Parts, Recent, Sum } from "../process/timings.ts"
 

@@ -4,8 +4,8 @@
  */
 import { Effect } from "effect"
 import type { Difference } from "../Membership.ts"
-import { compareText, type SectionId } from "../protocol/ids.ts"
-import { asArray, asText, asTexts } from "../protocol/reading.ts"
+import { compareText, type SectionId } from "../protocol/rules/ids.ts"
+import { asArray, asText, asTexts } from "../protocol/wire/reading.ts"
 import {
   compare,
   decodeSettings,
@@ -16,9 +16,9 @@ import {
   type Setting,
   type SettingDifference as Differing,
   settledLine
-} from "../protocol/settings.ts"
-import type { MemberRecord } from "../protocol/members.ts"
-import type { Hosted } from "../Hosted.ts"
+} from "../protocol/rules/settings.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
+import type { Hosted } from "../hosted/hosted.ts"
 import { info, warn } from "../util/log.ts"
 import { settingsOf } from "../process/settings.ts"
 import type { Core } from "../node/core.ts"

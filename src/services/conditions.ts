@@ -4,7 +4,7 @@
  */
 import { Duration, Effect } from "effect"
 import { sectionOf } from "../backend/views.ts"
-import { asArray, asCount, asMillis, asText, optional } from "../protocol/reading.ts"
+import { asArray, asCount, asMillis, asText, optional } from "../protocol/wire/reading.ts"
 import { Method } from "../requests/requests.ts"
 import { usage } from "../util/environment.ts"
 import { decodeTimes, encodeTimes, type NodeTimes, nodeTimesOf } from "./callTimes.ts"

@@ -1,8 +1,8 @@
 /** Details of one name for the page and the command: timers, groups, metadata, mailbox. */
 import { Effect } from "effect"
-import { extrasOf } from "../protocol/claimExtras.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { entryOf } from "../registry/nameEntries.ts"
-import { asTexts } from "../protocol/reading.ts"
+import { asTexts } from "../protocol/wire/reading.ts"
 import { Method } from "../requests/requests.ts"
 import type { Engine } from "./engine.ts"
 import { known } from "./explain.ts"

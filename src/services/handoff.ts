@@ -1,7 +1,7 @@
 /** The Handoff service: moves on command, and maintenance commands for nodes. */
 import { Duration, Effect, Option, Schedule, Stream } from "effect"
 import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
-import { asArray, asCount, asFlag, asText } from "../protocol/wire.ts"
+import { asArray, asCount, asFlag, asText } from "../protocol/wire/wire.ts"
 import { asHandoffFailure, HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, retrying } from "../node/attempts.ts"
 import type { Engine } from "./engine.ts"

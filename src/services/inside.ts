@@ -4,8 +4,8 @@
  */
 import type { Effect } from "effect"
 import type { CallObserver } from "../calls/observing.ts"
-import type { Message } from "../Hosted.ts"
-import { nodeOf } from "../protocol/ids.ts"
+import type { Message } from "../hosted/hosted.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Entry } from "../Registry.ts"
 import { entryOf } from "../registry/nameEntries.ts"
 import type { Sum } from "../process/timings.ts"

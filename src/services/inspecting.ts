@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
-import { asArray, asCount, asText, asTexts, optional } from "../protocol/reading.ts"
+import { asArray, asCount, asText, asTexts, optional } from "../protocol/wire/reading.ts"
 import { Method } from "../requests/requests.ts"
 
 const ASK_MS = 1000

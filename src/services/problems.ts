@@ -1,6 +1,6 @@
 /** What is wrong on one node and needs an operator, for `sworm doctor` and `sworm status` on any node. */
 import { keptTimersOf } from "../process/timerRetries.ts"
-import { asArray, asCount, asText } from "../protocol/reading.ts"
+import { asArray, asCount, asText } from "../protocol/wire/reading.ts"
 import { storeTrouble } from "../supervision/unreadable.ts"
 import { lastWarnings, type Warning } from "../util/log.ts"
 import type { Engine } from "./engine.ts"

@@ -1,7 +1,7 @@
 /** The Registry service. */
 import { Effect, Exit, Option } from "effect"
-import { nodeOf } from "../protocol/ids.ts"
-import { type MetaEntry, metaKey } from "../protocol/wire.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import { type MetaEntry, metaKey } from "../protocol/wire/wire.ts"
 import type { Entry, Lookup, Query, Registry, RegistryTables } from "../Registry.ts"
 import { immediate } from "../util/immediate.ts"
 import { InvalidInput, NotRegistered, Unavailable } from "../SwormError.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect, Exit } from "effect"
 import { keptTimersOf } from "../process/timerRetries.ts"
-import { asTexts } from "../protocol/wire.ts"
+import { asTexts } from "../protocol/wire/wire.ts"
 import { Method } from "../requests/requests.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
 import type { Engine } from "./engine.ts"

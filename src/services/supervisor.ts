@@ -1,7 +1,7 @@
 /** The Supervisor service. */
 import { Duration, Effect, Fiber, Option } from "effect"
-import { nodeOf } from "../protocol/ids.ts"
-import { type Offer, swormKey } from "../protocol/wire.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import { type Offer, swormKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { asking } from "../process/tracing.ts"
 import type { Registration } from "../registration/frames.ts"

@@ -3,7 +3,7 @@
  * refused. A lack of the cluster counts only when it lasts, since nodes start, and are replaced, one after another.
  */
 import { Context, Effect } from "effect"
-import type { Hosted, HostedType } from "../Hosted.ts"
+import type { Hosted, HostedType } from "../hosted/hosted.ts"
 import type { NameStore } from "../NameStore.ts"
 import type { Core } from "../node/core.ts"
 import { hasImage } from "../process/unusedOptions.ts"

@@ -1,8 +1,8 @@
 /** Status and history of processes, collected from the nodes that know them. */
 import { Effect, Exit } from "effect"
-import type { MemberRecord } from "../protocol/members.ts"
-import { type Account, decodeAccounts, encodeAccounts } from "../protocol/history.ts"
-import { asArray, asCount, asText, asTexts, optional } from "../protocol/reading.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
+import { type Account, decodeAccounts, encodeAccounts } from "../protocol/rules/history.ts"
+import { asArray, asCount, asText, asTexts, optional } from "../protocol/wire/reading.ts"
 import type { Core } from "../node/core.ts"
 import { STORE_ADVICE } from "../node/storeFailures.ts"
 import type { LocalProcess } from "../process/localProcess.ts"

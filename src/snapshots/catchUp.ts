@@ -13,12 +13,12 @@
  * next write, too. A stored state that it lacks is merged like that of any dead copy.
  */
 import { Effect } from "effect"
-import type { Claim } from "../protocol/claims.ts"
-import { msgpack } from "../protocol/codec.ts"
-import { joinedBytes } from "../protocol/patchedBytes.ts"
-import { areSame } from "../protocol/patches.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
+import { areSame } from "../protocol/wire/patches.ts"
 import { type PackedState, unpackState } from "../image/packedState.ts"
-import { isIn, type Snapshot } from "../protocol/snapshots.ts"
+import { isIn, type Snapshot } from "../protocol/rules/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { ProcessSnapshots, StorageOutcome } from "../process/takeSnapshots.ts"

@@ -1,10 +1,10 @@
 /** Reports the states and timers that a conflict drops. */
 import type { Merged, Side } from "../image/merge.ts"
 import type { Core } from "../node/core.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import type { Claim, Held } from "../protocol/claims.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { droppedBy, ownId, type TimerList } from "../protocol/timers.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import type { Claim, Held } from "../protocol/rules/claims.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { droppedBy, ownId, type TimerList } from "../protocol/rules/timers.ts"
 
 type Copy = Pick<Side, "section" | "continuity">
 

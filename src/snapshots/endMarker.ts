@@ -5,8 +5,8 @@
  *
  * It is the last snapshot of its epoch, of a type that no process has. So earlier releases ignore its state, too.
  */
-import type { SectionId } from "../protocol/ids.ts"
-import type { Snapshot } from "../protocol/snapshots.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { SnapshotWriter } from "../SnapshotStore.ts"
 
 /** `null`, packed. */

@@ -1,7 +1,7 @@
 /** Tells whether a node that had a state will bring it itself, may still bring it, or never will. */
 import type { Members } from "../backend/backend.ts"
-import type { NameView } from "../protocol/claims.ts"
-import { bootOf, nodeOf, type SectionId } from "../protocol/ids.ts"
+import type { NameView } from "../protocol/rules/claims.ts"
+import { bootOf, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 
 /** Whether the former holder is gone, or no longer runs the process, and so will not merge its state itself. */
 export const isLeft = (view: NameView, holder: SectionId, isGone: boolean): boolean => {

@@ -2,11 +2,18 @@
  * Snapshots that this node keeps as a replica for processes on other nodes (H23), until nobody can need them any more.
  */
 import { Effect } from "effect"
-import type { Held } from "../protocol/claims.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import { nodeOf } from "../protocol/ids.ts"
-import { decodeSnapshot, encodeSnapshot, isIn, isNewer, type Snapshot, SnapshotTable } from "../protocol/snapshots.ts"
-import { asArray, asCount, asText } from "../protocol/wire.ts"
+import type { Held } from "../protocol/rules/claims.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import {
+  decodeSnapshot,
+  encodeSnapshot,
+  isIn,
+  isNewer,
+  type Snapshot,
+  SnapshotTable
+} from "../protocol/rules/snapshots.ts"
+import { asArray, asCount, asText } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Review } from "../util/slices.ts"

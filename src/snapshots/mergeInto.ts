@@ -1,7 +1,7 @@
 /** Merges the image of another copy into a frozen process. Conflicts and restored snapshots both come this way. */
-import type { Claim } from "../protocol/claims.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import { madeExact, type TimerList } from "../protocol/timers.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { madeExact, type TimerList } from "../protocol/rules/timers.ts"
 import { capture, install } from "../image/image.ts"
 import { mergeImages, type Side } from "../image/merge.ts"
 import type { Core } from "../node/core.ts"

@@ -1,7 +1,7 @@
 /** Snapshots on a node that leaves (H23): it waits, for a limited time, until other replicas have them. */
 import { Effect } from "effect"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import { encodeSnapshot, type SnapshotTable } from "../protocol/snapshots.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { encodeSnapshot, type SnapshotTable } from "../protocol/rules/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Method } from "../requests/requests.ts"

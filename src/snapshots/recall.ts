@@ -3,9 +3,9 @@
  * lists as replicas. After a partition several copies may have acknowledged calls: their states are merged.
  */
 import { Effect } from "effect"
-import type { Claim, Held, Spec } from "../protocol/claims.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import { type ClaimId, nodeOf, type SectionId } from "../protocol/ids.ts"
+import type { Claim, Held, Spec } from "../protocol/rules/claims.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { type ClaimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import {
   afterAll,
   decodeSnapshot,
@@ -16,11 +16,11 @@ import {
   type Snapshot,
   type SnapshotTable,
   storedFirst
-} from "../protocol/snapshots.ts"
-import type { Moment } from "../protocol/keyedAnswers.ts"
-import { joinedBytes } from "../protocol/patchedBytes.ts"
-import { asArray, asCount, asSection, asText } from "../protocol/reading.ts"
-import type { HostedType } from "../Hosted.ts"
+} from "../protocol/rules/snapshots.ts"
+import type { Moment } from "../protocol/rules/keyedAnswers.ts"
+import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
+import { asArray, asCount, asSection, asText } from "../protocol/wire/reading.ts"
+import type { HostedType } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { unpackImage } from "../image/formats.ts"
 import { mergeImages, replaces, type Side } from "../image/merge.ts"

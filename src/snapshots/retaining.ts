@@ -5,7 +5,7 @@ import { attachmentsOf } from "../image/image.ts"
 import { bytesOf } from "../image/packedState.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { afterAll, type Snapshot, type SnapshotTable } from "../protocol/snapshots.ts"
+import { afterAll, type Snapshot, type SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { keyOf } from "../util/keyOf.ts"
 
 /** Lowest unsettled request of each of its callers: earlier answers need not be kept. */

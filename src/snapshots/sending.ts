@@ -3,11 +3,11 @@
  * one and supports differences.
  */
 import { Effect, Semaphore } from "effect"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { decodePatch, decodeSplitPatch, encodePatch, encodeSplitPatch } from "../protocol/patches.ts"
-import { PatchedBytes } from "../protocol/patchedBytes.ts"
-import { asArray, asText } from "../protocol/reading.ts"
-import { decodeSnapshot, encodeSnapshot, type Snapshot, type SnapshotTable } from "../protocol/snapshots.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { decodePatch, decodeSplitPatch, encodePatch, encodeSplitPatch } from "../protocol/wire/patches.ts"
+import { PatchedBytes } from "../protocol/wire/patchedBytes.ts"
+import { asArray, asText } from "../protocol/wire/reading.ts"
+import { decodeSnapshot, encodeSnapshot, type Snapshot, type SnapshotTable } from "../protocol/rules/snapshots.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { bytesOf, diffOf } from "../image/packedState.ts"
 import type { Taken } from "../process/takeSnapshots.ts"

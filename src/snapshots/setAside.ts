@@ -3,9 +3,9 @@
  * overwrite it. Sworm neither reads nor removes the copy: it is for an operator who finds that the reset was a mistake.
  */
 import { Effect, Exit } from "effect"
-import { msgpack } from "../protocol/codec.ts"
-import { keyedHash } from "../protocol/keyedHash.ts"
-import { encodeSnapshot } from "../protocol/snapshots.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { keyedHash } from "../protocol/table/keyedHash.ts"
+import { encodeSnapshot } from "../protocol/rules/snapshots.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"
 import { describe } from "../util/describe.ts"
 import { isEndMarker } from "./endMarker.ts"

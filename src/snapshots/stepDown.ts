@@ -7,7 +7,7 @@ import { encodeState } from "../image/formats.ts"
 import { capture } from "../image/image.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { SnapshotTable } from "../protocol/snapshots.ts"
+import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { retain } from "./retaining.ts"
 
 /** Closes a frozen process, under the lock of its name. */

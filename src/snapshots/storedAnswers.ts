@@ -11,9 +11,9 @@
  * snapshot has all its answers, whenever a node fails.
  */
 import { Effect } from "effect"
-import { msgpack } from "../protocol/codec.ts"
-import type { AnswerBlock } from "../protocol/keyedAnswers.ts"
-import { asArray, asBytes, asCount, asText } from "../protocol/reading.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import type { AnswerBlock } from "../protocol/rules/keyedAnswers.ts"
+import { asArray, asBytes, asCount, asText } from "../protocol/wire/reading.ts"
 import {
   bytesOf,
   completed,

@@ -2,8 +2,8 @@
  * Keeps a node out of the cluster while another run with its id is alive (PROTOCOL R15), since names are assigned to ids.
  */
 import { Effect } from "effect"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { ALIVE_MS, isSameId } from "../protocol/runs.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { ALIVE_MS, isSameId } from "../protocol/rules/runs.ts"
 import type { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
 import { decodeMember, type Layout } from "./layout.ts"

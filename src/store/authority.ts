@@ -8,9 +8,9 @@
  * (`admits`, `changed`).
  */
 import { Effect, Exit } from "effect"
-import { type Claim, compareClaims, type Held, type NameEntry } from "../protocol/claims.ts"
-import { nodeOf } from "../protocol/ids.ts"
-import { nameKey } from "../protocol/wire.ts"
+import { type Claim, compareClaims, type Held, type NameEntry } from "../protocol/rules/claims.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import type { Acquired, Authority, NotKept, Refused } from "../backend/backend.ts"

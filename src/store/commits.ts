@@ -7,7 +7,7 @@
  * refused, and no other.
  */
 import { Effect, Latch } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import { backOffMs } from "../util/backOff.ts"
 import type { Compare, KeyValue, SharedStore, Step, StoreError } from "./sharedStore.ts"
 import { decodeName, type Layout, type NameRecord } from "./layout.ts"

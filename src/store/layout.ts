@@ -8,13 +8,13 @@
  * - `x/<name>`: the state of a process during a handoff; `y/<name>`: its answers to messages with a key. Both are not watched.
  * - `ended`: its revision tells when a name was last deleted.
  */
-import type { SectionId } from "../protocol/ids.ts"
-import type { MemberRecord, Status } from "../protocol/members.ts"
-import { hash32 } from "../protocol/hash.ts"
-import { msgpack } from "../protocol/codec.ts"
-import { asArray, asCount, asFlag, asIndexOf, asSection, asText, BadFrame } from "../protocol/reading.ts"
-import { decodeValue, encodeValue } from "../protocol/entries.ts"
-import { bootOf, nodeOf } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { MemberRecord, Status } from "../protocol/rules/members.ts"
+import { hash32 } from "../protocol/rules/hash.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { asArray, asCount, asFlag, asIndexOf, asSection, asText, BadFrame } from "../protocol/wire/reading.ts"
+import { decodeValue, encodeValue } from "../protocol/wire/entries.ts"
+import { bootOf, nodeOf } from "../protocol/rules/ids.ts"
 
 /** A parsed key of the store. */
 export type StoreKey =

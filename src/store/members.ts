@@ -1,9 +1,9 @@
 /** Membership by leases: a member exists as long as its key, which the store deletes when the member's lease ends. */
 import { PubSub, Stream } from "effect"
 import type { MemberChange } from "../Membership.ts"
-import { hash32 } from "../protocol/hash.ts"
-import { bootOf, nodeOf, type SectionId, sectionId } from "../protocol/ids.ts"
-import { type Announcement, isGone, type MemberRecord } from "../protocol/members.ts"
+import { hash32 } from "../protocol/rules/hash.ts"
+import { bootOf, nodeOf, type SectionId, sectionId } from "../protocol/rules/ids.ts"
+import { type Announcement, isGone, type MemberRecord } from "../protocol/rules/members.ts"
 import { publish } from "../util/publish.ts"
 import type { EngineEvents, Members as Contract, View } from "../backend/backend.ts"
 import { publicMember, Views } from "../backend/views.ts"

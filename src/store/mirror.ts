@@ -1,8 +1,8 @@
 /** This node's copy of the store: members, owners of names, and the sections of other nodes, kept up to date by a watch. */
 import { Effect, Latch } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
-import type { Replica } from "../protocol/replica.ts"
-import type { MemberRecord } from "../protocol/members.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { Replica } from "../protocol/rules/replica.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 import type { KeyValue, RangeResult, WatchBatch } from "./sharedStore.ts"
 import { decodeEntry, decodeMember, decodeName, decodeVersion, type Layout, type NameRecord } from "./layout.ts"
 import type { KnownName } from "./nameRules.ts"

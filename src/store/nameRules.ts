@@ -6,7 +6,7 @@
  * A node can acquire a name that is free, that its owner has released or passed to it, or whose owner is gone: the owner's
  * lease has ended, and its own clock has told it to stop before. So no two nodes own a name at a time.
  */
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Compare, Step } from "./sharedStore.ts"
 import { encodeName, type Layout, type NameRecord } from "./layout.ts"
 

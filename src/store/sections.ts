@@ -6,10 +6,10 @@
  * refused: the entry returns to what was accepted last, and the process stops.
  */
 import { Effect } from "effect"
-import { type Claim, type NameEntry, supersedes } from "../protocol/claims.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import type { SectionId } from "../protocol/ids.ts"
-import type { Replica } from "../protocol/replica.ts"
+import { type Claim, type NameEntry, supersedes } from "../protocol/rules/claims.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { Replica } from "../protocol/rules/replica.ts"
 import { Unavailable } from "../SwormError.ts"
 import type { Sections as Contract } from "../backend/backend.ts"
 import type { KeyValue, Step } from "./sharedStore.ts"

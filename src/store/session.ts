@@ -11,7 +11,7 @@
  * written.
  */
 import { Cause, Deferred, Effect, Latch, Stream } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import { warn } from "../util/log.ts"
 import { backOffMs } from "../util/backOff.ts"
 import type { Commits, MemberKey } from "./commits.ts"

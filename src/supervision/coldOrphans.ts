@@ -3,7 +3,7 @@
  * it, for the reconciler to decide about. The others stay there: no node but their home does anything.
  */
 import { Effect } from "effect"
-import type { SectionId } from "../protocol/ids.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 

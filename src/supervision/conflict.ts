@@ -21,10 +21,10 @@
  * Copies that are superseded by one node are sent as a batch; a copy for which that fails is sent alone.
  */
 import { Effect, Ref } from "effect"
-import type { Held } from "../protocol/claims.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { asArray, asCount, asFlag, asText, encodeClaim } from "../protocol/wire.ts"
-import { bytesAbove, weigh } from "../protocol/weigh.ts"
+import type { Held } from "../protocol/rules/claims.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { asArray, asCount, asFlag, asText, encodeClaim } from "../protocol/wire/wire.ts"
+import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
 import { encodeAttachments, encodeState } from "../image/formats.ts"
 import { answersOf, attachmentsOf, capture } from "../image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"

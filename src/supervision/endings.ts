@@ -3,9 +3,9 @@
  * links and groups.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import { dueAt } from "../protocol/durableNames.ts"
-import { areSameTimers, ownId } from "../protocol/timers.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { dueAt } from "../protocol/rules/durableNames.ts"
+import { areSameTimers, ownId } from "../protocol/rules/timers.ts"
 import { describe } from "../util/describe.ts"
 import { countProcess } from "../util/immediate.ts"
 import { AnswerExpiry } from "../process/answerExpiry.ts"

@@ -2,11 +2,11 @@
  * Failed processes: they exceeded their restart limit. The node keeps their specs, so that they can be listed and started
  * again.
  */
-import type { Claim } from "../protocol/claims.ts"
-import { extrasOf } from "../protocol/claimExtras.ts"
-import { compareText, nodeOf, type SectionId } from "../protocol/ids.ts"
-import { stampMillis } from "../protocol/stamp.ts"
-import { type GivenUpEntry, givenUpKey } from "../protocol/wire.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { compareText, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { stampMillis } from "../protocol/rules/stamp.ts"
+import { type GivenUpEntry, givenUpKey } from "../protocol/wire/wire.ts"
 import type { GivenUp } from "../Supervisor.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../registry/nameEntries.ts"

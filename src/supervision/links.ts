@@ -2,7 +2,7 @@
  * Linked processes restart and fail together, on whatever nodes they run. Each holder watches the claims that its own
  * processes depend on, and compares stamps there: a level, not an event, so no message can be missed.
  */
-import type { Link } from "../protocol/claims.ts"
+import type { Link } from "../protocol/rules/claims.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../registry/nameEntries.ts"

@@ -4,9 +4,9 @@
  * Released and prepared names are tracked one by one. Those of a dead node are counted by its section: there may be
  * millions, in cold storage.
  */
-import type { Claim } from "../protocol/claims.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
-import { parseKey } from "../protocol/wire.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { keyOf } from "../util/keyOf.ts"

@@ -3,11 +3,11 @@
  * has the whole exchange. A request can arrive several times, so a claim that is listed as merged is not merged again.
  */
 import { Effect, Exit, Metric } from "effect"
-import { type Claim, compareClaims, type Held, union } from "../protocol/claims.ts"
-import { extrasOf, mergedExtras } from "../protocol/claimExtras.ts"
-import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/ids.ts"
-import { afterCopy, isIn } from "../protocol/snapshots.ts"
-import { asArray, asBytes, asCount, asFlag, asText, decodeClaim, optional } from "../protocol/wire.ts"
+import { type Claim, compareClaims, type Held, union } from "../protocol/rules/claims.ts"
+import { extrasOf, mergedExtras } from "../protocol/rules/claimExtras.ts"
+import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { afterCopy, isIn } from "../protocol/rules/snapshots.ts"
+import { asArray, asBytes, asCount, asFlag, asText, decodeClaim, optional } from "../protocol/wire/wire.ts"
 import { describe } from "../util/describe.ts"
 import { attempted, isDone, isOver, whenDone } from "../util/done.ts"
 import { decodeAttachments, decodeImage } from "../image/formats.ts"

@@ -10,11 +10,11 @@
  * other one has stored nothing for a while: conditional writes refuse that one from then on, so no acknowledged call is lost.
  */
 import { Effect } from "effect"
-import { mergedExtras } from "../protocol/claimExtras.ts"
-import { type Claim, union } from "../protocol/claims.ts"
-import { areEnded, type DurableName, type WriteOutcome } from "../protocol/durableNames.ts"
-import { claimId, nodeOf } from "../protocol/ids.ts"
-import { isIn, type Snapshot } from "../protocol/snapshots.ts"
+import { mergedExtras } from "../protocol/rules/claimExtras.ts"
+import { type Claim, union } from "../protocol/rules/claims.ts"
+import { areEnded, type DurableName, type WriteOutcome } from "../protocol/rules/durableNames.ts"
+import { claimId, nodeOf } from "../protocol/rules/ids.ts"
+import { isIn, type Snapshot } from "../protocol/rules/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Ends } from "../registration/unregister.ts"

@@ -1,5 +1,5 @@
 /**
- * The reconciler: whenever the claims, the holder or the home of a name change, it asks `protocol/decide.ts` what is due
+ * The reconciler: whenever the claims, the holder or the home of a name change, it asks `protocol/rules/decide.ts` what is due
  * and does that. PROTOCOL R3 to R5 and R8 are performed here, failover (R4) in `takeover.ts`, and conflict resolution
  * (R7) in `conflict.ts`.
  *
@@ -7,11 +7,11 @@
  * living node has, and need no decision.
  */
 import { Effect } from "effect"
-import { asEnded, type Claim } from "../protocol/claims.ts"
-import { decide, type Decision, type LocalState } from "../protocol/decide.ts"
-import { textOf } from "../protocol/failures.ts"
-import { registrationId } from "../protocol/ids.ts"
-import { nameKey } from "../protocol/wire.ts"
+import { asEnded, type Claim } from "../protocol/rules/claims.ts"
+import { decide, type Decision, type LocalState } from "../protocol/rules/decide.ts"
+import { textOf } from "../protocol/wire/failures.ts"
+import { registrationId } from "../protocol/rules/ids.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { resolveAliasConflicts } from "../registration/aliases.ts"

@@ -7,9 +7,9 @@
  * all names that it knew, whatever `onReturn` says.
  */
 import { Effect } from "effect"
-import { asEnded, type Claim, type Held, type NameEntry, registrationsOf, union } from "../protocol/claims.ts"
-import { isLapse, lapsedIn, registrationId, type SectionId } from "../protocol/ids.ts"
-import { parseKey } from "../protocol/wire.ts"
+import { asEnded, type Claim, type Held, type NameEntry, registrationsOf, union } from "../protocol/rules/claims.ts"
+import { isLapse, lapsedIn, registrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Convergence } from "../backend/backend.ts"

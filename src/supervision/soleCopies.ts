@@ -10,8 +10,8 @@
  */
 import { Effect } from "effect"
 import type { FencingToken } from "../Process.ts"
-import { latestEpoch } from "../protocol/claims.ts"
-import type { Hosted } from "../Hosted.ts"
+import { latestEpoch } from "../protocol/rules/claims.ts"
+import type { Hosted } from "../hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { CAN_WAKE } from "../registration/lookups.ts"

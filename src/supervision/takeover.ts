@@ -13,11 +13,11 @@
  *   none can read it, the name waits, and callers get the reason (`unreadable.ts`).
  */
 import { Effect, Exit } from "effect"
-import type { Claim } from "../protocol/claims.ts"
-import type { Decision } from "../protocol/decide.ts"
-import { extrasOf, withExtras } from "../protocol/claimExtras.ts"
-import { asArray, asFlag, asText, asTexts } from "../protocol/wire.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import type { Decision } from "../protocol/rules/decide.ts"
+import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
+import { asArray, asFlag, asText, asTexts } from "../protocol/wire/wire.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { isDone, whenDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { doing } from "../process/tracing.ts"

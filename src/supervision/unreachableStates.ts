@@ -6,7 +6,7 @@
 import { Effect } from "effect"
 import { sectionOf } from "../backend/views.ts"
 import type { Core } from "../node/core.ts"
-import { nodeOf, type SectionId } from "../protocol/ids.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../snapshots/formerHolders.ts"
 import type { ProcessRef } from "../SwormError.ts"
 

@@ -2,7 +2,7 @@
  * Names that wait because no node can decode their state, or because the store that has it is away. The node that found out
  * publishes the reason until the name runs again or ends, so that callers on any node get it as their error.
  */
-import { undecodableKey } from "../protocol/wire.ts"
+import { undecodableKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Slot } from "../registry/nameEntries.ts"

@@ -2,8 +2,8 @@
  * Index of the names that a change of members can affect. Nearly all names have one live claim and nothing else, and need
  * no look; with millions of names a full scan on every change would be too slow.
  */
-import type { SectionId } from "../protocol/ids.ts"
-import { parseKey } from "../protocol/wire.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 

@@ -1,6 +1,6 @@
 /** Says what a registered name waits for while no node runs it, for `explain` and the log. Read-only. */
-import { nodeOf } from "../protocol/ids.ts"
-import type { Hosted } from "../Hosted.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import type { Hosted } from "../hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { Takeovers } from "./takeover.ts"
 import { whyTypeIsMissing } from "../placement/missingTypes.ts"

@@ -2,11 +2,11 @@
  * A transport that relays messages through other nodes where two can't connect directly. Its users notice no difference.
  */
 import { Clock, Effect, type Scope } from "effect"
-import { msgpack } from "../protocol/codec.ts"
-import { asArray } from "../protocol/reading.ts"
-import type { RelayOutput } from "../protocol/relays.ts"
-import { Relays } from "../protocol/relays.ts"
-import { Channel } from "../protocol/wire.ts"
+import { msgpack } from "../protocol/wire/codec.ts"
+import { asArray } from "../protocol/wire/reading.ts"
+import type { RelayOutput } from "../protocol/rules/relays.ts"
+import { Relays } from "../protocol/rules/relays.ts"
+import { Channel } from "../protocol/wire/wire.ts"
 import type { Peer, Transport, TransportEvents } from "../Transport.ts"
 import { steadyMs } from "../util/clocks.ts"
 import { debug } from "../util/log.ts"

@@ -1,5 +1,5 @@
 /** Detects nodes that are unreachable because another node answers at their address. */
-import type { MemberRecord } from "../protocol/members.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 
 /** Grace period: a restarted node may have a new id before its earlier run is known to be dead. */
 const SURE_MS = 30_000

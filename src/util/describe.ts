@@ -1,6 +1,6 @@
 /** Texts of failures. */
 import type { Exit } from "effect"
-import { textOf } from "../protocol/failures.ts"
+import { textOf } from "../protocol/wire/failures.ts"
 
 /** The text of a failure, for errors that people read. */
 export const describe = (exit: Exit.Exit<unknown, unknown>): string => {

@@ -1,5 +1,5 @@
 /** Settings that differ between a node and others. */
-import type { SettingDifference } from "../protocol/settings.ts"
+import type { SettingDifference } from "../protocol/rules/settings.ts"
 
 /** A difference, with the nodes that have the other value. */
 interface KnownDifference extends SettingDifference {

@@ -3,7 +3,7 @@
  * Names and errors are escaped, so that each call writes one line.
  */
 import { type Cause, Effect } from "effect"
-import { asLine } from "../protocol/text.ts"
+import { asLine } from "../protocol/wire/text.ts"
 import { variable } from "./environment.ts"
 import { RateLimit } from "./rateLimit.ts"
 

@@ -1,5 +1,5 @@
 /** A `LargeMap` that keeps the order in which its entries were added, in a doubly linked list. */
-import { LargeMap } from "../protocol/largeMap.ts"
+import { LargeMap } from "../protocol/table/largeMap.ts"
 import { HASH_SEED } from "./hashSeed.ts"
 
 interface ListNode<A> {

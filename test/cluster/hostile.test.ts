@@ -3,8 +3,8 @@
 import { afterAll, assert, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { randomBytes } from "node:crypto"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { Channel } from "../../src/protocol/wire.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { Channel } from "../../src/protocol/wire/wire.ts"
 import {
   dialProven,
   dialRaw,

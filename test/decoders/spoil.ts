@@ -1,8 +1,8 @@
 /** Creates nearly valid input from valid input, by a seed. */
 import { Exit } from "effect"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
-import { BadFrame } from "../../src/protocol/wire.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import { BadFrame } from "../../src/protocol/wire/wire.ts"
 import type { Decoder } from "./table.ts"
 
 const odd: ReadonlyArray<unknown> = [

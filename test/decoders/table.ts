@@ -19,12 +19,12 @@ import {
   encodeOffer,
   withLaterFields
 } from "../../src/handoff/frames.ts"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { decodePatch, encodePatch } from "../../src/protocol/patches.ts"
-import { decodeRelay, encodeRelay } from "../../src/protocol/relayFrames.ts"
-import { decodeSettings, encodeSettings } from "../../src/protocol/settings.ts"
-import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/snapshots.ts"
-import { decodeChange, encodeChange, encodeSpec } from "../../src/protocol/wire.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { decodePatch, encodePatch } from "../../src/protocol/wire/patches.ts"
+import { decodeRelay, encodeRelay } from "../../src/protocol/wire/relayFrames.ts"
+import { decodeSettings, encodeSettings } from "../../src/protocol/rules/settings.ts"
+import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
+import { decodeChange, encodeChange, encodeSpec } from "../../src/protocol/wire/wire.ts"
 import { readOutcome, readRegistration } from "../../src/registration/frames.ts"
 import { decodeEntry, decodeMember, decodeName, decodeState } from "../../src/store/layout.ts"
 import { claim, entry, spec, tombstone } from "../protocol/support.ts"

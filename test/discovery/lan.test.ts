@@ -1,7 +1,7 @@
 /** The announcements of nodes in a local network, and which of them count: pure code. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { decode, encode, type LanAnnouncement, MAX_BYTES, MAX_HEARD } from "../../adapters/discovery/lan/datagram.ts"
 import { choose } from "../../adapters/discovery/lan/interfaces.ts"
 import { KEEP_MS, Neighbours } from "../../adapters/discovery/lan/neighbours.ts"

@@ -1,6 +1,6 @@
 // [H24] Sides of a partition that lasted longer than nodes are remembered find each other again (PROTOCOL R11).
 import { assert, describe, it } from "@effect/vitest"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Roster } from "../../adapters/gossip/swim/roster.ts"
 import type { SwimConfig } from "../../adapters/gossip/swim/swim.ts"
 import { Village } from "./village.ts"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { ArrivedParts } from "../../adapters/gossip/parts.ts"
 import { Replication, type ReplicationHooks } from "../../adapters/gossip/replication.ts"
-import { nameKey } from "../../src/protocol/entries.ts"
+import { nameKey } from "../../src/protocol/wire/entries.ts"
 import type { Peer, Transport } from "../../src/Transport.ts"
 import { claim, entry } from "../protocol/support.ts"
 

@@ -1,6 +1,6 @@
 // How often dead members are dialled again.
 import { assert, describe, it } from "@effect/vitest"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Redials } from "../../adapters/gossip/swim/redials.ts"
 
 const MIN_MS = 150

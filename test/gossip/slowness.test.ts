@@ -1,7 +1,7 @@
 // [D22] Lifeguard's local health: a node that is slow itself gives the others more time (Dadgar et al., arXiv:1707.00788).
 import { assert, describe, it } from "@effect/vitest"
-import { seededRandom } from "../../src/protocol/random.ts"
-import type { Update } from "../../src/protocol/members.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import type { Update } from "../../src/protocol/rules/members.ts"
 import { Swim, type SwimConfig, type SwimOutput } from "../../adapters/gossip/swim/swim.ts"
 
 const config: SwimConfig = {

@@ -1,7 +1,7 @@
 // Membership without sockets or timers: real `Swim` instances over a table of links, in virtual time.
 import { assert, describe, it } from "@effect/vitest"
-import { seededRandom } from "../../src/protocol/random.ts"
-import { isGone, type MemberRecord, overrides, type Status, type Update } from "../../src/protocol/members.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import { isGone, type MemberRecord, overrides, type Status, type Update } from "../../src/protocol/rules/members.ts"
 import { Swim, type SwimConfig, type SwimMessage, type SwimOutput } from "../../adapters/gossip/swim/swim.ts"
 import { decodeSwim, encodeSwim } from "../../adapters/gossip/frames.ts"
 import { int } from "../protocol/support.ts"

@@ -1,6 +1,6 @@
 /** The membership of several nodes on links that are cut and healed. Frames of different links overtake each other. */
-import { seededRandom } from "../../src/protocol/random.ts"
-import { isGone } from "../../src/protocol/members.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import { isGone } from "../../src/protocol/rules/members.ts"
 import { Swim, type SwimConfig, type SwimMessage, type SwimOutput } from "../../adapters/gossip/swim/swim.ts"
 
 const REDIAL_MS = 1000

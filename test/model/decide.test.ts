@@ -1,8 +1,8 @@
 // The product decides about a name as the model's rules do, in every state that random walks reach.
 import { assert, describe, it } from "@effect/vitest"
-import { type Claim as ProductClaim, type NameEntry, viewOf } from "../../src/protocol/claims.ts"
-import { decide } from "../../src/protocol/decide.ts"
-import { claimId as productId } from "../../src/protocol/ids.ts"
+import { type Claim as ProductClaim, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
+import { decide } from "../../src/protocol/rules/decide.ts"
+import { claimId as productId } from "../../src/protocol/rules/ids.ts"
 import { homeOf } from "./claims.ts"
 import { actionsOf, apply } from "./environment.ts"
 import { randomOf } from "./explore.ts"

@@ -1,8 +1,8 @@
 // H21: a call is executed at most once, however often it arrives, and its response moves with the process.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { CALL_ERROR, OVERLOADED, readReply } from "../../src/protocol/callFrames.ts"
-import { CallTable } from "../../src/protocol/calls.ts"
+import { CALL_ERROR, OVERLOADED, readReply } from "../../src/protocol/wire/callFrames.ts"
+import { CallTable } from "../../src/protocol/rules/calls.ts"
 import { int, list } from "./support.ts"
 
 const caller = "7/a"

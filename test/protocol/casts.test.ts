@@ -1,7 +1,7 @@
 // H22: casts of one sender are handled in order and at most once, however they arrive and wherever the process moves.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { CastLog, type CastNumber, CastNumbers, GAP_MS } from "../../src/protocol/casts.ts"
+import { CastLog, type CastNumber, CastNumbers, GAP_MS } from "../../src/protocol/rules/casts.ts"
 import { int, list } from "./support.ts"
 
 const sender = "7/a"

@@ -1,7 +1,7 @@
 // Optional parts of a claim: groups, aliases, timers and links.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import type { Claim, Extras, Link, Timer } from "../../src/protocol/claims.ts"
+import type { Claim, Extras, Link, Timer } from "../../src/protocol/rules/claims.ts"
 import {
   answerAll,
   type AnsweredFailures,
@@ -14,8 +14,8 @@ import {
   NO_EXTRAS,
   stampsOf,
   withExtras
-} from "../../src/protocol/claimExtras.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+} from "../../src/protocol/rules/claimExtras.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { claim, int, list } from "./support.ts"
 
 const word = Schema.Literals(["", "a", "b", "c", "日本", "__proto__"])

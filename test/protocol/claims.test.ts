@@ -14,9 +14,9 @@ import {
   supersedes,
   union,
   viewOf
-} from "../../src/protocol/claims.ts"
-import { decide, type Decision, type LocalState } from "../../src/protocol/decide.ts"
-import { lapseOf, nodeOf } from "../../src/protocol/ids.ts"
+} from "../../src/protocol/rules/claims.ts"
+import { decide, type Decision, type LocalState } from "../../src/protocol/rules/decide.ts"
+import { lapseOf, nodeOf } from "../../src/protocol/rules/ids.ts"
 import { adopted, claim, entry, held, int, list, modes, prepared, released, spec, tombstone } from "./support.ts"
 
 /** Registrations, by short names. */

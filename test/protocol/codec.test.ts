@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { Packr } from "msgpackr/pack"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { int, list } from "./support.ts"
 
 /** As the nodes of version 0.1.0 write and read. */

@@ -1,10 +1,10 @@
 // Cold storage returns names unchanged, and a replica that uses it behaves like one without.
 import { assert, describe, it } from "@effect/vitest"
-import type { NameEntry } from "../../src/protocol/claims.ts"
-import { type ColdName, ColdNames } from "../../src/protocol/coldNames.ts"
-import { nameKey, parseKey } from "../../src/protocol/entries.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
-import { Replica } from "../../src/protocol/replica.ts"
+import type { NameEntry } from "../../src/protocol/rules/claims.ts"
+import { type ColdName, ColdNames } from "../../src/protocol/table/coldNames.ts"
+import { nameKey, parseKey } from "../../src/protocol/wire/entries.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import { Replica } from "../../src/protocol/rules/replica.ts"
 import { claim, entry, released, tombstone } from "./support.ts"
 
 const BOOT = 1_797_000_000_000

@@ -1,7 +1,7 @@
 // Records of durable names: what a write makes of them, and their format.
 import { assert, describe, it } from "vitest"
-import type { Claim } from "../../src/protocol/claims.ts"
-import { NO_EXTRAS } from "../../src/protocol/claimExtras.ts"
+import type { Claim } from "../../src/protocol/rules/claims.ts"
+import { NO_EXTRAS } from "../../src/protocol/rules/claimExtras.ts"
 import {
   combined,
   decodeDurableName,
@@ -11,9 +11,9 @@ import {
   KEEP_ENDS_MS,
   type NameWrite,
   written
-} from "../../src/protocol/durableNames.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
-import { BadFrame } from "../../src/protocol/reading.ts"
+} from "../../src/protocol/rules/durableNames.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import { BadFrame } from "../../src/protocol/wire/reading.ts"
 
 const [A, B] = ["1/a", "2/b"]
 

@@ -2,9 +2,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
-import { compareClaims, type NameEntry, viewOf } from "../../src/protocol/claims.ts"
-import { decide, type Decision, type LocalState } from "../../src/protocol/decide.ts"
-import { lapseOf } from "../../src/protocol/ids.ts"
+import { compareClaims, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
+import { decide, type Decision, type LocalState } from "../../src/protocol/rules/decide.ts"
+import { lapseOf } from "../../src/protocol/rules/ids.ts"
 import { adopted, claim, entry, held, prepared, released, tombstone } from "./support.ts"
 
 const [r1, r2] = ["1/1/a", "1/1/b"] as const

@@ -2,7 +2,7 @@
 import process from "node:process"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Data, Effect, Exit } from "effect"
-import { textOf } from "../../src/protocol/failures.ts"
+import { textOf } from "../../src/protocol/wire/failures.ts"
 
 class Refusal {
   readonly code = "E42"

@@ -1,10 +1,10 @@
 // PROTOCOL R9 and R10: which data of a dead node, and which tombstones, can be dropped, and the marks of dropped
 // sections.
 import { assert, describe, it } from "@effect/vitest"
-import { type Claim, type NameEntry, type Tombstone, viewOf } from "../../src/protocol/claims.ts"
-import { covers, type DeadSections, isSpent, leftover } from "../../src/protocol/garbage.ts"
-import type { SectionId } from "../../src/protocol/ids.ts"
-import { Replica } from "../../src/protocol/replica.ts"
+import { type Claim, type NameEntry, type Tombstone, viewOf } from "../../src/protocol/rules/claims.ts"
+import { covers, type DeadSections, isSpent, leftover } from "../../src/protocol/rules/garbage.ts"
+import type { SectionId } from "../../src/protocol/rules/ids.ts"
+import { Replica } from "../../src/protocol/rules/replica.ts"
 
 const [dead, living, other]: [SectionId, SectionId, SectionId] = ["1/a", "1/b", "1/c"]
 

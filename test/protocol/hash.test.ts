@@ -1,7 +1,7 @@
 // Hashes and placements are the same on every runtime and in every version.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { hash32, ln, mix32, pointHash, rendezvous, score, weightedScore } from "../../src/protocol/hash.ts"
+import { hash32, ln, mix32, pointHash, rendezvous, score, weightedScore } from "../../src/protocol/rules/hash.ts"
 import { int, list } from "./support.ts"
 
 /** MurmurHash3 x86 32 as its author describes it, over bytes and with whole numbers of any size. */

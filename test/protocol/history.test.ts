@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import type { Claim, Held } from "../../src/protocol/claims.ts"
+import type { Claim, Held } from "../../src/protocol/rules/claims.ts"
 import {
   type Account,
   accountOf,
@@ -7,8 +7,8 @@ import {
   encodeAccounts,
   historyOf,
   type HolderChange
-} from "../../src/protocol/history.ts"
-import { sectionId } from "../../src/protocol/ids.ts"
+} from "../../src/protocol/rules/history.ts"
+import { sectionId } from "../../src/protocol/rules/ids.ts"
 
 const [A, B] = [sectionId("a", 1), sectionId("b", 1)]
 

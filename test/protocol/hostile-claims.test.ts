@@ -1,8 +1,8 @@
 // Claims and changes that a malicious peer could send to keep nodes busy.
 import { assert, describe, it } from "@effect/vitest"
-import type { Timer } from "../../src/protocol/claims.ts"
-import { nextAt, SHORTEST_PERIOD_MS } from "../../src/protocol/claimExtras.ts"
-import { decodeChange, decodeClaim, encodeChange, encodeClaim } from "../../src/protocol/wire.ts"
+import type { Timer } from "../../src/protocol/rules/claims.ts"
+import { nextAt, SHORTEST_PERIOD_MS } from "../../src/protocol/rules/claimExtras.ts"
+import { decodeChange, decodeClaim, encodeChange, encodeClaim } from "../../src/protocol/wire/wire.ts"
 import { claim } from "./support.ts"
 
 const timer = (everyMs: number | undefined, atMs = 1000): Timer => ({

@@ -1,8 +1,8 @@
 // Callers and fingerprints of payloads, as answers to messages with a key store them.
 import { assert, describe, it } from "@effect/vitest"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { joined, KeyedAnswers } from "../../src/protocol/keyedAnswers.ts"
-import { payloadFingerprint } from "../../src/protocol/payloadFingerprint.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { joined, KeyedAnswers } from "../../src/protocol/rules/keyedAnswers.ts"
+import { payloadFingerprint } from "../../src/protocol/rules/payloadFingerprint.ts"
 
 const now = { nowMs: 0, wallMs: 5 }
 

@@ -2,10 +2,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { packImage } from "../../src/image/formats.ts"
-import { KeyedAnswers, MAX_ANSWERS, type Moment, REMEMBER_MS } from "../../src/protocol/keyedAnswers.ts"
-import { decodeSplitPatch, encodeSplitPatch, type SplitPatch } from "../../src/protocol/patches.ts"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { PatchedBytes } from "../../src/protocol/patchedBytes.ts"
+import { KeyedAnswers, MAX_ANSWERS, type Moment, REMEMBER_MS } from "../../src/protocol/rules/keyedAnswers.ts"
+import { decodeSplitPatch, encodeSplitPatch, type SplitPatch } from "../../src/protocol/wire/patches.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { PatchedBytes } from "../../src/protocol/wire/patchedBytes.ts"
 import {
   bytesOf,
   completed,

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { LargeMap } from "../../src/protocol/largeMap.ts"
+import { LargeMap } from "../../src/protocol/table/largeMap.ts"
 
 interface Item {
   readonly name: string

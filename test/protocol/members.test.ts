@@ -1,7 +1,7 @@
 // Membership of a single node: its reaction to each message, and to missing ones.
 import { assert, describe, it } from "@effect/vitest"
-import { overrides, type Status, type Update } from "../../src/protocol/members.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { overrides, type Status, type Update } from "../../src/protocol/rules/members.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Swim, type SwimConfig, type SwimMessage, type SwimOutput } from "../../adapters/gossip/swim/swim.ts"
 
 const config: SwimConfig = {

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { type HasName, nameHash, NameMap } from "../../src/protocol/nameMap.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { type HasName, nameHash, NameMap } from "../../src/protocol/table/nameMap.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 
 const SEED = 7
 

@@ -8,10 +8,10 @@ import {
   supersedes,
   union,
   viewOf
-} from "../../src/protocol/claims.ts"
-import { decide, type Decision } from "../../src/protocol/decide.ts"
-import { applyChange } from "../../src/protocol/claimExtras.ts"
-import { Replica } from "../../src/protocol/replica.ts"
+} from "../../src/protocol/rules/claims.ts"
+import { decide, type Decision } from "../../src/protocol/rules/decide.ts"
+import { applyChange } from "../../src/protocol/rules/claimExtras.ts"
+import { Replica } from "../../src/protocol/rules/replica.ts"
 import { claim, entry, held, released, tombstone } from "./support.ts"
 
 const [r1, r2] = ["1/1/a", "1/1/b"] as const

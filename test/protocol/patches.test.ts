@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { PatchedBytes } from "../../src/protocol/patchedBytes.ts"
-import { areSame, decodePatch, diff, encodePatch } from "../../src/protocol/patches.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
-import { BadFrame } from "../../src/protocol/wire.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { PatchedBytes } from "../../src/protocol/wire/patchedBytes.ts"
+import { areSame, decodePatch, diff, encodePatch } from "../../src/protocol/wire/patches.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import { BadFrame } from "../../src/protocol/wire/wire.ts"
 
 const rows = (count: number): Array<unknown> => Array.from({ length: count }, (_, id) => ({ id, text: `row ${id}` }))
 const bytesOf = (value: unknown): Uint8Array => new Uint8Array(msgpack.encode(value))

@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import * as Placement from "../../src/Placement.ts"
-import { hash32 } from "../../src/protocol/hash.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { hash32 } from "../../src/protocol/rules/hash.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { int, list, text } from "./support.ts"
 
 type Candidate = Placement.Candidate

@@ -1,7 +1,7 @@
 // H21: refused calls are remembered for late copies, in a table of limited size.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { RefusedCalls } from "../../src/protocol/refusedCalls.ts"
+import { RefusedCalls } from "../../src/protocol/rules/refusedCalls.ts"
 import { int, list } from "./support.ts"
 
 describe("RefusedCalls", () => {

@@ -1,8 +1,8 @@
 // Relays: nodes that can't connect reach each other through a third one, and no message arrives twice.
 import { assert, describe, it } from "@effect/vitest"
-import { seededRandom } from "../../src/protocol/random.ts"
-import { encodeRelay } from "../../src/protocol/relayFrames.ts"
-import { type RelayOutput, Relays } from "../../src/protocol/relays.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import { encodeRelay } from "../../src/protocol/wire/relayFrames.ts"
+import { type RelayOutput, Relays } from "../../src/protocol/rules/relays.ts"
 
 const CHANNEL = 4
 const STEP = 50

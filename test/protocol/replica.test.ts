@@ -1,9 +1,9 @@
 // PROTOCOL R12: copies converge, whatever is lost, cut, repeated or late, and only the owner writes a section.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import type { Delta } from "../../src/protocol/deltas.ts"
-import { Replica } from "../../src/protocol/replica.ts"
-import { weigh } from "../../src/protocol/weigh.ts"
+import type { Delta } from "../../src/protocol/rules/deltas.ts"
+import { Replica } from "../../src/protocol/rules/replica.ts"
+import { weigh } from "../../src/protocol/wire/weigh.ts"
 import { int, list } from "./support.ts"
 
 /** A replica, and a listener that rebuilds its contents from the reported changes. */

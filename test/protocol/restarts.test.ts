@@ -1,6 +1,6 @@
 // The restart limit of a process.
 import { assert, describe, it } from "@effect/vitest"
-import { type RestartLimit, RestartWindow } from "../../src/protocol/restarts.ts"
+import { type RestartLimit, RestartWindow } from "../../src/protocol/rules/restarts.ts"
 import { int, list } from "./support.ts"
 
 const limit: RestartLimit = { max: 3, withinMs: 5000 }

@@ -8,7 +8,7 @@ import {
   type Run,
   sameId,
   yields
-} from "../../src/protocol/runs.ts"
+} from "../../src/protocol/rules/runs.ts"
 
 const member = (boot: number): Run => ({ boot, hasJoined: true })
 const newcomer = (boot: number): Run => ({ boot, hasJoined: false })

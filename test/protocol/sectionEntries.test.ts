@@ -1,8 +1,8 @@
 // A section finds names by sworm and name, and everything else by its key: to callers both are one map.
 import { assert, describe, it } from "@effect/vitest"
-import { closingKey, nameKey, swormKey } from "../../src/protocol/entries.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
-import { SectionEntries } from "../../src/protocol/sectionEntries.ts"
+import { closingKey, nameKey, swormKey } from "../../src/protocol/wire/entries.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
+import { SectionEntries } from "../../src/protocol/table/sectionEntries.ts"
 
 const KINDS = [nameKey, closingKey, (sworm: string): string => swormKey(sworm)]
 

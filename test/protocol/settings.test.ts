@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { readFileSync } from "node:fs"
-import { msgpack } from "../../src/protocol/codec.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
 import {
   compare,
   decodeSettings,
@@ -12,9 +12,9 @@ import {
   lineOf,
   optionRules,
   type Setting
-} from "../../src/protocol/settings.ts"
-import { decodeShape, encodeShape, type Shape, unreadable } from "../../src/protocol/shapes.ts"
-import { BadFrame } from "../../src/protocol/wire.ts"
+} from "../../src/protocol/rules/settings.ts"
+import { decodeShape, encodeShape, type Shape, unreadable } from "../../src/protocol/rules/shapes.ts"
+import { BadFrame } from "../../src/protocol/wire/wire.ts"
 import { plainCodec } from "../../src/schemas/plainCodec.ts"
 import { shapeOf } from "../../src/schemas/shapes.ts"
 

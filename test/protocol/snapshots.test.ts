@@ -1,8 +1,8 @@
 // Snapshots of other nodes' processes, and which states are contained in others, in any order of events.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import type { ClaimId, SectionId } from "../../src/protocol/ids.ts"
-import { joinedBytes } from "../../src/protocol/patchedBytes.ts"
+import type { ClaimId, SectionId } from "../../src/protocol/rules/ids.ts"
+import { joinedBytes } from "../../src/protocol/wire/patchedBytes.ts"
 import {
   afterAll,
   decodeSnapshot,
@@ -14,7 +14,7 @@ import {
   type Snapshot,
   SnapshotTable,
   storedFirst
-} from "../../src/protocol/snapshots.ts"
+} from "../../src/protocol/rules/snapshots.ts"
 
 const A: SectionId = "1/a"
 const B: SectionId = "1/b"

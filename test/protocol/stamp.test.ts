@@ -1,7 +1,7 @@
 // H30: timestamps rise whatever the wall clocks do, and one wrong clock doesn't affect others.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { HybridClock, stampMillis } from "../../src/protocol/stamp.ts"
+import { HybridClock, stampMillis } from "../../src/protocol/rules/stamp.ts"
 import { int, list } from "./support.ts"
 
 const wall = 1_800_000_000_000

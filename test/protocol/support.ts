@@ -1,6 +1,6 @@
 /** Generators and short notations for claims, for tests of the protocol. */
 import { Schema } from "effect"
-import type { Claim, Held, Mode, NameEntry, Tombstone } from "../../src/protocol/claims.ts"
+import type { Claim, Held, Mode, NameEntry, Tombstone } from "../../src/protocol/rules/claims.ts"
 
 export const int = (minimum: number, maximum: number): Schema.Codec<number> =>
   Schema.Int.check(Schema.isBetween({ minimum, maximum }))

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Equal } from "effect"
 import { inspect, isDeepStrictEqual } from "node:util"
 import { Tally } from "@sworm/sworm"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { continuityOf, withContinuityOf } from "../../src/util/continuityOf.ts"
 
 const token = (epoch: number, node = "a") => ({ epoch, node, boot: 1 })

@@ -1,7 +1,7 @@
 // Foreign text fits its place in logs and headers, and can't inject anything.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { asLine, firstBytes } from "../../src/protocol/text.ts"
+import { asLine, firstBytes } from "../../src/protocol/wire/text.ts"
 import { int, text } from "./support.ts"
 
 const sizeOf = (value: string): number => new TextEncoder().encode(value).length

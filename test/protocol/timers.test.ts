@@ -1,9 +1,9 @@
 // The list of a process's timers, and its encoded form among the answers.
 import { assert, describe, it } from "@effect/vitest"
 import { decodeAttachments, encodeAttachments } from "../../src/image/formats.ts"
-import type { Timer } from "../../src/protocol/claims.ts"
-import { KeyedAnswers } from "../../src/protocol/keyedAnswers.ts"
-import * as List from "../../src/protocol/timers.ts"
+import type { Timer } from "../../src/protocol/rules/claims.ts"
+import { KeyedAnswers } from "../../src/protocol/rules/keyedAnswers.ts"
+import * as List from "../../src/protocol/rules/timers.ts"
 
 const at = (atMs: number, everyMs?: number, id = "t"): Timer => ({ id, atMs, everyMs, tag: "Ring", payload: { n: 1 } })
 const times = (timers: List.TimerList | undefined) => timers?.map(({ atMs }) => atMs)

@@ -1,9 +1,9 @@
 // The state machine of a name on one node: when each event applies, and what it changes. A random history keeps the
 // invariants of a section.
 import { assert, describe, it } from "@effect/vitest"
-import type { Claim, NameEntry } from "../../src/protocol/claims.ts"
-import { outputOf, type Transition, transition } from "../../src/protocol/transitions.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import type { Claim, NameEntry } from "../../src/protocol/rules/claims.ts"
+import { outputOf, type Transition, transition } from "../../src/protocol/rules/transitions.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { adopted, claim, entry, prepared, released, tombstone } from "./support.ts"
 
 const [r1, r2] = ["1/1/a", "1/1/b"] as const

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "vitest"
-import { commonVersion, versionsText } from "../../src/protocol/versions.ts"
+import { commonVersion, versionsText } from "../../src/protocol/rules/versions.ts"
 
 describe("[U4] versions of the protocol", () => {
   const cases = [

@@ -1,9 +1,9 @@
 // Messages between nodes are decoded unchanged, and invalid ones are refused as a whole.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import type { Claim } from "../../src/protocol/claims.ts"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import type { Claim } from "../../src/protocol/rules/claims.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import type { SwimMessage } from "../../adapters/gossip/swim/swim.ts"
 import { decodeSwim, decodeSync, encodeSwim, encodeSync, type SyncMessage } from "../../adapters/gossip/frames.ts"
 import {
@@ -19,8 +19,8 @@ import {
   nameKey,
   parseKey,
   swormKey
-} from "../../src/protocol/wire.ts"
-import type { Change } from "../../src/protocol/claimExtras.ts"
+} from "../../src/protocol/wire/wire.ts"
+import type { Change } from "../../src/protocol/rules/claimExtras.ts"
 import { claim, entry, int, list, modes, released, text, tombstone } from "./support.ts"
 
 const count = int(0, Number.MAX_SAFE_INTEGER)

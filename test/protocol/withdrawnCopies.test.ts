@@ -1,7 +1,7 @@
 // PROTOCOL R6: prepared copies that have the only state, or whose offer was withdrawn.
 import { assert, describe, it } from "@effect/vitest"
-import { type NameEntry, viewOf } from "../../src/protocol/claims.ts"
-import { decide, type Decision, type LocalState } from "../../src/protocol/decide.ts"
+import { type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
+import { decide, type Decision, type LocalState } from "../../src/protocol/rules/decide.ts"
 import { claim, entry, prepared, released } from "./support.ts"
 
 const r1 = "1/1/a"

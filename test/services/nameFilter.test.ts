@@ -1,5 +1,5 @@
 import { assert, it } from "@effect/vitest"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Slot } from "../../src/registry/nameEntries.ts"
 import { NameFilter } from "../../src/registry/nameFilter.ts"
 import { SwormNames } from "../../src/registry/swormNames.ts"

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { OrderedMap } from "../../src/util/orderedMap.ts"
 
 describe("an ordered map", () => {

@@ -4,8 +4,8 @@
  */
 import { Effect, Stream } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
-import { mix32 } from "../../src/protocol/hash.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { mix32 } from "../../src/protocol/rules/hash.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { type Services, sworm, typeOf } from "./nodes.ts"
 import { type Extra, type Operation, swormIds } from "./operations.ts"
 import type { AnyError, Oracle } from "./oracle.ts"

@@ -1,6 +1,6 @@
 /** Simulates one seed: a phase with faults and requests, then a quiet one, after which all promises must hold. */
-import { mix32 } from "../../src/protocol/hash.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { mix32 } from "../../src/protocol/rules/hash.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Simulation } from "@sworm/sworm/testing"
 import { checkers } from "./checkers/all.ts"
 import { excuseLost, excuseReturned } from "./checkers/registrations.ts"

@@ -19,9 +19,9 @@ import { EPOCHS_PER_REVISION, type NameRequest } from "../../src/store/nameRules
 import * as Memory from "../../adapters/etcd/memory.ts"
 import { storeOf } from "../../adapters/etcd/store.ts"
 import type { Step, StoreError } from "../../src/store/sharedStore.ts"
-import { hash32 } from "../../src/protocol/hash.ts"
-import { sectionId } from "../../src/protocol/ids.ts"
-import { Replica } from "../../src/protocol/replica.ts"
+import { hash32 } from "../../src/protocol/rules/hash.ts"
+import { sectionId } from "../../src/protocol/rules/ids.ts"
+import { Replica } from "../../src/protocol/rules/replica.ts"
 
 const SELF = sectionId("a", 1)
 const OTHER = sectionId("b", 1)

@@ -12,11 +12,11 @@ import {
   Layout,
   type NameRecord
 } from "../../src/store/layout.ts"
-import { msgpack } from "../../src/protocol/codec.ts"
-import { nameKey, swormKey } from "../../src/protocol/entries.ts"
-import { hash32 } from "../../src/protocol/hash.ts"
-import { sectionId } from "../../src/protocol/ids.ts"
-import type { MemberRecord } from "../../src/protocol/members.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { nameKey, swormKey } from "../../src/protocol/wire/entries.ts"
+import { hash32 } from "../../src/protocol/rules/hash.ts"
+import { sectionId } from "../../src/protocol/rules/ids.ts"
+import type { MemberRecord } from "../../src/protocol/rules/members.ts"
 import { claim, int, list, text, tombstone } from "../protocol/support.ts"
 
 const layout = new Layout("sworm/prod/")

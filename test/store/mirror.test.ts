@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
-import { Replica } from "../../src/protocol/replica.ts"
-import { closingKey } from "../../src/protocol/wire.ts"
+import { Replica } from "../../src/protocol/rules/replica.ts"
+import { closingKey } from "../../src/protocol/wire/wire.ts"
 import { encodeEntry, encodeVersion, Layout } from "../../src/store/layout.ts"
 import { Mirror } from "../../src/store/mirror.ts"
 import type { WatchBatch } from "../../src/store/sharedStore.ts"

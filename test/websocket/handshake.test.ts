@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { randomBytes } from "node:crypto"
 import { isProof, prove } from "../../adapters/websocket/handshake.ts"
-import { sameId } from "../../src/protocol/runs.ts"
+import { sameId } from "../../src/protocol/rules/runs.ts"
 import { dialProven, dialRaw, dialTcp, frame, greet, helloOf, Opcode, proofOf, type RawPeer, serveRaw } from "./raw.ts"
 import { bytes, CHANNEL, type Listening, open, rejections, waitUntil } from "./support.ts"
 

@@ -2,7 +2,7 @@
 // sockets.
 import { assert, describe, it } from "@effect/vitest"
 import { Pulse, type Verdict } from "../../adapters/websocket/pulse.ts"
-import { seededRandom } from "../../src/protocol/random.ts"
+import { seededRandom } from "../../src/protocol/rules/random.ts"
 
 const TIMEOUT = 4000
 const INTERVAL = TIMEOUT / 16

@@ -7,7 +7,7 @@
  *                                      -> no success  suspected; dead after the suspicion timeout, with two observers
  */
 import { LocalHealth } from "./localHealth.ts"
-import { isGone, type MemberRecord, type Update } from "../../../src/protocol/members.ts"
+import { isGone, type MemberRecord, type Update } from "../../../src/protocol/rules/members.ts"
 import { PendingProbes, type Probe } from "./probes.ts"
 import type { Roster } from "./roster.ts"
 import { type Suspicion, Suspicions } from "./suspicions.ts"

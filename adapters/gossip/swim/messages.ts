@@ -1,5 +1,5 @@
 /** The messages, outputs and settings of the SWIM state machine. */
-import type { MemberRecord, Update } from "../../../src/protocol/members.ts"
+import type { MemberRecord, Update } from "../../../src/protocol/rules/members.ts"
 
 export type SwimMessage =
   | { readonly _tag: "Ping"; readonly seq: number; readonly updates: ReadonlyArray<Update> }

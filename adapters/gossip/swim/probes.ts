@@ -1,5 +1,5 @@
 /** Pending probes, and the order in which members are probed: round robin, shuffled after each round. */
-import type { MemberRecord } from "../../../src/protocol/members.ts"
+import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 
 export interface Probe {
   readonly target: string

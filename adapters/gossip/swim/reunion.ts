@@ -2,8 +2,8 @@
  * Decides which side rejoins when two sides of a healed partition meet and one has evicted members of the other
  * (PROTOCOL R11). Both nodes must reach the same decision: if both rejoined, the data of both sides would be dropped.
  */
-import { compareText } from "../../../src/protocol/ids.ts"
-import { isGone, lifeOf, type Update } from "../../../src/protocol/members.ts"
+import { compareText } from "../../../src/protocol/rules/ids.ts"
+import { isGone, lifeOf, type Update } from "../../../src/protocol/rules/members.ts"
 import type { Roster } from "./roster.ts"
 
 const isSameLife = (a: Update, b: Update): boolean => a.boot === b.boot && lifeOf(a) === lifeOf(b)

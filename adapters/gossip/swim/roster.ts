@@ -5,8 +5,8 @@
  * remembered, so that outdated updates and its own return are recognised. Data for an evicted member is retained until
  * all members have confirmed the eviction (R11).
  */
-import { hash32 } from "../../../src/protocol/hash.ts"
-import { bootOf, nodeOf, type SectionId } from "../../../src/protocol/ids.ts"
+import { hash32 } from "../../../src/protocol/rules/hash.ts"
+import { bootOf, nodeOf, type SectionId } from "../../../src/protocol/rules/ids.ts"
 import {
   digestOf,
   isGone,
@@ -15,7 +15,7 @@ import {
   overrides,
   type Update,
   updateOf
-} from "../../../src/protocol/members.ts"
+} from "../../../src/protocol/rules/members.ts"
 
 const MAX_FORGOTTEN = 4096
 /** Number of recent evictions that a full exchange contains. */

@@ -1,5 +1,5 @@
 /** The updates that pings and acks carry, and how often each was sent (SWIM's infection-style dissemination). */
-import type { MemberRecord } from "../../../src/protocol/members.ts"
+import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 
 /** Updates per message. */
 const MAX_UPDATES = 16

@@ -28,7 +28,7 @@ import {
   overrides,
   type Update,
   updateOf
-} from "../../../src/protocol/members.ts"
+} from "../../../src/protocol/rules/members.ts"
 import { Roster } from "./roster.ts"
 import { Rumours } from "./rumours.ts"
 import { disputed, isFromForgotten, yieldsTo } from "./reunion.ts"

@@ -1,6 +1,6 @@
 /** Cases with many concurrent operations: races for names, restarts, changes from all nodes, and random sequences. */
 import { Effect, Exit, Fiber } from "effect"
-import { seededRandom } from "../../protocol/random.ts"
+import { seededRandom } from "../../protocol/rules/random.ts"
 import { check, equal, eventually, eventuallyEqual, fails, show } from "./check.ts"
 import { aliveIds, group, memberNames, names, type TestCluster, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"

@@ -3,7 +3,7 @@
  * once, and have a wrong clock.
  */
 import { Clock, Context, Duration, Effect, Logger, Random, Scheduler } from "effect"
-import { seededRandom } from "../../protocol/random.ts"
+import { seededRandom } from "../../protocol/rules/random.ts"
 
 type Task = () => void
 

@@ -4,7 +4,7 @@
  * later request can overtake it.
  */
 import { Effect, Exit } from "effect"
-import { seededRandom } from "../../protocol/random.ts"
+import { seededRandom } from "../../protocol/rules/random.ts"
 import type { Machine } from "./Machine.ts"
 import type { Timeline } from "./Timeline.ts"
 

@@ -1,5 +1,5 @@
 /** The true time of a simulation, with a queue of timers. It advances only when no code can run. */
-import { seededRandom } from "../../protocol/random.ts"
+import { seededRandom } from "../../protocol/rules/random.ts"
 import type { Machine } from "./Machine.ts"
 
 interface Due {

@@ -1,5 +1,5 @@
 /** Hash of a history: two runs with equal hashes have delivered the same frames at the same times. */
-import { hash32, mix32 } from "../../protocol/hash.ts"
+import { hash32, mix32 } from "../../protocol/rules/hash.ts"
 import type { Delivery } from "../../VirtualNetwork.ts"
 
 const LINES = 400

@@ -3,8 +3,8 @@
  * each run and on every runtime.
  */
 import { Cause, Context, Effect, Exit, Layer, Scope } from "effect"
-import { mix32 } from "../../protocol/hash.ts"
-import { seededRandom } from "../../protocol/random.ts"
+import { mix32 } from "../../protocol/rules/hash.ts"
+import { seededRandom } from "../../protocol/rules/random.ts"
 import { ComparesSettings } from "../../process/settings.ts"
 import * as VirtualNetwork from "../../VirtualNetwork.ts"
 import { Machine } from "./Machine.ts"

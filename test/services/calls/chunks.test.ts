@@ -1,8 +1,8 @@
 // Large messages in chunks, and small messages combined into frames.
 import { assert, describe, it } from "@effect/vitest"
-import { seededRandom } from "../../../src/protocol/random.ts"
-import { msgpack } from "../../../src/protocol/codec.ts"
-import { asArray, asCount, BadFrame } from "../../../src/protocol/wire.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import { msgpack } from "../../../src/protocol/wire/codec.ts"
+import { asArray, asCount, BadFrame } from "../../../src/protocol/wire/wire.ts"
 import type { Peer } from "../../../src/Transport.ts"
 import { Outbox } from "../../../src/requests/outbox.ts"
 import { ChunkMessage, IncomingChunks, OutgoingChunks, type SendFailure } from "../../../src/requests/chunks.ts"

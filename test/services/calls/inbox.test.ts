@@ -1,8 +1,8 @@
 // Messages that arrive faster than they are handled: in order and once, without blocking others, and refused in time.
 import { assert, describe, it } from "@effect/vitest"
 import { Inbox } from "../../../src/calls/inbox.ts"
-import { CALL, CAST } from "../../../src/protocol/callFrames.ts"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { CALL, CAST } from "../../../src/protocol/wire/callFrames.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 
 /** A node on which each message takes this long, and time passes only through that. */
 const makeNode = (takesMs: () => number) => {

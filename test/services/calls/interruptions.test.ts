@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Sworm } from "@sworm/sworm"
 import { Simulation } from "@sworm/sworm/testing"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Town } from "../simulated.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 

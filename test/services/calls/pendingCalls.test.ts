@@ -1,6 +1,6 @@
 /** When calls are sent again, and when a refusal proves that they were not executed (PROTOCOL H21). */
 import { assert, describe, it } from "@effect/vitest"
-import { CALL_ERROR, OVERLOADED, readReply, refusal, type Reply } from "../../../src/protocol/callFrames.ts"
+import { CALL_ERROR, OVERLOADED, readReply, refusal, type Reply } from "../../../src/protocol/wire/callFrames.ts"
 import { PendingCalls } from "../../../src/calls/pendingCalls.ts"
 
 const NOT_HERE: Reply = { _tag: "NotHere" }

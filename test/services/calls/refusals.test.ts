@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm, type SwormError } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Town } from "../simulated.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 

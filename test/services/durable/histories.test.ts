@@ -2,7 +2,7 @@
 import process from "node:process"
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { failureOf } from "../simulated.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { crashAll, Room, type RoomTown, Sleeper, startLater, Stores, townOn } from "./rooms.ts"

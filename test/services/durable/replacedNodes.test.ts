@@ -1,7 +1,7 @@
 // Durable names that leave memory while a member still has an older claim, in the section of a node that was replaced.
 import { assert, describe, it } from "@effect/vitest"
 import { afterEach, vi } from "vitest"
-import { Replica } from "../../../src/protocol/replica.ts"
+import { Replica } from "../../../src/protocol/rules/replica.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { type Room, type RoomTown, Sleeper, Stores, townOn } from "./rooms.ts"
 

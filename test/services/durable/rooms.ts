@@ -2,7 +2,7 @@
 import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Town, type TownOptions } from "../simulated.ts"
 import { steer } from "../support.ts"
 

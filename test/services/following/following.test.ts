@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Schema, Stream } from "effect"
 import { Process, View } from "@sworm/sworm"
 import { Dispatch } from "../../../src/Dispatch.ts"
-import { applyFrame, type ViewFrame } from "../../../src/ViewFrame.ts"
+import { applyFrame, type ViewFrame } from "../../../src/schemas/viewFrame.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { Clock, follow, type Follower, Game, type GameTown, isRising, streamsOn, townOf, turn, views } from "./games.ts"
 

@@ -7,7 +7,7 @@ import { LatestValue } from "../../../src/following/latestValue.ts"
 import { PublishedViews } from "../../../src/following/publishedViews.ts"
 import { steadyMs } from "../../../src/util/clocks.ts"
 import { openStream } from "../../../src/util/openStream.ts"
-import { applyFrame, type ViewFrame } from "../../../src/ViewFrame.ts"
+import { applyFrame, type ViewFrame } from "../../../src/schemas/viewFrame.ts"
 
 /** Begins to read frames into a list. */
 const read = Effect.fnUntraced(function* (latest: LatestValue, everyMs: number) {

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { JsonPatch, type Schema } from "effect"
 import { LatestValue } from "../../../src/following/latestValue.ts"
 import { patchBetween } from "../../../src/following/patches.ts"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 
 const KEYS = ["a", "b", "c", "d", "e", "f", "0", "7", "12", "07", "4294967295", "", "a/b", "~", "__proto__"]
 

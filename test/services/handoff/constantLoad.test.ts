@@ -6,7 +6,7 @@ import { Cause, Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import type { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Town } from "../simulated.ts"
 import { TIMEOUT_MS } from "../support.ts"
 

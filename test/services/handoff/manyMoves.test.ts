@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import type { SwormError } from "@sworm/sworm"
-import { Channel } from "../../../src/protocol/wire.ts"
+import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Town } from "../simulated.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 

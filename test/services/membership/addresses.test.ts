@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Dialler } from "../../../src/transport/dialler.ts"
 import { Sharing } from "../../../src/transport/sharedAddresses.ts"
-import type { MemberRecord } from "../../../src/protocol/members.ts"
+import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import { TransportError } from "../../../src/SwormError.ts"
 import type { Transport } from "../../../src/Transport.ts"
 

@@ -4,7 +4,7 @@ import { Context, Effect, Layer, Option, Ref, Schema, Scope, Stream } from "effe
 import { Rpc } from "effect/rpc"
 import { Handoff, Membership, Memory, Placement, Process, Registry, Supervisor } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import type { Hosted } from "../../../src/Hosted.ts"
+import type { Hosted } from "../../../src/hosted/hosted.ts"
 import { compileType } from "../../../src/process/compile.ts"
 import { lookInside } from "../../../src/services/inside.ts"
 import { itVirtual } from "../../virtualTime.ts"

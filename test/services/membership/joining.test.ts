@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Option, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Discovery, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { failureOf, sameNames, Town, type TownOptions } from "../simulated.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 

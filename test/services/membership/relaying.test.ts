@@ -2,9 +2,9 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { msgpack } from "../../../src/protocol/codec.ts"
-import { decodeRelay, decodeRelayed, encodeRelay, encodeRelayed } from "../../../src/protocol/relayFrames.ts"
-import { Channel } from "../../../src/protocol/wire.ts"
+import { msgpack } from "../../../src/protocol/wire/codec.ts"
+import { decodeRelay, decodeRelayed, encodeRelay, encodeRelayed } from "../../../src/protocol/wire/relayFrames.ts"
+import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { make } from "../../../src/transport/relaying.ts"
 import type { Peer, Transport, TransportEvents } from "../../../src/Transport.ts"
 

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { Handoff, Placement, Supervisor } from "@sworm/sworm"
-import { hash32 } from "../../../src/protocol/hash.ts"
+import { hash32 } from "../../../src/protocol/rules/hash.ts"
 import { failureOf, Town } from "../simulated.ts"
 import { Stage, steer, Thing, type Things, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
 

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Core } from "../../../src/node/core.ts"
-import type { Hosted } from "../../../src/Hosted.ts"
+import type { Hosted } from "../../../src/hosted/hosted.ts"
 import { minorityOf } from "../../../src/handoff/stopping.ts"
 import { Quorum, type QuorumParts } from "../../../src/placement/quorum.ts"
 import { SLICE } from "../../../src/util/slices.ts"

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Town } from "../simulated.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 

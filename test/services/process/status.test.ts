@@ -4,13 +4,13 @@ import { Effect, Exit, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { TestClock } from "effect/testing"
 import { Placement, Process } from "@sworm/sworm"
-import type { Hosted, HostedType } from "../../../src/Hosted.ts"
+import type { Hosted, HostedType } from "../../../src/hosted/hosted.ts"
 import { compileType } from "../../../src/process/compile.ts"
 import { LocalProcess, type ProcessOwner } from "../../../src/process/localProcess.ts"
 import { NO_CHAIN } from "../../../src/process/mailbox.ts"
 import { mayBecome, type ProcessStatus } from "../../../src/process/status.ts"
 import { Timings } from "../../../src/process/timings.ts"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 
 const Life = Process.make("Life", {
   state: Schema.Int,

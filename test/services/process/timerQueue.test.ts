@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import type { Timer } from "../../../src/protocol/claims.ts"
+import type { Timer } from "../../../src/protocol/rules/claims.ts"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
 import * as TimerQueues from "../../../src/process/timerQueue.ts"
 import { makeSetClock } from "../setClock.ts"

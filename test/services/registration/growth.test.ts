@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Registry } from "@sworm/sworm"
 import { Effect, Exit } from "effect"
-import { Channel } from "../../../src/protocol/wire.ts"
+import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Town, type TownOptions } from "../simulated.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Layer, Option, type Scope } from "effect"
 import { Membership, Placement } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { Channel } from "../../../src/protocol/wire.ts"
+import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { itVirtual } from "../../virtualTime.ts"
 import { Town } from "../simulated.ts"
 import {

@@ -1,8 +1,8 @@
 // Requests about lists of names: each name is treated like a single one, and only the requests are combined.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { msgpack } from "../../../src/protocol/codec.ts"
-import { Channel } from "../../../src/protocol/wire.ts"
+import { msgpack } from "../../../src/protocol/wire/codec.ts"
+import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Method } from "../../../src/requests/requests.ts"
 import { beginEach } from "../../../src/util/beginEach.ts"
 import { countProcess } from "../../../src/util/immediate.ts"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema, SchemaAST } from "effect"
 import { plainCodec } from "../../../src/schemas/plainCodec.ts"
-import { msgpack } from "../../../src/protocol/codec.ts"
+import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { collectUnknownFields, mergeUnknownFields, withUnknownFields } from "../../../src/schemas/unknownFields.ts"
 
 const collected = (schema: Schema.Top, data: unknown) =>

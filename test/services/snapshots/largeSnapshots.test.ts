@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
 import type { Requests } from "../../../src/requests/requests.ts"
 import { SnapshotSender } from "../../../src/snapshots/sending.ts"
-import { sectionId } from "../../../src/protocol/ids.ts"
+import { sectionId } from "../../../src/protocol/rules/ids.ts"
 import { Town, type TownOptions } from "../simulated.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 

@@ -4,7 +4,7 @@ import { Context, Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { KeyValueStore } from "effect/persistence"
 import { Rpc } from "effect/rpc"
 import { Fenced, Process, Sworm, SwormError } from "@sworm/sworm"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { failureOf, Town } from "../simulated.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 

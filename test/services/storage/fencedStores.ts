@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
 import { Fenced, type Process } from "@sworm/sworm"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { itVirtual } from "../../virtualTime.ts"
 
 type Store = Fenced.FencedStore

@@ -1,7 +1,7 @@
 // [R14] A node that was wrongly declared dead takes over the names of the others when they die, however soon that is.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Town } from "../simulated.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 

@@ -1,7 +1,7 @@
 // PROTOCOL R11: random partitions that last until one side has evicted the other, with random operations on names
 // meanwhile.
 import { assert, it } from "@effect/vitest"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Town } from "../simulated.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 

@@ -1,7 +1,7 @@
 /** The script of a bank's seed: what its clients do, which faults happen, and how its nodes are set up. */
 import { Simulation } from "@sworm/sworm/testing"
-import { mix32 } from "../../../src/protocol/hash.ts"
-import { seededRandom } from "../../../src/protocol/random.ts"
+import { mix32 } from "../../../src/protocol/rules/hash.ts"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
 
 /** What a handler does after it has changed the state: it waits, and its first run may die. */
 export interface Manner {

@@ -1,5 +1,5 @@
 /** The entries of a section. Those of names are found by sworm and name, so that a change of a name builds no key. */
-import { nameKey, parseKey } from "./entries.ts"
+import { nameKey, parseKey } from "../wire/entries.ts"
 import { LargeMap } from "./largeMap.ts"
 
 /** A stored value; `undefined` marks an erased key, until every node has the erasure. */

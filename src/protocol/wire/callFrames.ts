@@ -1,6 +1,6 @@
 /** Frames of calls and casts between nodes: positional arrays, which begin with one of these tags. */
-import type { CastNumber } from "./casts.ts"
-import { type SectionId } from "./ids.ts"
+import type { CastNumber } from "../rules/casts.ts"
+import { type SectionId } from "../rules/ids.ts"
 
 export const CALL = 0
 export const REPLY = 1

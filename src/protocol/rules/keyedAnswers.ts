@@ -14,9 +14,9 @@
  * The origin is an entry of its own, since 7371b6d demands four fields. That release finds the answer by its id, and passes the
  * origin on as an answer that nobody asks for. When it merges two copies it keeps one origin only, perhaps behind another answer.
  */
-import { msgpack } from "./codec.ts"
+import { msgpack } from "../wire/codec.ts"
 import { hash32 } from "./hash.ts"
-import { asArray, asCount, asText, optional } from "./reading.ts"
+import { asArray, asCount, asText, optional } from "../wire/reading.ts"
 
 /** How long an answer is remembered, unless its process type chooses another time. */
 export const REMEMBER_MS = 10 * 60_000

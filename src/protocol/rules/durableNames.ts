@@ -7,10 +7,10 @@
 import { extrasOf, nextAt, withExtras } from "./claimExtras.ts"
 import { wakeAt, withMissedTicks } from "./timers.ts"
 import { type Claim, type Replicas, union } from "./claims.ts"
-import { msgpack } from "./codec.ts"
-import { decodeClaim, encodeClaim } from "./entries.ts"
+import { msgpack } from "../wire/codec.ts"
+import { decodeClaim, encodeClaim } from "../wire/entries.ts"
 import { isLapse, lapsedIn, type RegistrationId, type SectionId } from "./ids.ts"
-import { asArray, asCount, asMillis, asText, fail } from "./reading.ts"
+import { asArray, asCount, asMillis, asText, fail } from "../wire/reading.ts"
 
 /** A registration that has ended for good. */
 interface EndedRegistration {

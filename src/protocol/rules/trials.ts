@@ -3,7 +3,7 @@
  * other and then drops their traffic, or a proxy resets it. After several losses in a row the nodes use a relay. A new
  * connection is on trial until it has lived much longer than those, and trials become ever rarer. Pure.
  */
-import type { RelayPeer } from "./relayFrames.ts"
+import type { RelayPeer } from "../wire/relayFrames.ts"
 
 /** A connection that has lived this long is reliable. */
 const GOOD_MS = 60_000

@@ -3,7 +3,7 @@
  * shapes to find out whether each can read what the other writes, and which field prevents it.
  */
 import { hash32 } from "./hash.ts"
-import { asArray, asText, fail } from "./reading.ts"
+import { asArray, asText, fail } from "../wire/reading.ts"
 
 export type Shape =
   /**

@@ -1,7 +1,7 @@
 /** Fields that many names in cold storage share (shapes): each shape is stored once per section. */
-import { type WrittenShape, writtenShape } from "./entryWriter.ts"
-import type { SectionId } from "./ids.ts"
-import type { ClaimShape } from "./plainClaims.ts"
+import { type WrittenShape, writtenShape } from "../wire/entryWriter.ts"
+import type { SectionId } from "../rules/ids.ts"
+import type { ClaimShape } from "../wire/plainClaims.ts"
 
 const MAX_SHAPES = 2 ** 16
 

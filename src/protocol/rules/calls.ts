@@ -13,7 +13,7 @@
  *    call 8, watermark 8  ------------------->  drops the response of 7
  * ```
  */
-import { refusal } from "./callFrames.ts"
+import { refusal } from "../wire/callFrames.ts"
 import type { SectionId } from "./ids.ts"
 import { RefusedCalls } from "./refusedCalls.ts"
 

@@ -1,10 +1,10 @@
 /** Merges entries as they were sent. Names that nothing on this node depends on go to cold storage, without an object. */
-import { type ColdNames, PREFETCHED } from "./coldNames.ts"
-import { nameKey } from "./entries.ts"
+import { type ColdNames, PREFETCHED } from "../table/coldNames.ts"
+import { nameKey } from "../wire/entries.ts"
 import type { SectionId } from "./ids.ts"
-import type { DecodedEntry, PackedEntries } from "./packedEntries.ts"
-import { nameText, type PlainClaim } from "./plainClaims.ts"
-import type { Section } from "./section.ts"
+import type { DecodedEntry, PackedEntries } from "../wire/packedEntries.ts"
+import { nameText, type PlainClaim } from "../wire/plainClaims.ts"
+import type { Section } from "../table/section.ts"
 
 /** Callbacks for names that go to cold storage as they arrive, without `OnChange`. */
 export interface Arrivals {

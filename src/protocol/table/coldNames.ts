@@ -9,8 +9,8 @@
  * Only plain claims fit: one live registration, without a tombstone or extras. `Replica` keeps all others as objects.
  * `coldRecords.ts` has the layout of a record.
  */
-import type { NameEntry, Spec } from "./claims.ts"
-import { msgpack } from "./codec.ts"
+import type { NameEntry, Spec } from "../rules/claims.ts"
+import { msgpack } from "../wire/codec.ts"
 import {
   copy,
   dataEnd,
@@ -34,13 +34,13 @@ import {
   writeNumber,
   writeSigned
 } from "./coldRecords.ts"
-import { type ClaimNumbers, EntryWriter } from "./entryWriter.ts"
-import type { SectionId } from "./ids.ts"
+import { type ClaimNumbers, EntryWriter } from "../wire/entryWriter.ts"
+import type { SectionId } from "../rules/ids.ts"
 import type { HashKey } from "./keyedHash.ts"
 import { MAX_NAME_BYTES, NameHashes } from "./nameHashes.ts"
-import type { PackedEntries } from "./packedEntries.ts"
+import type { PackedEntries } from "../wire/packedEntries.ts"
 import { EMPTY, FIRST_PLACE, PlaceIndex } from "./placeIndex.ts"
-import { type ClaimShape, nameText, type PlainClaim, plainClaim, plainEntry, sequenceOf } from "./plainClaims.ts"
+import { type ClaimShape, nameText, type PlainClaim, plainClaim, plainEntry, sequenceOf } from "../wire/plainClaims.ts"
 import { type SectionShape, SectionShapes } from "./sectionShapes.ts"
 
 const CHUNK_BYTES = 2 ** 18

@@ -2,8 +2,8 @@
  * Visitors: nodes that are not members. They may look up names and call processes, as far as their rights go, and
  * nothing that they report is accepted.
  */
-import { CALL, CAST } from "./callFrames.ts"
-import { parseKey, parseUndecodableKey } from "./entries.ts"
+import { CALL, CAST } from "../wire/callFrames.ts"
+import { parseKey, parseUndecodableKey } from "../wire/entries.ts"
 import type { Delta } from "./deltas.ts"
 
 /** Rights of a visitor: to look up names, or also to call processes. */

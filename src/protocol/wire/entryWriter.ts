@@ -2,7 +2,7 @@
  * Encodes entries of a section for a frame: key, version, value, key, and so on. Claims are encoded without the arrays that
  * `entries.ts` creates, with the same bytes as result.
  */
-import type { NameEntry, Spec } from "./claims.ts"
+import type { NameEntry, Spec } from "../rules/claims.ts"
 import { msgpack } from "./codec.ts"
 import { encodeValue, nameKey } from "./entries.ts"
 

@@ -3,7 +3,7 @@
  * That yields a table with the positions and numbers of the plain claims, from which they are merged without an object for each.
  */
 import { msgpack } from "./codec.ts"
-import type { NameEntry } from "./claims.ts"
+import type { NameEntry } from "../rules/claims.ts"
 import { decodeValue, nameKey } from "./entries.ts"
 import { EntryWriter } from "./entryWriter.ts"
 import { type ClaimShape, nameText, PlainClaim, plainEntry, PlainReader } from "./plainClaims.ts"

@@ -4,9 +4,9 @@
  *
  * What is accepted here can be decoded later: the bytes come from peers, and are checked as thoroughly as by `entries.ts`.
  */
-import type { Claim, NameEntry, Spec } from "./claims.ts"
+import type { Claim, NameEntry, Spec } from "../rules/claims.ts"
 import type { ClaimNumbers } from "./entryWriter.ts"
-import type { SectionId } from "./ids.ts"
+import type { SectionId } from "../rules/ids.ts"
 
 /** Fields that many claims share. */
 export interface ClaimShape {

@@ -1,7 +1,7 @@
 /** The history of a name, merged from what several nodes have observed and from its claim. */
 import type { Claim } from "./claims.ts"
 import { nodeOf, type SectionId } from "./ids.ts"
-import { asArray, asCount, asFlag, asMillis, asText } from "./reading.ts"
+import { asArray, asCount, asFlag, asMillis, asText } from "../wire/reading.ts"
 import { stampMillis } from "./stamp.ts"
 
 /** The parts of a `Held` that tell one copy from another. */

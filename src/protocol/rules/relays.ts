@@ -15,7 +15,7 @@ import {
   type Lane,
   type RelayedMessage,
   type RelayPeer
-} from "./relayFrames.ts"
+} from "../wire/relayFrames.ts"
 import { Trial, Trials } from "./trials.ts"
 import { RelayedConnection } from "./relayedConnection.ts"
 

@@ -3,7 +3,7 @@
  * process types. Each node sends its own to the others, and warns of differences and their consequences.
  */
 import { hash32 } from "./hash.ts"
-import { asArray, asText, asTexts } from "./reading.ts"
+import { asArray, asText, asTexts } from "../wire/reading.ts"
 import { decodeShape, encodeShape, hashOf, type Shape, showShape, unreadable } from "./shapes.ts"
 
 /** The consequence of a difference. */

@@ -6,8 +6,8 @@
  */
 import { nextAt } from "./claimExtras.ts"
 import type { Timer } from "./claims.ts"
-import { msgpack } from "./codec.ts"
-import { areSame } from "./patches.ts"
+import { msgpack } from "../wire/codec.ts"
+import { areSame } from "../wire/patches.ts"
 
 export type TimerList = ReadonlyArray<Timer>
 

@@ -1,10 +1,10 @@
 /** A sworm and its process types as the engine sees them: implementations without their types, codecs ready to use. */
 import type { Context, Effect, Exit, Schema, SchemaAST, Stream } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
-import type { HandoffAnswer } from "./Handoff.ts"
-import type { Placement } from "./Placement.ts"
-import type * as Process from "./Process.ts"
-import type { RestartLimit } from "./protocol/restarts.ts"
+import type { HandoffAnswer } from "../Handoff.ts"
+import type { Placement } from "../Placement.ts"
+import type * as Process from "../Process.ts"
+import type { RestartLimit } from "../protocol/rules/restarts.ts"
 
 /** Encodes to plain data and back; a failure is the text of what does not fit. */
 export interface PlainConversion {

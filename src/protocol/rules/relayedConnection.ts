@@ -2,7 +2,7 @@
  * A relayed connection, with flow control: the sender limits the bytes in flight, so that the relay need not queue
  * more.
  */
-import type { Lane, RelayedMessage, RelayPeer } from "./relayFrames.ts"
+import type { Lane, RelayedMessage, RelayPeer } from "../wire/relayFrames.ts"
 
 /** Limit of the bytes that the other end has not confirmed. */
 const WINDOW_BYTES = 1024 * 1024

@@ -7,9 +7,9 @@
  * successor doesn't have.
  */
 import { type ClaimId, claimId, type SectionId } from "./ids.ts"
-import { joinedBytes, type PatchedBytes } from "./patchedBytes.ts"
-import { asArray, asCount, asFlag, asSection, asText, asTexts, fail } from "./reading.ts"
-import { weigh } from "./weigh.ts"
+import { joinedBytes, type PatchedBytes } from "../wire/patchedBytes.ts"
+import { asArray, asCount, asFlag, asSection, asText, asTexts, fail } from "../wire/reading.ts"
+import { weigh } from "../wire/weigh.ts"
 
 /** Orders the snapshots of a name: by epoch, then by number. */
 export interface SnapshotId {

@@ -1,5 +1,5 @@
 /** Decoders for data that a peer has sent: each returns a value of its type, or throws `BadFrame`. */
-import { bootOf } from "./ids.ts"
+import { bootOf } from "../rules/ids.ts"
 
 /** A peer has sent something that is not a message of this protocol. */
 export class BadFrame extends Error {

@@ -26,15 +26,15 @@
  */
 import { type ArrivalsOf, mergePacked, type MergeTarget } from "./arrivals.ts"
 import type { NameEntry } from "./claims.ts"
-import { type ColdHolder, type ColdKey, type ColdName, ColdNames } from "./coldNames.ts"
+import { type ColdHolder, type ColdKey, type ColdName, ColdNames } from "../table/coldNames.ts"
 import { type AnyDelta, decodedCut, type Delta, lacking, packedCut, type VersionVector } from "./deltas.ts"
-import { nameKey, parseKey } from "./entries.ts"
-import { EntryWriter } from "./entryWriter.ts"
+import { nameKey, parseKey } from "../wire/entries.ts"
+import { EntryWriter } from "../wire/entryWriter.ts"
 import { hash32, mix32 } from "./hash.ts"
 import { compareText, type SectionId } from "./ids.ts"
-import type { HashKey } from "./keyedHash.ts"
-import { type DecodedEntry, PackedEntries } from "./packedEntries.ts"
-import { Section } from "./section.ts"
+import type { HashKey } from "../table/keyedHash.ts"
+import { type DecodedEntry, PackedEntries } from "../wire/packedEntries.ts"
+import { Section } from "../table/section.ts"
 
 interface WrittenKey {
   readonly key: string

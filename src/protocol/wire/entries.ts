@@ -14,8 +14,8 @@ import type {
   SpecOptions,
   Timer,
   Tombstone
-} from "./claims.ts"
-import { type Change, SHORTEST_PERIOD_MS } from "./claimExtras.ts"
+} from "../rules/claims.ts"
+import { type Change, SHORTEST_PERIOD_MS } from "../rules/claimExtras.ts"
 import {
   asArray,
   asCount,

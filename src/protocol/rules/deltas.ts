@@ -1,12 +1,12 @@
 /** Deltas: the parts of sections that one node sends to another, and how they are cut from a section. */
-import type { ColdNames } from "./coldNames.ts"
-import { nameKey } from "./entries.ts"
-import type { EntryWriter } from "./entryWriter.ts"
+import type { ColdNames } from "../table/coldNames.ts"
+import { nameKey } from "../wire/entries.ts"
+import type { EntryWriter } from "../wire/entryWriter.ts"
 import type { SectionId } from "./ids.ts"
-import { type DecodedEntry, PackedEntries } from "./packedEntries.ts"
-import type { Section } from "./section.ts"
-import type { StoredEntry } from "./sectionEntries.ts"
-import { weigh } from "./weigh.ts"
+import { type DecodedEntry, PackedEntries } from "../wire/packedEntries.ts"
+import type { Section } from "../table/section.ts"
+import type { StoredEntry } from "../table/sectionEntries.ts"
+import { weigh } from "../wire/weigh.ts"
 
 /** Part of a section: every entry whose version is in (`from`, `to`], oldest first. */
 export interface Delta<Entries = ReadonlyArray<DecodedEntry>> {
