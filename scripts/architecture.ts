@@ -42,6 +42,7 @@ export const rooms: ReadonlyArray<string> = [
   "registration",
   "handoff",
   "supervision",
+  "inspection",
   "services"
 ]
 
@@ -68,8 +69,8 @@ const underAdapters: Readonly<Record<string, ReadonlyArray<string>>> = {
   postgres: ["store", "services"],
   backend: ["backend", "store", "services"],
   memory: ["calls", "services"],
-  observe: ["calls", "hosted", "schemas", "services"],
-  cli: ["services"],
+  observe: ["calls", "hosted", "inspection", "schemas"],
+  cli: ["inspection"],
   remote: ["schemas"],
   web: ["calls", "hosted", "process", "schemas"],
   websocket: ["transport"]

@@ -8,7 +8,7 @@ import { DEFAULT_TIMEOUT_MS, Dispatch } from "../../src/Dispatch.ts"
 import { Handoff } from "../../src/Handoff.ts"
 import { Membership } from "../../src/Membership.ts"
 import { Registry } from "../../src/Registry.ts"
-import { type Inside, lookInside } from "../../src/services/inside.ts"
+import { type Inside, lookInside } from "../../src/inspection/inside.ts"
 import { json, refuse, streamed } from "./routes.ts"
 
 const text = Schema.String.check(Schema.isMaxLength(512))

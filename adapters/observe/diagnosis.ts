@@ -1,7 +1,7 @@
 /** Collects what the checks of `/doctor` need, and runs them. */
 import { Clock, Effect } from "effect"
 import { differences, Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/services/inside.ts"
+import { lookInside } from "../../src/inspection/inside.ts"
 import { lastWarnings } from "../../src/util/log.ts"
 import { diagnose, type Finding } from "./doctor.ts"
 import type { MetricsRefresh } from "./metrics.ts"

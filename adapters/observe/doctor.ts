@@ -1,7 +1,7 @@
 /** The checks of `sworm doctor`: problems of a cluster, as seen from one of its nodes, with advice. */
 import type { Difference, Member } from "../../src/Membership.ts"
-import type { Condition, Conditions } from "../../src/services/conditions.ts"
-import { recentWarnings } from "../../src/services/problems.ts"
+import type { Condition, Conditions } from "../../src/inspection/conditions.ts"
+import { recentWarnings } from "../../src/inspection/problems.ts"
 import type { Warning } from "../../src/util/log.ts"
 import type { Finding } from "./finding.ts"
 import { obstacles, quoted } from "./obstacles.ts"

@@ -6,7 +6,7 @@ import { Cause, Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/services/inside.ts"
+import { lookInside } from "../../src/inspection/inside.ts"
 import { applyFrame } from "../../src/schemas/viewFrame.ts"
 import { refuse, streamed, text, withQuery } from "./routes.ts"
 

@@ -76,28 +76,28 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "problems-not-requested",
     what: "`doctor` shows the problems of the asked node only",
     rule: "reports",
-    edits: edit("src/services/conditions.ts", "own(engine, body === true)", "own(engine, false)"),
+    edits: edit("src/inspection/conditions.ts", "own(engine, body === true)", "own(engine, false)"),
     test: ["test/services/turns/operating.test.ts", "is reported by another node"]
   },
   {
     id: "unreadable-unreported",
     what: "`status` is silent about a state that no node can read",
     rule: "reports",
-    edits: edit("src/services/problems.ts", "why === undefined || storeTrouble", "why !== undefined || storeTrouble"),
+    edits: edit("src/inspection/problems.ts", "why === undefined || storeTrouble", "why !== undefined || storeTrouble"),
     test: ["test/services/turns/operating.test.ts", "is reported by every node"]
   },
   {
     id: "store-wait-unexplained",
     what: "`explain` is silent about a turn that waits for the store",
     rule: "reports",
-    edits: edit("src/services/explain.ts", "holdUp ?? explanation.why", "explanation.why"),
+    edits: edit("src/inspection/explain.ts", "holdUp ?? explanation.why", "explanation.why"),
     test: ["test/services/turns/operating.test.ts", "is named with advice"]
   },
   {
     id: "passive-try-again",
     what: "`restart` of a passive process advises to try again",
     rule: "reports",
-    edits: edit("src/services/restarting.ts", "? PASSIVE :", "? BUSY :"),
+    edits: edit("src/inspection/restarting.ts", "? PASSIVE :", "? BUSY :"),
     test: ["test/services/turns/operating.test.ts", "has nothing to restart"]
   },
   {

@@ -94,10 +94,10 @@ import { Resetting } from "../supervision/resetting.ts"
 import type { Takeovers } from "../supervision/takeover.ts"
 import { storeTrouble } from "../supervision/unreadable.ts"
 import { makeLeave } from "../handoff/leaving.ts"
-import { NamesInStore } from "./namesInStore.ts"
-import { Recorder } from "./recorder.ts"
+import { NamesInStore } from "../durable/namesInStore.ts"
+import { Recorder } from "../inspection/recorder.ts"
 import { IsOneProgram, UnmetOptions } from "./unmetOptions.ts"
-import { makeWitnesses, type Witnesses } from "./witnesses.ts"
+import { makeWitnesses, type Witnesses } from "../inspection/witnesses.ts"
 
 /** The parts that the services use. */
 export interface Engine {

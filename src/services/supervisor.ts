@@ -11,8 +11,8 @@ import { InvalidInput, NotRegistered, type ProcessRef, type RegisterError, type 
 import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { immediate } from "../util/immediate.ts"
-import { explain, plan } from "./explain.ts"
-import { statusOf } from "./witnesses.ts"
+import { explain, plan } from "../inspection/explain.ts"
+import { statusOf } from "../inspection/witnesses.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
   const {

@@ -20,7 +20,7 @@ import { encodeSwim, encodeSync } from "../../adapters/gossip/frames.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { Channel } from "../../src/protocol/wire/wire.ts"
 import { Method } from "../../src/requests/requests.ts"
-import { lookInside } from "../../src/services/inside.ts"
+import { lookInside } from "../../src/inspection/inside.ts"
 import { open, waitUntil } from "./support.ts"
 
 const Counter = Process.make("Counter", {

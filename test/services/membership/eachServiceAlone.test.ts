@@ -6,7 +6,7 @@ import { Handoff, Membership, Memory, Placement, Process, Registry, Supervisor }
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import type { Hosted } from "../../../src/hosted/hosted.ts"
 import { compileType } from "../../../src/process/compile.ts"
-import { lookInside } from "../../../src/services/inside.ts"
+import { lookInside } from "../../../src/inspection/inside.ts"
 import { itVirtual } from "../../virtualTime.ts"
 
 /** Nodes a, b, … of one cluster, each synced and seen by all. */

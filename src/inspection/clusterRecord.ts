@@ -9,8 +9,8 @@ import type { MemberRecord } from "../protocol/rules/members.ts"
 import { asArray, asCount, asMillis, asText, asTexts } from "../protocol/wire/reading.ts"
 import { Method, NoAnswer } from "../requests/requests.ts"
 import { decodeParts, encodeParts } from "./callTimes.ts"
-import type { Engine } from "./engine.ts"
-import { type Point, POINT_MS } from "./recorder.ts"
+import type { Core } from "../node/core.ts"
+import { type Point, POINT_MS, type Recorder } from "./recorder.ts"
 
 export type { LoggedEvent, Point, RecordedMessage }
 export { POINT_MS }
@@ -181,7 +181,7 @@ class KeptRecord {
 const POINTS = 0
 const MESSAGES = 1
 
-export const makeClusterRecord = ({ core, recorder }: Engine): ClusterRecord => {
+export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord => {
   const { fork, isVisitor, members, node, nowMs, requests } = core.parts
   const slot = (): number => recorder.slot
   if (isVisitor) return { slot, nodes: Effect.succeed([]), messages: () => Effect.succeed([]) }

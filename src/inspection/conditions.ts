@@ -8,7 +8,7 @@ import { asArray, asCount, asMillis, asText, optional } from "../protocol/wire/r
 import { Method } from "../requests/requests.ts"
 import { usage } from "../util/environment.ts"
 import { decodeTimes, encodeTimes, type NodeTimes, nodeTimesOf } from "./callTimes.ts"
-import type { Engine } from "./engine.ts"
+import type { Core } from "../node/core.ts"
 import { decodeProblems, encodeProblems, type Problems, problemsOf } from "./problems.ts"
 
 const TIMEOUT_MS = 2000
@@ -65,8 +65,8 @@ export type Conditions = ReadonlyArray<Condition | SilentNode>
 
 type OwnCondition = Omit<Condition, "node" | "answeredInMs" | "clockAheadMs" | "newsBehind">
 
-const own = (engine: Engine, withProblems: boolean): OwnCondition => {
-  const { parts } = engine.core
+const own = (core: Core, withProblems: boolean): OwnCondition => {
+  const { parts } = core
   let [count, waiting] = [0, 0]
   let busiest: Array<Busy> = []
   for (const { id: sworm } of parts.processes.sworms()) {
@@ -85,7 +85,7 @@ const own = (engine: Engine, withProblems: boolean): OwnCondition => {
     busiest,
     sees: Object.fromEntries(parts.members.everyone().map(({ id, status }) => [id, status])),
     times: nodeTimesOf(parts.timings.recent, SLOWEST),
-    problems: withProblems ? problemsOf(engine) : undefined
+    problems: withProblems ? problemsOf(core) : undefined
   }
 }
 
@@ -134,13 +134,13 @@ export interface ConditionRequests {
   readonly conditionsWithProblems: Effect.Effect<Conditions>
 }
 
-export const makeConditions = (engine: Engine): ConditionRequests => {
-  const { isVisitor, members, node, nowMs, requests, sections: { replica }, wallMs } = engine.core.parts
+export const makeConditions = (core: Core): ConditionRequests => {
+  const { isVisitor, members, node, nowMs, requests, sections: { replica }, wallMs } = core.parts
   if (isVisitor) return { conditions: Effect.succeed([]), conditionsWithProblems: Effect.succeed([]) }
   const versionOfOwn = (): number => replica.version(replica.own)
   requests.answer(
     Method.condition,
-    (_, body) => Effect.sync(() => [wallMs(), versionOfOwn(), encode(own(engine, body === true))])
+    (_, body) => Effect.sync(() => [wallMs(), versionOfOwn(), encode(own(core, body === true))])
   )
   const ask = (member: ReturnType<typeof members.self>, withProblems: boolean): Effect.Effect<Condition | SilentNode> =>
     Effect.suspend(() => {
@@ -151,7 +151,7 @@ export const makeConditions = (engine: Engine): ConditionRequests => {
           answeredInMs: 0,
           clockAheadMs: 0,
           newsBehind: 0,
-          ...own(engine, withProblems)
+          ...own(core, withProblems)
         })
       }
       const beganMs = nowMs()

@@ -3,7 +3,7 @@ import { keptTimersOf } from "../process/timerRetries.ts"
 import { asArray, asCount, asText } from "../protocol/wire/reading.ts"
 import { storeTrouble } from "../supervision/unreadable.ts"
 import { lastWarnings, type Warning } from "../util/log.ts"
-import type { Engine } from "./engine.ts"
+import type { Core } from "../node/core.ts"
 
 /** How long a warning of the log is shown. */
 const WARNINGS_MS = 10 * 60_000
@@ -38,7 +38,7 @@ export interface Problems {
 export const recentWarnings = (warnings: ReadonlyArray<Warning>, nowMs: number): ReadonlyArray<string> =>
   [...new Set(warnings.filter(({ atMs }) => nowMs - atMs < WARNINGS_MS).map(({ text }) => text))].slice(-MAX_WARNINGS)
 
-const obstaclesOf = ({ core: { parts: { directory, processes }, reports } }: Engine): ReadonlyArray<Obstacle> => {
+const obstaclesOf = ({ parts: { directory, processes }, reports }: Core): ReadonlyArray<Obstacle> => {
   const found = new Map<ObstacleKind, Obstacle>()
   const add = (kind: ObstacleKind, text: string): void => {
     const before = found.get(kind)
@@ -64,9 +64,9 @@ const obstaclesOf = ({ core: { parts: { directory, processes }, reports } }: Eng
   return [...found.values()]
 }
 
-export const problemsOf = (engine: Engine): Problems => ({
-  obstacles: obstaclesOf(engine),
-  warnings: recentWarnings(lastWarnings(), engine.core.parts.wallMs())
+export const problemsOf = (core: Core): Problems => ({
+  obstacles: obstaclesOf(core),
+  warnings: recentWarnings(lastWarnings(), core.parts.wallMs())
 })
 
 // ---- between nodes

@@ -14,7 +14,7 @@ import { type NodeTimes, nodeTimesOf } from "./callTimes.ts"
 import { type ClusterRecord, makeClusterRecord } from "./clusterRecord.ts"
 import { type ConditionRequests, makeConditions } from "./conditions.ts"
 import { type DetailsOf, makeDetails } from "./details.ts"
-import type { Engine } from "./engine.ts"
+import type { InspectedParts } from "./parts.ts"
 import { type FindLimits, findNames, type FoundNames } from "./finding.ts"
 import { makeRestart, type RestartByHand } from "./restarting.ts"
 import { type FindView, makeFindView } from "./viewing.ts"
@@ -95,17 +95,17 @@ export const lookInside = (membership: object): Inside | undefined =>
 
 type ClusterRequests = Pick<Inside, keyof ConditionRequests | "record" | "details" | "outside" | "restart">
 
-export const insideOf = (engine: Engine): Inside =>
+export const insideOf = (engine: InspectedParts): Inside =>
   insideWith(engine, {
     outside: () => engine.core.parts.members.outside?.(),
-    ...makeConditions(engine),
-    record: makeClusterRecord(engine),
+    ...makeConditions(engine.core),
+    record: makeClusterRecord(engine.core, engine.recorder),
     details: makeDetails(engine),
     restart: makeRestart(engine)
   })
 
 const insideWith = (
-  { core, readiness }: Engine,
+  { core, readiness }: InspectedParts,
   asking: ClusterRequests
 ): Inside => {
   const { ended, parts: { directory, dispatch, memory, processes, timings } } = core

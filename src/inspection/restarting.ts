@@ -7,7 +7,7 @@ import { keptTimersOf } from "../process/timerRetries.ts"
 import { asTexts } from "../protocol/wire/wire.ts"
 import { Method } from "../requests/requests.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
-import type { Engine } from "./engine.ts"
+import type { InspectedParts } from "./parts.ts"
 import { explain } from "./explain.ts"
 
 const ASK_MS = 5000
@@ -17,7 +17,7 @@ const BUSY = "it is not running just now: try again in a moment"
 
 export type RestartByHand = (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
 
-export const makeRestart = (engine: Engine): RestartByHand => {
+export const makeRestart = (engine: InspectedParts): RestartByHand => {
   const { directory, node, processes, requests } = engine.core.parts
   const here = (sworm: string, name: string): boolean => {
     const process = processes.get(sworm, name)

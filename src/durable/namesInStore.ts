@@ -1,13 +1,12 @@
 /** What the services offer for sworms with durable names. */
 import { Effect, Stream } from "effect"
-import { BesideAuthority } from "../durable/besideAuthority.ts"
-import { DueNames } from "../durable/dueNames.ts"
-import type { DurableNames } from "../durable/durableNames.ts"
-import { Listing } from "../durable/listing.ts"
-import { PacedWaking } from "../durable/pacedWaking.ts"
-import type { Waking } from "../durable/waking.ts"
+import { BesideAuthority } from "./besideAuthority.ts"
+import { DueNames } from "./dueNames.ts"
+import type { DurableNames } from "./durableNames.ts"
+import { Listing } from "./listing.ts"
+import { PacedWaking } from "./pacedWaking.ts"
+import type { Waking } from "./waking.ts"
 import type { Hosted } from "../hosted/hosted.ts"
-import type { GiveAway } from "../handoff/leaving.ts"
 import type { Core } from "../node/core.ts"
 import { bootOf, compareText } from "../protocol/rules/ids.ts"
 import { swormKey } from "../protocol/wire/wire.ts"
@@ -21,14 +20,15 @@ export class NamesInStore implements Registry.StoredNames {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #waking: Waking
-  readonly #giveAway: GiveAway
+  /** Moves the processes of a sworm to other nodes. */
+  readonly #giveAway: (sworm: string) => Effect.Effect<unknown>
   readonly #paced: PacedWaking
   readonly #due: DueNames
   readonly #listing: Listing
   /** `undefined` on gossip. */
   readonly besideAuthority: BesideAuthority | undefined
 
-  constructor(core: Core, durable: DurableNames, waking: Waking, giveAway: GiveAway) {
+  constructor(core: Core, durable: DurableNames, waking: Waking, giveAway: (sworm: string) => Effect.Effect<unknown>) {
     this.#core = core
     this.#giveAway = giveAway
     this.#durable = durable

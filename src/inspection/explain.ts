@@ -9,7 +9,7 @@ import { stampMillis } from "../protocol/rules/stamp.ts"
 import type { Hosted } from "../hosted/hosted.ts"
 import { pickOf } from "../util/withoutQuorum.ts"
 import type { Explanation, Plan, PlanChange } from "../Supervisor.ts"
-import type { Engine } from "./engine.ts"
+import type { InspectedParts } from "./parts.ts"
 import { inspectAt } from "./inspecting.ts"
 import type { Core } from "../node/core.ts"
 import { UNREADABLE_RECORD } from "../durable/storeAccess.ts"
@@ -29,7 +29,7 @@ const statusOf = ({ parts: { directory } }: Core, top: Held | undefined, isClaim
 }
 
 /** Combines this node's view of a name with what the holder and others report: status and history. */
-export const explain = (engine: Engine, sworm: string, name: string): Effect.Effect<Explanation> =>
+export const explain = (engine: InspectedParts, sworm: string, name: string): Effect.Effect<Explanation> =>
   Effect.suspend(() => {
     const { core: { parts: { directory } }, witnesses } = engine
     const slot = directory.resolve(sworm, name)
@@ -68,7 +68,7 @@ export const explain = (engine: Engine, sworm: string, name: string): Effect.Eff
  * waits knows why its start fails.
  */
 const reasonElsewhere = (
-  engine: Engine,
+  engine: InspectedParts,
   sworm: string,
   name: string
 ): Effect.Effect<Partial<Pick<Explanation, "home" | "pendingMove" | "why">>> => {
@@ -91,7 +91,11 @@ const reasonElsewhere = (
  * The entry of a process that only the store knows; `undefined` if there is none, if the store does not answer, or if the
  * caller can't wait (`Effect.runSync`).
  */
-const inStore = ({ core, names }: Engine, sworm: string, name: string): Effect.Effect<DurableEntry | undefined> =>
+const inStore = (
+  { core, names }: InspectedParts,
+  sworm: string,
+  name: string
+): Effect.Effect<DurableEntry | undefined> =>
   Effect.withFiber(({ cache: { scheduler } }) =>
     core.parts.directory.isStored(sworm) && scheduler.executionMode !== "sync"
       ? Effect.match(names.page(sworm, { prefix: name, limit: 1 }), {
@@ -103,7 +107,7 @@ const inStore = ({ core, names }: Engine, sworm: string, name: string): Effect.E
 
 /** What this node knows without asking others. */
 export const known = (
-  { core, redistribution, takeovers }: Engine,
+  { core, redistribution, takeovers }: InspectedParts,
   sworm: string,
   name: string
 ): Omit<Explanation, "history"> => {

@@ -4,7 +4,7 @@ import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { entryOf } from "../registry/nameEntries.ts"
 import { asTexts } from "../protocol/wire/reading.ts"
 import { Method } from "../requests/requests.ts"
-import type { Engine } from "./engine.ts"
+import type { InspectedParts } from "./parts.ts"
 import { known } from "./explain.ts"
 import { encodeInspection, inspectAt, type Inspection, type WaitingMessage } from "./inspecting.ts"
 
@@ -34,7 +34,7 @@ export type DetailsOf = (sworm: string, name: string) => Effect.Effect<Details |
 
 const MAX_MESSAGES = 50
 
-const inspect = (engine: Engine, sworm: string, name: string): Inspection => {
+const inspect = (engine: InspectedParts, sworm: string, name: string): Inspection => {
   const { home, pendingMove, why } = known(engine, sworm, name)
   const process = engine.core.parts.processes.answering(sworm, name)
   const queued = process?.queued ?? []
@@ -48,7 +48,7 @@ const inspect = (engine: Engine, sworm: string, name: string): Inspection => {
   }
 }
 
-export const makeDetails = (engine: Engine): DetailsOf => {
+export const makeDetails = (engine: InspectedParts): DetailsOf => {
   const { core, witnesses } = engine
   const { directory, node, requests } = core.parts
   requests.answer(Method.inspect, (_, body) =>

@@ -1,0 +1,17 @@
+/** The parts of other rooms that inspection reads. */
+import type { NamesInStore } from "../durable/namesInStore.ts"
+import type { Redistribution } from "../handoff/redistribution.ts"
+import type { Core } from "../node/core.ts"
+import type { Takeovers } from "../supervision/takeover.ts"
+import type { Recorder } from "./recorder.ts"
+import type { Witnesses } from "./witnesses.ts"
+
+export interface InspectedParts {
+  readonly core: Core
+  readonly names: NamesInStore
+  readonly redistribution: Redistribution
+  readonly takeovers: Takeovers
+  readonly recorder: Recorder
+  readonly witnesses: Witnesses
+  readonly readiness: { readonly isReady: boolean }
+}
