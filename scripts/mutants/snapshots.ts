@@ -38,7 +38,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "answer-before-kept",
     what: "a call is answered before its state is stored",
     rule: "H23",
-    edits: edit(when, "    if (!this.isEachCall) {\n", "    if (this.plan.everyMs >= 0) {\n"),
+    edits: edit(when, "this.isEachCall ? new TurnCommits", "this.plan.everyMs < 0 ? new Commits"),
     test: [tests, "survives the loss of one node after the other, with everything acknowledged"]
   },
   {
@@ -135,7 +135,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "moved-copy-not-checked",
     what: "the target of a move trusts that its source was not outdated",
     rule: "H23",
-    edits: edit(when, "    this.#checkedEpoch = undefined\n", ""),
+    edits: edit("src/process/ancestry.ts", "    this.#checkedEpoch = undefined\n", ""),
     test: [catchUp, "when moves have raised it"]
   },
   {

@@ -36,21 +36,21 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "registered-state-as-other",
     what: "the state from which a name was registered counts as that of another copy",
     rule: "rule 1",
-    edits: edit("src/registration/start.ts", "process?.snapshots?.comesAfter(recalled.after, true)", "void 0"),
+    edits: edit("src/registration/start.ts", "process?.snapshots?.ancestry.comesAfter(recalled.after, true)", "void 0"),
     test: [unreadStore, "from which the last holder was registered"]
   },
   {
     id: "moves-with-store-unread",
     what: "a copy moves before it has read the store",
     rule: "rule 1",
-    edits: edit("src/handoff/packing.ts", "process.snapshots?.isStoreUnread === true", "false"),
+    edits: edit("src/handoff/packing.ts", "process.snapshots?.ancestry.isStoreUnread === true", "false"),
     test: [unreadStore, "although its node leaves first"]
   },
   {
     id: "merge-without-store",
     what: "a merge without the store's answer counts as complete",
     rule: "rule 1",
-    edits: edit("src/snapshots/recall.ts", "snapshots.noteStoreUnread(true)", "void 0"),
+    edits: edit("src/snapshots/recall.ts", "snapshots.ancestry.noteStoreUnread(true)", "void 0"),
     test: [unreadStore, "merges its stored state later"]
   },
   {

@@ -3,6 +3,8 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const process = "src/process/localProcess.ts"
 const snapshots = "src/process/takeSnapshots.ts"
+const commits = "src/process/commits.ts"
+const ancestry = "src/process/ancestry.ts"
 const timed = "src/process/timed.ts"
 const recall = "src/snapshots/recall.ts"
 const orders = "test/services/turns/orders.test.ts"
@@ -10,7 +12,7 @@ const atomic = "test/services/turns/atomic.test.ts"
 const outdated = "test/services/turns/outdated.test.ts"
 const timers = "test/services/turns/timers.test.ts"
 
-const withoutUndo = edit(snapshots, "if (isLost && this.#process.hasStore) this.#undo(envelope)", "")
+const withoutUndo = edit(commits, "if (isLost && this.#process.hasStore) this.#undo(envelope)", "")
 
 export const turnMutants: ReadonlyArray<Mutant> = [
   {
@@ -85,7 +87,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a change that the store has refused stays in the copy",
     rule: "rule 3",
     edits: edit(
-      snapshots,
+      commits,
       "if ((process.atHand ?? envelope) !== envelope) return",
       "if (envelope !== undefined) return"
     ),
@@ -175,8 +177,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: edit(
       "src/process/takeSnapshots.ts",
-      "this.#process.isFree ? this.#keepPresent : this.#keepLast",
-      "this.#keepPresent"
+      "this.#process.isFree ? this.keepPresent : this.#keepLast",
+      "this.keepPresent"
     ),
     test: ["test/services/turns/mergeDuringTurn.test.ts", "stores nothing of it"]
   },
@@ -234,7 +236,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move takes the copies that its source lists as merged for ancestors",
     rule: "rule 5",
     edits: [
-      ...edit("src/process/takeSnapshots.ts", "{ ...claim, epoch, merged: [] }", "{ ...claim, epoch }"),
+      ...edit(ancestry, "{ ...claim, epoch, merged: [] }", "{ ...claim, epoch }"),
       ...edit("src/supervision/outdatedCopies.ts", "lacksState ? claim.merged : ", "")
     ],
     test: [outdated, "if it moves first"]
@@ -265,7 +267,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/timed.ts", "this.snapshots?.hasMovedHere === true ? undefined : ", ""),
+      ...edit("src/process/timed.ts", "this.snapshots?.ancestry.hasMovedHere === true ? undefined : ", ""),
       ...withoutUndo
     ],
     test: [outdated, "if it moves first"]
@@ -274,7 +276,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "node-snapshot-as-own",
     what: "a copy takes a later snapshot of its node for its own",
     rule: "rule 5",
-    edits: edit("src/process/takeSnapshots.ts", "snapshot.epoch <= this.#writtenEpoch", "true"),
+    edits: edit(ancestry, "snapshot.epoch <= this.#writtenEpoch", "true"),
     test: [outdated, "has left memory"]
   },
   {

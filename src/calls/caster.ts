@@ -12,7 +12,7 @@ import type { Location, Locator } from "./locator.ts"
 import type { Message } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
-import { NO_CHAIN } from "../process/mailbox.ts"
+import { NO_CHAIN } from "../process/envelope.ts"
 import { isOpen } from "../process/status.ts"
 
 const SENT = Effect.succeed(true)

@@ -43,7 +43,7 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
     if (!process.isFrozen || claim?.mode !== "live" || encoded._tag === "Failure") return Effect.succeed(false)
     // above the epoch of the claim, and so above any snapshot of it
     const epoch = core.names.nextEpoch(sworm, name)
-    const after = snapshots?.after ?? []
+    const after = snapshots?.ancestry.after ?? []
     const snapshot: Snapshot = {
       epoch,
       seq: 1,

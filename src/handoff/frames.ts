@@ -16,7 +16,7 @@ import {
 import type { Forwarded } from "../protocol/wire/callFrames.ts"
 import { decodeHeaders } from "../calls/headers.ts"
 import { decodeHandled, type HandledTable } from "../image/handled.ts"
-import type { Envelope } from "../process/mailbox.ts"
+import type { Envelope } from "../process/envelope.ts"
 import { asHandoffFailure, type HandoffFailure } from "../SwormError.ts"
 import type { Packed } from "./packing.ts"
 

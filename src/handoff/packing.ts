@@ -72,7 +72,7 @@ export class Packer {
   ): Effect.Effect<Packed, HandoffError> {
     return Effect.flatMap(this.#freeze(process), (): Effect.Effect<Packed, HandoffError> => {
       if (!process.isFrozen || process.isEnding) return this.#notPacked(process, target)
-      if (process.snapshots?.isStoreUnread === true) {
+      if (process.snapshots?.ancestry.isStoreUnread === true) {
         return Effect.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
       }
       if (first !== undefined && stillHolds(first, process)) return this.#encode(process, target, first)

@@ -110,7 +110,7 @@ export class MoveTarget {
       if (isForked) core.forked.add(process)
       process.prepared(source, claim.epoch)
       this.#refusals.noteUnopened(process, tried)
-      process.snapshots?.movedFrom(source, claim)
+      process.snapshots?.ancestry.movedFrom(source, claim)
       if (handoff === undefined && attachments !== undefined) installAttachments(process, attachments)
       if (answered !== undefined) core.linkedFailures.arrive(process, claim, answered)
       applyHandled(core.parts, sworm, name, process, handled, { isAll: true })

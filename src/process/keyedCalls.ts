@@ -25,7 +25,7 @@ import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
 import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
-import { callError, type Envelope } from "./mailbox.ts"
+import { callError, type Envelope } from "./envelope.ts"
 import type { ProcessStatus } from "./status.ts"
 
 type KeyedResult = Effect.Effect<unknown, unknown>

@@ -21,84 +21,25 @@ import type { FencingToken, StopReason } from "../Process.ts"
 import type { Spec, Timer } from "../protocol/rules/claims.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
-import type { SectionId } from "../protocol/rules/ids.ts"
 import { withContinuityOf } from "../util/continuityOf.ts"
 import { whenDone } from "../util/done.ts"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
-import { Arriving, type Late } from "./arriving.ts"
-import { type BeforeAnswer, callError, type Envelope, type Failed } from "./mailbox.ts"
+import { Arriving } from "./arriving.ts"
+import { type BeforeAnswer, callError, type Envelope } from "./envelope.ts"
+import type { Failed } from "./mailbox.ts"
 import { agendaOf, answersOf, capture, installAttachments, setAgenda } from "../image/image.ts"
+import type { OwnerOf } from "./owner.ts"
 import type { GivenState } from "./processCode.ts"
 import { closedInTime } from "./resources.ts"
 import { Restarts } from "./restarts.ts"
-import { type ClaimOutcome, ProcessSnapshots, type StorageOutcome, type Taken } from "./takeSnapshots.ts"
+import type { ClaimOutcome, StorageOutcome } from "./commits.ts"
+import { ProcessSnapshots, type Taken } from "./takeSnapshots.ts"
 import type { Timings } from "./timings.ts"
 import { Turn } from "./turn.ts"
 import type { CallError, ProcessRef } from "../SwormError.ts"
 
-/** Services of the node for its processes. */
-export interface ProcessOwner {
-  readonly node: { readonly id: string; readonly boot: number; readonly section: SectionId }
-  /** Returns a check whether processes of this sworm may handle messages now; `undefined` if they always may. */
-  readonly guard?: ((hosted: Hosted) => (() => boolean) | undefined) | undefined
-  /** Whether the process may serve at this epoch. If not, `serve` is called again once it may. Absent: always. */
-  readonly admits?: ((process: LocalProcess, epoch: number) => boolean) | undefined
-  /** Continuity of its claim; `undefined` if another copy may have the same. */
-  readonly continuityOf?: ((process: LocalProcess) => number | undefined) | undefined
-  /** Raises the epoch above a stored token if no other copy exists; returns whether it is above. Absent: never. */
-  readonly overtake?: ((process: LocalProcess, stored: FencingToken) => Effect.Effect<boolean>) | undefined
-  /** Steady clock, for durations. */
-  readonly nowMs: () => number
-  readonly wallMs: () => number
-  /** Durations of calls. */
-  readonly timings: Timings
-  /** Returns the epoch of a restart, or `undefined` if the process has lost its name. */
-  readonly renew: (process: LocalProcess) => number | undefined
-  readonly crashed: (process: LocalProcess, exit: Failed) => void
-  /** Called when the process ends for good: normally, beyond its restart limit, or by a crash of a `temporary` one. */
-  readonly ended: (process: LocalProcess, how: "Ended" | "GivenUp" | "Crashed", detail: string) => void
-  /** Called when a process with a durable name exceeds its restart limit, and pauses. */
-  readonly paused?: ((process: LocalProcess, detail: string, forMs: number) => void) | undefined
-  /** The timers in its claim; `undefined` while it has none. */
-  readonly timersOf: (process: LocalProcess) => TimerList | undefined
-  /** Writes timers into its claim. */
-  readonly listTimers: (process: LocalProcess, timers: TimerList) => void
-  /** Arms the timers of its claim. */
-  readonly armTimers: (process: LocalProcess) => void
-  /** Records in the history that a timer has sent its message. Absent: there is no history. */
-  readonly timerFired?: ((process: LocalProcess, timer: Timer) => void) | undefined
-  /** Reports a timer whose message can't be handled. */
-  readonly timerFailed: (process: LocalProcess, timer: Timer, detail: string) => void
-  /** Logs a warning, rate-limited by kind. */
-  readonly warn: (text: string, kind: string) => void
-  /** Called when the process begins or ceases to handle messages: its timers are armed or disarmed. */
-  readonly serves: (process: LocalProcess, isServing: boolean) => void
-  /** Called when the process serves on this node for the first time. */
-  readonly arrived?: ((process: LocalProcess, how: "started" | "moved") => void) | undefined
-  /** Moves a process that failed to start here back, or to a third node; `false` if no node is left to try. */
-  readonly moveOn: (process: LocalProcess, late: Late) => boolean
-  /** Called on each use of a process that becomes passive when idle. */
-  readonly used: (process: LocalProcess) => void
-  /** Replicates a snapshot. */
-  readonly keep: (process: LocalProcess, taken: Taken) => Effect.Effect<StorageOutcome>
-  /** Whether snapshots also go into a snapshot store. Absent: they don't. */
-  readonly hasStore?: (() => boolean) | undefined
-  /** Waits until a durable name's claim is stored. Absent: nothing is stored. */
-  readonly keepClaim?: ((process: LocalProcess) => Effect.Effect<ClaimOutcome>) | undefined
-  /** Waits until the record of a durable name wakes it no later than `dueMs`. Absent: nothing is stored. */
-  readonly keepDue?: ((process: LocalProcess, dueMs: number) => Effect.Effect<ClaimOutcome>) | undefined
-  /** Whether a durable name is kept in the store for another copy. Absent: nothing is stored. */
-  readonly isOutdated?: ((process: LocalProcess) => Effect.Effect<boolean>) | undefined
-  /** Waits until the end of a durable name is stored; `undefined` for other names. */
-  readonly keepEnd?: ((process: LocalProcess) => Effect.Effect<boolean> | undefined) | undefined
-  /** Limit for the answers to messages with a key that a process remembers. */
-  readonly maxAnswerBytes: number
-  /** Called when the process begins to remember answers to messages with a key. Absent: they expire with later messages. */
-  readonly remembers?: ((process: LocalProcess) => void) | undefined
-  /** Schedules the next snapshot. */
-  readonly keepLater: (process: LocalProcess, inMs: number) => void
-}
+export type ProcessOwner = OwnerOf<LocalProcess>
 
 type RestartReason = "Ended" | "Crashed" | "Followed"
 

@@ -17,58 +17,19 @@
  * Messages that only read run beside the others (`#read`). A move or a crash interrupts them, and they are sent again.
  */
 import { Cause, type Context, Effect, Exit, type Fiber, type Tracer } from "effect"
-import type { Headers } from "effect/http"
-import type { MovedCall } from "../protocol/rules/calls.ts"
-import type { Timer } from "../protocol/rules/claims.ts"
 import type { StateView } from "../Process.ts"
 import type { PublishedViews } from "../following/publishedViews.ts"
 import type { CallError } from "../SwormError.ts"
-import type { Forwarded, Numbered } from "../protocol/wire/callFrames.ts"
 import { isOver } from "../util/done.ts"
-import type { Message, ResolvedProcessOptions } from "../hosted/hosted.ts"
+import type { ResolvedProcessOptions } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { fault } from "../util/log.ts"
+import { type BeforeAnswer, callError, type Envelope, isRead, type WaitingProcess } from "./envelope.ts"
 import { mayBecome, type ProcessStatus } from "./status.ts"
 import { handling } from "./tracing.ts"
 import type { Timing, Timings } from "./timings.ts"
 import { isInterrupted, type Turn } from "./turn.ts"
-import { exitForCaller, failedCall } from "./untaken.ts"
-
-/** A message in the mailbox, with its sender and the way to reply. */
-export interface Envelope {
-  readonly message: Message
-  readonly payload: unknown
-  /** The process that sent it, when it is on this node. */
-  readonly from: Mailbox | undefined
-  /** The processes that wait for the reply, on any node, the sender last. Limited to `MAX_CHAIN`: the first are dropped. */
-  readonly chain: ReadonlyArray<string>
-  /** Replies to the sender; called once. */
-  readonly answer: (exit: Exit.Exit<unknown, unknown>) => void
-  /** Returns the message as plain data for the node that takes it over. */
-  readonly forward: () => Forwarded
-  /** Builds the entry of the deduplication table for a remote call with this reply. */
-  readonly record?: ((exit: Exit.Exit<unknown, unknown>) => MovedCall) | undefined
-  /** The received form of a numbered cast. */
-  readonly cast?: Numbered | undefined
-  /** The sender's span, if the message is part of a trace. */
-  readonly span?: Tracer.AnySpan | undefined
-  /** The sender's headers, for a message with middleware. */
-  readonly headers?: Headers.Headers | undefined
-  /** Whether the sender waits for a reply: `false` for casts. Default `true`. */
-  readonly isAnswered?: boolean | undefined
-  /** Id of the process's own timer that sent the message. */
-  readonly timer?: string | undefined
-  /** The timer that this message consumes. */
-  readonly firing?: Timer | undefined
-  /** Set while its handler runs, if that can be undone. */
-  turn?: Turn | undefined
-  /** Whether the message was queued at the source of a move, and came with the process. */
-  readonly isMoved?: boolean | undefined
-  /** The time that the message has waited in the inbox of the node. */
-  readonly waitedMs?: number | undefined
-  /** Set if the call is timed. */
-  timing?: Timing | undefined
-}
+import { exitForCaller } from "./untaken.ts"
 
 // A reply resumes its caller synchronously, and that may call again. Beyond this depth, calls and replies continue in a
 // microtask: a long chain would overflow the stack.
@@ -76,8 +37,6 @@ const MAX_DEPTH = 32
 const MAX_CHAIN = 32
 const FENCED =
   "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
-/** The chain of a message for which no process waits. */
-export const NO_CHAIN: ReadonlyArray<string> = []
 let depth = 0
 let lastRun = 0
 /** Arguments of `Mailbox.#first`, set right before the handler's fiber starts. */
@@ -89,22 +48,6 @@ export type Failed = Exit.Failure<unknown, unknown>
 
 const crashOf = (exit: Exit.Exit<unknown, unknown>): Failed | undefined =>
   exit._tag === "Failure" && Cause.hasDies(exit.cause) ? exit : undefined
-
-/** Whether a message is handled beside the others. That of a timer has to consume it, whatever its handler does. */
-const isRead = ({ firing, message }: Envelope): boolean => message.isRead === true && firing === undefined
-
-export const callError = (
-  process: { readonly name: string },
-  reason: CallError["reason"],
-  detail: string
-): Exit.Exit<never, CallError> => Exit.fail(failedCall(process.name, reason, detail))
-
-/** Returns `false` if the reply can be sent now. Otherwise it calls `goOn` once, later, with the reply to send. */
-export type BeforeAnswer = (
-  envelope: Envelope,
-  exit: Exit.Exit<unknown, unknown>,
-  goOn: (exit: Exit.Exit<unknown, unknown>) => void
-) => boolean
 
 interface Nested {
   readonly run: number
@@ -121,10 +64,9 @@ class Concurrent {
   crashAfter: Failed | undefined
 }
 
-export abstract class Mailbox {
+export abstract class Mailbox implements WaitingProcess {
   #status: ProcessStatus = "starting"
-  /** The process on this node that has a pending call of this one. */
-  #waitingFor: Mailbox | undefined
+  #waitingFor: WaitingProcess | undefined
   abstract readonly sworm: string
   abstract readonly name: string
   abstract readonly options: ResolvedProcessOptions
@@ -212,6 +154,14 @@ export abstract class Mailbox {
     })
   }
 
+  get waitingFor(): WaitingProcess | undefined {
+    return this.#waitingFor
+  }
+
+  waitFor(process: WaitingProcess | undefined): void {
+    this.#waitingFor = process
+  }
+
   get waiting(): number {
     return this.#queue?.length ?? 0
   }
@@ -297,7 +247,7 @@ export abstract class Mailbox {
       return envelope.answer(callError(this, "MailboxFull", `${queue.length} messages wait already`))
     }
     queue.push(envelope)
-    if (envelope.from !== undefined) envelope.from.#waitingFor = this
+    envelope.from?.waitFor(this)
   }
 
   /** Whether this process waits, directly or through others, for the process that calls it. */
@@ -308,7 +258,7 @@ export abstract class Mailbox {
     let at = this.#waitingFor
     for (let hops = 0; at !== undefined && hops < 64; hops++) {
       if (at === from) return true
-      at = at.#waitingFor
+      at = at.waitingFor
     }
     return false
   }
@@ -334,8 +284,7 @@ export abstract class Mailbox {
     if (at < 0) return false
     this.#queue!.splice(at, 1)
     if (envelope.timing !== undefined) this.#timed(envelope, envelope.timing)
-    const { from } = envelope
-    if (from !== undefined && from.#waitingFor === this) from.#waitingFor = undefined
+    if (envelope.from?.waitingFor === this) envelope.from.waitFor(undefined)
     return true
   }
 
@@ -359,7 +308,7 @@ export abstract class Mailbox {
       const fiber = Effect.runForkWith(this.context!)(Mailbox.#first)
       const exit = fiber.pollUnsafe()
       if (exit !== undefined) return this.#handled(envelope, exit)
-      if (envelope.from !== undefined) envelope.from.#waitingFor = this
+      envelope.from?.waitFor(this)
       fiber.addObserver((late) => this.#answerLater(() => this.#handled(envelope, late)))
     } catch (defect) {
       this.#handled(envelope, Exit.die(defect))
@@ -498,7 +447,7 @@ export abstract class Mailbox {
    * must not see the state that the process is about to lose.
    */
   #answer(envelope: Envelope, exit: Exit.Exit<unknown, unknown>, crash: Failed | undefined): void {
-    if (envelope.from !== undefined) envelope.from.#waitingFor = undefined
+    envelope.from?.waitFor(undefined)
     if (envelope.timing !== undefined) this.#timed(envelope, envelope.timing)
     const reply = this.#answerOf(envelope, exit)
     if (crash !== undefined && this.status !== "closed" && this.status !== "restarting") this.crash(crash, envelope)
@@ -593,7 +542,7 @@ export abstract class Mailbox {
   takeWaiting(): Array<Envelope> {
     const waiting = this.#queue ?? []
     this.#queue = undefined
-    for (const { from } of waiting) if (from !== undefined) from.#waitingFor = undefined
+    for (const { from } of waiting) from?.waitFor(undefined)
     return waiting
   }
 

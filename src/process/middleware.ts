@@ -15,7 +15,7 @@ import type { HostedType, Message } from "../hosted/hosted.ts"
 import type { StateView } from "../Process.ts"
 import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"
-import { callError, type Envelope } from "./mailbox.ts"
+import { callError, type Envelope } from "./envelope.ts"
 
 type Middleware = RpcMiddleware.RpcMiddleware<unknown, unknown, unknown>
 type HandlerEffect = Effect.Effect<unknown, unknown>

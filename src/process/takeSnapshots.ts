@@ -2,57 +2,41 @@
  * Snapshots of one process: its state is replicated to other nodes, so that it survives the loss of this one. This file
  * decides when a snapshot is taken; `snapshots/ownSnapshots.ts` sends it to the replicas, `snapshots/recall.ts` restores it.
  *
- * Normal case, `snapshot: "eachCall"`: a handler ends, the state is encoded and replicated, and only then the caller gets
- * the reply. So a change that was acknowledged is not lost with this node.
+ * Normal case, `snapshot: "eachCall"`: each turn ends with a snapshot, for which its reply waits (`commits.ts`).
  *
  * Normal case, `snapshot: { every }`: a message schedules a snapshot, which is taken between two messages. Replies don't
  * wait for it.
  *
  * Faults:
- * - A replica does not acknowledge: the snapshot is tried again after `RETRY_MS`, with another node if there is one. With
- *   `eachCall` the reply waits for that.
- * - The process ends or restarts before its state is replicated: the call fails with `OutcomeUnknown`, since its effect may
- *   be lost.
- * - The snapshot store refuses the state: the call fails with `OutcomeUnknown`, and the process goes back to `last`.
+ * - A replica does not acknowledge: the snapshot is tried again after `RETRY_MS`, with another node if there is one.
  * - The image is replaced, by a merge or a rollback: snapshots that were taken before are void, wherever they are.
  * - The state doesn't match its schema: with `eachCall` that crashes the process, otherwise it is logged.
  * - The process crashes: it restarts from `last`.
  */
-import { Cause, Effect, Exit, type Fiber, Semaphore } from "effect"
+import { Cause, Effect, Exit, Semaphore } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import { textOf } from "../protocol/wire/failures.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
-import {
-  afterAll,
-  afterCopy,
-  areAllIn,
-  type CopyHistory,
-  type HolderState,
-  isIn,
-  type SnapshotId
-} from "../protocol/rules/snapshots.ts"
+import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import type { SnapshotPlan } from "../hosted/hosted.ts"
-import { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"
 import { decodeImage, encodeState, packImage, unpackImage } from "../image/formats.ts"
-import {
-  type Agenda,
-  agendaOf,
-  capture,
-  type Carrier,
-  type Image,
-  install,
-  installAttachments
-} from "../image/image.ts"
+import { type Agenda, agendaOf, capture, type Image, install } from "../image/image.ts"
 import { earliestMs } from "../protocol/rules/timers.ts"
+import { Ancestry } from "./ancestry.ts"
+import {
+  type ClaimOutcome,
+  type CommittingProcess,
+  type Keeping,
+  RETRY_MS,
+  type StorageOutcome,
+  TurnCommits
+} from "./commits.ts"
 import { momentOf } from "./keyedCalls.ts"
-import { type BeforeAnswer, callError, type Envelope } from "./mailbox.ts"
+import type { BeforeAnswer } from "./envelope.ts"
 import { bytesOf, equal, type PackedState, unpackState } from "../image/packedState.ts"
-import type { ProcessStatus } from "./status.ts"
 
-/** Delay before a failed snapshot is tried again. */
-const RETRY_MS = 100
 /** Delay after the snapshot store has refused a snapshot; longer, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
 /** Interval of snapshots for changes that `run` makes, which no message follows. For `eachCall`. */
@@ -82,38 +66,18 @@ export interface KeptState extends SnapshotId {
   readonly state: PackedState
 }
 
-/**
- * Result of replicating a snapshot. `superseded`: a replica knows a copy of the process that takes precedence over this one.
- * `refused`: the reason of the snapshot store.
- */
-export type StorageOutcome = "kept" | "not kept" | "superseded" | { readonly refused: string }
-
-/** Result of storing the claim of a durable name. `superseded`: the store keeps another copy. */
-export type ClaimOutcome = Exclude<StorageOutcome, object>
-
-/** Result of taking a snapshot. `unfit`: why the state can't be encoded. */
-export type Keeping = StorageOutcome | { readonly unfit: string }
-
 /** The process of which snapshots are taken. */
-interface KeptProcess extends Carrier {
-  readonly name: string
+interface KeptProcess extends CommittingProcess {
   readonly sworm: string
   readonly epoch: number
-  readonly status: ProcessStatus
-  readonly atHand: Envelope | undefined
   readonly isFree: boolean
   readonly isYetToStart: boolean
   readonly hasRun: boolean
-  readonly hasStore: boolean
   nowMs(): number
   wallMs(): number
   keepElsewhere(taken: Taken): Effect.Effect<StorageOutcome>
-  /** Waits until its claim is durable, with timers and groups, if its name is. */
-  keepClaim(): Effect.Effect<ClaimOutcome>
   /** Waits until the record of a durable name wakes it no later than `dueMs`. */
   keepDue(dueMs: number): Effect.Effect<ClaimOutcome>
-  /** Whether its name is durable, and the store keeps another copy. */
-  isOutdated(): Effect.Effect<boolean>
   keepLater(inMs: number): void
   /** Called when `last` has changed. */
   stored(): void
@@ -122,7 +86,7 @@ interface KeptProcess extends Carrier {
 /** The snapshots of one process. */
 export class ProcessSnapshots {
   readonly plan: SnapshotPlan
-  #isStoreUnread = false
+  readonly ancestry: Ancestry
   readonly #process: KeptProcess
   #seq = 0
   /** The state from which the process restarts after a crash: the newest replicated one, or else the one it started with. */
@@ -152,24 +116,12 @@ export class ProcessSnapshots {
   #isChangeDue = false
   /** The earliest timer of the images that the store may have instead of `#last`. */
   #unsureDueMs = Infinity
-  /** Fibers that delay a reply until the state is replicated. */
-  readonly #keeping = new Set<Fiber.Fiber<unknown, unknown>>()
-  /** The delayed replies to remote calls. */
-  readonly #answered = new Set<MovedCall>()
+  /** `undefined` unless replies wait for snapshots. */
+  readonly #commits: TurnCommits | undefined
   /** Callbacks of `onceStored`. */
   #awaitingStored: Array<(isStored: boolean) => void> | undefined
   /** Serializes replication: a later snapshot must not overtake an earlier one. */
   readonly #turn = Semaphore.makeUnsafe(1)
-  #after: ReadonlyArray<ClaimId> = []
-  /** The claims in `#after` from whose states this one descends. The states of the others have lost a conflict. */
-  #origin: ReadonlyArray<ClaimId> = []
-  readonly #firstEpoch: number
-  /**
-   * The last epoch under which this copy has written to the store. A later snapshot of this node is that of another copy,
-   * which had left memory before this one came.
-   */
-  #writtenEpoch = 0
-  #checkedEpoch: number | undefined
   /** Whether a periodic snapshot became due while a message was being handled. */
   #isDue = false
   #storeMs = 0
@@ -179,17 +131,8 @@ export class ProcessSnapshots {
   constructor(plan: SnapshotPlan, process: KeptProcess) {
     this.plan = plan
     this.#process = process
-    // a start reads the store
-    this.#checkedEpoch = this.#firstEpoch = process.epoch
-  }
-
-  /** Whether the copy has gone on without the store's answer, and has to read the store before it writes there. */
-  get isStoreUnread(): boolean {
-    return this.#isStoreUnread
-  }
-
-  noteStoreUnread(isUnread: boolean): void {
-    this.#isStoreUnread = isUnread
+    this.ancestry = new Ancestry(process.epoch)
+    this.#commits = this.isEachCall ? new TurnCommits(process, this) : undefined
   }
 
   get isEachCall(): boolean {
@@ -204,7 +147,7 @@ export class ProcessSnapshots {
 
   /** Whether a turn has ended, and its reply waits until it is stored. */
   get isCommitting(): boolean {
-    return this.#keeping.size > 0
+    return this.#commits?.isWaiting === true
   }
 
   /** The time that the snapshot store took for the last snapshot. */
@@ -229,7 +172,7 @@ export class ProcessSnapshots {
 
   /** Called when the process starts from a given state: it is the one to restart from until there is a newer snapshot. */
   begin(ageMs = 0): void {
-    const captured = this.#capture()
+    const captured = this.capture()
     if (typeof captured !== "string") [this.#last, this.#lastImage] = [captured.state, captured.image]
     this.#lastId = undefined
     this.#voidEarlier()
@@ -266,7 +209,7 @@ export class ProcessSnapshots {
   /** Whether the image differs from `last`, although no snapshot is on its way. */
   get hasStrayed(): boolean {
     if (this.#last === undefined || this.#taken > this.#lastTaken) return false
-    const captured = this.#capture()
+    const captured = this.capture()
     return typeof captured === "string" || !equal(captured.state, this.#last)
   }
 
@@ -281,50 +224,6 @@ export class ProcessSnapshots {
   beginAnew(): void {
     if (this.#isAnew) this.begin()
     this.#isAnew = false
-  }
-
-  /** Claims whose states have been merged into this one. */
-  get after(): ReadonlyArray<ClaimId> {
-    return this.#after
-  }
-
-  /** Whether the state of this copy, held by `holder`, descends from a snapshot. */
-  descendsFrom(snapshot: HolderState, holder: SectionId): boolean {
-    const isOwn = snapshot.holder === holder && snapshot.epoch >= this.#firstEpoch &&
-      snapshot.epoch <= this.#writtenEpoch
-    return isOwn || isIn(this.#origin, snapshot)
-  }
-
-  /** Records that a snapshot of this epoch is on its way to the store. */
-  writes(epoch: number): void {
-    this.#writtenEpoch = Math.max(this.#writtenEpoch, epoch)
-  }
-
-  /** Records that the states of these claims were merged into this one. `isTaken`: this one descends from them. */
-  comesAfter(claims: ReadonlyArray<ClaimId>, isTaken: boolean): void {
-    this.#after = afterAll([...this.#after, ...claims], [])
-    if (isTaken) this.#origin = afterAll([...this.#origin, ...claims], [])
-  }
-
-  /**
-   * Like `comesAfter`, for a live copy. It need not descend from those that it has merged, whose states it may have dropped,
-   * nor from what its node has stored after its own last snapshot.
-   */
-  comesAfterCopy(holder: SectionId, claim: CopyHistory, isTaken: boolean): void {
-    this.comesAfter(afterCopy([], holder, claim), false)
-    const epoch = claim.extras?.replicas?.epoch ?? 0
-    if (isTaken) this.comesAfter(afterCopy([], holder, { ...claim, epoch, merged: [] }), true)
-  }
-
-  /** Called at the target of a move, whose source may be an outdated copy. */
-  movedFrom(source: SectionId, claim: CopyHistory): void {
-    this.comesAfterCopy(source, claim, true)
-    this.#checkedEpoch = undefined
-  }
-
-  /** Whether the process has come by a move, and has not compared its state with the store since. */
-  get hasMovedHere(): boolean {
-    return this.#checkedEpoch === undefined
   }
 
   /** Whether the process has started from a given state, and has not replicated that yet. */
@@ -372,21 +271,12 @@ export class ProcessSnapshots {
     this.#unsureDueMs = Math.min(this.#unsureDueMs, atMs)
   }
 
-  /** The last epoch under which the snapshot store had no change that this copy lacks (`snapshots/catchUp.ts`). */
-  get checkedEpoch(): number | undefined {
-    return this.#checkedEpoch
-  }
-
-  checked(epoch: number): void {
-    this.#checkedEpoch = epoch
-  }
-
   /**
    * Whether a state with the list `after` includes every change that this copy, held by `holder`, has acknowledged. Only
    * `"eachCall"` tracks that.
    */
   isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
-    if (!this.isEachCall || !areAllIn(after, this.#after)) return false
+    if (!this.isEachCall || !areAllIn(after, this.ancestry.after)) return false
     return this.#changedAt === undefined || isIn(after, { ...this.#changedAt, holder })
   }
 
@@ -407,7 +297,7 @@ export class ProcessSnapshots {
 
   /** Id of the last snapshot if the state has not changed since; otherwise `undefined`. */
   get current(): SnapshotId | undefined {
-    const captured = this.#capture()
+    const captured = this.capture()
     if (this.#last === undefined || typeof captured === "string") return undefined
     return equal(captured.state, this.#last) ? this.#lastId : undefined
   }
@@ -418,7 +308,7 @@ export class ProcessSnapshots {
   }
 
   /** Returns the present image, or why it can't be encoded. */
-  #capture(): Captured | string {
+  capture(): Captured | string {
     // the agenda of a type that had `"eachCall"` in an earlier deployment is in the claim by now
     const image = this.isEachCall ? capture(this.#process) : { ...capture(this.#process), agenda: undefined }
     const encoded = encodeState(this.#process.type, image)
@@ -431,18 +321,16 @@ export class ProcessSnapshots {
   }
 
   /** Replicates the last committed image: during a turn the present one has changes that may yet be undone. */
-  readonly keep: Effect.Effect<Keeping> = Effect.suspend(() =>
-    this.#process.isFree ? this.#keepPresent : this.#keepLast
-  )
+  readonly keep: Effect.Effect<Keeping> = Effect.suspend(() => this.#process.isFree ? this.keepPresent : this.#keepLast)
 
   /** Replicates the present image, unless the replicas have it. */
-  readonly #keepPresent: Effect.Effect<Keeping> = Effect.suspend(() => {
+  readonly keepPresent: Effect.Effect<Keeping> = Effect.suspend(() => {
     this.#isDue = false
-    const captured = this.#capture()
+    const captured = this.capture()
     if (typeof captured === "string") return Effect.succeed<Keeping>({ unfit: captured })
     const taken = ++this.#taken
     const takenMs = this.#process.wallMs()
-    const answered = [...this.#answered]
+    const answered = this.#commits?.answered ?? []
     return this.#turn.withPermits(1)(Effect.suspend(() => this.#keep(captured, taken, takenMs, answered)))
   })
 
@@ -509,108 +397,28 @@ export class ProcessSnapshots {
     )
   }
 
-  /**
-   * Replicates the state after a call, and retries until that succeeds. Returns the reply to send, which is a defect if the
-   * state can't be encoded; or `Unknown` if the process has ended or restarted meanwhile.
-   */
-  #commit(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): Effect.Effect<Kept> {
-    const answered = envelope.record?.(exit)
-    if (answered !== undefined) {
-      this.#answered.add(answered)
-      this.#callers.add(answered.caller)
-    }
-    const before = this.isStored ? this.#last : undefined
-    const keep = Effect.flatMap(
-      this.#keepPresent,
-      (keeping): Effect.Effect<Keeping> => keeping === "kept" ? this.#process.keepClaim() : Effect.succeed(keeping)
-    )
-    const attempt: Effect.Effect<Kept> = Effect.flatMap(keep, (keeping): Effect.Effect<Kept> => {
-      if (keeping === "kept") return Effect.succeed({ _tag: "Answer", exit })
-      if (typeof keeping === "object") return Effect.succeed({ _tag: "Answer", exit: this.#unkept(envelope, keeping) })
-      const { status } = this.#process
-      // conflict resolution waits for the replies of a frozen copy: a retry would block it
-      const isLost = keeping === "superseded" && status === "frozen"
-      // the turn stays out of the merge, since its caller may have repeated it at the surviving copy. Without a store, that copy
-      // may have started from the turn, and would go back with this one
-      if (isLost && this.#process.hasStore) this.#undo(envelope)
-      if (isLost || (status !== "running" && status !== "frozen")) return Effect.succeed({ _tag: "Unknown" })
-      const again = Effect.andThen(Effect.sleep(RETRY_MS), attempt)
-      if (keeping !== "superseded") return again
-      return Effect.flatMap(
-        this.#process.isOutdated(),
-        (is) => is ? Effect.succeed(this.#outdated(envelope, exit, before)) : again
-      )
-    })
-    return Effect.ensuring(attempt, Effect.sync(() => void (answered !== undefined && this.#answered.delete(answered))))
-  }
-
-  /**
-   * The reply of an outdated copy, which runs until the partition heals: calls that have changed nothing since `before` are
-   * answered.
-   */
-  #outdated(envelope: Envelope, exit: Exit.Exit<unknown, unknown>, before: PackedState | undefined): Kept {
-    const captured = this.#capture()
-    if (typeof captured === "string") return { _tag: "Answer", exit: Exit.die(captured) }
-    if (before !== undefined && equal(captured.state, before)) return { _tag: "Answer", exit }
-    const why = "another copy of it runs behind a network partition, which the store keeps"
-    return { _tag: "Answer", exit: this.#unkept(envelope, { refused: why }) }
-  }
-
-  /**
-   * Returns the reply for an image that was not stored: a defect if it does not match its schema, otherwise an error. The
-   * change is undone, so that no later message sees it; the outcome is unknown, since a replica may have it.
-   */
-  #unkept(envelope: Envelope, keeping: Exclude<Keeping, string>): Exit.Exit<never, unknown> {
-    if ("unfit" in keeping) return Exit.die(keeping.unfit)
-    this.#undo(envelope)
-    const detail = `its change is not stored: ${keeping.refused}`
-    return Exit.fail(new CallError({ name: this.#process.name, reason: "OutcomeUnknown", detail }))
-  }
-
-  /** Takes the process back to `last`, after a turn that was not stored. */
-  #undo(envelope: Envelope): void {
-    const process = this.#process
-    // the change of a reentrant call fails the waiting handler's turn, too, and is undone with it
-    if ((process.atHand ?? envelope) !== envelope) return
-    const restore = (): void => void (this.rollBack() || installAttachments(process, {}))
-    if (envelope.turn === undefined) restore()
-    else envelope.turn.undo(restore)
-  }
-
   // ---- schedule
 
   /** Called between a handler's end and the reply. With `eachCall`, the reply waits until the state is replicated. */
   readonly beforeAnswer: BeforeAnswer = (envelope, exit, goOn) => {
     // the process restarts from the last snapshot: there is no new state to replicate
     if (Exit.isFailure(exit) && Cause.hasDies(exit.cause)) return false
-    const process = this.#process
-    if (!this.isEachCall) {
-      // taken before the next message starts: with a busy mailbox the process is never idle
-      if (this.#isDue) Effect.runForkWith(process.type.context)(this.#keepNow(this.#keepPresent))
-      else process.keepLater(this.plan.everyMs)
-      return false
-    }
-    const unknown = () => callError(process, "OutcomeUnknown", "its process ended before its changes were stored")
-    // the process restarts or ends, and the effect of this call is lost
-    if (process.status !== "running" && process.status !== "frozen") {
-      goOn(unknown())
+    if (this.#commits !== undefined) {
+      this.#commits.begin(envelope, exit, goOn)
       return true
     }
-    const fiber = Effect.runForkWith(process.type.context)(this.#commit(envelope, exit))
-    this.#keeping.add(fiber)
-    fiber.addObserver((done) => {
-      this.#keeping.delete(fiber)
-      goOn(done._tag === "Success" && done.value._tag === "Answer" ? done.value.exit : unknown())
-    })
-    return true
+    // taken before the next message starts: with a busy mailbox the process is never idle
+    if (this.#isDue) Effect.runForkWith(this.#process.type.context)(this.#keepNow(this.keepPresent))
+    else this.#process.keepLater(this.plan.everyMs)
+    return false
   }
 
   /** Called when the process restarts or ends: calls whose state is not replicated yet fail with `OutcomeUnknown`. */
   giveUpAnswers(): void {
     this.settleAwaited(false)
-    if (this.#keeping.size === 0) return
+    if (!this.isCommitting) return
     this.expire()
-    for (const fiber of this.#keeping) fiber.interruptUnsafe()
+    this.#commits!.giveUp()
   }
 
   /** Called when the process begins to serve. Schedules the first snapshot of a given state, or of changes by `run`. */
@@ -655,8 +463,3 @@ export class ProcessSnapshots {
     })
   }
 }
-
-/** The reply after replication; `Unknown`: the process ended or restarted before its state was replicated. */
-export type Kept =
-  | { readonly _tag: "Answer"; readonly exit: Exit.Exit<unknown, unknown> }
-  | { readonly _tag: "Unknown" }

@@ -15,7 +15,7 @@ import type { Timer } from "../protocol/rules/claims.ts"
 import * as List from "../protocol/rules/timers.ts"
 import { agendaOf, setAgenda } from "../image/image.ts"
 import { describe } from "../util/describe.ts"
-import { type Envelope, NO_CHAIN } from "./mailbox.ts"
+import { type Envelope, NO_CHAIN } from "./envelope.ts"
 import { Followable } from "./followable.ts"
 import * as Retries from "./timerRetries.ts"
 import { ProcessTimers } from "./timers.ts"
@@ -68,7 +68,7 @@ export abstract class TimedProcess extends Followable {
     // the store may have an older image, with the timers of the earlier claim
     this.snapshots?.mayBeDue(List.earliestMs(claimed))
     // the image of a move may have a turn that was never stored; its source has listed the timers that were
-    const committed = this.snapshots?.hasMovedHere === true ? undefined : this.snapshots?.lastAgenda?.timers
+    const committed = this.snapshots?.ancestry.hasMovedHere === true ? undefined : this.snapshots?.lastAgenda?.timers
     return committed ?? List.withoutWake(claimed)
   }
 

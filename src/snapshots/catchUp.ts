@@ -21,7 +21,8 @@ import { type PackedState, unpackState } from "../image/packedState.ts"
 import { isIn, type Snapshot } from "../protocol/rules/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { ProcessSnapshots, StorageOutcome } from "../process/takeSnapshots.ts"
+import type { StorageOutcome } from "../process/commits.ts"
+import type { ProcessSnapshots } from "../process/takeSnapshots.ts"
 import { isLeft } from "./formerHolders.ts"
 import { orMissing, outcomeOf, type Stored } from "./stored.ts"
 
@@ -53,7 +54,8 @@ const readsStore = (core: Core, process: LocalProcess): boolean =>
  * and the target would take their stored state for that of another copy. Nor would the target know that the store is unread.
  */
 export const storesBeforeMove = (core: Core, process: LocalProcess): boolean =>
-  process.snapshots?.isStoreUnread === true || (readsStore(core, process) && process.snapshots?.isFirstDue === true)
+  process.snapshots?.ancestry.isStoreUnread === true ||
+  (readsStore(core, process) && process.snapshots?.isFirstDue === true)
 
 /**
  * Whether a stored snapshot only repeats the state from which a periodic copy has started, as when its holder got other
@@ -82,7 +84,7 @@ export class CatchUp {
 
   /** Whether the process has to read the store before it writes. */
   isDue(process: LocalProcess): boolean {
-    return readsStore(this.#core, process) && process.snapshots?.checkedEpoch !== process.epoch
+    return readsStore(this.#core, process) && process.snapshots?.ancestry.checkedEpoch !== process.epoch
   }
 
   /** Reads the store, and fences it against lower epochs. Returns why the process may not write yet, if so. */
@@ -94,7 +96,7 @@ export class CatchUp {
         const isLacked = stored !== undefined &&
           (isMerged ? this.#isUnmerged(stored, process, claim) : this.#isAhead(stored, process, claim))
         if (!isLacked) {
-          process.snapshots?.checked(claim.epoch)
+          process.snapshots?.ancestry.checked(claim.epoch)
           return undefined
         }
         // forked: it waits for the call that waits for this outcome
@@ -107,12 +109,12 @@ export class CatchUp {
   /** Reads the store for a copy that has gone on without its answer. Returns why the copy may not write there yet, if so. */
   readUnread(process: LocalProcess, claim: Claim): Effect.Effect<StorageOutcome | undefined> {
     const { name, snapshots, sworm } = process
-    if (snapshots?.isStoreUnread !== true) return Effect.undefined
+    if (snapshots?.ancestry.isStoreUnread !== true) return Effect.undefined
     return Effect.match(orMissing(this.#stored.fence(sworm, name, claim.epoch)), {
       onFailure: outcomeOf,
       onSuccess: (stored) => {
         if (stored === undefined || !this.#isUnmerged(stored, process, claim) || isStartOf(snapshots, stored)) {
-          snapshots.noteStoreUnread(false)
+          snapshots.ancestry.noteStoreUnread(false)
           return undefined
         }
         this.#core.parts.fork(this.#mergeStored(process, claim.epoch, stored, false))
@@ -127,7 +129,8 @@ export class CatchUp {
     const view = directory.view(sworm, name)
     return stored.type === type.name && stored.epoch > view.endedEpoch &&
       isLeft(view, stored.holder, members.isGone(stored.holder) || stored.holder === node.section) &&
-      snapshots?.descendsFrom(stored, node.section) === false && !isIn([...snapshots.after, ...merged], stored)
+      snapshots?.ancestry.descendsFrom(stored, node.section) === false &&
+      !isIn([...snapshots.ancestry.after, ...merged], stored)
   }
 
   /** Whether the stored state has changes that the process lacks, and that its write would replace. */
@@ -137,6 +140,6 @@ export class CatchUp {
       stored.epoch > directory.view(sworm, name).endedEpoch
     // the store takes two copies of one node with the same epoch for one writer
     const isReplaced = stored.epoch < epoch || (stored.epoch === epoch && stored.holder === node.section)
-    return isOfLineage && isReplaced && snapshots?.descendsFrom(stored, node.section) === false
+    return isOfLineage && isReplaced && snapshots?.ancestry.descendsFrom(stored, node.section) === false
   }
 }

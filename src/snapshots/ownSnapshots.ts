@@ -11,7 +11,8 @@ import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot, SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { asArray, asCount } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { StorageOutcome, Taken } from "../process/takeSnapshots.ts"
+import type { StorageOutcome } from "../process/commits.ts"
+import type { Taken } from "../process/takeSnapshots.ts"
 import type { Core } from "../node/core.ts"
 import { Review } from "../util/slices.ts"
 import type { Host } from "../placement/hosts.ts"
@@ -101,7 +102,7 @@ export class Snapshots {
         epoch: claim.epoch,
         seq: taken.seq,
         holder: node.section,
-        after: process.snapshots?.after ?? [],
+        after: process.snapshots?.ancestry.after ?? [],
         takenMs: taken.takenMs,
         continuity: claim.continuity,
         isComplete: process.snapshots?.isEachCall === true,
@@ -141,10 +142,10 @@ export class Snapshots {
   /** Writes a snapshot that the replicas have into the store. */
   #store(process: LocalProcess, claim: Claim, snapshot: Snapshot, taken: Taken): ReturnType<Stored["put"]> {
     const put = (): ReturnType<Stored["put"]> => {
-      process.snapshots?.writes(snapshot.epoch)
+      process.snapshots?.ancestry.writes(snapshot.epoch)
       return this.#stored.put(process, snapshot, taken.state)
     }
-    if (process.snapshots?.isStoreUnread !== true) return put()
+    if (process.snapshots?.ancestry.isStoreUnread !== true) return put()
     return Effect.flatMap(
       this.#catchUp.readUnread(process, claim),
       (outcome): ReturnType<Stored["put"]> =>

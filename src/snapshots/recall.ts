@@ -361,7 +361,7 @@ export class Recall {
     const top = view.claims[0]!
     if (process?.snapshots === undefined || top.section !== node.section || top.claim.mode !== "live") return []
     if (process.status !== "running" && process.status !== "passive") return []
-    const after = [...process.snapshots.after, ...top.claim.merged]
+    const after = [...process.snapshots.ancestry.after, ...top.claim.merged]
     return view.claims.filter(({ claim, section }) =>
       section !== node.section && claim.mode === "live" && claim.extras?.replicas !== undefined &&
       members.isGone(section) && !isIn(after, { holder: section, epoch: claim.epoch, seq: 0 })
@@ -383,7 +383,7 @@ export class Recall {
     const claim = this.#core.names.entry(sworm, name)?.claim
     if (slot === undefined || process?.snapshots === undefined || claim?.mode !== "live") return Effect.succeed(false)
     if (process.status !== "running" && process.status !== "passive") return Effect.succeed(false)
-    if (isIn([...process.snapshots.after, ...claim.merged], unmergedStates)) return Effect.succeed(true)
+    if (isIn([...process.snapshots.ancestry.after, ...claim.merged], unmergedStates)) return Effect.succeed(true)
     const merged = this.#core.operations.run(sworm, name, () => this.merge(slot, []))
     return merged === undefined ? Effect.succeed(false) : Effect.as(merged, true)
   }
@@ -397,17 +397,17 @@ export class Recall {
     const { snapshots } = process
     const gathered = Effect.suspend(() => this.#gather(slot, names.nextEpoch(sworm, name), this.#others()))
     return this.#whileFrozen(process, gathered, ({ failure, found }, claim) => {
-      const after = [...snapshots.after, ...claim.merged]
+      const after = [...snapshots.ancestry.after, ...claim.merged]
       // duplicates on living nodes are merged by conflict resolution
       const others = lineages(found).filter((one) =>
         one.holder !== node.section && one.type === process.type.name && one.epoch > slot.view.endedEpoch &&
         isLeft(slot.view, one.holder, one.holder === unable || members.isGone(one.holder)) && !isIn(after, one)
       )
       const ahead = others.filter((other) => snapshots.isIncludedIn(afterAll(other.after, [other]), node.section))
-      if (failure !== undefined && failure.isDamaged !== true) snapshots.noteStoreUnread(true)
+      if (failure !== undefined && failure.isDamaged !== true) snapshots.ancestry.noteStoreUnread(true)
       const undecodable = this.#mergeInto(process, claim, others, ahead)
       if (undecodable !== undefined) return undecodable
-      snapshots.comesAfter(afterAll([], accountedBy(others, unmergedStates)), false)
+      snapshots.ancestry.comesAfter(afterAll([], accountedBy(others, unmergedStates)), false)
       if (!snapshots.isEachCall) {
         for (const held of unmergedStates) reportClaimedTimers(this.#core, process, claim, held)
       }
@@ -425,7 +425,7 @@ export class Recall {
         const after = afterAll(stored.after, [stored])
         const isBehind = isAhead || snapshots?.isIncludedIn(after, this.#core.parts.node.section) === true
         const undecodable = this.#mergeInto(process, claim, [stored], isBehind ? [stored] : [])
-        if (undecodable === undefined) snapshots?.comesAfter(after, isAhead)
+        if (undecodable === undefined) snapshots?.ancestry.comesAfter(after, isAhead)
         return undecodable
       })
     return this.#core.operations.run(sworm, name, merge) ?? Effect.void

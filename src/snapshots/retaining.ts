@@ -32,7 +32,7 @@ export const retain = (
     seq: 0,
     holder,
     // covers all epochs up to the offered one: earlier states of this node contain nothing more
-    after: afterAll(snapshots?.after ?? [], [{ holder: section, epoch, seq: Infinity }]),
+    after: afterAll(snapshots?.ancestry.after ?? [], [{ holder: section, epoch, seq: Infinity }]),
     takenMs: process.wallMs(),
     continuity: claim.continuity,
     isComplete: snapshots?.isEachCall === true,

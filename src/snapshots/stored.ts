@@ -10,7 +10,7 @@ import type { FencedSnapshots, SnapshotStore, SnapshotWriter } from "../Snapshot
 import { SnapshotStoreError } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import type { PackedState } from "../image/packedState.ts"
-import type { StorageOutcome } from "../process/takeSnapshots.ts"
+import type { StorageOutcome } from "../process/commits.ts"
 import { endMarker, endWriter, isEndMarker } from "./endMarker.ts"
 import { type IsFinal, Removals } from "./removals.ts"
 import { type NamedProcess, StoredAnswers } from "./storedAnswers.ts"

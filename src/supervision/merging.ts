@@ -118,7 +118,7 @@ export class Merging {
         if (process !== undefined && !isInImage) reportClaimedTimers(core, process, claim, theirs)
         const isRecalled = process !== undefined && !isWithState && this.#hasSnapshotOf(process, theirs)
         if (isRecalled) this.#recalled.get(process)?.set(id, true)
-        process?.snapshots?.comesAfterCopy(theirs.section, theirs.claim, merged !== "mine")
+        process?.snapshots?.ancestry.comesAfterCopy(theirs.section, theirs.claim, merged !== "mine")
         // without the other's state, calls that it answered are executed again; casts are not, in any case
         applyHandled(core.parts, sworm, name, process, handled, { isAll: false, withAnswers: merged !== "mine" })
         const epoch = Math.max(core.names.nextEpoch(sworm, name), theirs.claim.epoch + 1)
@@ -160,7 +160,7 @@ export class Merging {
 
   /** Whether the process has merged a snapshot of the other copy's present epoch. */
   #hasSnapshotOf({ snapshots }: LocalProcess, { claim, section }: Held): boolean {
-    return snapshots !== undefined && isIn(snapshots.after, { holder: section, epoch: claim.epoch, seq: 1 })
+    return snapshots !== undefined && isIn(snapshots.ancestry.after, { holder: section, epoch: claim.epoch, seq: 1 })
   }
 
   /** The decoding error of the superseded copy's state, if the merge needs that state. */
@@ -237,5 +237,5 @@ const freeze = (process: LocalProcess | undefined): Effect.Effect<void> => {
 const isKnown = ({ snapshots }: LocalProcess, { merged }: Claim, holder: SectionId, kept: unknown): boolean => {
   if (snapshots === undefined || kept === null) return false
   const [epoch, seq] = asArray(kept, 2)
-  return isIn([...snapshots.after, ...merged], { holder, epoch: asCount(epoch), seq: asCount(seq) })
+  return isIn([...snapshots.ancestry.after, ...merged], { holder, epoch: asCount(epoch), seq: asCount(seq) })
 }

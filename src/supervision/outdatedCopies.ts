@@ -158,8 +158,9 @@ export class OutdatedCopies {
       reportClaimedTimers(this.#core, process, claim, { claim: other, section: holder })
     }
     // the merge has not happened if a turn has waited for the store meanwhile
-    const lacksState = process?.snapshots !== undefined && !isIn(process.snapshots.after, { holder, epoch, seq: 0 })
-    if (lacksState && !catchesUp(this.#core, process)) process.snapshots.noteStoreUnread(true)
+    const lacksState = process?.snapshots !== undefined &&
+      !isIn(process.snapshots.ancestry.after, { holder, epoch, seq: 0 })
+    if (lacksState && !catchesUp(this.#core, process)) process.snapshots.ancestry.noteStoreUnread(true)
     names.attempt(sworm, name, {
       _tag: "Merge",
       epoch: Math.max(epoch + 1, names.nextEpoch(sworm, name)),

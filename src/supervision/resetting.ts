@@ -134,7 +134,7 @@ export class Resetting {
     if (!isBegun || process === undefined) return "busy"
     this.#reportDrop(process.ref)
     // the order also drops a stored state that the process has yet to read
-    if (process.snapshots !== undefined) process.snapshots.noteStoreUnread(false)
+    if (process.snapshots !== undefined) process.snapshots.ancestry.noteStoreUnread(false)
     const isStored = (): boolean => {
       process.keepLater(0)
       return process.snapshots?.isStored !== false

@@ -310,7 +310,7 @@ export class Takeovers {
         if (this.#delays.size > 0) this.#delays.delete(keyOf(sworm, name))
         const least = Math.max(epoch, latest.epoch, process.epoch, (dropped?.epoch ?? 0) + 1)
         // a dropped state counts as merged: otherwise it would come back as that of a dead duplicate
-        if (dropped !== undefined) process.snapshots?.comesAfter(dropped.after, true)
+        if (dropped !== undefined) process.snapshots?.ancestry.comesAfter(dropped.after, true)
         this.#taken(process, { ...latest, epoch: least }, recalled, { missing, isAnew })
         return Effect.undefined
       }
@@ -378,10 +378,12 @@ export class Takeovers {
     const { extras, groups, metadata, spec, start } = from
     // higher epochs may have been used elsewhere during `init`
     const epoch = Math.max(least, (recalled?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
-    if (recalled !== undefined) process.snapshots?.comesAfter(recalled.after, true)
+    if (recalled !== undefined) process.snapshots?.ancestry.comesAfter(recalled.after, true)
     // its former holder may have undone that turn, and so does not have all that this copy shows
     if (recalled?.isAheadOfStore === true) process.snapshots?.countAsChanged()
-    if (recalled?.isStoreUnread === true && process.snapshots !== undefined) process.snapshots.noteStoreUnread(true)
+    if (recalled?.isStoreUnread === true && process.snapshots !== undefined) {
+      process.snapshots.ancestry.noteStoreUnread(true)
+    }
     // with a snapshot after each call, nothing was acknowledged before the first one; a reset begins a new lineage
     const isUnbroken = recalled?.isComplete ??
       (!isAnew && process.snapshots?.isEachCall === true && extrasOf(from).replicas === undefined)

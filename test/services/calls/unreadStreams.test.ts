@@ -7,7 +7,7 @@ import type { Message } from "../../../src/hosted/hosted.ts"
 import { plainCodec } from "../../../src/schemas/plainCodec.ts"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
 import type { LocalProcesses } from "../../../src/process/localProcesses.ts"
-import type { Envelope } from "../../../src/process/mailbox.ts"
+import type { Envelope } from "../../../src/process/envelope.ts"
 import type { Transport } from "../../../src/Transport.ts"
 
 const section = "1/a"

@@ -1,0 +1,74 @@
+/** A message on its way through a process: what senders give to a mailbox, and how they get the reply. */
+import { Exit, type Tracer } from "effect"
+import type { Headers } from "effect/http"
+import type { Message } from "../hosted/hosted.ts"
+import type { MovedCall } from "../protocol/rules/calls.ts"
+import type { Timer } from "../protocol/rules/claims.ts"
+import type { Forwarded, Numbered } from "../protocol/wire/callFrames.ts"
+import type { CallError } from "../SwormError.ts"
+import type { Timing } from "./timings.ts"
+import type { Turn } from "./turn.ts"
+import { failedCall } from "./untaken.ts"
+
+/** A process as a node of the wait-for graph, in which a cycle is a deadlock. */
+export interface WaitingProcess {
+  readonly name: string
+  /** The process on this node that has a pending call of this one. */
+  readonly waitingFor: WaitingProcess | undefined
+  waitFor(process: WaitingProcess | undefined): void
+}
+
+/** A message in the mailbox, with its sender and the way to reply. */
+export interface Envelope {
+  readonly message: Message
+  readonly payload: unknown
+  /** The process that sent it, when it is on this node. */
+  readonly from: WaitingProcess | undefined
+  /** The processes that wait for the reply, on any node, the sender last. Limited to `MAX_CHAIN`: the first are dropped. */
+  readonly chain: ReadonlyArray<string>
+  /** Replies to the sender; called once. */
+  readonly answer: (exit: Exit.Exit<unknown, unknown>) => void
+  /** Returns the message as plain data for the node that takes it over. */
+  readonly forward: () => Forwarded
+  /** Builds the entry of the deduplication table for a remote call with this reply. */
+  readonly record?: ((exit: Exit.Exit<unknown, unknown>) => MovedCall) | undefined
+  /** The received form of a numbered cast. */
+  readonly cast?: Numbered | undefined
+  /** The sender's span, if the message is part of a trace. */
+  readonly span?: Tracer.AnySpan | undefined
+  /** The sender's headers, for a message with middleware. */
+  readonly headers?: Headers.Headers | undefined
+  /** Whether the sender waits for a reply: `false` for casts. Default `true`. */
+  readonly isAnswered?: boolean | undefined
+  /** Id of the process's own timer that sent the message. */
+  readonly timer?: string | undefined
+  /** The timer that this message consumes. */
+  readonly firing?: Timer | undefined
+  /** Set while its handler runs, if that can be undone. */
+  turn?: Turn | undefined
+  /** Whether the message was queued at the source of a move, and came with the process. */
+  readonly isMoved?: boolean | undefined
+  /** The time that the message has waited in the inbox of the node. */
+  readonly waitedMs?: number | undefined
+  /** Set if the call is timed. */
+  timing?: Timing | undefined
+}
+
+/** The chain of a message for which no process waits. */
+export const NO_CHAIN: ReadonlyArray<string> = []
+
+/** Whether a message is handled beside the others. A timer's message is not: it has to consume the timer, whatever its handler does. */
+export const isRead = ({ firing, message }: Envelope): boolean => message.isRead === true && firing === undefined
+
+export const callError = (
+  process: { readonly name: string },
+  reason: CallError["reason"],
+  detail: string
+): Exit.Exit<never, CallError> => Exit.fail(failedCall(process.name, reason, detail))
+
+/** Returns `false` if the reply can be sent now. Otherwise it calls `goOn` once, later, with the reply to send. */
+export type BeforeAnswer = (
+  envelope: Envelope,
+  exit: Exit.Exit<unknown, unknown>,
+  goOn: (exit: Exit.Exit<unknown, unknown>) => void
+) => boolean

@@ -1,0 +1,75 @@
+/** The interface between a process and its node: what the process needs from the node, and what it reports. */
+import type { Effect } from "effect"
+import type { Hosted } from "../hosted/hosted.ts"
+import type { FencingToken } from "../Process.ts"
+import type { Timer } from "../protocol/rules/claims.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { TimerList } from "../protocol/rules/timers.ts"
+import type { Late } from "./arriving.ts"
+import type { Failed } from "./mailbox.ts"
+import type { ClaimOutcome, StorageOutcome } from "./commits.ts"
+import type { Taken } from "./takeSnapshots.ts"
+import type { Timings } from "./timings.ts"
+
+/** `P` is `LocalProcess`, whose file imports this one. */
+export interface OwnerOf<P> {
+  readonly node: { readonly id: string; readonly boot: number; readonly section: SectionId }
+  /** Returns a check whether processes of this sworm may handle messages now; `undefined` if they always may. */
+  readonly guard?: ((hosted: Hosted) => (() => boolean) | undefined) | undefined
+  /** Whether the process may serve at this epoch. If not, `serve` is called again once it may. Absent: always. */
+  readonly admits?: ((process: P, epoch: number) => boolean) | undefined
+  /** Continuity of its claim; `undefined` if another copy may have the same. */
+  readonly continuityOf?: ((process: P) => number | undefined) | undefined
+  /** Raises the epoch above a stored token if no other copy exists; returns whether it is above. Absent: never. */
+  readonly overtake?: ((process: P, stored: FencingToken) => Effect.Effect<boolean>) | undefined
+  /** Steady clock, for durations. */
+  readonly nowMs: () => number
+  readonly wallMs: () => number
+  /** Durations of calls. */
+  readonly timings: Timings
+  /** Returns the epoch of a restart, or `undefined` if the process has lost its name. */
+  readonly renew: (process: P) => number | undefined
+  readonly crashed: (process: P, exit: Failed) => void
+  /** Called when the process ends for good: normally, beyond its restart limit, or by a crash of a `temporary` one. */
+  readonly ended: (process: P, how: "Ended" | "GivenUp" | "Crashed", detail: string) => void
+  /** Called when a process with a durable name exceeds its restart limit, and pauses. */
+  readonly paused?: ((process: P, detail: string, forMs: number) => void) | undefined
+  /** The timers in its claim; `undefined` while it has none. */
+  readonly timersOf: (process: P) => TimerList | undefined
+  /** Writes timers into its claim. */
+  readonly listTimers: (process: P, timers: TimerList) => void
+  /** Arms the timers of its claim. */
+  readonly armTimers: (process: P) => void
+  /** Records in the history that a timer has sent its message. Absent: there is no history. */
+  readonly timerFired?: ((process: P, timer: Timer) => void) | undefined
+  /** Reports a timer whose message can't be handled. */
+  readonly timerFailed: (process: P, timer: Timer, detail: string) => void
+  /** Logs a warning, rate-limited by kind. */
+  readonly warn: (text: string, kind: string) => void
+  /** Called when the process begins or ceases to handle messages: its timers are armed or disarmed. */
+  readonly serves: (process: P, isServing: boolean) => void
+  /** Called when the process serves on this node for the first time. */
+  readonly arrived?: ((process: P, how: "started" | "moved") => void) | undefined
+  /** Moves a process that failed to start here back, or to a third node; `false` if no node is left to try. */
+  readonly moveOn: (process: P, late: Late) => boolean
+  /** Called on each use of a process that becomes passive when idle. */
+  readonly used: (process: P) => void
+  /** Replicates a snapshot. */
+  readonly keep: (process: P, taken: Taken) => Effect.Effect<StorageOutcome>
+  /** Whether snapshots also go into a snapshot store. Absent: they don't. */
+  readonly hasStore?: (() => boolean) | undefined
+  /** Waits until a durable name's claim is stored. Absent: nothing is stored. */
+  readonly keepClaim?: ((process: P) => Effect.Effect<ClaimOutcome>) | undefined
+  /** Waits until the record of a durable name wakes it no later than `dueMs`. Absent: nothing is stored. */
+  readonly keepDue?: ((process: P, dueMs: number) => Effect.Effect<ClaimOutcome>) | undefined
+  /** Whether a durable name is kept in the store for another copy. Absent: nothing is stored. */
+  readonly isOutdated?: ((process: P) => Effect.Effect<boolean>) | undefined
+  /** Waits until the end of a durable name is stored; `undefined` for other names. */
+  readonly keepEnd?: ((process: P) => Effect.Effect<boolean> | undefined) | undefined
+  /** Limit for the answers to messages with a key that a process remembers. */
+  readonly maxAnswerBytes: number
+  /** Called when the process begins to remember answers to messages with a key. Absent: they expire with later messages. */
+  readonly remembers?: ((process: P) => void) | undefined
+  /** Schedules the next snapshot. */
+  readonly keepLater: (process: P, inMs: number) => void
+}
