@@ -302,9 +302,9 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a node that was declared dead takes names over before it has exchanged data with a synced one",
     rule: "R14",
     edits: edit(
-      "src/services/engine.ts",
-      "late.reconciler.mayTakeOver = false",
-      "late.reconciler.mayTakeOver = true"
+      "src/supervision/reconciler.ts",
+      "this.#mayTakeOver = false",
+      "this.#mayTakeOver = true"
     ),
     test: [
       "test/services/registration/acknowledgedIsKept.test.ts",

@@ -17,7 +17,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "init-holds-place",
     what: "a failover keeps its place in line during `init`",
     rule: "pacing",
-    edits: edit("src/services/engine.ts", "late.reconciler?.line.free(process.sworm, process.name)", ""),
+    edits: edit("src/services/listeners.ts", "reconciler.line.free(process.sworm, process.name)", ""),
     test: ["test/services/durable/paced.test.ts", "wait for each other's init"]
   },
   {
@@ -88,7 +88,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "a cast that arrives just after its name has left memory is dropped",
     rule: "H22",
     edits: edit(
-      "src/services/engine.ts",
+      "src/node/makeCore.ts",
       "mayBeAsleep: (sworm) => directory.isStored(sworm)",
       "mayBeAsleep: () => false"
     ),

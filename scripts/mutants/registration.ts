@@ -170,7 +170,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/supervision/endings.ts",
       "    ends.writeTombstone(sworm, name, how)\n",
-      "    core.claims.write(sworm, name, undefined)\n"
+      "    core.parts.sections.write(`n${sworm}\\n${name}`, undefined)\n"
     ),
     test: ["test/services/registration/acknowledgedIsKept.test.ts", "[H26]"]
   },

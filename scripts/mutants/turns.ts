@@ -44,7 +44,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "given-up-erased",
     what: "the stored state of a process that is given up is removed",
     rule: "rule 1",
-    edits: edit("src/services/engine.ts", 'if (reason !== "GivenUp") stored.remove', "stored.remove"),
+    edits: edit("src/services/listeners.ts", 'if (reason !== "GivenUp") stored.remove', "stored.remove"),
     test: [orders, "continues from its stored state when it is registered again"]
   },
   {

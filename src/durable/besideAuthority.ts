@@ -38,9 +38,10 @@ export class BesideAuthority {
 
   constructor(parts: BesideAuthorityParts) {
     this.#parts = parts
-    parts.core.parts.changed.listen(() => {
-      for (const sworm of this.#unkept) if (this.#isUsedByOthers(sworm)) this.#keep(sworm)
-    })
+  }
+
+  clusterChanged(): void {
+    for (const sworm of this.#unkept) if (this.#isUsedByOthers(sworm)) this.#keep(sworm)
   }
 
   /** Called before this node hosts a sworm with durable names, if it has a store of names. */

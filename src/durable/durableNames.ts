@@ -30,15 +30,25 @@ export class DurableNames {
   readonly #reader: NameReader | undefined
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
+  #onRefusal: NameWriterParts["refused"] | undefined
 
-  constructor(core: Core, store: NameStore | undefined, refused: NameWriterParts["refused"]) {
+  constructor(core: Core, store: NameStore | undefined) {
     const { fork } = core.parts
     this.#core = core
     this.#store = store
     if (store === undefined) return
     this.#access = new StoreAccess(store, core.reports)
-    this.#writer = new NameWriter({ access: this.#access, fork, refused })
+    this.#writer = new NameWriter({
+      access: this.#access,
+      fork,
+      refused: (...refusal) => this.#onRefusal?.(...refusal)
+    })
     this.#reader = new NameReader(this.#access, fork)
+  }
+
+  /** Sets the listener that learns of each claim which the store has refused. */
+  onRefusal(listener: NameWriterParts["refused"]): void {
+    this.#onRefusal = listener
   }
 
   get hasStore(): boolean {

@@ -43,7 +43,11 @@ export class NamesInStore implements Registry.StoredNames {
       paced: this.#paced,
       onKept: (sworm) => this.#watchDue(sworm)
     })
-    core.parts.changed.listen(() => this.#compareStores())
+  }
+
+  clusterChanged(): void {
+    this.besideAuthority?.clusterChanged()
+    this.#compareStores()
   }
 
   /**

@@ -3,7 +3,7 @@
  * the cluster, and is repeated until everything has moved. Processes of sworms that have lost their quorum are stopped in
  * place (`stopping.ts`).
  */
-import { Effect, Exit, Latch } from "effect"
+import { Effect, Exit, Latch, type Scope } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { debug, warn } from "../util/log.ts"
 import type { HandoffFailure } from "../SwormError.ts"
@@ -29,6 +29,10 @@ const MAX_CHOSEN = 4000
 const neverMoves: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]
 
 export interface Redistribution {
+  /** Runs the rounds until the scope closes. */
+  readonly drive: Effect.Effect<void, never, Scope.Scope>
+  /** Schedules a round after a change of members, hosts or quorum. */
+  readonly clusterChanged: () => void
   /** Schedules a round that looks at all processes. */
   readonly look: () => void
   /** Called when a process begins to serve here: its placement may have changed while it could not be moved. */
@@ -38,7 +42,7 @@ export interface Redistribution {
   readonly target: (process: LocalProcess) => string | undefined
 }
 
-export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budget: Budget) {
+export const makeRedistribution = (core: Core, mover: Mover, budget: Budget): Redistribution => {
   const { members, node, options, processes } = core.parts
   const wanted = Latch.makeUnsafe(false)
   const changed = Latch.makeUnsafe(false)
@@ -214,7 +218,7 @@ export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budge
   const { endAway, stopMinority } = minorityOf(core)
 
   let failures = 0
-  const onChange = (): void => {
+  const clusterChanged = (): void => {
     failures = 0
     balanced.refresh()
     // at once: the store has given the names away, even if it accepts this node again a moment later
@@ -225,7 +229,7 @@ export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budge
 
   const look = (): void => {
     balanced.clear()
-    onChange()
+    clusterChanged()
   }
 
   /** The processes that have to move, of the sworms that are not known to be balanced. */
@@ -266,17 +270,15 @@ export const make = Effect.fnUntraced(function* (core: Core, mover: Mover, budge
     yield* Effect.sleep(SETTLE_MS)
     yield* stopMinority
   })
-  core.parts.changed.listen(onChange)
-  for (const loop of [round, minority]) {
-    yield* Effect.forkScoped(Effect.forever(
+  const keepRunning = (loop: Effect.Effect<void>): Effect.Effect<unknown, never, Scope.Scope> =>
+    Effect.forkScoped(Effect.forever(
       Effect.catchCause(
         loop,
         (cause) => Effect.andThen(warn("Moving processes failed; trying again", cause), Effect.sleep(RETRY_MIN_MS))
       )
     ))
-  }
 
+  const drive = Effect.forEach([round, minority], keepRunning, { discard: true })
   const giveAway = givingAway(core, mover, { givenAway, moveAll, next })
-
-  return { look, arrived, giveAway, target } satisfies Redistribution
-})
+  return { drive, clusterChanged, look, arrived, giveAway, target }
+}

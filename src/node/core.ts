@@ -53,7 +53,7 @@ export class Core {
     this.reports = new Reports(parts)
     this.names = new Names(parts)
     this.linkedFailures = new LinkedFailures(parts, this.names)
-    this.operations = new Operations(parts.listener.free)
+    this.operations = new Operations((sworm, name) => parts.listener.part.free(sworm, name))
     this.warming = new Warming(parts.members)
     this.closings = new Closings(parts)
     const { node, options: { stopWithinMs } } = parts

@@ -127,9 +127,9 @@ export class Launcher {
     const full = this.fullFor(hosted, name)
     if (full !== undefined) return Exit.fail(full)
     countProcess()
-    const process = new LocalProcess(owner, hosted, hostedType, name, spec, epoch)
+    const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
     processes.add(process)
-    this.#core.parts.made(process)
+    this.#core.parts.listener.part.made(process)
     const begun = late === undefined ? process.startNow(handoff) : process.startLate(late)
     if (!isDone(begun)) {
       this.slow.add(hostedType)

@@ -63,7 +63,9 @@ export class Names {
     const after = transition(before, event)
     if (after === undefined) return undefined
     if (after === before) return this.#version
-    if (event._tag === "End") this.#parts.listener.ended(sworm, name, event.epoch, event.registrations, event.reason)
+    if (event._tag === "End") {
+      this.#parts.listener.part.ended(sworm, name, event.epoch, event.registrations, event.reason)
+    }
     // the rest of a shortened tombstone ages from now on
     if (event._tag === "Drop") this.tombs.delete(keyOf(sworm, name))
     const version = this.#write(sworm, name, before, after)
@@ -117,7 +119,7 @@ export class Names {
         this.tombs.add(key, { sworm, name, sinceMs: this.#parts.nowMs(), last: tombstone.registrations.at(-1) })
       }
     }
-    this.#parts.listener.claimed(sworm, name, claim)
+    this.#parts.listener.part.claimed(sworm, name, claim)
     const version = before === undefined ? this.#writeCold(sworm, name, entry) : undefined
     return version ?? this.#parts.sections.write(nameKey(sworm, name), value)
   }

@@ -12,13 +12,16 @@ import type { SupervisorEvent } from "../Supervisor.ts"
 import type { Directory } from "../registry/directory.ts"
 import type { Authority, Convergence, Members, Sections } from "../backend/backend.ts"
 import type { ResolvedOptions } from "../backend/options.ts"
+import type { Port } from "../util/port.ts"
 import type { Signal } from "../util/signal.ts"
 import type { Topic } from "../util/topic.ts"
 import type { Memory } from "./memory.ts"
 import type { Requests } from "../requests/requests.ts"
 
-/** Callbacks for changes of this node's names. */
+/** What the core reports of this node's names. */
 export interface NameListener {
+  /** Called with every process that is created here, started or moved. */
+  readonly made: (process: LocalProcess) => void
   /** An operation on a name has ended, and the reconciler may look at it. */
   readonly free: (sworm: string, name: string) => void
   /** Called before this node's claim of a name is written or erased. */
@@ -39,6 +42,8 @@ export interface CoreParts {
   readonly node: Node
   /** Whether this node is a visitor: members reject most of its requests, and log them. */
   readonly isVisitor: boolean
+  /** Whether this node has neither another member nor a connection, so that periodic work may rest. */
+  readonly isAlone: () => boolean
   readonly options: ResolvedOptions
   /** Monotonic clock, for durations. */
   readonly nowMs: () => number
@@ -57,12 +62,10 @@ export interface CoreParts {
   readonly memory: Memory
   readonly timings: Timings
   readonly dispatch: LocalDispatch
-  readonly owner: ProcessOwner
-  readonly listener: NameListener
+  readonly owner: Port<ProcessOwner>
+  readonly listener: Port<NameListener>
   /** Emitted when a change of members, hosts or quorum may affect placement. */
   readonly changed: Signal
-  /** Called with every process that is created here, started or moved. */
-  readonly made: (process: LocalProcess) => void
   /** Whether snapshots are kept in a store that outlives the cluster. */
   readonly hasSnapshotStore: boolean
   readonly events: Topic<SupervisorEvent>

@@ -107,13 +107,3 @@ export class Residency {
     return true
   }
 }
-
-export const make = (
-  nowMs: () => number,
-  onPassive: (process: LocalProcess) => void,
-  isAlone: () => boolean = () => false
-): Effect.Effect<Residency, never, Scope.Scope> =>
-  Effect.suspend(() => {
-    const residency = new Residency(nowMs, onPassive)
-    return Effect.as(residency.drive(isAlone), residency)
-  })

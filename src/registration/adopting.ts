@@ -64,7 +64,7 @@ class Adoption implements Adopted {
     this.#leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
     this.#process = answering === undefined
       ? undefined
-      : new AdoptedProcess(parts.core.parts.owner, sworm, name, answering)
+      : new AdoptedProcess(parts.core.parts.owner.part, sworm, name, answering)
   }
 
   /** Adopted names of this node, by key. */

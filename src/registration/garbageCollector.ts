@@ -70,7 +70,11 @@ export class GarbageCollector {
 
   constructor(core: Core) {
     this.#core = core
-    core.parts.changed.listen(() => this.#searches.clear())
+  }
+
+  /** Starts the searches anew: what they have found may no longer hold. */
+  clusterChanged(): void {
+    this.#searches.clear()
   }
 
   /** Runs one step; called periodically. */
@@ -210,7 +214,7 @@ export class GarbageCollector {
     const { tombstone } = entry
     if (tombstone !== undefined && !this.#orphaned.has(tombstone)) {
       this.#orphaned.add(tombstone)
-      this.#core.parts.listener.orphaned(sworm, name, tombstone, this.#isMine(name))
+      this.#core.parts.listener.part.orphaned(sworm, name, tombstone, this.#isMine(name))
     }
     const left = leftover(slot.entries, slot.view, section, entry, this.#deadSections)
     if (left._tag === "Claim") {

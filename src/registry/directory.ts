@@ -14,6 +14,7 @@ import {
 import type { Entry, RegistryChange } from "../Registry.ts"
 import type { Location } from "../calls/locator.ts"
 import type { ProcessRef } from "../SwormError.ts"
+import type { Port } from "../util/port.ts"
 import type { Topic } from "../util/topic.ts"
 import { History } from "./history.ts"
 import { Records } from "./records.ts"
@@ -26,14 +27,10 @@ import { Watches } from "./watches.ts"
 
 const NOTHING: NameView = { claims: [], tombed: [], lapsed: [], endedEpoch: 0, endReason: undefined, highestEpoch: 0 }
 
-export interface DirectoryOptions extends RestingOptions {
-  /** Whether a node that is gone has left in order. Absent: it has died. */
-  readonly hasLeft?: ((section: SectionId) => boolean) | undefined
+/** What the directory reports to the rooms above, and asks of them. */
+export interface DirectoryListener {
   /** Whether a name can't go to cold storage now: an operation on it is under way, or its process is not just running. */
   readonly isInUse: (slot: Slot) => boolean
-  /** Number of names from which on they go to cold storage. */
-  readonly coolFrom: number
-  readonly wallMs: () => number
   /** Called after every change of a name, for the reconciler. */
   readonly onName: (slot: Slot) => void
   /** Tells which names of other nodes concern something that this node keeps; `undefined` if none can. */
@@ -42,6 +39,15 @@ export interface DirectoryOptions extends RestingOptions {
   readonly onHosts: (sworm: string) => void
   /** Called when a node records a failed process, or drops the record. */
   readonly onGivenUp: (sworm: string, name: string) => void
+}
+
+export interface DirectoryOptions extends RestingOptions {
+  /** Whether a node that is gone has left in order. Absent: it has died. */
+  readonly hasLeft?: ((section: SectionId) => boolean) | undefined
+  /** Number of names from which on they go to cold storage. */
+  readonly coolFrom: number
+  readonly wallMs: () => number
+  readonly listener: Port<DirectoryListener>
 }
 
 /** Tells which names are needed: exactly, and quickly but with false alarms. */
@@ -85,6 +91,10 @@ export class Directory {
     this.watches = new Watches(this, options.isGone)
   }
 
+  get #listener(): DirectoryListener | undefined {
+    return this.#options.listener.connected
+  }
+
   #sworm(id: string): SwormNames {
     let sworm = this.#known(id)
     if (sworm === undefined) this.#sworms.set(id, this.#last = sworm = new SwormNames(id))
@@ -117,13 +127,13 @@ export class Directory {
         if (value === undefined) sworm.offers.delete(section)
         else sworm.offers.set(section, value as Offer)
         sworm.generation++
-        return this.#options.onHosts(parsed.sworm)
+        return this.#listener?.onHosts(parsed.sworm)
       }
       case "Meta":
         return this.metas.set(parsed.sworm, parsed.name, section, value as MetaEntry | undefined)
       case "GivenUp":
         this.givenUp.set(parsed.sworm, parsed.name, section, value as GivenUpEntry | undefined)
-        return this.#options.onGivenUp(parsed.sworm, parsed.name)
+        return this.#listener?.onGivenUp(parsed.sworm, parsed.name)
       case "Closing":
         this.closing.set(parsed.sworm, parsed.name, section, value)
         return this.#waiters.wake(parsed.sworm, parsed.name)
@@ -152,7 +162,7 @@ export class Directory {
     this.#notify(slot, before, after)
     this.watches.changed(slot, before)
     this.history.note(slot, before, after)
-    this.#options.onName(slot)
+    this.#listener?.onName(slot)
     if (slot.only !== undefined) this.#resting.changed(slot)
   }
 
@@ -194,7 +204,7 @@ export class Directory {
   mayBeginCold(sworm: string, name: string): boolean {
     return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_SHARE) &&
       !this.#waiters.has(sworm, name) &&
-      this.watches.watched(sworm)?.(name) !== true && this.#options.isAwaited(sworm)?.(name) !== true
+      this.watches.watched(sworm)?.(name) !== true && this.#listener?.isAwaited(sworm)?.(name) !== true
   }
 
   /** Indexes a claim that went straight to cold storage. */
@@ -214,7 +224,7 @@ export class Directory {
   #needed(names: SwormNames): NeededNames | undefined {
     const { aliases, id, slots } = names
     const isWatched = this.watches.watched(id)
-    const isAwaited = this.#options.isAwaited(id)
+    const isAwaited = this.#listener?.isAwaited(id)
     const waiters = this.#waiters
     const areSlotsOnly = aliases.size === 0 && waiters.isEmpty && isWatched === undefined && isAwaited === undefined
     if (areSlotsOnly && slots.size === 0) return undefined
@@ -246,7 +256,7 @@ export class Directory {
   /** Moves some resting names to cold storage; returns whether more are due. */
   cool(): boolean {
     return this.#resting.cool(
-      (slot) => this.#options.isInUse(slot) || this.watches.isPending(slot),
+      (slot) => this.#listener?.isInUse(slot) === true || this.watches.isPending(slot),
       ({ name, sworm }) => {
         this.#known(sworm)?.slots.delete(name)
         this.#lastName = undefined

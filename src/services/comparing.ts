@@ -80,7 +80,6 @@ export class Comparing {
         const { encoded, print } = this.#mine()
         return asTexts(body).includes(print) ? [print] : [print, encoded]
       }))
-    core.parts.changed.listen(() => this.#look())
   }
 
   get differences(): ReadonlyArray<Difference> {
@@ -88,7 +87,7 @@ export class Comparing {
   }
 
   /** Schedules a round after a change of members or hosts. */
-  #look(): void {
+  look(): void {
     this.#isWanted = true
     if (!this.#isOn || this.#isLooking) return
     this.#isLooking = true

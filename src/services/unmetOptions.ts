@@ -44,7 +44,6 @@ export class UnmetOptions {
   constructor(core: Core, setup: NodeSetup) {
     this.#core = core
     this.#setup = setup
-    core.parts.changed.listen(() => this.#look())
   }
 
   /** Called when this node has begun to host a sworm. */
@@ -56,7 +55,7 @@ export class UnmetOptions {
     if (hosted.names === "durable" && this.#core.parts.authority === undefined) {
       this.#needs.add({ hosted, lack: () => this.#lackOfKeepers(hosted) })
     }
-    this.#look()
+    this.look()
     const text = this.#lackOfStores(hosted, kept)
     return text === undefined ? Effect.void : warn(text)
   }
@@ -110,7 +109,8 @@ export class UnmetOptions {
         "or end there are not stored. Give all its hosts the option, and the same store"
   }
 
-  #look(): void {
+  /** Warns of the lacks that have lasted, and looks again when the next one would. */
+  look(): void {
     const { fork, nowMs, processes } = this.#core.parts
     let nextMs = Infinity
     for (const need of this.#needs) {
@@ -126,7 +126,7 @@ export class UnmetOptions {
     this.#isWaiting = true
     fork(Effect.map(Effect.sleep(nextMs), () => {
       this.#isWaiting = false
-      this.#look()
+      this.look()
     }))
   }
 }

@@ -40,10 +40,10 @@ export class SnapshotKeeper {
   readonly #notifying = new Set<string>()
   readonly #review: Review<readonly [sworm: string, name: string]>
 
-  constructor(core: Core, maxBytes: number, takeIn: TakeIn) {
+  constructor(core: Core, table: SnapshotTable, takeIn: TakeIn) {
     this.#core = core
     this.#takeIn = takeIn
-    this.table = new SnapshotTable(maxBytes)
+    this.table = table
     this.#review = new Review(() => this.table.names(), ([sworm, name]) => {
       const slot = core.parts.directory.slot(sworm, name)
       if (slot !== undefined) this.lookAt(slot)

@@ -267,7 +267,7 @@ export class Snapshots {
   #compare(process: LocalProcess, nodes: ReadonlyArray<SectionId>): void {
     if (nodes.join() === this.#replicasOf(process).join()) return
     process.snapshots?.expire()
-    this.#core.parts.owner.keepLater(process, 0)
+    this.#core.parts.owner.part.keepLater(process, 0)
   }
 
   /**

@@ -455,7 +455,7 @@ export class Recall {
       Effect.ensuring(Effect.sync(() => {
         const claim = names.entry(sworm, name)?.claim
         if (process.isFrozen && claim?.mode === "live") process.serve(claim.epoch)
-        owner.keepLater(process, 0)
+        owner.part.keepLater(process, 0)
       }))
     )
   }

@@ -55,10 +55,7 @@ export class Reconciler {
   readonly line: TakeoverLine
   readonly longWaits: LongWaits
   #scheduled = false
-  /**
-   * False after this node was thought dead, until it has exchanged state with a synced node: it takes nothing over (R14).
-   */
-  mayTakeOver = true
+  #mayTakeOver = true
 
   constructor(core: Core, resolver: ConflictResolver, recall: Recall, leases: Leases, replaceStale: ReplaceStale) {
     this.#leases = leases
@@ -83,7 +80,17 @@ export class Reconciler {
     )
     this.longWaits = new LongWaits(core, this.takeovers)
     this.#review = new Review(() => this.#unsettled.slots(), (slot) => this.look(slot), core.parts.fork)
-    core.parts.changed.listen(() => this.lookAtAll())
+  }
+
+  /** This node was thought dead: it takes nothing over until it has exchanged state with a synced node (R14). */
+  pauseTakeovers(): void {
+    this.#mayTakeOver = false
+  }
+
+  resumeTakeovers(): void {
+    if (this.#mayTakeOver) return
+    this.#mayTakeOver = true
+    this.lookAtAll()
   }
 
   /** An operation on a name has ended: decides about it again. */
@@ -230,7 +237,7 @@ export class Reconciler {
   }
 
   #mayStart(): boolean {
-    return this.#core.parts.sections.synced && this.mayTakeOver
+    return this.#core.parts.sections.synced && this.#mayTakeOver
   }
 
   #perform(slot: Slot, decision: Decision): void {

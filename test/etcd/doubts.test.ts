@@ -7,6 +7,7 @@ import { nodeOf, registrationId, sectionId } from "../../src/protocol/rules/ids.
 import { nameKey } from "../../src/protocol/wire/wire.ts"
 import type { RegistryChange } from "../../src/Registry.ts"
 import { NameTaken } from "../../src/SwormError.ts"
+import { Port } from "../../src/util/port.ts"
 import { Topic } from "../../src/util/topic.ts"
 import type { Core } from "../../src/node/core.ts"
 import { Directory } from "../../src/registry/directory.ts"
@@ -44,13 +45,9 @@ const started = Effect.gen(function* () {
     },
     coolAfterMs: Infinity,
     coolFrom: 0,
-    isInUse: () => false,
-    isAwaited: () => undefined,
     nowMs: () => 0,
     wallMs: () => 0,
-    onName: () => {},
-    onHosts: () => {},
-    onGivenUp: () => {}
+    listener: new Port()
   }, yield* Topic.make<RegistryChange>(1))
   const parts = {
     directory,

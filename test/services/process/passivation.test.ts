@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
-import * as Residencies from "../../../src/process/passivation.ts"
+import { Residency } from "../../../src/process/passivation.ts"
 
 /** As much of a process as counts here. */
 interface Fake {
@@ -23,7 +23,7 @@ const setup = () => {
   /** Names that became passive, in order, and processes that reported it. */
   const passive: Array<string> = []
   const told: Array<LocalProcess> = []
-  const residency = new Residencies.Residency(() => clock.nowMs, (process) => void told.push(process))
+  const residency = new Residency(() => clock.nowMs, (process) => void told.push(process))
   const fake = (name: string, { idleMs, max = Infinity, sworm = "s" }: Options = {}): Fake => {
     const one: Fake = {
       name,
@@ -215,7 +215,8 @@ describe("Residency", () => {
       const { fake } = setup()
       const passive: Array<LocalProcess> = []
       let nowMs = 0
-      const residency = yield* Residencies.make(() => nowMs, (process) => void passive.push(process))
+      const residency = new Residency(() => nowMs, (process) => void passive.push(process))
+      yield* residency.drive(() => false)
       const { process } = fake("a", { idleMs: 1000 })
       residency.used(process)
       for (const at of [500, 999]) {

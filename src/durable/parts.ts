@@ -1,0 +1,25 @@
+/** Builds the parts that keep durable names. `DurableNames.onRefusal` reports the claims that the store refuses. */
+import type { NameStore } from "../NameStore.ts"
+import type { Core } from "../node/core.ts"
+import { DurableNames } from "./durableNames.ts"
+import { LeavingMemory } from "./leavingMemory.ts"
+import { StoredEnds } from "./storedEnds.ts"
+import { Waking } from "./waking.ts"
+
+export interface DurableParts {
+  readonly durable: DurableNames
+  readonly waking: Waking
+  readonly storedEnds: StoredEnds
+  readonly leavingMemory: LeavingMemory
+}
+
+export const makeDurable = (core: Core, store: NameStore | undefined): DurableParts => {
+  const durable = new DurableNames(core, store)
+  const waking = new Waking(core, durable)
+  return {
+    durable,
+    waking,
+    storedEnds: new StoredEnds(core, durable),
+    leavingMemory: new LeavingMemory(core, durable, waking.ability)
+  }
+}

@@ -1,0 +1,36 @@
+/** Builds the parts that move processes. */
+import type { Effect } from "effect"
+import type { Core } from "../node/core.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+import { Budget } from "./budget.ts"
+import { Draining } from "./drain.ts"
+import { makeLeave } from "./leaving.ts"
+import { makeRedistribution, type Redistribution } from "./redistribution.ts"
+import { Mover } from "./source.ts"
+import { MoveTarget } from "./target.ts"
+
+export interface HandoffParts {
+  readonly mover: Mover
+  readonly budget: Budget
+  readonly redistribution: Redistribution
+  readonly draining: Draining
+  readonly leave: Effect.Effect<void>
+}
+
+export const makeHandoff = (
+  core: Core,
+  { keeper, snapshots }: Pick<SnapshotParts, "keeper" | "snapshots">
+): HandoffParts => {
+  const mover = new Mover(core, snapshots)
+  // only answers requests
+  new MoveTarget(core, mover.refusals)
+  const budget = new Budget(core)
+  const redistribution = makeRedistribution(core, mover, budget)
+  return {
+    mover,
+    budget,
+    redistribution,
+    draining: new Draining(core, mover),
+    leave: makeLeave(core, redistribution.giveAway, keeper)
+  }
+}

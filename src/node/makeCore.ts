@@ -1,0 +1,179 @@
+/**
+ * Builds the lower half of a node: directory, backend, requests, calls, and the core on top of them. These parts report to
+ * rooms that are built on the core, so their listeners are connected afterwards.
+ */
+import { Clock, Effect, Option, Random, type Scope } from "effect"
+import type { Backend, EngineEvents } from "../backend/backend.ts"
+import { type EngineOptions, type ResolvedOptions, resolveOptions } from "../backend/options.ts"
+import { isAlone } from "../backend/views.ts"
+import * as Dispatching from "../calls/dispatch.ts"
+import type { OnDropped } from "../calls/droppedCasts.ts"
+import type { Locator } from "../calls/locator.ts"
+import type { Move } from "../Handoff.ts"
+import { Node } from "../Node.ts"
+import type { ProcessOwner } from "../process/localProcess.ts"
+import { LocalProcesses } from "../process/localProcesses.ts"
+import { Timings } from "../process/timings.ts"
+import { seededRandom } from "../protocol/rules/random.ts"
+import { HybridClock } from "../protocol/rules/stamp.ts"
+import type { Directory, DirectoryListener } from "../registry/directory.ts"
+import { makeDirectory } from "../registry/parts.ts"
+import * as Requesting from "../requests/requests.ts"
+import { SnapshotStore } from "../SnapshotStore.ts"
+import type { SupervisorEvent } from "../Supervisor.ts"
+import { Transport } from "../Transport.ts"
+import { realDelay } from "../util/blockedTime.ts"
+import { exactMs, steadyMs, wallMs } from "../util/clocks.ts"
+import { ProgramMemory } from "../util/memory.ts"
+import { Port } from "../util/port.ts"
+import { isInRealTime } from "../util/scheduler.ts"
+import { Signal } from "../util/signal.ts"
+import { Topic } from "../util/topic.ts"
+import { causal } from "./causality.ts"
+import { Core } from "./core.ts"
+import { Memory } from "./memory.ts"
+import type { NameListener } from "./parts.ts"
+
+export type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
+
+/** The events of a backend that concern other rooms than the directory. */
+export type BackendListener = Omit<EngineEvents, "fork" | "lookAgain" | "arrivals">
+
+/** What calls ask about a name that the directory doesn't find, and what they report. */
+export interface CallsListener extends Required<Pick<Locator, "locate" | "whyNot" | "trouble">> {
+  readonly dropped: OnDropped
+}
+
+/** Everything that the lower half reports to the upper half, or asks of it. */
+export interface CoreListeners {
+  readonly backend: BackendListener
+  readonly directory: DirectoryListener
+  readonly calls: CallsListener
+  readonly names: NameListener
+  readonly processes: ProcessOwner
+}
+
+export interface LowerHalf {
+  readonly core: Core
+  readonly backend: Backend
+  /** To be called once, before the backend begins. */
+  readonly connect: (listeners: CoreListeners) => void
+}
+
+export const makeCore = Effect.fnUntraced(function* <E, R>(
+  given: EngineOptions,
+  makeBackend: MakeBackend<E, R>
+): Effect.fn.Return<LowerHalf, E, R | Node | Transport | Scope.Scope> {
+  // copied, since its boot may rise (R15) while other backends of the program keep theirs
+  const node = { ...yield* Node }
+  const transport = yield* Transport
+  const clock = yield* Clock.Clock
+  const scope = yield* Effect.scope
+  const context = yield* Effect.context<never>()
+  const options = resolveOptions(given, transport.maxFrameBytes)
+  const nowMs = steadyMs(clock)
+  const fork = (effect: Effect.Effect<unknown>): void =>
+    void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
+  const changed = new Signal()
+  const ports: { readonly [Key in keyof CoreListeners]: Port<CoreListeners[Key]> } = {
+    backend: new Port(),
+    directory: new Port(),
+    calls: new Port(),
+    names: new Port(),
+    processes: new Port()
+  }
+
+  const backendPort = new Port<Backend>()
+  const directory = yield* makeDirectory(backendPort, ports.directory)
+  const events = { ...eventsFor(directory, ports.backend), fork, lookAgain: changed.emit }
+  const backend = yield* Effect.provideService(makeBackend(events, options), Node, node)
+  backendPort.connect(backend)
+
+  const { authority, causality, convergence, members, sections } = backend
+  const isAloneHere = (): boolean => isAlone(members, transport)
+  const requests = yield* Requesting.make(
+    transport,
+    { frameBytes: options.deltaBytes, partsBytes: 2 * options.maxStateBytes },
+    () => sections.flush(),
+    isAloneHere
+  )
+  const processes = new LocalProcesses()
+  const dispatch = yield* Dispatching.make(
+    node,
+    transport,
+    processes,
+    locatorOf(directory, ports.calls),
+    isAloneHere,
+    (sworm, name, dropped) => ports.calls.connected?.dropped(sworm, name, dropped)
+  )
+  const core = new Core({
+    node,
+    isVisitor: transport.isVisitor === true,
+    isAlone: isAloneHere,
+    options,
+    nowMs,
+    wallMs: wallMs(clock),
+    stamps: new HybridClock(),
+    sections,
+    authority,
+    convergence,
+    directory,
+    members,
+    requests: causality === undefined ? requests : causal(requests, causality),
+    processes,
+    memory: new Memory(yield* ProgramMemory, options.maxMemoryBytes, nowMs),
+    timings: new Timings(exactMs(clock), isInRealTime(context) ? realDelay : undefined),
+    dispatch,
+    owner: ports.processes,
+    listener: ports.names,
+    changed,
+    hasSnapshotStore: Option.isSome(yield* Effect.serviceOption(SnapshotStore)),
+    events: yield* Topic.make<SupervisorEvent>(4096),
+    moves: yield* Topic.make<Move>(4096),
+    random: seededRandom(yield* Random.nextIntBetween(1, 0x7fffffff)),
+    isTraced: yield* Effect.withFiber(({ cache }) => Effect.succeed(cache.tracer !== undefined)),
+    fork
+  })
+  const connect = (listeners: CoreListeners): void => {
+    ports.backend.connect(listeners.backend)
+    ports.directory.connect(listeners.directory)
+    ports.calls.connect(listeners.calls)
+    ports.names.connect(listeners.names)
+    ports.processes.connect(listeners.processes)
+  }
+  return { core, backend, connect }
+})
+
+/** The directory gets every entry. Other events mean nothing to a node that is being built: it has no name yet. */
+const eventsFor = (
+  directory: Directory,
+  listener: Port<BackendListener>
+): Omit<EngineEvents, "fork" | "lookAgain"> => ({
+  arrivals: (section, sworm, expected) => directory.arrivals(section, sworm, expected),
+  onEntry: (section, key, value) => {
+    directory.apply(section, key, value)
+    listener.connected?.onEntry(section, key, value)
+  },
+  onChange: (member, before) => listener.connected?.onChange(member, before),
+  onCaughtUp: () => listener.connected?.onCaughtUp(),
+  thoughtDead: () => listener.connected?.thoughtDead(),
+  onForgotten: () => listener.connected?.onForgotten(),
+  onReplaced: () => listener.connected?.onReplaced(),
+  onForgets: (id, deadMs) => listener.connected?.onForgets(id, deadMs),
+  nameLost: (sworm, name) => listener.connected?.nameLost(sworm, name),
+  declines: (sworm, name, left, epoch) => listener.connected?.declines(sworm, name, left, epoch),
+  lease: (isHeld) => listener.connected?.lease(isHeld),
+  isBusy: (sworm, name) => listener.connected?.isBusy(sworm, name) === true,
+  isNeeded: () => listener.connected?.isNeeded() === true,
+  isTending: () => listener.connected?.isTending() === true,
+  tend: () => listener.connected?.tend()
+})
+
+const locatorOf = (directory: Directory, listener: Port<CallsListener>): Locator => ({
+  find: (sworm, name) => directory.find(sworm, name),
+  watch: (sworm, name, watcher) => directory.watch(sworm, name, watcher),
+  mayBeAsleep: (sworm) => directory.isStored(sworm),
+  locate: (sworm, name) => listener.part.locate(sworm, name),
+  whyNot: (sworm, name) => listener.connected?.whyNot(sworm, name),
+  trouble: (sworm, name) => listener.connected?.trouble(sworm, name)
+})

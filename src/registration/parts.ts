@@ -1,0 +1,40 @@
+/** Builds the parts that register, find, change and end names. */
+import type { DurableParts } from "../durable/parts.ts"
+import type { Core } from "../node/core.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+import { Changes } from "./changes.ts"
+import { GarbageCollector } from "./garbageCollector.ts"
+import { Leases } from "./leases.ts"
+import { Lookups } from "./lookups.ts"
+import { Registering } from "./register.ts"
+import { Registrar } from "./registrar.ts"
+import { Starter } from "./start.ts"
+import { Ends } from "./unregister.ts"
+
+export interface RegistrationParts {
+  readonly leases: Leases
+  readonly lookups: Lookups
+  readonly changes: Changes
+  readonly registering: Registering
+  readonly ends: Ends
+  readonly garbageCollector: GarbageCollector
+}
+
+export const makeRegistration = (
+  core: Core,
+  { durable, storedEnds, waking }: Pick<DurableParts, "durable" | "storedEnds" | "waking">,
+  { recall }: Pick<SnapshotParts, "recall">
+): RegistrationParts => {
+  const leases = new Leases(core.parts.nowMs)
+  const lookups = new Lookups(core, waking)
+  const changes = new Changes(core, lookups, leases)
+  const registrar = new Registrar(core, changes, new Starter(core, recall, durable, waking))
+  return {
+    leases,
+    lookups,
+    changes,
+    registering: new Registering(core, registrar),
+    ends: new Ends(core, lookups, changes, storedEnds),
+    garbageCollector: new GarbageCollector(core)
+  }
+}

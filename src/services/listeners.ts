@@ -1,0 +1,162 @@
+/**
+ * What the upper rooms do when the backend, the directory, the calls or the core report something. What a process reports is
+ * in `supervision/endings.ts`. The order within a listener decides the order of a node's messages, and so the trace hashes.
+ */
+import type { NamesInStore } from "../durable/namesInStore.ts"
+import type { DurableParts } from "../durable/parts.ts"
+import { sectionOf } from "../backend/views.ts"
+import type { HandoffParts } from "../handoff/parts.ts"
+import { makeCool } from "../node/cooling.ts"
+import type { Core } from "../node/core.ts"
+import type { BackendListener, CallsListener, CoreListeners } from "../node/makeCore.ts"
+import type { NameListener } from "../node/parts.ts"
+import { whyNameHasNoHost } from "../placement/missingTypes.ts"
+import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
+import type { RegistrationParts } from "../registration/parts.ts"
+import type { DirectoryListener } from "../registry/directory.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+import { ownerOf } from "../supervision/endings.ts"
+import type { SupervisionParts } from "../supervision/parts.ts"
+import { comeBack, type ReturnMode } from "../supervision/returning.ts"
+import { storeTrouble } from "../supervision/unreadable.ts"
+import { keyOf } from "../util/keyOf.ts"
+import type { Comparing } from "./comparing.ts"
+import type { UnmetOptions } from "./unmetOptions.ts"
+
+/** The parts of all rooms that listen. */
+export interface RoomParts extends DurableParts, SnapshotParts, RegistrationParts, HandoffParts, SupervisionParts {
+  readonly core: Core
+  readonly names: NamesInStore
+  readonly comparing: Comparing
+  readonly unmet: UnmetOptions
+}
+
+export const listenersOf = (rooms: RoomParts): CoreListeners => ({
+  backend: backendListener(rooms),
+  directory: directoryListener(rooms),
+  calls: callsListener(rooms),
+  names: nameListener(rooms),
+  processes: ownerOf(rooms)
+})
+
+/** Members, hosts or a quorum have changed: `CoreParts.changed`. */
+export const onClusterChange = (rooms: RoomParts): void => {
+  rooms.reconciler.lookAtAll()
+  rooms.redistribution.clusterChanged()
+  rooms.comparing.look()
+  rooms.core.parts.directory.watches.membersChanged()
+  rooms.garbageCollector.clusterChanged()
+  rooms.unmet.look()
+  rooms.names.clusterChanged()
+}
+
+const backendListener = (
+  { core, garbageCollector, keeper, names, reconciler, snapshots }: RoomParts
+): BackendListener => {
+  const { launcher, operations, quorum, reports } = core
+  const { changed, convergence, directory, fork, members, node, options, sections } = core.parts
+  const cool = makeCool(core.parts)
+  const rejoin = (mode: ReturnMode): void => {
+    if (convergence !== undefined) fork(comeBack(core, convergence, mode))
+  }
+  return {
+    onEntry: (section, key, value) => names.besideAuthority?.onEntry(section, key, value),
+    onChange: (member, before) => {
+      if (!isGone(member.status)) sections.replica.exhume(sectionOf(member))
+      // a node that joins learns of members that are no news
+      if (members.self().synced) reports.log.member(member, before)
+      if (!affectsPlacement(member, before)) return
+      changed.emit()
+      keeper.look()
+      snapshots.look()
+      sections.wake()
+      quorum.hurry()
+    },
+    thoughtDead: () => reconciler.pauseTakeovers(),
+    onCaughtUp: () => reconciler.resumeTakeovers(),
+    onForgotten: () => rejoin(options.onReturn),
+    onReplaced: () => rejoin("merge"),
+    onForgets: (id, deadMs) => reports.emit({ _tag: "Forgotten", node: id, deadMs }),
+    nameLost: (sworm, name) => launcher.lose(sworm, name),
+    declines: (sworm, name, from, epoch) => {
+      const { registrations } = from
+      core.names.apply(sworm, name, { _tag: "Decline", from, epoch, registrations, successor: undefined })
+    },
+    lease: (isHeld) => {
+      reports.emit({ _tag: isHeld ? "LeaseRegained" : "LeaseLost", node: node.id })
+      launcher.leaseChanged(isHeld)
+    },
+    isBusy: (sworm, name) => operations.isUnderWay(sworm, name),
+    isNeeded: () => quorum.isNeeded,
+    isTending: () => directory.isCooling || reconciler.longWaits.isAny,
+    tend: () => {
+      reconciler.lookAtReleased()
+      reconciler.longWaits.look()
+      garbageCollector.collect()
+      cool()
+    }
+  }
+}
+
+/** Whether a change of a member can affect placement or the selection of registrars. */
+const affectsPlacement = (member: MemberRecord, before: MemberRecord | undefined): boolean =>
+  before === undefined || before.boot !== member.boot || before.synced !== member.synced ||
+  (before.cordoned === true) !== (member.cordoned === true) || !haveSameLabels(before, member) ||
+  isGone(before.status) !== isGone(member.status) || (before.status === "leaving") !== (member.status === "leaving")
+
+const haveSameLabels = (a: MemberRecord, b: MemberRecord): boolean => {
+  const labels = Object.entries(a.labels)
+  return labels.length === Object.keys(b.labels).length && labels.every(([key, value]) => b.labels[key] === value)
+}
+
+const directoryListener = (
+  { core, garbageCollector, givenUps, keeper, links, reconciler }: RoomParts
+): DirectoryListener => ({
+  onName: (slot) => {
+    reconciler.look(slot)
+    if (slot.first?.extras !== undefined) links.look(slot)
+    givenUps.look(slot)
+    keeper.lookAt(slot)
+    garbageCollector.nameChanged(slot)
+  },
+  onHosts: () => {
+    core.parts.changed.emit()
+    core.quorum.hurry()
+  },
+  onGivenUp: (sworm, name) => links.givenUp(sworm, name),
+  isInUse: ({ name, sworm }) => core.operations.isUnderWay(sworm, name) || !core.parts.processes.isSettled(sworm, name),
+  isAwaited: (sworm) => {
+    if (!givenUps.isAny && keeper.table.isEmpty) return undefined
+    return (name) => givenUps.has(sworm, name) || keeper.table.has(keyOf(sworm, name))
+  }
+})
+
+const callsListener = (
+  { core: { hosts, parts: { directory }, reports }, lookups, waking }: RoomParts
+): CallsListener => ({
+  locate: (sworm, name) => lookups.locate(sworm, name),
+  whyNot: (sworm, name) => directory.whyNot(sworm, name) ?? whyNameHasNoHost(hosts, directory, sworm, name),
+  trouble: (sworm, name) =>
+    directory.isClaimed(sworm, name) ? storeTrouble(directory.whyNot(sworm, name)) : waking.trouble(sworm, name),
+  dropped: (sworm, name, dropped) => reports.castDropped(sworm, name, dropped)
+})
+
+const nameListener = ({ budget, durable, leases, reconciler, stored }: RoomParts): NameListener => ({
+  made: (process) => {
+    budget.came(process)
+    reconciler.line.free(process.sworm, process.name)
+  },
+  free: (sworm, name) => reconciler.free(sworm, name),
+  claimed: (sworm, name, claim) => {
+    leases.note(sworm, name, claim)
+    durable.claimed(sworm, name, claim)
+  },
+  ended: (sworm, name, epoch, registrations, reason) => {
+    if (reason !== "GivenUp") stored.remove(sworm, name, epoch)
+    durable.ended(sworm, name, registrations, epoch)
+  },
+  orphaned: (sworm, name, { epoch, reason, registrations }, isMine) => {
+    if (durable.keeps(sworm) && durable.isKeeper(sworm)) durable.ended(sworm, name, registrations, epoch)
+    if (isMine && reason !== "GivenUp") stored.resumeRemoval(sworm, name, epoch)
+  }
+})
