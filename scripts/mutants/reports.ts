@@ -76,7 +76,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "problems-not-requested",
     what: "`doctor` shows the problems of the asked node only",
     rule: "reports",
-    edits: edit("src/inspection/conditions.ts", "own(engine, body === true)", "own(engine, false)"),
+    edits: edit("src/inspection/conditions.ts", "own(core, body === true)", "own(core, false)"),
     test: ["test/services/turns/operating.test.ts", "is reported by another node"]
   },
   {
