@@ -22,7 +22,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "undecodable-overwritten",
     what: "a copy goes on without a state that it needs and can't decode",
     rule: "rule 1",
-    edits: edit("src/snapshots/recall.ts", "    if (needed !== undefined) return needed\n", ""),
+    edits: edit("src/snapshots/snapshotMerger.ts", "    if (needed !== undefined) return needed\n", ""),
     test: [undecodable, "is merged by a node that can decode it"]
   },
   {
@@ -50,7 +50,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "merge-without-store",
     what: "a merge without the store's answer counts as complete",
     rule: "rule 1",
-    edits: edit("src/snapshots/recall.ts", "snapshots.ancestry.noteStoreUnread(true)", "void 0"),
+    edits: edit("src/snapshots/snapshotMerger.ts", "snapshots.ancestry.noteStoreUnread(true)", "void 0"),
     test: [unreadStore, "merges its stored state later"]
   },
   {

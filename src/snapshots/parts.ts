@@ -2,16 +2,19 @@
 import type { Core } from "../node/core.ts"
 import { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"
+import { Gathering } from "./gathering.ts"
 import { SnapshotKeeper } from "./keptForOthers.ts"
 import { Snapshots } from "./ownSnapshots.ts"
 import { Recall } from "./recall.ts"
 import type { IsFinal } from "./removals.ts"
 import { makeSetAside } from "./setAside.ts"
+import { SnapshotMerger } from "./snapshotMerger.ts"
 import { Stored } from "./stored.ts"
 
 export interface SnapshotParts {
   readonly stored: Stored
   readonly recall: Recall
+  readonly merger: SnapshotMerger
   readonly keeper: SnapshotKeeper
   readonly snapshots: Snapshots
 }
@@ -23,11 +26,13 @@ export const makeSnapshots = (
 ): SnapshotParts => {
   const table = new SnapshotTable(core.parts.options.snapshotBytes)
   const stored = new Stored(core, store, (...end) => storedEnds.isFinal(...end))
-  const recall = new Recall(core, table, stored, makeSetAside(store, stored))
+  const gathering = new Gathering(core, table, stored)
+  const merger = new SnapshotMerger(core, table, gathering)
   return {
     stored,
-    recall,
-    keeper: new SnapshotKeeper(core, table, (sworm, name, unmerged) => recall.takeIn(sworm, name, unmerged)),
-    snapshots: new Snapshots(core, stored, table, (...merge) => recall.mergeStored(...merge))
+    recall: new Recall(core, gathering, stored, makeSetAside(store, stored)),
+    merger,
+    keeper: new SnapshotKeeper(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),
+    snapshots: new Snapshots(core, stored, table, (...merge) => merger.mergeStored(...merge))
   }
 }

@@ -1,55 +1,31 @@
 /**
- * Restores states of lost nodes (H23): asks all living members for snapshots, and waits longer for those that the claim
- * lists as replicas. After a partition several copies may have acknowledged calls: their states are merged.
+ * Restores the state of a process that is about to start, from the snapshots of a lost node (H23) or from the store. After a
+ * partition several copies may have acknowledged calls: their states are merged.
  */
 import { Effect } from "effect"
-import type { Claim, Held, Spec } from "../protocol/rules/claims.ts"
+import type { Held, Spec } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
-import { type ClaimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import {
-  afterAll,
-  decodeSnapshot,
-  type HolderState,
-  isIn,
-  keptBySource,
-  lineages,
-  type Snapshot,
-  type SnapshotTable,
-  storedFirst
-} from "../protocol/rules/snapshots.ts"
-import type { Moment } from "../protocol/rules/keyedAnswers.ts"
-import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
-import { asArray, asCount, asSection, asText } from "../protocol/wire/reading.ts"
+import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
+import { afterAll, keptBySource, lineages, type Snapshot, storedFirst } from "../protocol/rules/snapshots.ts"
 import type { HostedType } from "../hosted/hosted.ts"
-import { describe } from "../util/describe.ts"
-import { unpackImage } from "../image/formats.ts"
-import { mergeImages, replaces, type Side } from "../image/merge.ts"
+import { mergeImages, type Side } from "../image/merge.ts"
 import { momentOf } from "../process/keyedCalls.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
 import type { GivenState } from "../process/processCode.ts"
 import { Unavailable } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
-import { keyOf } from "../util/keyOf.ts"
-import { applyHandled, decodeHandled } from "../image/handled.ts"
-import { sectionOf } from "../backend/views.ts"
-import { reportClaimedTimers, reportDropped, reportUndecoded } from "./droppedStates.ts"
+import { reportDropped } from "./droppedStates.ts"
 import { endWriter, isEndMarker, usedEpoch } from "./endMarker.ts"
-import { mergeInto } from "./mergeInto.ts"
-import { Method } from "../requests/requests.ts"
 import type { Slot } from "../registry/nameEntries.ts"
-import { isLeft } from "./formerHolders.ts"
+import {
+  accountedBy,
+  decodeSide,
+  type Gathered,
+  type Gathering,
+  isUndecodableSide,
+  type UndecodableSnapshot
+} from "./gathering.ts"
 import type { SetAside } from "./setAside.ts"
-import { stepDown } from "./stepDown.ts"
 import type { Stored, Unstored } from "./stored.ts"
-
-/** Timeout of members that are not listed as replicas. */
-const ASK_TIMEOUT_MS = 1000
-/**
- * Timeout of listed replicas, which may have a large state to send over a slow link. Only their death ends the wait
- * earlier.
- */
-const KEEPER_TIMEOUT_MS = 20_000
-const RETRY_MS = 100
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -72,13 +48,6 @@ export interface Recalled extends GivenState {
   readonly skipped?: string | undefined
 }
 
-/** A state exists, but does not decode here: the reason. */
-export interface UndecodableSnapshot {
-  readonly undecodable: string
-  /** The snapshots that were found, for a `reset` that discards them. */
-  readonly found?: Pick<Recalled, "after" | "epoch">
-}
-
 /** The store has not answered, and may have the state: the reason. */
 export interface UnreadStore {
   readonly unread: string
@@ -97,31 +66,20 @@ export interface StoredState {
   readonly recalled: Recalled | undefined
 }
 
-/** The snapshots of a name that were found; `stored` is one of them. */
-interface Gathered {
-  readonly found: ReadonlyArray<Snapshot>
-  readonly stored?: Snapshot | undefined
-  /** Why the store's snapshot, if there is one, is not among them. */
-  readonly failure?: Unstored | undefined
-}
-
 const AFRESH = "It is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "To delete the state and start afresh, remove it from the snapshot store"
 
-const NOTHING: ReadonlyArray<never> = []
-
 export class Recall {
   readonly #core: Core
-  readonly #table: SnapshotTable
+  readonly #gathering: Gathering
   readonly #stored: Stored
   readonly #setAside: SetAside
 
-  constructor(core: Core, table: SnapshotTable, stored: Stored, setAside: SetAside) {
+  constructor(core: Core, gathering: Gathering, stored: Stored, setAside: SetAside) {
     this.#core = core
-    this.#table = table
+    this.#gathering = gathering
     this.#stored = stored
     this.#setAside = setAside
-    core.parts.requests.answer(Method.owed, (_, body) => this.#onUnmerged(body))
   }
 
   #typeOf(sworm: string, type: string): HostedType | undefined {
@@ -137,8 +95,6 @@ export class Recall {
     return this.#stored.isThere && this.isKept(sworm, spec)
   }
 
-  // ---- failover: the holder is dead
-
   /**
    * Returns the newest state, and makes replicas reject snapshots of earlier epochs from now on. `anyway` skips states
    * that do not decode.
@@ -149,10 +105,10 @@ export class Recall {
   recall(slot: Slot, spec: Spec, epoch: number, anyway = false): Effect.Effect<Recollection> {
     const { name, sworm } = slot
     const held = slot.view.claims
-    const asked = this.#mayBeAnywhere(slot, spec) ? this.#others() : this.#leftBy(slot)
+    const asked = this.#mayBeAnywhere(slot, spec) ? this.#gathering.others() : this.#leftBy(slot)
     const plan = this.#typeOf(sworm, spec.type)?.options.snapshot
     // an `"eachCall"` copy that this node has never heard of may acknowledge a change between this read and the first write
-    return Effect.map(this.#gather(slot, epoch, asked, plan?.everyMs === 0), (gathered): Recollection => {
+    return Effect.map(this.#gathering.gather(slot, epoch, asked, plan?.everyMs === 0), (gathered): Recollection => {
       const found = this.#combine(sworm, name, spec.type, gathered, held, anyway)
       const { failure } = gathered
       if (failure === undefined || plan === undefined) return found
@@ -220,11 +176,6 @@ export class Recall {
     return Effect.mapError(read, unavailable)
   }
 
-  #others(): ReadonlyArray<SectionId> {
-    const { members, node } = this.#core.parts
-    return members.view().present.filter(({ id }) => id !== node.id).map(sectionOf)
-  }
-
   /** Nodes that have just moved the process to a node that is dead now. */
   #leftBy({ view }: Slot): ReadonlyArray<SectionId> {
     const { members } = this.#core.parts
@@ -237,53 +188,6 @@ export class Recall {
   /** Whether any node could have a snapshot of the name. */
   mayFind(slot: Slot, spec: Spec): boolean {
     return this.#mayBeAnywhere(slot, spec) || this.#leftBy(slot).length > 0
-  }
-
-  /** Collects the snapshots of a name from these nodes, this one and the store. */
-  #gather(slot: Slot, epoch: number, asked: ReadonlyArray<SectionId>, mustFence = false): Effect.Effect<Gathered> {
-    const { name, sworm, view } = slot
-    const { node, nowMs, options } = this.#core.parts
-    const listed = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
-    const untilMs = nowMs() + options.handoffTimeoutMs
-    return Effect.suspend(() => {
-      const own = this.#table.promise(keyOf(sworm, name), epoch)
-      const answers = Effect.forEach(
-        asked.filter((other) => other !== node.section),
-        (other) => this.#ask(other, [sworm, name, epoch], listed.has(other) ? untilMs : 0),
-        { concurrency: "unbounded" }
-      )
-      const read = Effect.result(
-        mustFence ? this.#stored.fence(sworm, name, epoch) : this.#readStored(sworm, name, epoch)
-      )
-      return Effect.map(Effect.all([answers, read], { concurrency: 2 }), ([answered, result]): Gathered => {
-        const found = [...own, ...answered.flat()]
-        if (result._tag === "Failure") return { found, failure: result.failure }
-        return { found: result.success === undefined ? found : [...found, result.success], stored: result.success }
-      })
-    })
-  }
-
-  /** Fences the stored state if a node that can't be reached may still write it. That takes a write. */
-  #readStored(sworm: string, name: string, epoch: number): ReturnType<Stored["get"]> {
-    return this.#stored.isClusterWhole ? this.#stored.get(sworm, name) : this.#stored.fence(sworm, name, epoch)
-  }
-
-  #ask(section: SectionId, body: ReadonlyArray<unknown>, untilMs: number): Effect.Effect<ReadonlyArray<Snapshot>> {
-    const { members, nowMs, requests } = this.#core.parts
-    const isKeeper = untilMs > 0
-    const answer = requests.ask(nodeOf(section), Method.recall, body, isKeeper ? KEEPER_TIMEOUT_MS : ASK_TIMEOUT_MS)
-    const gone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
-    const ask: Effect.Effect<ReadonlyArray<Snapshot>> = Effect.matchEffect(
-      isKeeper ? Effect.raceFirst(answer, gone) : answer,
-      {
-        onFailure: () =>
-          nowMs() >= untilMs || members.isGone(section)
-            ? Effect.succeed([])
-            : Effect.andThen(Effect.sleep(RETRY_MS), ask),
-        onSuccess: (reply) => Effect.sync(() => asArray(reply).map(decodeSnapshot))
-      }
-    )
-    return Effect.catchCause(ask, () => Effect.succeed([]))
   }
 
   /** Merges the last states of independent copies into one. */
@@ -348,179 +252,4 @@ export class Recall {
       skipped: undecodable?.undecodable
     }
   }
-
-  // ---- merging snapshots of a dead duplicate into the live copy
-
-  /** Claims of dead duplicates whose states have not been merged into the copy on this node. */
-  unmergedStates(slot: Slot): ReadonlyArray<Held> {
-    if (slot.only !== undefined) return NOTHING
-    const { name, sworm, view } = slot
-    const { members, node, processes } = this.#core.parts
-    if (view.claims.length < 2) return NOTHING
-    const process = processes.get(sworm, name)
-    const top = view.claims[0]!
-    if (process?.snapshots === undefined || top.section !== node.section || top.claim.mode !== "live") return []
-    if (process.status !== "running" && process.status !== "passive") return []
-    const after = [...process.snapshots.ancestry.after, ...top.claim.merged]
-    return view.claims.filter(({ claim, section }) =>
-      section !== node.section && claim.mode === "live" && claim.extras?.replicas !== undefined &&
-      members.isGone(section) && !isIn(after, { holder: section, epoch: claim.epoch, seq: 0 })
-    )
-  }
-
-  /** Answers a replica that keeps a snapshot which this node's copy may not contain. */
-  #onUnmerged(body: unknown): Effect.Effect<unknown> {
-    const [swormField, nameField, holder, epoch, seq] = asArray(body, 5)
-    const [sworm, name] = [asText(swormField), asText(nameField)]
-    return this.takeIn(sworm, name, { holder: asSection(holder), epoch: asCount(epoch), seq: asCount(seq) })
-  }
-
-  /** Merges what a dead duplicate had acknowledged; returns whether this copy contains it now. */
-  takeIn(sworm: string, name: string, unmergedStates: HolderState): Effect.Effect<boolean> {
-    const { directory, processes } = this.#core.parts
-    const slot = directory.slot(sworm, name)
-    const process = processes.get(sworm, name)
-    const claim = this.#core.names.entry(sworm, name)?.claim
-    if (slot === undefined || process?.snapshots === undefined || claim?.mode !== "live") return Effect.succeed(false)
-    if (process.status !== "running" && process.status !== "passive") return Effect.succeed(false)
-    if (isIn([...process.snapshots.ancestry.after, ...claim.merged], unmergedStates)) return Effect.succeed(true)
-    const merged = this.#core.operations.run(sworm, name, () => this.merge(slot, []))
-    return merged === undefined ? Effect.succeed(false) : Effect.as(merged, true)
-  }
-
-  /** Merges the snapshots of dead duplicates into the process, and those of `unable`, a copy that can't send its state. */
-  merge(slot: Slot, unmergedStates: ReadonlyArray<Held>, unable?: SectionId): Effect.Effect<void> {
-    const { name, sworm } = slot
-    const { names, parts: { members, node, processes } } = this.#core
-    const process = processes.get(sworm, name)
-    if (process?.snapshots === undefined) return Effect.void
-    const { snapshots } = process
-    const gathered = Effect.suspend(() => this.#gather(slot, names.nextEpoch(sworm, name), this.#others()))
-    return this.#whileFrozen(process, gathered, ({ failure, found }, claim) => {
-      const after = [...snapshots.ancestry.after, ...claim.merged]
-      // duplicates on living nodes are merged by conflict resolution
-      const others = lineages(found).filter((one) =>
-        one.holder !== node.section && one.type === process.type.name && one.epoch > slot.view.endedEpoch &&
-        isLeft(slot.view, one.holder, one.holder === unable || members.isGone(one.holder)) && !isIn(after, one)
-      )
-      const ahead = others.filter((other) => snapshots.isIncludedIn(afterAll(other.after, [other]), node.section))
-      if (failure !== undefined && failure.isDamaged !== true) snapshots.ancestry.noteStoreUnread(true)
-      const undecodable = this.#mergeInto(process, claim, others, ahead)
-      if (undecodable !== undefined) return undecodable
-      snapshots.ancestry.comesAfter(afterAll([], accountedBy(others, unmergedStates)), false)
-      if (!snapshots.isEachCall) {
-        for (const held of unmergedStates) reportClaimedTimers(this.#core, process, claim, held)
-      }
-      return undefined
-    })
-  }
-
-  /** Merges the stored state into the process (`catchUp.ts`), if the process still has this epoch. */
-  mergeStored(process: LocalProcess, epoch: number, stored: Snapshot, isAhead: boolean): Effect.Effect<void> {
-    const { name, snapshots, status, sworm } = process
-    if (status !== "running" && status !== "passive") return Effect.void
-    const merge = () =>
-      this.#whileFrozen(process, Effect.void, (_, claim) => {
-        if (claim.epoch !== epoch) return undefined
-        const after = afterAll(stored.after, [stored])
-        const isBehind = isAhead || snapshots?.isIncludedIn(after, this.#core.parts.node.section) === true
-        const undecodable = this.#mergeInto(process, claim, [stored], isBehind ? [stored] : [])
-        if (undecodable === undefined) snapshots?.ancestry.comesAfter(after, isAhead)
-        return undecodable
-      })
-    return this.#core.operations.run(sworm, name, merge) ?? Effect.void
-  }
-
-  /**
-   * Freezes the process while `find` and `change` run, and replicates its state afterwards. If `change` needs a state that
-   * can't be decoded, the process steps down.
-   */
-  #whileFrozen<A>(
-    process: LocalProcess,
-    find: Effect.Effect<A>,
-    change: (found: A, claim: Claim) => UndecodableSnapshot | undefined
-  ): Effect.Effect<void> {
-    const { name, sworm } = process
-    const { names, parts: { options, owner } } = this.#core
-    return process.freeze().pipe(
-      Effect.andThen(find),
-      Effect.map((found) => {
-        const claim = names.entry(sworm, name)?.claim
-        return process.isFrozen && claim?.mode === "live" ? change(found, claim) : undefined
-      }),
-      Effect.timeoutOrElse({ duration: options.handoffTimeoutMs, orElse: () => Effect.undefined }),
-      Effect.flatMap((needed) =>
-        needed === undefined ? Effect.void : stepDown(this.#core, this.#table, process, needed.undecodable)
-      ),
-      Effect.ensuring(Effect.sync(() => {
-        const claim = names.entry(sworm, name)?.claim
-        if (process.isFrozen && claim?.mode === "live") process.serve(claim.epoch)
-        owner.part.keepLater(process, 0)
-      }))
-    )
-  }
-
-  /**
-   * Merges snapshots into a frozen process, and raises its epoch. Those `ahead` have all that it has acknowledged. Changes
-   * nothing if it needs one that can't be decoded, and returns that.
-   */
-  #mergeInto(
-    process: LocalProcess,
-    claim: Claim,
-    others: ReadonlyArray<Snapshot>,
-    ahead: ReadonlyArray<Snapshot>
-  ): UndecodableSnapshot | undefined {
-    const core = this.#core
-    const { name, sworm, type } = process
-    const sides = others.map((other) => decodeSide(type, other, momentOf(core.parts)))
-    const isNeeded = (other: Snapshot): boolean =>
-      type.implementation?.resolveConflict !== undefined || replaces(other, claim, ahead.includes(other))
-    const needed = sides.find((side, at): side is UndecodableSnapshot =>
-      isUndecodableSide(side) && isNeeded(others[at]!)
-    )
-    if (needed !== undefined) return needed
-    const handled = others.map(({ handled: table }) => decodeHandled(table, core.parts.nowMs()))
-    let { continuity } = claim
-    let taken: ReadonlyArray<Snapshot> = []
-    for (const [at, other] of others.entries()) {
-      const theirs = sides[at]!
-      const isBehind = taken.length === 0 && ahead.includes(other)
-      if (!isUndecodableSide(theirs)) {
-        const whose = mergeInto(core, process, { ...claim, continuity }, theirs, { isBehind })
-        taken = whose === "mine" ? taken : whose === "theirs" ? [other] : [...taken, other]
-        if (whose === "theirs") continuity = theirs.continuity
-      } else reportUndecoded(core, process, claim, { section: other.holder, continuity: other.continuity })
-    }
-    for (const [at, table] of handled.entries()) {
-      applyHandled(core.parts, sworm, name, process, table, {
-        isAll: false,
-        withAnswers: taken.includes(others[at]!),
-        isUnstored: core.parts.hasSnapshotStore
-      })
-    }
-    // the store refuses an epoch below that of its snapshot
-    const epoch = Math.max(core.names.nextEpoch(sworm, name), ...others.map(({ epoch }) => epoch + 1))
-    core.names.apply(sworm, name, { _tag: "Merge", epoch, continuity })
-    return undefined
-  }
 }
-
-function* accountedBy(
-  snapshots: ReadonlyArray<Snapshot>,
-  held: ReadonlyArray<Held>
-): Generator<HolderState> {
-  yield* snapshots
-  for (const { claim, section } of held) yield { holder: section, epoch: claim.epoch, seq: 0 }
-}
-
-const decodeSide = (
-  type: HostedType,
-  { continuity, epoch, holder, state }: Snapshot,
-  now: Moment
-): Side | UndecodableSnapshot => {
-  const decoded = unpackImage(type, joinedBytes(state), now)
-  if (decoded._tag === "Success") return { section: holder, epoch, continuity, ...decoded.value }
-  return { undecodable: `the state that "${nodeOf(holder)}" had can't be read here: ${describe(decoded)}` }
-}
-
-const isUndecodableSide = (side: Side | UndecodableSnapshot): side is UndecodableSnapshot => "undecodable" in side

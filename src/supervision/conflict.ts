@@ -33,7 +33,7 @@ import { encodeHandled, type Floors } from "../image/handled.ts"
 import { inGroups } from "../handoff/pacing.ts"
 import { Method, type NoAnswer } from "../requests/requests.ts"
 import type { Slot } from "../registry/nameEntries.ts"
-import type { Recall } from "../snapshots/recall.ts"
+import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { Merging } from "./merging.ts"
 
 /** Limits of the backoff between tries. The copy is frozen meanwhile. */
@@ -76,10 +76,10 @@ export class ConflictResolver {
   /** Nodes of an earlier release, which don't support batches. */
   readonly #old = new Set<SectionId>()
 
-  constructor(core: Core, recall: Recall) {
+  constructor(core: Core, merger: SnapshotMerger) {
     this.#core = core
     core.parts.requests.answer(Method.relaySettle, (_, body) => this.#relay(body))
-    new Merging(core, this.#raised, recall)
+    new Merging(core, this.#raised, merger)
   }
 
   /** Begins to resolve a conflict in which this node's copy is superseded. */

@@ -19,7 +19,7 @@ import { applyHandled, decodeHandled, type Floors, readFloors } from "../image/h
 import { replaces } from "../image/merge.ts"
 import { reportClaimedTimers, reportUndecoded } from "../snapshots/droppedStates.ts"
 import { mergeInto } from "../snapshots/mergeInto.ts"
-import type { Recall } from "../snapshots/recall.ts"
+import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { Method } from "../requests/requests.ts"
 
 export const settled = Metric.counter("sworm_conflicts_settled", {
@@ -45,12 +45,12 @@ export type Raised = WeakMap<LocalProcess, Set<SectionId>>
 export class Merging {
   readonly #core: Core
   readonly #raised: Raised
-  readonly #recall: Recall
+  readonly #merger: SnapshotMerger
   /** The copies without a state whose snapshots a process has looked for, and whether it has merged one. */
   readonly #recalled = new WeakMap<LocalProcess, Map<ClaimId, boolean>>()
 
-  constructor(core: Core, raised: Raised, recall: Recall) {
-    this.#recall = recall
+  constructor(core: Core, raised: Raised, merger: SnapshotMerger) {
+    this.#merger = merger
     this.#core = core
     this.#raised = raised
     core.parts.requests.answer(Method.settle, (_, body) => this.#merge(body))
@@ -155,7 +155,7 @@ export class Merging {
     const recalled = this.#recalled.get(process) ?? new Map<ClaimId, boolean>()
     if (recalled.has(id)) return undefined
     this.#recalled.set(process, new Map([...recalled].slice(-MAX_MERGED)).set(id, false))
-    return this.#recall.merge(slot, [], theirs.section)
+    return this.#merger.merge(slot, [], theirs.section)
   }
 
   /** Whether the process has merged a snapshot of the other copy's present epoch. */

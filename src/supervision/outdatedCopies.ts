@@ -21,7 +21,7 @@ import type { Ends } from "../registration/unregister.ts"
 import { reportClaimedTimers } from "../snapshots/droppedStates.ts"
 import { catchesUp } from "../snapshots/catchUp.ts"
 import { isEndMarker } from "../snapshots/endMarker.ts"
-import type { Recall } from "../snapshots/recall.ts"
+import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import type { Stored } from "../snapshots/stored.ts"
 import { keyOf } from "../util/keyOf.ts"
 
@@ -42,16 +42,16 @@ interface Outdated {
 export class OutdatedCopies {
   readonly #core: Core
   readonly #ends: Ends
-  readonly #recall: Recall
+  readonly #merger: SnapshotMerger
   readonly #stored: Stored
   readonly #copies = new Map<string, Outdated>()
   #isLooking = false
 
-  constructor(core: Core, ends: Ends, recall: Recall, stored: Stored) {
+  constructor(core: Core, ends: Ends, merger: SnapshotMerger, stored: Stored) {
     this.#stored = stored
     this.#core = core
     this.#ends = ends
-    this.#recall = recall
+    this.#merger = merger
     stored.onRefusal(({ name, sworm }, snapshot) => this.#refusedBySnapshot(sworm, name, snapshot))
   }
 
@@ -117,7 +117,7 @@ export class OutdatedCopies {
     const { authority, directory, node } = this.#core.parts
     const { epoch, holder } = stored
     const overtake = Effect.suspend(() =>
-      Effect.map(this.#recall.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raise(copy))
+      Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raise(copy))
     )
     // a copy that is in the registry is merged by conflict resolution
     if (authority !== undefined || this.#stored.isClusterWhole) {

@@ -31,13 +31,14 @@ export interface SupervisionParts {
 export const makeSupervision = Effect.fnUntraced(function* (
   core: Core,
   { durable, leavingMemory, waking }: Pick<DurableParts, "durable" | "leavingMemory" | "waking">,
-  { recall, stored }: Pick<SnapshotParts, "recall" | "stored">,
+  { merger, recall, stored }: Pick<SnapshotParts, "merger" | "recall" | "stored">,
   { changes, ends, leases, registering }: Pick<RegistrationParts, "changes" | "ends" | "leases" | "registering">
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
-  const outdated = new OutdatedCopies(core, ends, recall, stored)
+  const outdated = new OutdatedCopies(core, ends, merger, stored)
   durable.onRefusal((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
-  const resolver = new ConflictResolver(core, recall)
-  const reconciler = new Reconciler(core, resolver, recall, leases, makeReplaceStale(core, durable))
+  const resolver = new ConflictResolver(core, merger)
+  const replaceStale = makeReplaceStale(core, durable)
+  const reconciler = new Reconciler({ core, resolver, recall, merger, leases, replaceStale })
   const { takeovers } = reconciler
   const givenUps = new GivenUps(core)
   return {

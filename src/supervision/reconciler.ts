@@ -26,6 +26,7 @@ import type { Slot } from "../registry/nameEntries.ts"
 import type { ConflictResolver } from "./conflict.ts"
 import { catchesUp } from "../snapshots/catchUp.ts"
 import type { Recall } from "../snapshots/recall.ts"
+import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { ColdOrphans } from "./coldOrphans.ts"
 import { LongWaits } from "./longWaits.ts"
 import { type TakeOver, Takeovers } from "./takeover.ts"
@@ -37,10 +38,20 @@ const MAX_ERASED = 1000
 /** Batch size of decisions: messages are read in between, and some of them settle names that wait. */
 const MAX_DECIDED = 500
 
+interface ReconcilerParts {
+  readonly core: Core
+  readonly resolver: ConflictResolver
+  readonly recall: Recall
+  readonly merger: SnapshotMerger
+  readonly leases: Leases
+  readonly replaceStale: ReplaceStale
+}
+
 export class Reconciler {
   readonly #core: Core
   readonly #resolver: ConflictResolver
   readonly #recall: Recall
+  readonly #merger: SnapshotMerger
   readonly #leases: Leases
   readonly #dirty = new Set<Slot>()
   readonly #unsettled: UnsettledNames
@@ -57,9 +68,10 @@ export class Reconciler {
   #scheduled = false
   #mayTakeOver = true
 
-  constructor(core: Core, resolver: ConflictResolver, recall: Recall, leases: Leases, replaceStale: ReplaceStale) {
+  constructor({ core, leases, merger, recall, replaceStale, resolver }: ReconcilerParts) {
     this.#leases = leases
     this.#recall = recall
+    this.#merger = merger
     this.#core = core
     this.#resolver = resolver
     this.#unsettled = new UnsettledNames(core)
@@ -173,8 +185,8 @@ export class Reconciler {
   /** Merges snapshots of dead duplicates of this process, which may contain acknowledged calls that this copy lacks. */
   #mergeSnapshots(slot: Slot): void {
     if (slot.only !== undefined) return
-    const unmerged = this.#recall.unmergedStates(slot)
-    if (unmerged.length > 0) this.#inBackground(slot, () => this.#recall.merge(slot, unmerged))
+    const unmerged = this.#merger.unmergedStates(slot)
+    if (unmerged.length > 0) this.#inBackground(slot, () => this.#merger.merge(slot, unmerged))
   }
 
   /** `isHome` replaces the check whether this node is the home of the name. */

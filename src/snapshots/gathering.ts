@@ -1,0 +1,133 @@
+/**
+ * Collects the snapshots of a name from the store and from other nodes. It waits longer for the nodes that the claim lists as
+ * replicas, and each node that answers rejects snapshots of earlier epochs from then on (H23).
+ */
+import { Effect } from "effect"
+import type { Held } from "../protocol/rules/claims.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { type ClaimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { decodeSnapshot, type HolderState, type Snapshot, type SnapshotTable } from "../protocol/rules/snapshots.ts"
+import type { Moment } from "../protocol/rules/keyedAnswers.ts"
+import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
+import { asArray } from "../protocol/wire/reading.ts"
+import type { HostedType } from "../hosted/hosted.ts"
+import { describe } from "../util/describe.ts"
+import { unpackImage } from "../image/formats.ts"
+import type { Side } from "../image/merge.ts"
+import type { Core } from "../node/core.ts"
+import { keyOf } from "../util/keyOf.ts"
+import { sectionOf } from "../backend/views.ts"
+import { Method } from "../requests/requests.ts"
+import type { Slot } from "../registry/nameEntries.ts"
+import type { Stored, Unstored } from "./stored.ts"
+
+/** Timeout of members that are not listed as replicas. */
+const ASK_TIMEOUT_MS = 1000
+/**
+ * Timeout of listed replicas, which may have a large state to send over a slow link. Only their death ends the wait
+ * earlier.
+ */
+const KEEPER_TIMEOUT_MS = 20_000
+const RETRY_MS = 100
+
+/** The snapshots of a name that were found; `stored` is one of them. */
+export interface Gathered {
+  readonly found: ReadonlyArray<Snapshot>
+  readonly stored?: Snapshot | undefined
+  /** Why the store's snapshot, if there is one, is not among them. */
+  readonly failure?: Unstored | undefined
+}
+
+/** A state exists, but does not decode here: the reason. */
+export interface UndecodableSnapshot {
+  readonly undecodable: string
+  /** The snapshots that were found, for a `reset` that discards them. */
+  readonly found?: { readonly after: ReadonlyArray<ClaimId>; readonly epoch: number }
+}
+
+export class Gathering {
+  readonly #core: Pick<Core, "parts">
+  readonly #table: SnapshotTable
+  readonly #stored: Stored
+
+  constructor(core: Pick<Core, "parts">, table: SnapshotTable, stored: Stored) {
+    this.#core = core
+    this.#table = table
+    this.#stored = stored
+  }
+
+  /** All present members but this node. */
+  others(): ReadonlyArray<SectionId> {
+    const { members, node } = this.#core.parts
+    return members.view().present.filter(({ id }) => id !== node.id).map(sectionOf)
+  }
+
+  /** Collects the snapshots of a name from these nodes, this one and the store. */
+  gather(slot: Slot, epoch: number, asked: ReadonlyArray<SectionId>, mustFence = false): Effect.Effect<Gathered> {
+    const { name, sworm, view } = slot
+    const { node, nowMs, options } = this.#core.parts
+    const listed = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
+    const untilMs = nowMs() + options.handoffTimeoutMs
+    return Effect.suspend(() => {
+      const own = this.#table.promise(keyOf(sworm, name), epoch)
+      const answers = Effect.forEach(
+        asked.filter((other) => other !== node.section),
+        (other) => this.#ask(other, [sworm, name, epoch], listed.has(other) ? untilMs : 0),
+        { concurrency: "unbounded" }
+      )
+      const read = Effect.result(
+        mustFence ? this.#stored.fence(sworm, name, epoch) : this.#readStored(sworm, name, epoch)
+      )
+      return Effect.map(Effect.all([answers, read], { concurrency: 2 }), ([answered, result]): Gathered => {
+        const found = [...own, ...answered.flat()]
+        if (result._tag === "Failure") return { found, failure: result.failure }
+        return { found: result.success === undefined ? found : [...found, result.success], stored: result.success }
+      })
+    })
+  }
+
+  /** Fences the stored state if a node that can't be reached may still write it. That takes a write. */
+  #readStored(sworm: string, name: string, epoch: number): ReturnType<Stored["get"]> {
+    return this.#stored.isClusterWhole ? this.#stored.get(sworm, name) : this.#stored.fence(sworm, name, epoch)
+  }
+
+  #ask(section: SectionId, body: ReadonlyArray<unknown>, untilMs: number): Effect.Effect<ReadonlyArray<Snapshot>> {
+    const { members, nowMs, requests } = this.#core.parts
+    const isKeeper = untilMs > 0
+    const answer = requests.ask(nodeOf(section), Method.recall, body, isKeeper ? KEEPER_TIMEOUT_MS : ASK_TIMEOUT_MS)
+    const gone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
+    const ask: Effect.Effect<ReadonlyArray<Snapshot>> = Effect.matchEffect(
+      isKeeper ? Effect.raceFirst(answer, gone) : answer,
+      {
+        onFailure: () =>
+          nowMs() >= untilMs || members.isGone(section)
+            ? Effect.succeed([])
+            : Effect.andThen(Effect.sleep(RETRY_MS), ask),
+        onSuccess: (reply) => Effect.sync(() => asArray(reply).map(decodeSnapshot))
+      }
+    )
+    return Effect.catchCause(ask, () => Effect.succeed([]))
+  }
+}
+
+/** The states that a copy contains once it has merged these snapshots, and the states of these claims. */
+export function* accountedBy(
+  snapshots: ReadonlyArray<Snapshot>,
+  held: ReadonlyArray<Held>
+): Generator<HolderState> {
+  yield* snapshots
+  for (const { claim, section } of held) yield { holder: section, epoch: claim.epoch, seq: 0 }
+}
+
+export const decodeSide = (
+  type: HostedType,
+  { continuity, epoch, holder, state }: Snapshot,
+  now: Moment
+): Side | UndecodableSnapshot => {
+  const decoded = unpackImage(type, joinedBytes(state), now)
+  if (decoded._tag === "Success") return { section: holder, epoch, continuity, ...decoded.value }
+  return { undecodable: `the state that "${nodeOf(holder)}" had can't be read here: ${describe(decoded)}` }
+}
+
+export const isUndecodableSide = (side: Side | UndecodableSnapshot): side is UndecodableSnapshot =>
+  "undecodable" in side
