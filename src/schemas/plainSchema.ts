@@ -6,6 +6,7 @@
  */
 import { Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
+import { changed } from "./changed.ts"
 import { LEFT_OUT, spares } from "./unionMembers.ts"
 
 export const plainSchema = <S extends Schema.Constraint>(schema: S): Schema.toCodecJson<S> =>
@@ -42,7 +43,7 @@ const arrangeParts = (ast: AST): AST => {
       return changed(ast, {
         encoding,
         propertySignatures: same(ast.propertySignatures, arrangeField),
-        indexSignatures: same(ast.indexSignatures, arrangeField)
+        indexSignatures: same(ast.indexSignatures, arrangeIndex)
       })
     case "Arrays":
       return changed(ast, { encoding, elements: same(ast.elements, arrange), rest: same(ast.rest, arrange) })
@@ -55,14 +56,11 @@ const arrangeParts = (ast: AST): AST => {
   }
 }
 
-const arrangeField = <Field extends { readonly type: AST }>(field: Field): Field =>
-  changed(field, { type: arrange(field.type) } as Partial<Field>)
+const arrangeField = (field: SchemaAST.PropertySignature): SchemaAST.PropertySignature =>
+  arrange(field.type) === field.type ? field : new SchemaAST.PropertySignature(field.name, arrange(field.type))
 
-/** Copies a schema part like Effect: unchanged parts stay the same objects. */
-const changed = <A extends object>(before: A, changes: Partial<A>): A =>
-  Object.entries(changes).every(([key, value]) => before[key as keyof A] === value)
-    ? before
-    : Object.assign(Object.create(Object.getPrototypeOf(before)), before, changes)
+const arrangeIndex = (index: SchemaAST.IndexSignature): SchemaAST.IndexSignature =>
+  arrange(index.type) === index.type ? index : new SchemaAST.IndexSignature(index.parameter, arrange(index.type))
 
 const same = <A, As extends ReadonlyArray<A>>(parts: As & ReadonlyArray<A>, change: (part: A, at: number) => A): As => {
   const made = parts.map(change)
@@ -150,7 +148,7 @@ const withOnlyOwn = (type: AST, names: ReadonlySet<PropertyKey>): AST => {
 }
 
 /** Schema of a field that must be missing. */
-const NEVER = changed<AST>(SchemaAST.never, { context: new SchemaAST.Context(true, false) })
+const NEVER = new SchemaAST.Never(undefined, undefined, undefined, new SchemaAST.Context(true, false))
 
 /** Whether decoding restores the field for all values. */
 export const isExact = (type: AST): boolean =>
