@@ -117,6 +117,16 @@ const assemblesImages = /\b(KeyedAnswers\.(decode|merge)|(collect|merge|with)Unk
 const carriesHandled = /\b(calls\.extract|casts\.progress|(dispatch|casts)\.absorb)\(/u
 const replacesState = /\bRef\.set\(process\.state\b/u
 
+/** The only file that may rely on more than Effect's public API, and the signs of that. */
+const effectInternals = "src/util/effectInternals.ts"
+const privateUses: Readonly<Record<string, RegExp>> = {
+  "the steps or the cache of a fiber": /\b(currentOpCount|[fF]iber!?\??\.cache|getCurrent\(\)[!?]?\.cache)\b/u,
+  "a `Context` by string keys": /\b(mapUnsafe|Context\.makeUnsafe)\b/u,
+  "a key or an internal module of Effect": /(?<!from )["`]~?effect\/|from "effect\/([\w/]+\/)?internal\b|\/Client`/u,
+  "a prototype that Effect does not export":
+    /\bObject\.create\(Object\.getPrototypeOf\(|\bprototype: Object\.getPrototypeOf\(/u
+}
+
 /** Rooms whose classes must not have public writable fields. */
 const closed = ["src/process/"]
 
@@ -144,7 +154,13 @@ export const violations = (files: ReadonlyMap<string, string>): Array<string> =>
   return [
     ...[...sources.values()].flatMap((
       source
-    ) => [...dependencies(source, sources), ...ownership(source), ...purity(source), ...tidiness(source)]),
+    ) => [
+      ...dependencies(source, sources),
+      ...ownership(source),
+      ...privacy(source),
+      ...purity(source),
+      ...tidiness(source)
+    ]),
     ...heavyEntry(sources),
     ...cycles(sources),
     ...ambiguousTypes(files),
@@ -346,6 +362,12 @@ const ownership = ({ path, imports, listeners, open, text }: Source): Array<stri
     )
   ]
 }
+
+const privacy = ({ path, text }: Source): Array<string> =>
+  path === effectInternals || bundled.includes(path) || !anyWithin("src/", "adapters/")(path)
+    ? []
+    : Object.entries(privateUses).filter(([, sign]) => sign.test(text))
+      .map(([what]) => `${path}: only ${effectInternals} may use ${what}`)
 
 // ---- purity
 

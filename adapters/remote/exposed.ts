@@ -1,5 +1,5 @@
 /** The messages of a process type that clients outside the cluster may send. */
-import { type Effect, PrimaryKey, Schema, type Stream } from "effect"
+import { Context, type Effect, PrimaryKey, Schema, type Stream } from "effect"
 import { Rpc, type RpcMiddleware, RpcSchema } from "effect/rpc"
 import * as Process from "../../src/Process.ts"
 import type { RpcsOf } from "../../src/SwormClient.ts"
@@ -191,4 +191,4 @@ export const hasKey = (rpc: Rpc.AnyWithProps): boolean =>
 
 /** Whether a message can be repeated without harm. */
 export const isRepeatable = (rpc: Rpc.AnyWithProps): boolean =>
-  rpc.annotations.mapUnsafe.get(Process.Reads.key) === true || hasKey(rpc)
+  Context.get(rpc.annotations, Process.Reads) || hasKey(rpc)

@@ -1,5 +1,5 @@
 /** Sends one message of the typed client: checks its payload, runs its middleware, encodes it, and decodes the response. */
-import { Cause, Effect, Exit, Schema, Tracer } from "effect"
+import { Cause, Context, Effect, Exit, Schema, Tracer } from "effect"
 import type { Rpc, RpcMessage } from "effect/rpc"
 // by name, since esbuild keeps all of a module that is imported through an index
 import { fromInput, merge } from "effect/http/Headers"
@@ -7,6 +7,7 @@ import { CurrentHeaders } from "effect/rpc/RpcClient"
 import { explained, unfitPayload } from "../../src/schemas/misfits.ts"
 import { plainSchema } from "../../src/schemas/plainSchema.ts"
 import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormError.ts"
+import { clientMiddlewareOf } from "../../src/util/effectInternals.ts"
 import { Unreachable } from "./errors.ts"
 import { type AnyExposed, errorsOf, hasKey, isRepeatable, streamOf } from "./exposed.ts"
 import { type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./frames.ts"
@@ -60,7 +61,7 @@ const isRefusal = ({ errorSchema }: Rpc.AnyWithProps, error: unknown): boolean =
 
 /** The trace context of a request, as effect's `RpcClient` sends it. */
 const traceOf = ({ annotations, sampled, spanId, traceId }: Tracer.AnySpan): object =>
-  annotations.mapUnsafe.get(Tracer.DisablePropagation.key) === true ? {} : { traceId, spanId, sampled }
+  Context.get(annotations, Tracer.DisablePropagation) ? {} : { traceId, spanId, sampled }
 
 const encoder = new TextEncoder()
 let lastId = 0
@@ -80,8 +81,8 @@ export const makeSender = (
     ? conversionOf("decode", rpc.successSchema, `reply to "${tag}": `)
     : conversionOf("decode", Schema.Array(stream.success), `elements of "${tag}": `)
   const decodeError = conversionOf("decode", errorsOf(rpc), `error of "${tag}": `)
-  const middleware = [...rpc.middlewares].flatMap(({ key }) =>
-    link.services.mapUnsafe.get(`${key}/Client`) as ClientMiddleware | undefined ?? []
+  const middleware = [...rpc.middlewares].flatMap((one) =>
+    clientMiddlewareOf<ClientMiddleware>(link.services, one) ?? []
   )
 
   const outcomeOf = ({ mayHaveRun, name }: RemoteRequest, exit: EncodedExit): Effect.Effect<unknown, unknown> => {

@@ -164,7 +164,11 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-and-kept",
     what: "the source of a move doesn't close its copy when it releases its claim",
     rule: "R6, H7",
-    edits: edit(mover, `whenDone(process.closeNow("Moved", options.handoffTimeoutMs), `, "whenDone(Exit.void, "),
+    edits: edit(
+      mover,
+      `Effect.flatMapEager(process.closeNow("Moved", options.handoffTimeoutMs), `,
+      "Effect.flatMapEager(Exit.void, "
+    ),
     seeds: [1]
   },
   {

@@ -180,8 +180,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, R2",
     edits: edit(
       registrar,
-      "whenDone(this.#catchUp(registration.name, nodeOf(caller), seen), serve)",
-      "whenDone(this.#catchUp(registration.name, nodeOf(caller), []), serve)"
+      "Effect.flatMapEager(this.#catchUp(registration.name, nodeOf(caller), seen), serve)",
+      "Effect.flatMapEager(this.#catchUp(registration.name, nodeOf(caller), []), serve)"
     ),
     test: ["test/services/registration/onceOnly.test.ts", "[R1]"]
   },

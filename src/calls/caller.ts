@@ -39,8 +39,7 @@ import { type After, Alarms } from "../util/alarms.ts"
 import { Forwarding } from "./forwarding.ts"
 import type { Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
-import { isDone } from "../util/done.ts"
-import { onExitOfBegun } from "../util/immediate.ts"
+import { onExitOfBegun } from "../util/effectInternals.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
 import { PendingCalls } from "./pendingCalls.ts"
@@ -156,7 +155,7 @@ export class Caller {
     const called = process !== undefined && isOpen(process)
       ? new LocalCall(this.#detours, process, timeoutMs, message, payload, from, chain, span, headers).begin()
       : this.#remote({ sworm, name, message, payload, from, chain, timeoutMs, span, headers })
-    return message.hasKey === true && !isDone(called) ? Effect.mapError(called, asRepeatable) : called
+    return message.hasKey === true ? Effect.mapErrorEager(called, asRepeatable) : called
   }
 
   // ---- processes on this node

@@ -9,7 +9,7 @@ import type { LinkOptions, PlanChange, ResetOptions, StartRequest, Supervisor, S
 import type { AnyView } from "../View.ts"
 import type { ErasedImplementation, HostedType, Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
-import { begun, immediate } from "../util/immediate.ts"
+import { begun, immediate } from "../util/effectInternals.ts"
 import { specOptions } from "../process/options.ts"
 import { manyAtOnce } from "./manyAtOnce.ts"
 import { decodeEntry, type SwormKeys, type SwormMetadata } from "./keys.ts"

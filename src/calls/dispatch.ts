@@ -22,7 +22,7 @@ import { isDone } from "../util/done.ts"
 import { type CallObserver, makeObserving, OnStreamAdmitted, TracesLocalCalls } from "./observing.ts"
 import { ensured } from "./ensured.ts"
 import type { Message } from "../hosted/hosted.ts"
-import { begun, immediate } from "../util/immediate.ts"
+import { begun, immediate } from "../util/effectInternals.ts"
 import { ticking } from "../util/ticking.ts"
 import { LocalMessages, sendingAs } from "./localMessages.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -30,7 +30,7 @@ import type { LocalProcesses } from "../process/localProcesses.ts"
 import { rareWarnings } from "../util/log.ts"
 import { NO_CHAIN } from "../process/envelope.ts"
 import type { Mailbox } from "../process/mailbox.ts"
-import { calling, casting } from "../process/tracing.ts"
+import { calling, casting, isTraced } from "../process/tracing.ts"
 import { unfitPayload } from "../schemas/misfits.ts"
 import { Receiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
@@ -156,8 +156,8 @@ export const make: (
 
     const tracesHere = yield* TracesLocalCalls
     /** Whether to trace a message. Local ones are faster than their spans would be. */
-    const isTraced = (fiber: Fiber.Fiber<unknown, unknown>, here: LocalProcess | undefined): boolean =>
-      (here === undefined || tracesHere) && fiber.cache.span !== undefined
+    const needsSpan = (fiber: Fiber.Fiber<unknown, unknown>, here: LocalProcess | undefined): boolean =>
+      (here === undefined || tracesHere) && isTraced(fiber)
 
     /** Caches the last context: consecutive calls mostly have the same. */
     let known: { readonly context: Context.Context<never>; readonly process: Mailbox | undefined } | undefined
@@ -181,7 +181,7 @@ export const make: (
       const chain = process?.chainOn(fiber)
       const from = chain === undefined ? undefined : process
       const here = processes.answering(sworm, name)
-      if (isTraced(fiber, here)) {
+      if (needsSpan(fiber, here)) {
         const made = calling(
           callee,
           message,
@@ -203,7 +203,7 @@ export const make: (
             const cast = (span?: Tracer.AnySpan) =>
               caster.cast(sworm, name, message, payload, DEFAULT_TIMEOUT_MS, span, headers)
             const here = processes.answering(sworm, name)
-            return isTraced(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
+            return needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
           })
         )
     })

@@ -12,7 +12,7 @@
 import { Effect, Exit } from "effect"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
-import { isDone, outcomes, whenDone } from "../util/done.ts"
+import { isDone, outcomes } from "../util/done.ts"
 import { encodeAttachments } from "../image/formats.ts"
 import { attachmentsOf } from "../image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -157,7 +157,7 @@ export class Mover {
 
   /** Freezes the processes, and returns an offer for each that can move. */
   #freeze(move: MoveInProgress, processes: ReadonlyArray<LocalProcess>): Effect.Effect<ReadonlyArray<MoveOffer>> {
-    return whenDone(outcomes(processes.map((process) => this.#pack(process, move.target))), (packed) => {
+    return Effect.flatMapEager(outcomes(processes.map((process) => this.#pack(process, move.target))), (packed) => {
       const offers: Array<MoveOffer> = []
       let floors = this.#confirmedFloors.unconfirmedBy(move.section)
       for (const [at, process] of processes.entries()) {
@@ -312,7 +312,7 @@ export class Mover {
     // waiting casts get their numbers before later ones that go to the target directly
     const waiting = forwardedOf(process.takeWaiting(), dispatch.casts.takeEarly(process))
     // a process that takes longer to close goes on closing in the background
-    return whenDone(process.closeNow("Moved", options.handoffTimeoutMs), () => {
+    return Effect.flatMapEager(process.closeNow("Moved", options.handoffTimeoutMs), () => {
       processes.remove(process)
       const version = names.released(process.sworm, process.name, section)
       return Exit.succeed({ ...offer, parts: inParts(waiting, options.deltaBytes), version })

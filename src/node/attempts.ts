@@ -6,7 +6,7 @@ import { Effect, Exit, Random } from "effect"
 import { notPlain } from "../protocol/wire/plain.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { attempted, isDone, whenDone } from "../util/done.ts"
+import { attempted, isDone } from "../util/done.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
 import type { Core } from "./core.ts"
 
@@ -106,7 +106,7 @@ export const retryingUntilKept = <A extends WritePosition, E>(
   why?: () => string | undefined
 ): Effect.Effect<A, E | Unavailable> => {
   const made = (): Effect.Effect<A | typeof AGAIN, E | Unavailable> =>
-    whenDone(
+    Effect.flatMapEager(
       retrying(core, operation, timeoutMs, attempt, hasLimit, why),
       (written) => keptUnlessLost(core, written, operation)
     )

@@ -2,7 +2,7 @@
 import { Effect, Exit } from "effect"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import { isDone } from "../util/done.ts"
-import { countProcess, onExitOfBegun } from "../util/immediate.ts"
+import { countProcess, onExitOfBegun } from "../util/effectInternals.ts"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { decodeAttachments, decodeImage } from "../image/formats.ts"

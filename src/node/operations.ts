@@ -4,7 +4,7 @@
  */
 import { type Effect, Exit } from "effect"
 import { isOver } from "../util/done.ts"
-import { onExitOfBegun } from "../util/immediate.ts"
+import { onExitOfBegun } from "../util/effectInternals.ts"
 import { keyOf } from "../util/keyOf.ts"
 
 export class Operations {

@@ -1,32 +1,24 @@
-/**
- * Annotations of messages. Sworm reads them by their keys, since importing `effect/cluster` would add all of it to a
- * program.
- */
+/** Annotations of messages: Sworm's own, and those of effect/cluster. */
 import { Context, type Effect, PrimaryKey } from "effect"
+// not from the index, which would add all of effect/cluster to a program
+import * as ClusterSchema from "effect/cluster/ClusterSchema"
 import { type Rpc, RpcSchema } from "effect/rpc"
 import { KeyPerCaller, Reads, SamePayload } from "../Process.ts"
 
-const CLUSTER = "effect/cluster/ClusterSchema/"
-
 /** Annotations of effect/cluster that have no effect here, with what does the same. */
-const ignored: Readonly<Record<string, string>> = {
-  Persisted: `processes with snapshot: "eachCall" store what a call has changed`,
-  WithTransaction: "a FencedStore keeps writes of an outdated copy out of a database",
-  InterruptOnTermination: "messages that wait move along with their process",
-  ShardGroup: "the option placement decides where processes run",
-  Dynamic: "declare a message for each case"
-}
-
-const valueOf = ({ annotations }: { readonly annotations: Context.Context<never> }, name: string): unknown =>
-  annotations.mapUnsafe.get(CLUSTER + name)
+const ignored = [
+  ["Persisted", `processes with snapshot: "eachCall" store what a call has changed`],
+  ["WithTransaction", "a FencedStore keeps writes of an outdated copy out of a database"],
+  ["InterruptOnTermination", "messages that wait move along with their process"],
+  ["ShardGroup", "the option placement decides where processes run"],
+  ["Dynamic", "declare a message for each case"]
+] as const
 
 export const isRead = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, Reads)
 
 /** Whether the handler runs to its end when its caller gives up (`ClusterSchema.Uninterruptible`). */
-export const isUninterruptible = (rpc: Rpc.AnyWithProps): boolean => {
-  const value = valueOf(rpc, "Uninterruptible")
-  return value === true || value === "server"
-}
+export const isUninterruptible = ({ annotations }: Rpc.AnyWithProps): boolean =>
+  ClusterSchema.isUninterruptibleForServer(annotations)
 
 /** Whether the payload has a primary key. */
 const hasKey = ({ payloadSchema }: Rpc.AnyWithProps): boolean =>
@@ -46,8 +38,10 @@ const NEEDS_KEY =
 
 /** Describes the parts of a declaration that have no effect, one line each. */
 export const withoutEffect = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
-  ...Object.entries(ignored).flatMap(([name, instead]) =>
-    valueOf(rpc, name) ? [`its annotation ${name} has no effect here: ${instead}`] : []
+  ...ignored.flatMap(([name, instead]) =>
+    Context.getOrUndefined<never, unknown, never>(rpc.annotations, ClusterSchema[name])
+      ? [`its annotation ${name} has no effect here: ${instead}`]
+      : []
   ),
   ...hasKey(rpc) && RpcSchema.isStreamSchema(rpc.successSchema)
     ? ["its primaryKey has no effect, since its answer is a stream: each call is executed"]

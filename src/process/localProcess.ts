@@ -22,7 +22,6 @@ import type { Spec, Timer } from "../protocol/rules/claims.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import { withContinuityOf } from "../util/continuityOf.ts"
-import { whenDone } from "../util/done.ts"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { Arriving } from "./arriving.ts"
@@ -552,6 +551,9 @@ export class LocalProcess extends Arriving {
     const started = this.#endStart(limitMs)
     const interrupted = this.interruptHandler()
     for (const envelope of this.takeWaiting()) envelope.answer(callError(this, "Stopped", reason))
-    return whenDone(started, () => whenDone(interrupted, () => this.closeResourcesNow(reason, limitMs)))
+    return Effect.flatMapEager(
+      started,
+      () => Effect.flatMapEager(interrupted, () => this.closeResourcesNow(reason, limitMs))
+    )
   }
 }

@@ -29,8 +29,8 @@ interface Protected {
   warn(text: string, kind: string): void
 }
 
-const serviceOf = (context: Context.Context<never>, { key }: RpcMiddleware.AnyService): Middleware | undefined =>
-  context.mapUnsafe.get(key) as Middleware | undefined
+const serviceOf = (context: Context.Context<never>, service: RpcMiddleware.AnyService): Middleware | undefined =>
+  Context.getOrUndefined(context, service) as Middleware | undefined
 
 /** The middleware of a message that is not among these services. */
 export const missingMiddleware = (

@@ -16,7 +16,6 @@ import { Context, Deferred, Duration, Effect, Exit, Fiber, Ref, Scope, type Stre
 import type { FencingToken, Self, StopReason } from "../Process.ts"
 import type { Spec } from "../protocol/rules/claims.ts"
 import { StartFailed } from "../SwormError.ts"
-import { isDone } from "../util/done.ts"
 import type { ErasedImplementation, Hosted, HostedType, ResolvedProcessOptions } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { optionsFor } from "./options.ts"
@@ -168,10 +167,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     const args = this.type.args.decode(this.spec.args)
     if (args._tag === "Failure") return Exit.fail(this.#startFailed(`the args do not decode: ${describe(args)}`))
     if (handoff !== undefined && this.status === "starting") installAttachments(this, handoff)
-    const begun = this.#init(implementation, args.value, handoff)
-    return isDone(begun)
-      ? this.#started(begun.value, handoff)
-      : Effect.flatMap(begun, (exit) => this.#started(exit, handoff))
+    return Effect.flatMapEager(this.#init(implementation, args.value, handoff), (exit) => this.#started(exit, handoff))
   }
 
   /** Sets the state without calling `init`: the process acquires its resources later. */
@@ -283,7 +279,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
       return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
     }
     const open = (stream: unknown) => this.#opened!.open(this.name, stream as Stream.Stream<unknown, unknown>)
-    return Exit.isExit(result) ? Exit.map(result, open) : Effect.map(result, open)
+    return Effect.mapEager(result, open)
   }
 
   #handle(envelope: Envelope): Effect.Effect<unknown, unknown> {

@@ -3,7 +3,7 @@
  * span at its handler. Messages within a node are traced only with `TracesLocalCalls`. Between nodes, the context has the
  * fields of W3C Trace Context: trace id and span id in hex, and whether the trace is sampled.
  */
-import { Effect, Tracer } from "effect"
+import { Context, Effect, type Fiber, Tracer } from "effect"
 import type { Message } from "../hosted/hosted.ts"
 import type { SpanId } from "../protocol/wire/callFrames.ts"
 
@@ -47,6 +47,10 @@ export interface Sent {
   readonly isAnswered: boolean
 }
 
+/** Whether a fiber runs within a span. */
+export const isTraced = (fiber: Fiber.Fiber<unknown, unknown> | undefined): boolean =>
+  fiber !== undefined && Context.getOrUndefined(fiber.context, Tracer.ParentSpan) !== undefined
+
 /** Runs a request to the cluster, such as a registration, in a client span if its caller is traced. */
 export const asking = <A, E>(
   operation: string,
@@ -54,7 +58,7 @@ export const asking = <A, E>(
   effect: Effect.Effect<A, E>
 ): Effect.Effect<A, E> =>
   Effect.withFiber((fiber) =>
-    fiber.cache.span === undefined ? effect : Effect.withSpan(effect, `sworm.${operation}`, {
+    !isTraced(fiber) ? effect : Effect.withSpan(effect, `sworm.${operation}`, {
       kind: "client",
       attributes: {
         "sworm.sworm": of.sworm,

@@ -6,7 +6,7 @@ import { Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, registrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { beginEach } from "../util/beginEach.ts"
-import { isDone, outcomes, whenDone } from "../util/done.ts"
+import { isDone, outcomes } from "../util/done.ts"
 import { mapInSlices } from "../util/slices.ts"
 import { type InvalidInput, type ProcessRef, type RegisterError, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, checkName, keptUnlessLost, retrying, retryingUntilKept, soon } from "../node/attempts.ts"
@@ -165,7 +165,7 @@ export class Registering {
     begun?: StartAttempt
   ): Effect.Effect<ProcessRef, RegisterError> {
     const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, responded, begun)
-    return whenDone(
+    return Effect.flatMapEager(
       retryingUntilKept(this.#core, operation, timeoutMs, attempt, hasLimit, why),
       (made) => this.#confirm(wanted.registration, made)
     )
@@ -236,7 +236,7 @@ export class Registering {
 
   #confirmLater(ref: ProcessRef): Effect.Effect<ProcessRef, Unavailable> {
     const { name, sworm } = ref
-    return whenDone(this.#seenHere(sworm, name), () => this.#stillHere(sworm, name) ?? Exit.succeed(ref))
+    return Effect.flatMapEager(this.#seenHere(sworm, name), () => this.#stillHere(sworm, name) ?? Exit.succeed(ref))
   }
 
   /**
@@ -284,7 +284,7 @@ export class Registering {
         return askAlone(requests, registerRequests, request)
       })
       first = undefined
-      return whenDone(response, readOutcome)
+      return Effect.flatMapEager(response, readOutcome)
     }
     const isNo = (error: RegisterError | NoAnswer): boolean =>
       error._tag !== "NoAnswer" && mayBeOutdated(error, registration.name)

@@ -21,8 +21,8 @@ import { Deferred, Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { asTexts, encodeSpec } from "../protocol/wire/wire.ts"
 import { beginEach } from "../util/beginEach.ts"
-import { isDone, isOver, whenDone } from "../util/done.ts"
-import { onExitOfBegun } from "../util/immediate.ts"
+import { isDone, isOver } from "../util/done.ts"
+import { onExitOfBegun } from "../util/effectInternals.ts"
 import { NameTaken, type RegisterError, type TooManyProcesses, Unavailable, Unregistered } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
@@ -100,7 +100,7 @@ export class Registrar {
   #onRegister({ caller, reg, registration, seen, view }: RegisterRequest): Effect.Effect<unknown> {
     if (seen.length === 0) return outcomeOf(this.serve(view, reg, registration, caller))
     const serve = () => this.serve(view, reg, registration, caller)
-    return outcomeOf(whenDone(this.#catchUp(registration.name, nodeOf(caller), seen), serve))
+    return outcomeOf(Effect.flatMapEager(this.#catchUp(registration.name, nodeOf(caller), seen), serve))
   }
 
   /** Waits, for a limited time, until this node has the entries of the name that the caller has. */
@@ -236,9 +236,7 @@ export class Registrar {
       : spec === undefined
       ? Exit.succeed(nodeOf(caller))
       : this.#targets.of(sworm, name, spec.type, nodeOf(caller), refused)
-    return isDone(target)
-      ? this.#startOn(target.value, reg, registration, caller, full)
-      : Effect.flatMap(target, (id) => this.#startOn(id, reg, registration, caller, full))
+    return Effect.flatMapEager(target, (id) => this.#startOn(id, reg, registration, caller, full))
   }
 
   /** Starts the process on this host; `full`: the hosts that have refused it. */

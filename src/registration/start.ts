@@ -7,7 +7,7 @@ import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import { NO_EXTRAS } from "../protocol/rules/claimExtras.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { asArray, asCount, asText } from "../protocol/wire/wire.ts"
-import { isDone, whenDone } from "../util/done.ts"
+import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"
 import { AGAIN, again } from "../node/attempts.ts"
@@ -82,9 +82,12 @@ export class Starter {
   #startInBackend(asked: StartCommand): StartAttempt {
     const started = this.#start(asked)
     if (this.#core.parts.authority === undefined) return started
-    return whenDone(started, (made): StartAttempt => {
+    return Effect.flatMapEager(started, (made): StartAttempt => {
       if (made === AGAIN) return again
-      return whenDone(this.#core.accepted(made.version), (is): StartAttempt => is ? Exit.succeed(made) : again)
+      return Effect.flatMapEager(
+        this.#core.accepted(made.version),
+        (is): StartAttempt => is ? Exit.succeed(made) : again
+      )
     })
   }
 

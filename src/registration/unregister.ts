@@ -17,8 +17,8 @@ import type { Lookups } from "./lookups.ts"
 import { askAlone, beginEachAsked, type Grouping, type Responded, type Single } from "../requests/grouped.ts"
 import { Method, type NoAnswer } from "../requests/requests.ts"
 import type { EndedName, StoredEnds } from "../durable/storedEnds.ts"
-import { isDone, whenDone } from "../util/done.ts"
-import { countProcess } from "../util/immediate.ts"
+import { isDone } from "../util/done.ts"
+import { countProcess } from "../util/effectInternals.ts"
 
 export type UnregisterOutcome = Exit.Exit<void, NotRegistered | Unavailable>
 
@@ -84,9 +84,9 @@ export class Ends {
   unregister(sworm: string, name: string): Effect.Effect<void, NotRegistered | Unavailable> {
     return Effect.suspend(() => {
       const ending = this.#want(sworm, name)
-      return whenDone(
+      return Effect.flatMapEager(
         this.#begin(ending),
-        (written) => whenDone(this.#notifyRegistrars([[name, written]]), () => this.#kept(sworm, [ending]))
+        (written) => Effect.flatMapEager(this.#notifyRegistrars([[name, written]]), () => this.#kept(sworm, [ending]))
       )
     })
   }
@@ -220,7 +220,7 @@ export class Ends {
     const { node, requests } = this.#core.parts
     const request = requestTo(section, ending)
     return section === node.section
-      ? whenDone(this.#endIfHeld(request.body), (answer) => this.#answered(ending, section, answer))
+      ? Effect.flatMapEager(this.#endIfHeld(request.body), (answer) => this.#answered(ending, section, answer))
       : Effect.flatMap(
         Effect.exit(askAlone(requests, grouping, request)),
         (response) => this.#answered(ending, section, answerOf(response))
@@ -358,16 +358,17 @@ export class Ends {
       ? Exit.void
       : core.closings.close(process, "Unregistered")
     // once its stored state is removed, no restart brings that back and no copy behind a partition can write
-    const removed = whenDone(closed, () => core.closings.released(sworm, name))
-    return whenDone(briefly(removed), () => Exit.succeed(version))
+    const removed = Effect.flatMapEager(closed, () => core.closings.released(sworm, name))
+    return Effect.flatMapEager(briefly(removed), () => Exit.succeed(version))
   }
 
   /** Ends the name, and waits until an external store has accepted that. */
   #endAccepted(sworm: string, name: string): Effect.Effect<number | "perhaps" | null> {
     return this.#endClosed(sworm, name, () =>
-      whenDone(
+      Effect.flatMapEager(
         this.#end(sworm, name, "Unregistered"),
-        (version) => whenDone(this.#core.accepted(version), (is) => Exit.succeed(is ? version : "perhaps" as const))
+        (version) =>
+          Effect.flatMapEager(this.#core.accepted(version), (is) => Exit.succeed(is ? version : "perhaps" as const))
       ))
   }
 

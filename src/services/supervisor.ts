@@ -3,14 +3,14 @@ import { Duration, Effect, Fiber, Option } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { type Offer, swormKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { asking } from "../process/tracing.ts"
+import { asking, isTraced } from "../process/tracing.ts"
 import type { Registration } from "../registration/frames.ts"
 import type { Registering } from "../registration/register.ts"
 import type { Child, LinkOptions, StartRequest, Supervisor } from "../Supervisor.ts"
 import { InvalidInput, NotRegistered, type ProcessRef, type RegisterError, type Unavailable } from "../SwormError.ts"
 import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
-import { immediate } from "../util/immediate.ts"
+import { immediate } from "../util/effectInternals.ts"
 import { explain, plan } from "../inspection/explain.ts"
 import { statusOf } from "../inspection/witnesses.ts"
 
@@ -80,9 +80,9 @@ export const supervisorOf = (engine: Engine): Supervisor => {
 
 const start = (registering: Registering, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {
   const registration = registrationOf(request)
-  return Fiber.getCurrent()?.cache.span === undefined
-    ? registering.registerNow(registration)
-    : asking("register", request, registering.register(registration))
+  return isTraced(Fiber.getCurrent())
+    ? asking("register", request, registering.register(registration))
+    : registering.registerNow(registration)
 }
 
 const registrationOf = (request: StartRequest): Registration => {

@@ -9,7 +9,7 @@ import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules
 import { afterCopy, isIn } from "../protocol/rules/snapshots.ts"
 import { asArray, asBytes, asCount, asFlag, asText, decodeClaim, optional } from "../protocol/wire/wire.ts"
 import { describe } from "../util/describe.ts"
-import { attempted, isDone, isOver, whenDone } from "../util/done.ts"
+import { attempted, isDone, isOver } from "../util/done.ts"
 import { decodeAttachments, decodeImage } from "../image/formats.ts"
 import type { Attachments } from "../image/image.ts"
 import { momentOf } from "../process/keyedCalls.ts"
@@ -104,7 +104,7 @@ export class Merging {
         }" had, which can't be read here: ${undecodable}`
         core.reports.emit({ _tag: "StateLost", ref: { sworm, name, node, epoch }, detail })
       }
-      return whenDone(freeze(process), (): Effect.Effect<MergeReply> => {
+      return Effect.flatMapEager(freeze(process), (): Effect.Effect<MergeReply> => {
         // read only now: the message that was being handled may have changed or ended the claim
         const claim = core.names.entry(sworm, name)?.claim
         if (claim === undefined || (process !== undefined && !process.isFrozen)) return Exit.succeed(NOT_NOW)
@@ -188,7 +188,7 @@ export class Merging {
     const { replica } = this.#core.parts.sections
     const isRecalled = process !== undefined && this.#recalled.get(process)?.get(id) === true
     const done = (version: number): MergeReply => isRecalled ? [true, version, null, true] : [true, version]
-    return whenDone(
+    return Effect.flatMapEager(
       process?.snapshots?.keep ?? Exit.succeed("kept" as const),
       (kept) => Exit.succeed(kept === "kept" ? done(replica.version(replica.own)) : NOT_NOW)
     )

@@ -18,7 +18,7 @@ import type { Decision } from "../protocol/rules/decide.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import { asArray, asFlag, asText, asTexts } from "../protocol/wire/wire.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { isDone, whenDone } from "../util/done.ts"
+import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { doing } from "../process/tracing.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
@@ -159,7 +159,7 @@ export class Takeovers {
     const attempt = (refused: ReadonlyArray<string>): Effect.Effect<void> => {
       const target = this.#core.placing.target(hosted, name, type, node.id, refused)?.id
       if (target === node.id) {
-        return whenDone(
+        return Effect.flatMapEager(
           this.#takeOverHere(slot, decision),
           (why) => why === undefined ? Exit.void : this.#startElsewhere(slot, decision, why)
         )

@@ -39,7 +39,7 @@ await Effect.runPromise(
   )
 )
 
-/** Look-ups count as steps of their fiber by a field that `effect` has for itself: a loop of them must give way to others. */
+/** A loop of look-ups must yield to other fibers, with whichever `effect` is installed. */
 const lookUps = Effect.gen(function* () {
   const registry = yield* Registry.Registry
   // from now on this node is synced, and answers synchronously
@@ -50,7 +50,7 @@ const lookUps = Effect.gen(function* () {
   return isOthersTurn
 })
 if (!(await Effect.runPromise(Effect.provide(lookUps, Memory.layer)))) {
-  failed.push("A loop of look-ups never gives way: does `src/util/immediate.ts` count what this `effect` looks at?")
+  failed.push("A loop of look-ups never gives way: does `src/util/effectInternals.ts` count what this `effect` looks at?")
 }
 for (const failure of failed) console.log(failure)
 console.log(`${passed} passed, ${failed.length} failed`)

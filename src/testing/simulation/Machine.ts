@@ -5,6 +5,8 @@
 import { Clock, Context, Duration, Effect, Logger, Random, Scheduler } from "effect"
 import { seededRandom } from "../../protocol/rules/random.ts"
 
+const standardScheduler = new Scheduler.MixedScheduler()
+
 type Task = () => void
 
 /** The true time, as machines use it. */
@@ -158,7 +160,7 @@ export class Machine {
 
   readonly #scheduler: Scheduler.Scheduler = {
     executionMode: "async",
-    shouldYield: (fiber) => fiber.currentOpCount >= fiber.cache.maxOpsBeforeYield,
+    shouldYield: (fiber) => standardScheduler.shouldYield(fiber),
     makeDispatcher: () => ({
       scheduleTask: (task) => this.soon(task),
       flush: () => {}

@@ -5,7 +5,7 @@ import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Method } from "../../../src/requests/requests.ts"
 import { beginEach } from "../../../src/util/beginEach.ts"
-import { countProcess } from "../../../src/util/immediate.ts"
+import { countProcess } from "../../../src/util/effectInternals.ts"
 import { Town } from "../simulated.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 

@@ -1,15 +1,56 @@
-// Effects that return synchronously, and otherwise behave like any effect.
+// The uses of Effect's step counter, and their fallbacks for an Effect whose scheduler does not read it.
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Effect, Exit, Fiber } from "effect"
-import { countProcess, immediate } from "../../../src/util/immediate.ts"
+import { Cause, Effect, Exit, Fiber, Scheduler } from "effect"
+import * as counted from "../../../src/util/effectInternals.ts"
 
-/** Returns how often the effect was started, each time in another way. */
-const counting = (way: (count: number) => Effect.Effect<number, string>) => {
-  let count = 0
-  return immediate(() => way(++count), undefined, undefined, undefined)
+type Internals = typeof counted
+
+/** Loads the file once more, while Effect's schedulers decide by `shouldYield`. */
+const loadWith = async (query: string, shouldYield: () => boolean): Promise<Internals> => {
+  const { prototype } = Scheduler.MixedScheduler
+  const before = prototype.shouldYield
+  prototype.shouldYield = shouldYield
+  try {
+    return await import(/* @vite-ignore */ `../../../src/util/effectInternals.ts?${query}`)
+  } finally {
+    prototype.shouldYield = before
+  }
 }
 
-describe("immediate", () => {
+const fallback = await loadWith("ignored", () => false)
+const ways = [["with the counter", counted], ["without the counter", fallback]] as const
+const { countProcess } = counted
+
+/** Far more steps than a fiber takes at a stretch. */
+const ENOUGH = 100_000
+
+describe("the probe", () => {
+  it("accepts the installed Effect", () => assert.isTrue(counted.countsSteps))
+
+  it("refuses an Effect that ignores the counter", () => assert.isFalse(fallback.countsSteps))
+
+  it.effect("decides whether the counter is written", () =>
+    Effect.withFiber((fiber) => {
+      const stepsOf = ({ countProcess, immediate, onExitOfBegun }: Internals): number => {
+        const before = fiber.currentOpCount
+        countProcess()
+        immediate(Exit.succeed, 0, 0, 0)[Symbol.iterator]().next()
+        onExitOfBegun(Effect.void, () => {})
+        return fiber.currentOpCount - before
+      }
+      assert.strictEqual(stepsOf(fallback), 0)
+      assert.notStrictEqual(stepsOf(counted), 0)
+      return Effect.void
+    }))
+})
+
+describe.each(ways)("immediate %s", (_, { immediate }) => {
+  /** Returns how often the effect was started, each time in another way. */
+  const counting = (way: (count: number) => Effect.Effect<number, string>) => {
+    let count = 0
+    return immediate(() => way(++count), undefined, undefined, undefined)
+  }
+
   it.effect("runs again each time, in a generator and elsewhere", () =>
     Effect.gen(function* () {
       for (const way of [Exit.succeed<number>, (n: number) => Effect.as(Effect.yieldNow, n)]) {
@@ -79,8 +120,27 @@ describe("immediate", () => {
     }))
 })
 
-/** Far more steps than a fiber takes at a stretch. */
-const ENOUGH = 100_000
+describe.each(ways)("onExitOfBegun %s", (_, { onExitOfBegun }) => {
+  it.effect("runs its finalizer once, at whichever step its fiber yields and is interrupted", () =>
+    Effect.gen(function* () {
+      const outcomes = new Set<string>()
+      for (let steps = 3; steps < 30; steps++) {
+        let [begun, finalized] = [0, 0]
+        const operation = Effect.suspend(() => {
+          begun++
+          const rest = onExitOfBegun(Effect.sync(() => 1), (exit) => {
+            finalized++
+            outcomes.add(exit._tag)
+          })
+          return Effect.asVoid(Effect.asVoid(Effect.asVoid(rest)))
+        })
+        const limited = Effect.provideService(operation, Scheduler.MaxOpsBeforeYield, steps)
+        yield* Fiber.interrupt(yield* Effect.forkChild(limited, { startImmediately: true }))
+        assert.strictEqual(finalized, begun, `after ${steps} steps`)
+      }
+      assert.sameMembers([...outcomes], ["Success", "Failure"])
+    }))
+})
 
 describe("countProcess", () => {
   it.effect("lets a loop of starts yield long before a loop of as many steps", () =>

@@ -1,0 +1,196 @@
+/**
+ * The only file that relies on more than Effect's public API; `scripts/architecture.ts` checks that.
+ *
+ * A fiber yields to others when its `currentOpCount` has reached `MaxOpsBeforeYield`. That counter is public to read, and
+ * written here, so that work outside the run loop counts as steps. Programs may have any `effect` from 4.1 on, so
+ * `countsSteps` tries that when this file loads. If it fails, the counter is left alone:
+ *
+ * | export          | with the counter                                | without it                                 |
+ * | --------------- | ----------------------------------------------- | ------------------------------------------ |
+ * | `immediate`     | `yield*` returns a result without the run loop  | an ordinary effect, which takes longer     |
+ * | `countProcess`  | a loop of starts yields after a few dozen       | it yields after about a thousand           |
+ * | `onExitOfBegun` | the finalizer always runs before the outer ones | it may run only when its fiber has ended   |
+ */
+import { Context, Effect, Effectable, Exit, Fiber, Scheduler } from "effect"
+import { isDone } from "./done.ts"
+
+type AnyFiber = Fiber.Fiber<unknown, unknown>
+type AnyEffect = Effect.Effect<unknown, unknown>
+
+// ---- steps of a fiber
+
+const addSteps = (fiber: AnyFiber, steps: number): void => {
+  ;(fiber as { currentOpCount: number }).currentOpCount += steps
+}
+
+const isTurnOver = (fiber: AnyFiber): boolean => fiber.cache.scheduler.shouldYield(fiber)
+
+/** Whether steps that are added to a fiber end its turn. An exception in the probe is a defect of its fiber, and means no. */
+const probe = (): boolean => {
+  let isSeen = false
+  const adding = Effect.withFiber((fiber) => {
+    const wasOver = isTurnOver(fiber)
+    addSteps(fiber, fiber.getRef(Scheduler.MaxOpsBeforeYield))
+    isSeen = !wasOver && isTurnOver(fiber)
+    return Effect.void
+  })
+  // this scheduler never resumes a fiber that has yielded
+  const scheduler = new Scheduler.MixedScheduler("async", () => () => {})
+  return Effect.runFork(adding, { scheduler }).pollUnsafe() === undefined && isSeen
+}
+
+export const countsSteps: boolean = probe()
+
+/**
+ * Counts work as steps of the current fiber; returns `false` if the run loop has to take over. Nothing is added once the turn
+ * is over, so whatever else Effect does by its counter, such as unwinding its stack, is delayed by one turn at most.
+ */
+const count = (steps: number): boolean => {
+  const fiber = Fiber.getCurrent()
+  if (!countsSteps || fiber === undefined || isTurnOver(fiber)) return false
+  addSteps(fiber, steps)
+  return true
+}
+
+/** Number of steps of a fiber that take about as long as starting or ending a process. */
+const PROCESS_STEPS = 64
+
+/** Counts the start or the end of a process, so that thousands of them yield to other fibers in time. */
+export const countProcess = (): void => void count(PROCESS_STEPS)
+
+// ---- synchronous results
+
+type Begin<A, E, T, U, V> = (first: T, second: U, third: V) => Effect.Effect<A, E>
+
+/**
+ * Creates an effect that mostly has a synchronous result: a look-up, or a call of an idle process. It calls `begin` each time
+ * that it runs, and `begin` returns an exit if it can. `yield*` asks the effect's iterator first, which returns that result
+ * without a step of the run loop. The arguments are passed along, since millions of these effects would need a closure each.
+ */
+export const immediate = <A, E, T, U, V>(
+  begin: Begin<A, E, T, U, V>,
+  first: T,
+  second: U,
+  third: V
+): Effect.Effect<A, E> => new Immediate(begin, first, second, third) as unknown as Effect.Effect<A, E>
+
+/**
+ * Begins an effect, and returns the rest of it: an exit if its result is synchronous. The calling fiber must run the
+ * rest.
+ */
+export const begun = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+  effect instanceof Immediate ? effect.attempt() as Effect.Effect<A, E> : effect
+
+/** A result that the fiber has computed for the iterator, distinct from anything else that is passed to `next`. */
+class Returned {
+  readonly value: unknown
+
+  constructor(value: unknown) {
+    this.value = value
+  }
+}
+
+const answer = (value: unknown): Returned => new Returned(value)
+
+class Immediate<A, E, T, U, V> {
+  readonly begin: Begin<A, E, T, U, V>
+  readonly first: T
+  readonly second: U
+  readonly third: V
+
+  constructor(begin: Begin<A, E, T, U, V>, first: T, second: U, third: V) {
+    this.begin = begin
+    this.first = first
+    this.second = second
+    this.third = third
+  }
+
+  /** The effect is its own iterator. It has no state, so any number of fibers can iterate at the same time. */
+  next(before: unknown): IteratorResult<AnyEffect, unknown> {
+    if (before instanceof Returned) return { done: true, value: before.value }
+    const begun = count(1) ? this.attempt() : this as unknown as AnyEffect
+    return isDone(begun) ? { done: true, value: begun.value } : { done: false, value: Effect.map(begun, answer) }
+  }
+
+  attempt(): AnyEffect {
+    try {
+      return this.begin(this.first, this.second, this.third)
+    } catch (defect) {
+      // a thrown exception would leave the caller's `yield*` as an exception, not as a defect
+      return Exit.die(defect)
+    }
+  }
+}
+
+const effect = Effectable.Prototype<AnyEffect>({
+  label: "Immediate",
+  evaluate() {
+    return (this as unknown as Immediate<unknown, unknown, unknown, unknown, unknown>).attempt()
+  }
+})
+
+// not `extends Effectable.Class`: its constructors take as long as a look-up
+Object.setPrototypeOf(Immediate.prototype, effect)
+Object.defineProperty(Immediate.prototype, Symbol.iterator, {
+  value(this: unknown) {
+    return this
+  }
+})
+
+// ---- finalizers
+
+/** Steps that a fiber can always take before it yields, once it has begun something that needs a finalizer. */
+const STEPS_TO_FINALIZER = 128
+
+/**
+ * `Effect.onExit` for the rest of an operation that has begun already. A fiber may yield before any step, and an
+ * interruption would then drop the rest together with its finalizer. So the fiber does not yield until the finalizer is
+ * in place; the steps are counted afterwards.
+ */
+export const onExitOfBegun = <A, E>(
+  rest: Effect.Effect<A, E>,
+  finalizer: (exit: Exit.Exit<A, E>) => void
+): Effect.Effect<A, E> => {
+  const fiber = Fiber.getCurrent()
+  const finalize = (exit: Exit.Exit<A, E>): Effect.Effect<void> => Effect.sync(() => finalizer(exit))
+  if (fiber === undefined) return Effect.onExit(rest, finalize)
+  if (!countsSteps) return onExitOrEnd(fiber, rest, finalizer)
+  const lent = fiber.currentOpCount + STEPS_TO_FINALIZER
+  addSteps(fiber, -lent)
+  const counted = Effect.suspend(() => {
+    addSteps(fiber, lent)
+    return rest
+  })
+  return Effect.onExit(counted, finalize)
+}
+
+/** `Effect.onExit` whose finalizer also runs if `fiber` is interrupted before it has come to `rest`. */
+const onExitOrEnd = <A, E>(
+  fiber: AnyFiber,
+  rest: Effect.Effect<A, E>,
+  finalizer: (exit: Exit.Exit<A, E>) => void
+): Effect.Effect<A, E> => {
+  let isFinalized = false
+  const finalize = (exit: Exit.Exit<A, E>): void => {
+    if (isFinalized) return
+    isFinalized = true
+    finalizer(exit)
+  }
+  const unobserve = fiber.addObserver((exit) => Exit.hasInterrupts(exit) && finalize(Exit.interrupt()))
+  const unlessDropped = Effect.suspend(() => {
+    unobserve()
+    return isFinalized ? Effect.interrupt : rest
+  })
+  return Effect.onExit(unlessDropped, (exit) => Effect.sync(() => finalize(exit)))
+}
+
+// ---- client middleware
+
+/**
+ * The service that `RpcMiddleware.layerClient` provides for a middleware. Effect has no public way to read it, so this has no
+ * fallback.
+ */
+export const clientMiddlewareOf = <M>(
+  services: Context.Context<never>,
+  { key }: { readonly key: string }
+): M | undefined => Context.getOrUndefined(services, Context.Service<M>(`${key}/Client`))
