@@ -11,10 +11,10 @@ import { CREATE, LIST } from "./frames.ts"
 /** Failures of every call from outside, besides those that its message declares. */
 export type RemoteFailure = CallError | NotAllowed | Unreachable
 
-/** What a client gives to create a process: the args of its type, or other fields. `false`: it can't create any. */
+/** The input with which a client creates a process: the args of its type, or other fields. `false`: it can't create any. */
 export type Creatable = boolean | Schema.Struct.Fields
 
-/** What a client sees in a list: names, or names and their metadata by a schema. `false`: it can't list. */
+/** The entries of a client's lists: names, or names and their metadata by a schema. `false`: it can't list. */
 export type Listable = boolean | Schema.Top
 
 export interface ExposeOptions<V extends AnyView = AnyView, C extends Creatable = false, L extends Listable = false> {
@@ -87,7 +87,7 @@ export interface NamePage<out Metadata> {
   readonly next?: string
 }
 
-/** What the client of a process returns for a call. */
+/** The result of a call on the client of a process. */
 export type RemoteResult = Effect.Effect<unknown, unknown> | Stream.Stream<unknown, unknown>
 
 const MAX_BYTES = 64 * 1024

@@ -1,5 +1,5 @@
 /**
- * What clients and servers send each other: messages of effect's `RpcClient` and `RpcServer` as JSON. Both sides ignore kinds
+ * The frames between clients and servers: messages of effect's `RpcClient` and `RpcServer` as JSON. Both sides ignore kinds
  * and fields that they don't know. Heartbeats and split messages go only to clients that ask for them: by `ACCEPT` on a
  * WebSocket, and by the field `heartbeats` of a request over HTTP.
  */

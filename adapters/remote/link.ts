@@ -24,7 +24,7 @@ interface LinkSettings extends Omit<ConnectOptions, "headers"> {
 }
 
 export interface ClientLink {
-  /** Its requests are interrupted when the scope closes. */
+  /** Requests on this transport are interrupted when the scope closes. */
   readonly transport: RemoteTransport
   readonly isWebSocket: boolean
   readonly connectMs: number

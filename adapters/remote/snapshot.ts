@@ -1,6 +1,6 @@
 /** The contract of a view's store. It has no imports, so that the hooks add nothing else to a page. */
 
-/** What a page knows of a view at one moment. */
+/** The state of a view in a page, at one moment. */
 export interface ViewSnapshot<out A, out E> {
   /** The latest value, also while the connection is broken; `undefined` before the first one. */
   readonly value: A | undefined

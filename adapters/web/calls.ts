@@ -58,7 +58,7 @@ interface NamedPayload {
   readonly payload: unknown
 }
 
-/** What the `RpcServer` tells a handler besides the payload. */
+/** The arguments that the `RpcServer` passes to a handler besides the payload. */
 interface RequestContext {
   readonly client: { readonly id: number }
   readonly headers: Headers.Headers

@@ -11,7 +11,7 @@ import type { NotAllowed } from "../remote/errors.ts"
 export interface CreateRequest<out Input> {
   /** The name, in its encoded form. */
   readonly name: string
-  /** What the client has given, decoded by the schema of `Remote.expose`. */
+  /** The client's input, decoded by the schema of `Remote.expose`. */
   readonly input: Input
   readonly headers: Headers.Headers
 }
@@ -35,7 +35,7 @@ export interface CreatingSworm {
   ) => Effect.Effect<unknown, RegisterError>
 }
 
-/** What a client learns of a failed registration. `Unavailable` doesn't tell whether the name exists now. */
+/** The reason that a client gets for each failure of a registration. `Unavailable` doesn't tell whether the name exists now. */
 const reasons: Readonly<Record<Exclude<RegisterError["_tag"], "NameTaken">, CallFailure>> = {
   InvalidInput: "Encoding",
   StartFailed: "Crashed",

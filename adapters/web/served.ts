@@ -83,7 +83,7 @@ export const served = <
   return { sworm, exposed, options: options as Served<Self>["options"] }
 }
 
-/** What the routes of a path need. */
+/** The parts that the routes of a path share. */
 export interface ServedCalls {
   readonly connections: Connections
   /** The tags of requests that are answered by a stream. */
