@@ -17,28 +17,16 @@ import { Effect, Exit, Stream, type Tracer } from "effect"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { numbersFrom } from "../protocol/rules/numbering.ts"
-import { weigh } from "../protocol/wire/weigh.ts"
 import { Channel } from "../protocol/wire/wire.ts"
-import { CallError, type CallFailure, Forbidden, KeyReused, Overloaded, StoreUnavailable } from "../SwormError.ts"
+import { CallError, type CallFailure, StoreUnavailable } from "../SwormError.ts"
 import { asRepeatable } from "./repeatable.ts"
 import type { Callee } from "../Dispatch.ts"
 import type { Transport } from "../Transport.ts"
-import {
-  CALL,
-  CALL_ERROR,
-  CANCEL,
-  FORBIDDEN,
-  KEY_REUSED,
-  OVERLOADED,
-  type Reply,
-  STREAM,
-  SUCCESS
-} from "../protocol/wire/callFrames.ts"
+import { CALL, CANCEL, type Reply, STREAM, SUCCESS } from "../protocol/wire/callFrames.ts"
 import type { Location, Locator } from "./locator.ts"
 import { type After, Alarms } from "../util/alarms.ts"
 import { Forwarding } from "./forwarding.ts"
 import type { Message } from "../hosted/hosted.ts"
-import { describe } from "../util/describe.ts"
 import { onExitOfBegun } from "../util/effectInternals.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
@@ -48,6 +36,8 @@ import type { Mailbox } from "../process/mailbox.ts"
 import { isOpen } from "../process/status.ts"
 import { laterFields } from "./headers.ts"
 import type { Receiver } from "./receiver.ts"
+import { type EncodedPayload, encodePayload } from "./payloads.ts"
+import { readAnswer } from "./responses.ts"
 import { InboundStreams } from "./streams.ts"
 import { failedCall } from "../process/untaken.ts"
 
@@ -59,8 +49,6 @@ const LOOK_MS = 50
 const LOOK_MS_MAX = 400
 const QUICK_LOOKS = 3
 const BY_HAND = "the name is adopted, and has no process that answers calls"
-/** Space in a frame for everything besides the payload. */
-const HEADER = 4096
 
 export interface CallerParts {
   readonly node: { readonly id: string; readonly section: SectionId }
@@ -83,9 +71,6 @@ interface Tried {
 }
 
 const callError = (name: string, reason: CallFailure, detail = ""): CallError => new CallError({ name, reason, detail })
-
-const encodingFailed = (name: string, detail: string): Exit.Failure<never, CallError> =>
-  Exit.fail(callError(name, "Encoding", detail)) as Exit.Failure<never, CallError>
 
 const attemptAt = ({ epoch, section }: Location): string => `${section}@${epoch}`
 
@@ -278,23 +263,8 @@ export class Caller {
     this.streams.close(seq, (holder) => this.#transmit(holder, [CANCEL, seq]))
   }
 
-  /** Encodes a payload, and checks that it fits a frame together with the headers. */
-  encode(
-    name: string,
-    message: Message,
-    payload: unknown,
-    headers: OutgoingCall["headers"]
-  ): Exit.Success<unknown> | Exit.Failure<never, CallError> {
-    const { maxFrameBytes } = this.#parts.transport
-    const encoded = message.payload.encode(payload)
-    if (encoded._tag === "Failure") return encodingFailed(name, describe(encoded))
-    // text takes at most three times its length, so only larger payloads are measured
-    const sent = headers === undefined ? encoded.value : [encoded.value, { ...headers }]
-    if (weigh(sent) * 3 < maxFrameBytes || msgpack.encode(sent).byteLength + HEADER < maxFrameBytes) {
-      return encoded as Exit.Success<unknown>
-    }
-    const what = headers === undefined ? "the payload is" : "the payload and its headers are"
-    return encodingFailed(name, `${what} larger than a frame (${maxFrameBytes} bytes)`)
+  encode(name: string, message: Message, payload: unknown, headers: OutgoingCall["headers"]): EncodedPayload {
+    return encodePayload(name, message, payload, headers, this.#parts.transport.maxFrameBytes)
   }
 
   /**
@@ -454,22 +424,4 @@ export class Caller {
       (name, message) => kind === SUCCESS ? Exit.void : readAnswer(name, message, { kind, value })
     )
   }
-}
-
-/** Decodes a response. */
-export const readAnswer = (
-  name: string,
-  message: Message,
-  answer: { readonly kind: number; readonly value: unknown }
-): Exit.Exit<unknown, unknown> => {
-  if (answer.kind === CALL_ERROR) {
-    const [reason, detail, kind] = answer.value as [CallFailure, string, string?]
-    if (kind === OVERLOADED) return Exit.fail(new Overloaded({ name, reason, detail }))
-    if (kind === KEY_REUSED) return Exit.fail(new KeyReused({ name, reason, detail }))
-    if (kind === FORBIDDEN) return Exit.fail(new Forbidden({ name, reason, detail }))
-    return Exit.fail(callError(name, reason, detail))
-  }
-  const decoded = (answer.kind === SUCCESS ? message.success : message.error).decode(answer.value)
-  if (decoded._tag === "Failure") return Exit.fail(callError(name, "Encoding", describe(decoded)))
-  return answer.kind === SUCCESS ? decoded : Exit.fail(decoded.value)
 }

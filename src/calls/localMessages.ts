@@ -7,11 +7,10 @@ import { Context, Effect, Exit, Stream } from "effect"
 import type { Callee, Dispatch } from "../Dispatch.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { CallError } from "../SwormError.ts"
-import { readAnswer } from "./caller.ts"
 import { difference } from "../schemas/arrivals.ts"
 import type { Message, PlainCodec } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
-import { encodeExit } from "./responses.ts"
+import { encodeExit, readAnswer } from "./responses.ts"
 import { wasUntaken } from "../process/untaken.ts"
 
 /**

@@ -1,8 +1,17 @@
 /** Responses to calls, as frames carry them. */
 import { Exit } from "effect"
 import { msgpack } from "../protocol/wire/codec.ts"
-import { CALL_ERROR, FAILURE, KEY_REUSED, refusal, REPLY, SUCCESS } from "../protocol/wire/callFrames.ts"
-import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
+import {
+  CALL_ERROR,
+  FAILURE,
+  FORBIDDEN,
+  KEY_REUSED,
+  OVERLOADED,
+  refusal,
+  REPLY,
+  SUCCESS
+} from "../protocol/wire/callFrames.ts"
+import { CallError, type CallFailure, Forbidden, KeyReused, Overloaded } from "../SwormError.ts"
 import type { Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 
@@ -37,4 +46,24 @@ export const encodeExit = (name: string, message: Message, exit: Exit.Exit<unkno
   }
   const encoded = message.error.encode(error)
   return encoded._tag === "Success" ? [FAILURE, encoded.value] : [CALL_ERROR, ["Encoding", describe(encoded)]]
+}
+
+/** Decodes a response. */
+export const readAnswer = (
+  name: string,
+  message: Message,
+  answer: { readonly kind: number; readonly value: unknown }
+): Exit.Exit<unknown, unknown> => {
+  if (answer.kind === CALL_ERROR) {
+    const [reason, detail, kind] = answer.value as [CallFailure, string, string?]
+    if (kind === OVERLOADED) return Exit.fail(new Overloaded({ name, reason, detail }))
+    if (kind === KEY_REUSED) return Exit.fail(new KeyReused({ name, reason, detail }))
+    if (kind === FORBIDDEN) return Exit.fail(new Forbidden({ name, reason, detail }))
+    return Exit.fail(new CallError({ name, reason, detail }))
+  }
+  const decoded = (answer.kind === SUCCESS ? message.success : message.error).decode(answer.value)
+  if (decoded._tag === "Failure") {
+    return Exit.fail(new CallError({ name, reason: "Encoding", detail: describe(decoded) }))
+  }
+  return answer.kind === SUCCESS ? decoded : Exit.fail(decoded.value)
 }
