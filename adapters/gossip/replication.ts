@@ -2,9 +2,7 @@
  * Replication by anti-entropy (PROTOCOL R12). Each node writes only its own section, a versioned map; every node keeps
  * a copy of all sections. A merge keeps the higher version of each section, so all copies converge.
  *
- * The normal case:
- * - A write is pushed to all peers at the end of the turn (`Deltas`). Each acknowledges the version that it has stored
- *   (`Stored`). A write is complete once one other node has acknowledged it.
+ * The normal case: a write is pushed to all peers, and is complete once one has acknowledged it (`pushes.ts`).
  *
  * Repair of lost messages:
  * - Once per `syncInterval`, a node sends the digest of its whole state to one peer (`Hash`). If the peer's state is
@@ -27,15 +25,15 @@ import type { After } from "../../src/util/alarms.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import type { Peer, Transport } from "../../src/Transport.ts"
 import type { EngineEvents, Sections } from "../../src/backend/backend.ts"
-import { deltasFor, IN_FLIGHT_MS, nextPart } from "./lacking.ts"
+import { IN_FLIGHT_MS, nextPart } from "./lacking.ts"
 import { ArrivedParts, PART_BYTES, PARTS_UNDER_WAY } from "./parts.ts"
 import { highestEpoch, reportedVersion } from "./plausibility.ts"
+import { Pushes } from "./pushes.ts"
 import { ReplicationWaits } from "./waits.ts"
 import { PeerKnowledge, type PeerState, type ReplicationView } from "./peerKnowledge.ts"
 
 const NONE: VersionVector = new Map()
 const SWEEP_AFTER_MS = 60_000
-const ACKNOWLEDGE_MS = 20
 /**
  * Number of names of a part that are merged as objects in one go. That takes a ms, or six on a node that has just started,
  * whose code is not compiled yet.
@@ -87,12 +85,7 @@ export class Replication implements Sections {
   readonly #nowMs: () => number
   readonly #peers = new Map<string, PeerState>()
   readonly #waits: ReplicationWaits
-  /** The version of the own section that a second node had stored at the last check. */
-  #storedTo = 0
-  readonly #after: After
-  /** Peers whose writes are stored but not yet acknowledged, with their sections. */
-  readonly #pendingAcks = new Map<string, SectionId>()
-  #flushing = false
+  readonly #pushes: Pushes
   readonly #parts: ArrivedParts
   /** When a peer last sent a part of what this node lacks, with more to follow. */
   #partAtMs = -Infinity
@@ -115,7 +108,6 @@ export class Replication implements Sections {
       arrivals: (section, sworm) => hooks.arrivals?.(section, sworm, this.synced ? 0 : this.#expectedKeys)
     })
     this.#hooks = hooks
-    this.#after = after
     this.#parts = new ArrivedParts(after)
     this.#waits = new ReplicationWaits(nowMs, after)
     this.#nowMs = nowMs
@@ -123,13 +115,24 @@ export class Replication implements Sections {
     this.#view = view
     this.#deltaBytes = deltaBytes
     this.#sendsState = transport.isVisitor !== true
+    this.#pushes = new Pushes({
+      replica: this.replica,
+      peers: this.#peers,
+      waits: this.#waits,
+      transport,
+      view,
+      deltaBytes,
+      after,
+      floor: () => this.floor,
+      send: (to, message) => this.#send(to, message)
+    })
     this.knowledge = new PeerKnowledge(this.replica, this.#peers, view, () => this.linked())
   }
 
   /** Continues under a new boot: the own section is sent to all peers anew. */
   renew(own: SectionId): void {
     this.replica.renew(own)
-    this.#storedTo = 0
+    this.#pushes.renew()
   }
 
   isSettled(section: SectionId): boolean {
@@ -159,74 +162,15 @@ export class Replication implements Sections {
 
   #flushSoon(): void {
     this.#hooks.onWrite?.()
-    if (this.#flushing) return
-    this.#flushing = true
-    queueMicrotask(() => this.flush())
+    this.#pushes.flushSoon()
   }
 
-  /** Pushes pending writes now. Peers at the same version share one encoded frame. */
   flush(): void {
-    this.#flushing = false
-    const own = this.replica.own
-    const version = this.replica.version(own)
-    const awaited = !this.#waits.isEmpty
-    const frames = new Map<number, readonly [to: number, frame: Uint8Array]>()
-    for (const [id, peer] of this.#peers) {
-      if (peer.versions === undefined || peer.awaitingAck || peer.sent >= version) continue
-      // a visitor with access to some sworms only gets a frame of its own
-      const isShared = typeof (peer.visitor?.may ?? "find") === "string"
-      let cut = isShared ? frames.get(peer.sent) : undefined
-      if (cut === undefined) {
-        const deltas = deltasFor(this.replica, peer, new Map([[own, peer.sent]]), this.#deltaBytes, own)
-        const frame = packSync({ _tag: "Deltas", deltas, complete: true, awaited, floor: this.floor })
-        cut = [deltas[0]?.to ?? version, frame]
-        if (isShared) frames.set(peer.sent, cut)
-      }
-      if (!this.#transport.send(id, Channel.sync, cut[1], "protocol")) continue
-      peer.sent = cut[0]
-      if (awaited) peer.ackRequested = cut[0]
-      peer.awaitingAck = cut[0] < version
-    }
+    this.#pushes.flush()
   }
 
-  /** Requests an immediate acknowledgement from peers that got this version without such a request. */
-  #requestAcks(version: number): void {
-    for (const [id, peer] of this.#peers) {
-      if (peer.versions === undefined || peer.confirmed >= version || peer.ackRequested >= version) continue
-      // the request goes with the push at the end of this turn
-      if (peer.sent < version) continue
-      peer.ackRequested = peer.sent
-      this.#send(id, { _tag: "Deltas", deltas: [], complete: true, awaited: true, floor: this.floor })
-    }
-  }
-
-  /** Waits until a second node has stored the own section up to `version`; completes at once if there is no other. */
   stored(version: number, operation: string): Effect.Effect<void, Unavailable> {
-    if (this.#updateStoredTo() >= version) return Exit.void
-    this.#requestAcks(version)
-    return this.#waits.until({
-      operation,
-      key: "own",
-      progress: () => this.#storedTo,
-      isReady: () => this.#storedTo >= version,
-      retry: () => this.#pushAgain()
-    })
-  }
-
-  #updateStoredTo(): number {
-    const others = this.#view.others()
-    this.#storedTo = others.length === 0 ? Infinity : 0
-    for (const id of others) this.#storedTo = Math.max(this.#storedTo, this.#peers.get(id)?.confirmed ?? 0)
-    return this.#storedTo
-  }
-
-  /** Pushes unacknowledged writes again: they may have been lost. */
-  #pushAgain(): void {
-    for (const peer of this.#peers.values()) {
-      peer.sent = peer.confirmed
-      peer.awaitingAck = false
-    }
-    this.flush()
+    return this.#pushes.stored(version, operation)
   }
 
   /**
@@ -269,7 +213,7 @@ export class Replication implements Sections {
   /** Completes waiters whose data has arrived; called after messages from peers and changes of members. */
   wake(): void {
     if (this.#waits.isEmpty) return
-    this.#updateStoredTo()
+    this.#pushes.updateStoredTo()
     this.#waits.check()
   }
 
@@ -303,7 +247,7 @@ export class Replication implements Sections {
 
   linkUp(peer: Peer): void {
     // the peer may be a new run of its node, with a section of its own
-    this.#pendingAcks.delete(peer.id)
+    this.#pushes.dropAck(peer.id)
     this.#peers.set(peer.id, {
       visitor: peer.visitor,
       versions: undefined,
@@ -409,12 +353,7 @@ export class Replication implements Sections {
         this.#deltasArrived(from, message)
         break
       case "Stored":
-        peer.confirmed = Math.max(peer.confirmed, message.version)
-        peer.versions?.set(this.replica.own, peer.confirmed)
-        // a repeated push gets two acknowledgements, and is continued after the last only
-        if (message.version < peer.sent) break
-        peer.awaitingAck = false
-        if (peer.sent < this.replica.version(this.replica.own)) this.flush()
+        this.#pushes.onStored(peer, message.version)
         break
     }
     this.wake()
@@ -467,29 +406,10 @@ export class Replication implements Sections {
     this.#partAtMs = message.complete ? -Infinity : this.#nowMs()
     // a digest also acknowledges; with both, the following deltas would be sent twice
     if (!isIncomplete && message.awaited) {
-      this.#acknowledge(from, this.replica.version(sectionId(from.id, from.boot)), true)
-    } else if (!isIncomplete && own !== undefined) this.#acknowledge(from, own, false)
+      this.#pushes.acknowledge(from, this.replica.version(sectionId(from.id, from.boot)), true)
+    } else if (!isIncomplete && own !== undefined) this.#pushes.acknowledge(from, own, false)
     if (isIncomplete) this.#send(from.id, this.#digest(!this.synced))
     else if (!this.synced && this.#view.isSyncedPeer(from.id)) this.#send(from.id, this.#digest(true))
-  }
-
-  /**
-   * Acknowledges a peer's writes: at once if the peer waits for it, otherwise after a short delay, for several writes
-   * together.
-   */
-  #acknowledge({ boot, id }: Peer, version: number, isAwaited: boolean): void {
-    if (isAwaited) return this.#send(id, { _tag: "Stored", version })
-    const isFirst = this.#pendingAcks.size === 0
-    this.#pendingAcks.set(id, sectionId(id, boot))
-    if (!isFirst) return
-    this.#after(ACKNOWLEDGE_MS, () => {
-      const pending = [...this.#pendingAcks]
-      this.#pendingAcks.clear()
-      for (const [to, section] of pending) {
-        const version = this.replica.version(section)
-        if (version > 0) this.#send(to, { _tag: "Stored", version })
-      }
-    })
   }
 
   #isBehind(versions: VersionVector): boolean {
