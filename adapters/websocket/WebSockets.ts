@@ -14,18 +14,19 @@
  */
 import { type Context, Effect } from "effect"
 import { setTimeout } from "node:timers"
-import { WebSocket } from "ws"
+import type { WebSocket } from "ws"
 import type { Node } from "../../src/Node.ts"
 import { ALIVE_MS, type Run, sameId } from "../../src/protocol/rules/runs.ts"
 import { TransportError } from "../../src/SwormError.ts"
 import type { Lane, Peer, Transport, TransportEvents } from "../../src/Transport.ts"
 import { type AcceptContext, greetDialler } from "./accepting.ts"
 import { parseAddress } from "./address.ts"
-import { closeSocket, Code, Connection, lend, reasonOf, toBuffer, unpack } from "./connection.ts"
+import { Code, Connection, lend, reasonOf, toBuffer, unpack } from "./connection.ts"
 import { Dial, type DialContext, DialFailure, type Dialled } from "./dialling.ts"
 import { makeHello } from "./handshake.ts"
 import { Heartbeats } from "./heartbeats.ts"
 import type { Opening } from "./opening.ts"
+import { OpenSockets } from "./openSockets.ts"
 import { RejectionLog } from "./rejectionLog.ts"
 import { startTimeout } from "./timers.ts"
 import { Traffic } from "./traffic.ts"
@@ -70,9 +71,7 @@ export class WebSockets implements Transport {
   readonly #addresses = new Map<string, string>()
   readonly #queued = new Map<string, Array<QueuedFrame>>()
   readonly #failedDials = new Map<string, { readonly untilMs: number; readonly refused: boolean }>()
-  readonly #sockets = new Set<WebSocket>()
-  /** Accepted sockets that are not authenticated yet, oldest first. */
-  readonly #unauthenticated = new Set<WebSocket>()
+  readonly #sockets: OpenSockets
   readonly #receivers = new Map<number, (from: Peer, body: Uint8Array) => void>()
   readonly #events = new Set<TransportEvents>()
   readonly #heartbeats: Heartbeats
@@ -94,6 +93,7 @@ export class WebSockets implements Transport {
     this.#self = { id: node.id, boot: node.boot, address }
     this.#limits = limits
     this.#rejections = new RejectionLog(context)
+    this.#sockets = new OpenSockets(limits, this.#rejections)
     const selfOf = (): Peer => this.#self
     this.#dialling = {
       get self() {
@@ -108,9 +108,7 @@ export class WebSockets implements Transport {
       connectionTo: (id) => this.#connections.get(id),
       peerAt: (id, address) => this.#peerAt(id, address),
       awaitPeer: (id, address, connected) => this.#awaitPeer(id, address, connected),
-      watch: (socket) => this.#watch(socket),
-      guarded: (socket, take) => this.#guarded(socket, take),
-      refuse: (socket, detail) => this.#refuse(socket, detail),
+      sockets: this.#sockets,
       adopt: (peer, socket) => this.#adopt(peer, socket, true),
       refusesOtherRun: (theirs) => this.#refusesOtherRun(theirs),
       contested: (other) => {
@@ -125,10 +123,10 @@ export class WebSockets implements Transport {
       refusesOtherRun: (theirs) => this.#refusesOtherRun(theirs),
       hasNoRoom: (peer) => this.#hasNoRoom(peer),
       isDuplicate: (theirs) => this.#isDuplicate(theirs),
-      guarded: (socket, take) => this.#guarded(socket, take),
+      sockets: this.#sockets,
       refuse: (socket, from, detail) => {
         this.#rejections.note("handshake", `Refused a peer at ${from}: ${detail}`)
-        this.#refuse(socket, detail)
+        this.#sockets.refuse(socket, detail)
       },
       refused: (from, why) => this.#rejections.note("handshake", `Refused by a peer at ${from}: ${why}`),
       adopt: (peer, socket) => void this.#adopt(peer, socket, false)
@@ -212,21 +210,7 @@ export class WebSockets implements Transport {
     this.#closed = true
     this.#heartbeats.stop()
     for (const connection of this.#connections.values()) connection.close(Code.leaving, "the node is leaving")
-    for (const socket of this.#sockets) if (socket.readyState === WebSocket.CONNECTING) socket.terminate()
-    const closed = Effect.callback<void>((resume) => {
-      const check = (): void => {
-        if (this.#sockets.size === 0) resume(Effect.void)
-      }
-      for (const socket of this.#sockets) socket.once("close", () => queueMicrotask(check))
-      check()
-    })
-    return Effect.timeoutOrElse(closed, {
-      duration: 300,
-      orElse: () =>
-        Effect.sync(() => {
-          for (const socket of this.#sockets) socket.terminate()
-        })
-    })
+    return this.#sockets.close()
   })
 
   // ---- dialling
@@ -309,27 +293,15 @@ export class WebSockets implements Transport {
   /** Handles a new socket from `from`; `distrust`: why TLS could not authenticate its peer. */
   accept(socket: WebSocket, from: string, distrust?: string): void {
     const { maxConnections } = this.#limits
-    const isFull = this.#sockets.size - this.#unauthenticated.size >= maxConnections
+    const { isFull } = this.#sockets
     if (this.#closed || isFull) {
       socket.on("error", () => {})
       if (isFull) this.#rejections.note("connection", `Refused a peer at ${from}: ${TOO_MANY} (${maxConnections})`)
       return socket.close(Code.overloaded, this.#closed ? "the node is leaving" : TOO_MANY)
     }
-    this.#watch(socket)
-    socket.on("error", () => socket.terminate())
-    this.#unauthenticated.add(socket)
-    socket.on("close", () => this.#unauthenticated.delete(socket))
-    if (this.#unauthenticated.size > maxConnections) this.#terminateOldest()
+    this.#sockets.accept(socket)
     if (distrust !== undefined) return this.#accepting.refuse(socket, from, distrust)
     greetDialler(socket, from, this.#accepting)
-  }
-
-  /** Makes room for a new socket: a node needs only a moment for its handshake, so the oldest are strangers. */
-  #terminateOldest(): void {
-    for (const socket of this.#unauthenticated) {
-      // on Deno and Bun, a terminated socket stays in the set for a while
-      if (socket.readyState === WebSocket.OPEN) return socket.terminate()
-    }
   }
 
   /**
@@ -415,7 +387,7 @@ export class WebSockets implements Transport {
       this.#limits.maxBufferedBytes,
       () => queueMicrotask(() => this.#drop(connection, Code.slow, "it is too slow: too much data is queued for it"))
     )
-    this.#unauthenticated.delete(socket)
+    this.#sockets.authenticated(socket)
     this.#connections.set(peer.id, connection)
     this.#failedDials.delete(peer.id)
     if (peer.address !== "") this.#addresses.set(peer.id, peer.address)
@@ -456,27 +428,5 @@ export class WebSockets implements Transport {
     this.#connections.delete(connection.peer.id)
     if (this.#closed) return
     for (const events of this.#events) events.down(connection.peer, detail)
-  }
-
-  #refuse(socket: WebSocket, detail: string): void {
-    closeSocket(socket, Code.refused, detail)
-    startTimeout(this.#limits.handshakeTimeoutMs, () => socket.terminate())
-  }
-
-  #watch(socket: WebSocket): void {
-    this.#sockets.add(socket)
-    socket.on("close", () => this.#sockets.delete(socket))
-  }
-
-  /** Wraps the handler of an unauthenticated peer's messages: an exception closes this connection only. */
-  #guarded(socket: WebSocket, take: (data: unknown) => void): (data: unknown) => void {
-    return (data) => {
-      try {
-        take(data)
-      } catch (error) {
-        this.#rejections.note("handshake", `The handshake with a node failed unexpectedly: ${String(error)}`)
-        socket.terminate()
-      }
-    }
   }
 }

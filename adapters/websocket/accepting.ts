@@ -4,6 +4,7 @@ import type { WebSocket } from "ws"
 import type { Peer } from "../../src/Transport.ts"
 import { Code, reasonOf } from "./connection.ts"
 import { authenticationError, type Hello, helloText, incompatibility, isProof, readHello } from "./handshake.ts"
+import type { OpenSockets } from "./openSockets.ts"
 import { proveEach } from "./secrets.ts"
 import { startTimeout } from "./timers.ts"
 import { asVisitor, type Credentials, visitorBy } from "./visitors.ts"
@@ -16,7 +17,7 @@ export interface AcceptContext extends Pick<Credentials, "admitted" | "secrets">
   readonly refusesOtherRun: (theirs: Pick<Peer, "id" | "boot">) => string | undefined
   readonly hasNoRoom: (peer: Peer) => string | undefined
   readonly isDuplicate: (theirs: Pick<Peer, "id" | "boot">) => boolean
-  readonly guarded: (socket: WebSocket, take: (data: unknown) => void) => (data: unknown) => void
+  readonly sockets: OpenSockets
   /** Logs the reason, sends it to the other side, and closes the socket. */
   readonly refuse: (socket: WebSocket, from: string, detail: string) => void
   /** The other side refused this node. */
@@ -51,7 +52,7 @@ export const greetDialler = (socket: WebSocket, from: string, node: AcceptContex
       : undefined
   }
   let theirs: Hello | undefined
-  const onMessage = node.guarded(socket, (data) => {
+  const onMessage = node.sockets.guarded(socket, (data) => {
     const text = helloText(data)
     if (theirs === undefined) {
       const read = readHello(text)

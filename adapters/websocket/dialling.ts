@@ -19,6 +19,7 @@ import {
   readHello
 } from "./handshake.ts"
 import { distrustOf, type Opening, openSocket, reportDistrust, withoutTls } from "./opening.ts"
+import type { OpenSockets } from "./openSockets.ts"
 import { common } from "./secrets.ts"
 import { startTimeout } from "./timers.ts"
 
@@ -69,10 +70,7 @@ export interface DialContext {
   readonly peerAt: (id: string | undefined, address: string) => Peer | undefined
   /** Calls `connected` once such a peer is connected; stops waiting after the handshake timeout. */
   readonly awaitPeer: (id: string | undefined, address: string, connected: (peer: Peer) => void) => void
-  readonly watch: (socket: WebSocket) => void
-  readonly guarded: (socket: WebSocket, take: (data: unknown) => void) => (data: unknown) => void
-  /** Sends the reason to the other side, and closes the socket. */
-  readonly refuse: (socket: WebSocket, detail: string) => void
+  readonly sockets: OpenSockets
   /** Registers an authenticated socket. Returns the peer of the existing connection if that is kept instead. */
   readonly adopt: (peer: Peer, socket: WebSocket) => Peer | undefined
   /** Why the peer is refused: another run with its id is connected and alive. */
@@ -123,8 +121,8 @@ export class Dial {
     const socket = this.#socket = openSocket(address, opening)
     this.#setPeerId(expected ?? node.idAt(named))
     this.#timer = startTimeout(opening.handshakeTimeoutMs, () => this.#onTimeout())
-    node.watch(socket)
-    this.#onMessage = node.guarded(socket, (data) => this.#onText(helloText(data)))
+    node.sockets.watch(socket)
+    this.#onMessage = node.sockets.guarded(socket, (data) => this.#onText(helloText(data)))
     socket.on("open", () => this.#sendHello())
       .on("message", this.#onMessage)
       .on("error", (error) => this.#onError(error))
@@ -165,7 +163,7 @@ export class Dial {
 
   /** Refuses the peer, and sends it the reason: an operator has to change one of the two nodes. */
   #refuse(detail: string): void {
-    this.#node.refuse(this.#socket, detail)
+    this.#node.sockets.refuse(this.#socket, detail)
     this.#finish(this.#failure("Handshake", detail), true)
   }
 
@@ -201,7 +199,7 @@ export class Dial {
         this.#next = new Dial(this.#node, this.#address, this.#named, expected, inTheClear, this.#done, this.#purpose)
       })
     }
-    this.#node.watch(reportDistrust(this.#address, this.#opening, distrust))
+    this.#node.sockets.watch(reportDistrust(this.#address, this.#opening, distrust))
     this.#finish(refusal)
   }
 
