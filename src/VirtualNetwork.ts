@@ -4,24 +4,13 @@
  */
 import { Clock, Context, Effect, Layer, type Scope } from "effect"
 import { Node } from "./Node.ts"
-import { seededRandom } from "./protocol/rules/random.ts"
-import { ALIVE_MS, type Run, sameId } from "./protocol/rules/runs.ts"
-import { TransportError } from "./SwormError.ts"
 import * as Relaying from "./transport/relaying.ts"
-import { type Peer, Transport, type TransportEvents } from "./Transport.ts"
+import { type Delivery, type Pace, SCHEME, VirtualLinks, type Weather } from "./transport/virtualLinks.ts"
+import { attach } from "./transport/virtualTransport.ts"
+import { Transport } from "./Transport.ts"
 import { always, atLeast, type Rules, usable } from "./util/numericOptions.ts"
 
-/** Behaviour of the network's links. Shares are 0 to 1. */
-export interface Weather {
-  /** Frames take between `minMs` and `maxMs`; those of one link stay in order. Default none. */
-  readonly delay?: { readonly minMs: number; readonly maxMs: number } | undefined
-  /** The share of frames that never arrive. Default 0. */
-  readonly loss?: number | undefined
-  /** The share of frames that arrive twice; needs a delay. Default 0. */
-  readonly duplication?: number | undefined
-  /** The share of frames that others may overtake; needs a delay. Default 0. */
-  readonly reordering?: number | undefined
-}
+export type { Delivery, Pace, Weather }
 
 export interface NetworkOptions extends Weather {
   /** Seed of every random choice of the network. Default 1. */
@@ -35,23 +24,6 @@ export interface NetworkOptions extends Weather {
   readonly silenceTimeoutMs?: number | undefined
   /** Default: the clock of the fiber that makes the network. */
   readonly pace?: Pace | undefined
-}
-
-/** The clock of a network, and how callbacks of a node are run. */
-export interface Pace {
-  readonly nowMs: () => number
-  /** Runs a function after a delay, at that node. */
-  readonly later: (node: string, millis: number, run: () => void) => void
-  /** Runs a function now, at that node. */
-  readonly tell: (node: string, run: () => void) => void
-}
-
-/** A delivered frame, for traces of a network. */
-export interface Delivery {
-  readonly from: string
-  readonly to: string
-  readonly channel: number
-  readonly body: Uint8Array
 }
 
 export interface VirtualNetwork {
@@ -88,35 +60,6 @@ export const VirtualNetwork: Context.Service<VirtualNetwork, VirtualNetwork> = C
   "sworm/testing/VirtualNetwork"
 )
 
-interface Station {
-  readonly host: string
-  peer: Peer
-  hasJoined: boolean
-  /** Addresses that this node has learned. */
-  readonly addresses: Map<string, string>
-  readonly takers: Map<number, (from: Peer, body: Uint8Array) => void>
-  readonly events: Set<TransportEvents>
-  readonly links: Map<string, VirtualLink>
-}
-
-type Frame = readonly [channel: number, body: Uint8Array]
-
-/** A connection in one direction. */
-interface VirtualLink {
-  readonly to: Station
-  open: boolean
-  /** Set once its owner has dropped it: nothing gets through any more. */
-  isForgotten: boolean
-  /** Arrival time of the last frame in flight: later ones do not overtake it. */
-  lastAt: number
-  queue: Array<Frame>
-}
-
-const DIAL_TIMEOUT_MS = 1000
-/** Deliveries before timers and other tasks get their turn, as between messages of real sockets. */
-const WITHOUT_BREAK = 1024
-const SCHEME = "virtual:"
-
 const ownPace: Effect.Effect<Pace> = Effect.gen(function* () {
   const clock = yield* Clock.Clock
   const context = yield* Effect.context<never>()
@@ -141,320 +84,23 @@ const rules: Rules<NetworkOptions> = {
 export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> = Effect.fnUntraced(
   function* (given = {}) {
     const options = yield* Effect.orDie(usable("VirtualNetwork", given, rules))
-    const pace = options.pace ?? (yield* ownPace)
-    const random = seededRandom(options.seed ?? 1)
-    const stations = new Map<string, Station>()
-    const cuts = new Set<string>()
-    const stalled = new Set<string>()
+    const links = new VirtualLinks(options, options.pace ?? (yield* ownPace))
     const maxFrameBytes = options.maxFrameBytes ?? 1024 * 1024
-    const { silenceTimeoutMs } = options
-    let weather: Weather = options
-    let delivered = 0
-    let deliveries = 0
-    let observe: (delivery: Delivery) => void = () => {}
-
-    const isCut = (from: string, to: string): boolean => cuts.has(`${from}>${to}`)
-
-    const isDeaf = (from: string, to: string): boolean => isCut(from, to) || isCut(to, from) || stalled.has(to)
-
-    const happens = (share: number | undefined): boolean => share !== undefined && share > 0 && random() < share
-
-    const notify = (station: Station, tell: (events: TransportEvents) => void): void => {
-      pace.tell(station.host, () => {
-        for (const events of [...station.events]) tell(events)
-      })
-    }
-
-    const deliver = (from: Station, link: VirtualLink, channel: number, body: Uint8Array): void => {
-      if (!link.open || link.isForgotten || isCut(from.host, link.to.host)) return
-      delivered++
-      observe({ from: from.host, to: link.to.host, channel, body })
-      try {
-        link.to.takers.get(channel)?.(from.peer, body)
-      } catch {
-        // disconnects a peer that breaks the protocol, as a socket does
-        close(from, link.to)
-      }
-    }
-
-    const transmit = (from: Station, link: VirtualLink, channel: number, body: Uint8Array): void => {
-      if (happens(weather.loss)) return
-      // copied, as a wire would do
-      const frame: Frame = [channel, body.slice()]
-      if (weather.delay === undefined) {
-        link.queue.push(frame)
-        if (link.queue.length > 1) return
-        const isDue = options.pace === undefined && ++deliveries % WITHOUT_BREAK === 0
-        // a real timer: the clock of a test may stand still
-        if (isDue) setTimeout(() => drain(from, link), 0)
-        else queueMicrotask(() => drain(from, link))
-        return
-      }
-      const { maxMs, minMs } = weather.delay
-      const now = pace.nowMs()
-      const to = link.to.host
-      for (let copies = happens(weather.duplication) ? 2 : 1; copies > 0; copies--) {
-        const at = now + minMs + random() * (maxMs - minMs)
-        if (copies > 1 || happens(weather.reordering)) {
-          pace.later(to, at - now, () => deliver(from, link, ...frame))
-          continue
-        }
-        link.lastAt = Math.max(link.lastAt, at)
-        link.queue.push(frame)
-        // frames arrive in order, whichever timer fires first
-        pace.later(to, link.lastAt - now, () => {
-          const next = link.queue.shift()
-          if (next !== undefined) deliver(from, link, ...next)
-        })
-      }
-    }
-
-    const drain = (from: Station, link: VirtualLink): void => {
-      const frames = link.queue
-      link.queue = []
-      for (const [channel, body] of frames) deliver(from, link, channel, body)
-    }
-
-    /**
-     * Whether a station is connected to another run of a node that now connects. If that run is silent, its connection
-     * ends soon.
-     */
-    const hasOtherRun = (station: Station, { peer }: Station): boolean => {
-      const link = station.links.get(peer.id)
-      if (link === undefined || !link.open || link.to.peer.boot === peer.boot) return false
-      const { host, peer: { address } } = link.to
-      if (stations.get(address) !== link.to) return false
-      if (isDeaf(station.host, host)) {
-        pace.later(station.host, ALIVE_MS, () => {
-          if (station.links.get(peer.id) === link && isDeaf(station.host, host)) lose(station, link.to)
-        })
-      }
-      return true
-    }
-
-    /** Connects two stations, unless another run of one of them is connected; returns the id of that one. */
-    const open = (a: Station, b: Station): string | undefined => {
-      if (a.peer.id === b.peer.id) {
-        const { hasJoined, peer: { boot } } = b
-        notify(a, (events) => events.contested?.({ boot, hasJoined }))
-        return a.peer.id
-      }
-      if (hasOtherRun(a, b)) return b.peer.id
-      if (hasOtherRun(b, a)) {
-        notify(a, (events) => events.contested?.(undefined))
-        return a.peer.id
-      }
-      if (a.links.get(b.peer.id)?.open === true && b.links.get(a.peer.id)?.open === true) return undefined
-      for (const [one, other] of [[a, b], [b, a]] as const) lose(one, one.links.get(other.peer.id)?.to ?? other)
-      a.links.set(b.peer.id, { to: b, open: true, isForgotten: false, lastAt: 0, queue: [] })
-      b.links.set(a.peer.id, { to: a, open: true, isForgotten: false, lastAt: 0, queue: [] })
-      notify(a, (events) => events.up(b.peer))
-      notify(b, (events) => events.up(a.peer))
-      return undefined
-    }
-
-    /** Ends one side of a connection; the other may not notice. */
-    const lose = (station: Station, other: Station): void => {
-      const link = station.links.get(other.peer.id)
-      if (link?.to !== other) return
-      link.open = false
-      station.links.delete(other.peer.id)
-      notify(station, (events) => events.down(other.peer, "the connection ended"))
-    }
-
-    const linkTo = (station: Station, host: string): VirtualLink | undefined => {
-      for (const link of station.links.values()) if (link.to.host === host) return link
-      return undefined
-    }
-
-    /** Lets each side time out by itself, if nothing gets through for long enough. */
-    const watch = (a: string, b: string): void => {
-      if (silenceTimeoutMs === undefined) return
-      for (const [id, other] of [[a, b], [b, a]] as const) {
-        const station = stations.get(SCHEME + id)
-        const link = station === undefined ? undefined : linkTo(station, other)
-        if (station === undefined || link === undefined) continue
-        pace.later(id, silenceTimeoutMs * (0.5 + 0.5 * random()), () => {
-          const back = linkTo(link.to, id)
-          const isSilent = isDeaf(id, other) || link.isForgotten || back?.isForgotten !== false || !back.open
-          if (linkTo(station, other) !== link || !isSilent) return
-          lose(station, link.to)
-          // the end arrives there only if frames do
-          if (back !== undefined && !isCut(id, other) && !link.isForgotten) lose(link.to, station)
-          else if (back !== undefined) back.open = false
-        })
-      }
-    }
-
-    const close = (a: Station, b: Station): void => {
-      lose(a, b)
-      lose(b, a)
-    }
-
-    const detach = (station: Station): void => {
-      if (stations.get(station.peer.address) !== station) return
-      stations.delete(station.peer.address)
-      station.events.clear()
-      for (const { to } of [...station.links.values()]) close(station, to)
-    }
-
-    /** Closes a connection as a socket does: frames sent before still arrive. */
-    const depart = (station: Station): void => {
-      if (stations.get(station.peer.address) !== station) return
-      stations.delete(station.peer.address)
-      const now = pace.nowMs()
-      for (const link of [...station.links.values()]) {
-        if (weather.delay === undefined) drain(station, link)
-        const end = (): void => {
-          if (station.links.get(link.to.peer.id) === link) close(station, link.to)
-        }
-        if (link.lastAt > now) pace.later(link.to.host, link.lastAt - now + 1, end)
-        else end()
-      }
-    }
-
-    const attach: VirtualNetwork["attach"] = (node, host = node.id) =>
-      Effect.acquireRelease(
-        Effect.sync(() => {
-          const peer: Peer = { id: node.id, boot: node.boot, address: SCHEME + host }
-          const station: Station = {
-            host,
-            peer,
-            hasJoined: true,
-            addresses: new Map(),
-            takers: new Map(),
-            events: new Set(),
-            links: new Map()
-          }
-          stations.set(peer.address, station)
-          const dialling = new Map<string, Array<readonly [number, Uint8Array]>>()
-          const dial = (to: string): void => {
-            const address = station.addresses.get(to) ?? SCHEME + to
-            const target = stations.get(address)
-            const settle = (): void => {
-              const frames = dialling.get(to) ?? []
-              dialling.delete(to)
-              const there = stations.get(address)
-              if (stations.get(peer.address) !== station) return
-              if (there === undefined || isDeaf(host, there.host) || open(station, there) !== undefined) {
-                return notify(station, (events) => events.unreachable(to, there === undefined))
-              }
-              const link = station.links.get(to)
-              if (link !== undefined) { for (const [channel, body] of frames) transmit(station, link, channel, body) }
-            }
-            if (target !== undefined && isDeaf(host, target.host)) pace.later(host, DIAL_TIMEOUT_MS, settle)
-            else if (weather.delay === undefined) queueMicrotask(settle)
-            else pace.later(host, weather.delay.maxMs, settle)
-          }
-          const transport: Transport = {
-            address: peer.address,
-            maxFrameBytes,
-            send: (to, channel, body) => {
-              if (body.byteLength > maxFrameBytes || stations.get(peer.address) !== station || to === node.id) {
-                return false
-              }
-              const link = station.links.get(to)
-              if (link !== undefined) {
-                transmit(station, link, channel, body)
-                return true
-              }
-              const waiting = dialling.get(to)
-              if (waiting !== undefined) return waiting.push([channel, body]) > 0
-              dialling.set(to, [[channel, body]])
-              dial(to)
-              return true
-            },
-            connect: (address) => connect(station, address),
-            receive: (channel, take) => {
-              station.takers.set(channel, take)
-              return () => void station.takers.delete(channel)
-            },
-            subscribe: (events) => {
-              station.events.add(events)
-              return () => void station.events.delete(events)
-            },
-            learn: (to, address) => void station.addresses.set(to, address),
-            disconnect: (other) => {
-              const link = station.links.get(other)
-              if (link !== undefined) close(station, link.to)
-            },
-            peers: () => [...station.links.values()].map(({ to }) => to.peer),
-            present: (run) => present(station, run)
-          }
-          return { transport, station }
-        }),
-        ({ station }) => Effect.sync(() => depart(station))
-      ).pipe(Effect.map(({ transport }) => transport))
-
-    const present = (station: Station, { boot, hasJoined }: Run): void => {
-      station.hasJoined = hasJoined
-      if (boot === station.peer.boot) return
-      for (const { to } of [...station.links.values()]) close(station, to)
-      station.peer = { ...station.peer, boot }
-    }
-
-    const connect = (station: Station, address: string): Effect.Effect<Peer, TransportError> =>
-      Effect.gen(function* () {
-        if (address === station.peer.address) {
-          return yield* Effect.fail(new TransportError({ reason: "Self", address, detail: "it is this node" }))
-        }
-        yield* Effect.sleep(weather.delay?.maxMs ?? 0)
-        const there = stations.get(address)
-        if (there === undefined || stations.get(station.peer.address) !== station) {
-          return yield* Effect.fail(new TransportError({ reason: "Refused", address, detail: "nobody listens there" }))
-        }
-        if (isDeaf(station.host, there.host)) {
-          yield* Effect.sleep(DIAL_TIMEOUT_MS)
-          return yield* Effect.fail(new TransportError({ reason: "Timeout", address, detail: "no answer" }))
-        }
-        const contested = open(station, there)
-        if (contested !== undefined) {
-          return yield* Effect.fail(new TransportError({ reason: "Handshake", address, detail: sameId(contested) }))
-        }
-        return there.peer
-      })
-
     return {
-      attach,
-      cut: (from, to) => {
-        cuts.add(`${from}>${to}`)
-        watch(from, to)
-      },
-      forget: (from, to) => {
-        const station = stations.get(SCHEME + from)
-        const link = station === undefined ? undefined : linkTo(station, to)
-        if (link === undefined) return
-        link.isForgotten = true
-        watch(from, to)
-      },
-      isRelaying: silenceTimeoutMs !== undefined,
-      isLinked: (a, b) => !isCut(a, b) && !isCut(b, a),
-      heal: (a, b) => {
-        if (a === undefined || b === undefined) return cuts.clear()
-        cuts.delete(`${a}>${b}`)
-        cuts.delete(`${b}>${a}`)
-      },
+      attach: (node, host = node.id) => attach(links, node, host, maxFrameBytes),
+      cut: (from, to) => links.cut(from, to),
+      forget: (from, to) => links.forget(from, to),
+      isRelaying: options.silenceTimeoutMs !== undefined,
+      isLinked: (a, b) => !links.isCut(a, b) && !links.isCut(b, a),
+      heal: (a, b) => links.heal(a, b),
       partition: (one, other) => {
-        for (const a of one) {
-          for (const b of other) {
-            cuts.add(`${a}>${b}`)
-            cuts.add(`${b}>${a}`)
-            watch(a, b)
-          }
-        }
+        for (const a of one) for (const b of other) links.sever(a, b)
       },
-      kill: (id) => {
-        const station = stations.get(SCHEME + id)
-        if (station !== undefined) detach(station)
-      },
-      stall: (id, isStalled) => {
-        if (!isStalled) return void stalled.delete(id)
-        stalled.add(id)
-        for (const { to } of stations.get(SCHEME + id)?.links.values() ?? []) watch(to.host, id)
-      },
-      change: (next) => void (weather = next),
-      delivered: () => delivered,
-      trace: (told) => void (observe = told)
+      kill: (host) => links.kill(host),
+      stall: (host, isStalled) => links.stall(host, isStalled),
+      change: (weather) => links.change(weather),
+      delivered: () => links.delivered,
+      trace: (observe) => links.trace(observe)
     }
   }
 )
