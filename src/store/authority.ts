@@ -9,38 +9,27 @@
  */
 import { Effect, Exit } from "effect"
 import { type Claim, compareClaims, type Held, type NameEntry } from "../protocol/rules/claims.ts"
-import { nodeOf } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import type { Acquired, Authority, NotKept, Refused } from "../backend/backend.ts"
-import type { Commits, OwnedName } from "./commits.ts"
-import { decodeName, decodeState, encodeState, type Layout, type NameRecord } from "./layout.ts"
-import type { KeyLookups } from "./lookups.ts"
+import type { OwnedName } from "./commits.ts"
+import { decodeState } from "./layout.ts"
+import { awaitHolder, readHolder, refOf } from "./holders.ts"
+import { MovingStates, type MovingStatesParts } from "./movingStates.ts"
+import { leaseLost, PendingChanges } from "./pendingChanges.ts"
 import type { Mirror } from "./mirror.ts"
-import type { Step } from "./sharedStore.ts"
 import { whileAnswered } from "./whileAnswered.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 
 const ACQUIRE_TIMEOUT_MS = 5000
-const KEEP_TIMEOUT_MS = 5000
 const CATCH_UP_TIMEOUT_MS = 2000
-const LOOKUP_STEP_MS = 50
-const LOOKUP_TIMEOUT_MS = 10_000
 
-export interface AuthorityParts {
-  /** The store's name, for texts. */
-  readonly store: string
-  /** Advice on how to make the store accept larger values, as a part of a sentence. */
-  readonly raiseLimit: string
-  readonly lookups: KeyLookups
-  readonly layout: Layout
+export interface AuthorityParts extends MovingStatesParts {
   readonly mirror: Mirror
-  readonly commits: Commits
   readonly sections: StoreSections
   readonly leaseClock: LeaseClock
-  readonly maxKeptBytes: number
   readonly letsSleep: boolean
   readonly ttlSeconds: number
   /** Whether this node has an operation on the name under way. Names are acquired only by such operations. */
@@ -49,26 +38,20 @@ export interface AuthorityParts {
   readonly declines: (name: string, left: Claim, epoch: number) => void
 }
 
-interface KeptForMove {
-  readonly state: Uint8Array
-  readonly hasAnswers: boolean
-}
-
 export class StoreAuthority implements Authority {
   readonly #parts: AuthorityParts
   /** Names acquired for processes that are starting, and have no claim yet. */
   readonly #acquired = new Set<string>()
   /** Names for which `owning` runs. */
   readonly #owned = new Map<string, Acquired>()
-  /** States of moving processes that this node has put into the store, until it deletes them. */
-  readonly #keeping = new Map<string, KeptForMove>()
-  /** Requests to the store that wait for their result. They fail when the node's session ends. */
-  readonly #pending = new Set<() => void>()
+  readonly #pending = new PendingChanges()
+  readonly #moving: MovingStates
   /** Processes that serve as soon as the store assigns their name to this node. */
   readonly #waiting = new Map<string, { readonly process: LocalProcess; readonly epoch: number }>()
 
   constructor(parts: AuthorityParts) {
     this.#parts = parts
+    this.#moving = new MovingStates(parts, this.#pending)
   }
 
   get store(): string {
@@ -77,10 +60,6 @@ export class StoreAuthority implements Authority {
 
   get letsSleep(): boolean {
     return this.#parts.letsSleep
-  }
-
-  get #leaseLost(): string {
-    return `this node has lost its lease in ${this.store}`
   }
 
   holds(): boolean {
@@ -116,7 +95,7 @@ export class StoreAuthority implements Authority {
       // a state from an epoch above the owner's: the handoff never finished, and no node has served from it
       const isLost = kept !== undefined && before?._tag === "Held" && kept.epoch > before.epoch
       if (!isLost) return Effect.succeed({ epoch, state: undefined })
-      const answers = this.#answersOf(nameKey(sworm, name), kept.epoch)
+      const answers = this.#moving.answersOf(nameKey(sworm, name), kept.epoch)
       return Effect.map(answers, (answers) => ({ epoch, state: { encoded: kept.state, answers } }))
     })
   }
@@ -134,8 +113,8 @@ export class StoreAuthority implements Authority {
       return Effect.andThen(this.#caughtUp(key, operation), use)
     })
     // the name is free for others once the session has ended, so what `use` has read is outdated
-    const over = this.#request<never, Unavailable>(
-      new Unavailable({ operation, detail: this.#leaseLost }),
+    const over = this.#pending.send<never, Unavailable>(
+      new Unavailable({ operation, detail: leaseLost(this.store) }),
       () => () => {}
     )
     return Effect.ensuring(
@@ -157,87 +136,12 @@ export class StoreAuthority implements Authority {
     })
   }
 
-  /** Reads the answers that were stored with a state. */
-  #answersOf(name: string, epoch: number): Effect.Effect<Uint8Array | undefined> {
-    const { layout, lookups } = this.#parts
-    return Effect.match(lookups.look(layout.answers(name)), {
-      onFailure: () => undefined,
-      onSuccess: (found) => {
-        const kept = found === undefined ? undefined : decodeState(found.value)
-        return kept?.epoch === epoch && kept.state instanceof Uint8Array ? kept.state : undefined
-      }
-    })
-  }
-
-  keep(
-    sworm: string,
-    name: string,
-    epoch: number,
-    state: unknown,
-    answers?: Uint8Array
-  ): Effect.Effect<void, NotKept> {
-    const { commits, layout, maxKeptBytes, raiseLimit, store } = this.#parts
-    const value = encodeState(epoch, state)
-    if (value.byteLength > maxKeptBytes) {
-      const detail = `its state takes ${value.byteLength} bytes in ${store}, more than maxKeptBytes (${maxKeptBytes})`
-      return Effect.fail({ _tag: "NotKept", reason: "StateTooLarge", detail })
-    }
-    const key = nameKey(sworm, name)
-    // a state without its answers is better than none
-    const hasAnswers = answers !== undefined && value.byteLength + answers.byteLength < maxKeptBytes
-    const writes: ReadonlyArray<Step> = [
-      { put: layout.state(key), value },
-      ...hasAnswers ? [{ put: layout.answers(key), value: encodeState(epoch, answers) }] : []
-    ]
-    this.#keeping.set(key, { state: value, hasAnswers })
-    const refused: NotKept = {
-      _tag: "NotKept",
-      reason: "StateTooLarge",
-      detail: `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
-    }
-    const kept = this.#request<void, NotKept>(
-      { _tag: "NotKept", reason: "Unreachable", detail: this.#leaseLost },
-      (done) => {
-        let isWanted = true
-        commits.add({
-          requests: [],
-          writes,
-          isWanted: () => isWanted,
-          onDone: () => done(Exit.void),
-          onRefused: () => done(Exit.fail(refused))
-        })
-        return () => void (isWanted = false)
-      }
-    )
-    return whileAnswered(kept, {
-      answered: () => commits.answered,
-      limitMs: KEEP_TIMEOUT_MS,
-      orElse: (ms): NotKept => ({
-        _tag: "NotKept",
-        reason: "Unreachable",
-        detail: `${store} did not store its state within ${ms} ms`
-      })
-    })
+  keep(sworm: string, name: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
+    return this.#moving.keep(nameKey(sworm, name), epoch, state, answers)
   }
 
   forget(sworm: string, name: string): void {
-    const { commits, layout } = this.#parts
-    const moved = nameKey(sworm, name)
-    const kept = this.#keeping.get(moved)
-    if (kept === undefined) return
-    this.#keeping.delete(moved)
-    const key = layout.state(moved)
-    commits.add({
-      requests: [],
-      // deleted only if it is still there: the next handoff may have put another state
-      when: [{ key, value: kept.state }],
-      writes: [
-        { deleteRange: { key } },
-        ...kept.hasAnswers ? [{ deleteRange: { key: layout.answers(moved) } }] : []
-      ],
-      onDone: () => {},
-      onRefused: () => {}
-    })
+    this.#moving.forget(nameKey(sworm, name))
   }
 
   #acquire(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Refused | Unavailable> {
@@ -245,57 +149,39 @@ export class StoreAuthority implements Authority {
     // the store may be unreachable for nearly as long as a lease lasts
     const limitMs = Math.max(ACQUIRE_TIMEOUT_MS, this.#parts.ttlSeconds * 1000)
     const unavailable = (detail: string): Unavailable => new Unavailable({ operation: `start "${name}"`, detail })
-    const acquired = this.#request<OwnedName, Refused | Unavailable>(unavailable(this.#leaseLost), (done) => {
-      let isWanted = true
-      this.#acquired.add(key)
-      this.#parts.commits.add({
-        requests: [[key, { _tag: "Hold", epoch, isNew: true }]],
-        writes: [],
-        isWanted: () => isWanted,
-        onDone: (epochs) => {
-          // the caller has given up: free the name, unless another operation is acquiring it
-          if (!isWanted) return this.#freeUnused(key)
-          isWanted = false
-          done(Exit.succeed(epochs.get(key) ?? { epoch, before: undefined, state: undefined }))
-        },
-        onRefused: (_, by) => {
+    const acquired = this.#pending.send<OwnedName, Refused | Unavailable>(
+      unavailable(leaseLost(this.store)),
+      (done) => {
+        let isWanted = true
+        this.#acquired.add(key)
+        this.#parts.commits.add({
+          requests: [[key, { _tag: "Hold", epoch, isNew: true }]],
+          writes: [],
+          isWanted: () => isWanted,
+          onDone: (epochs) => {
+            // the caller has given up: free the name, unless another operation is acquiring it
+            if (!isWanted) return this.#freeUnused(key)
+            isWanted = false
+            done(Exit.succeed(epochs.get(key) ?? { epoch, before: undefined, state: undefined }))
+          },
+          onRefused: (_, by) => {
+            if (!isWanted) return
+            isWanted = false
+            this.#acquired.delete(key)
+            done(Exit.fail({ _tag: "Refused", ref: refOf(sworm, name, by) }))
+          }
+        })
+        return () => {
           if (!isWanted) return
           isWanted = false
           this.#acquired.delete(key)
-          done(Exit.fail({ _tag: "Refused", ref: refOf(sworm, name, by) }))
         }
-      })
-      return () => {
-        if (!isWanted) return
-        isWanted = false
-        this.#acquired.delete(key)
       }
-    })
+    )
     return whileAnswered(acquired, {
       answered: () => this.#parts.commits.answered,
       limitMs,
       orElse: (ms) => unavailable(`${this.#parts.store} did not assign the name to this node within ${ms} ms`)
-    })
-  }
-
-  /**
-   * Sends a change and waits for its result. If the session ends first, there may never be one: then it fails with `over`.
-   */
-  #request<A, E>(over: E, begin: (done: (answer: Exit.Exit<A, E>) => void) => () => void): Effect.Effect<A, E> {
-    return Effect.callback((resume) => {
-      const end = (): void => {
-        cancel()
-        resume(Exit.fail(over))
-      }
-      const cancel = begin((answer) => {
-        this.#pending.delete(end)
-        resume(answer)
-      })
-      this.#pending.add(end)
-      return Effect.sync(() => {
-        this.#pending.delete(end)
-        cancel()
-      })
     })
   }
 
@@ -418,11 +304,8 @@ export class StoreAuthority implements Authority {
     this.#waiting.clear()
     this.#acquired.clear()
     this.#owned.clear()
-    this.#keeping.clear()
-    const asking = [...this.#pending]
-    this.#pending.clear()
-    // the callers may send new requests at once
-    for (const end of asking) end()
+    this.#moving.clear()
+    this.#pending.failAll()
   }
 
   accepted(version: number): Effect.Effect<boolean> {
@@ -433,48 +316,11 @@ export class StoreAuthority implements Authority {
     )
   }
 
-  registered(
-    sworm: string,
-    name: string
-  ): Effect.Effect<ProcessRef | { readonly waitsAt: number } | undefined, Unavailable> {
-    const operation = `look up "${name}"`
-    const { layout, lookups } = this.#parts
-    const read = (asked: string): Effect.Effect<ProcessRef | { readonly waitsAt: number } | undefined, Unavailable> =>
-      lookups.look(layout.name(nameKey(sworm, asked))).pipe(
-        Effect.mapError((error) => new Unavailable({ operation, detail: error.message })),
-        Effect.flatMap((kv) => {
-          const record = kv === undefined ? undefined : decodeName(kv.value)
-          if (record === undefined) return Effect.succeed(undefined)
-          if (record._tag === "Alias") return read(record.of.slice(record.of.indexOf("\n") + 1))
-          if (record.isNew) return Effect.succeed(undefined)
-          return Effect.succeed(refOf(sworm, asked, record) ?? { waitsAt: record.epoch })
-        })
-      )
-    return Effect.timeoutOrElse(read(name), {
-      duration: LOOKUP_TIMEOUT_MS,
-      orElse: () => Effect.fail(new Unavailable({ operation, detail: `no answer within ${LOOKUP_TIMEOUT_MS} ms` }))
-    })
+  registered(sworm: string, name: string): ReturnType<Authority["registered"]> {
+    return readHolder(this.#parts, sworm, name)
   }
 
   lookup(sworm: string, name: string): Effect.Effect<ProcessRef | undefined, Unavailable> {
-    const operation = `look up "${name}"`
-    const loop: Effect.Effect<ProcessRef | undefined, Unavailable> = Effect.flatMap(
-      this.registered(sworm, name),
-      (found) =>
-        found !== undefined && "waitsAt" in found
-          ? Effect.andThen(Effect.sleep(LOOKUP_STEP_MS), loop)
-          : Effect.succeed(found)
-    )
-    const detail = `it is registered, but no node took it over within ${LOOKUP_TIMEOUT_MS} ms`
-    return Effect.timeoutOrElse(loop, {
-      duration: LOOKUP_TIMEOUT_MS,
-      orElse: () => Effect.fail(new Unavailable({ operation, detail }))
-    })
+    return awaitHolder(this.#parts, sworm, name)
   }
 }
-
-/** `undefined` for a name without an owner. */
-const refOf = (sworm: string, name: string, record: NameRecord): ProcessRef | undefined =>
-  record._tag === "Alias" || record.holder === ""
-    ? undefined
-    : { sworm, name, node: nodeOf(record.holder), epoch: record.epoch }
