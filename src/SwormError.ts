@@ -166,19 +166,7 @@ export type CallFailure =
   /** The process type has no such message. */
   | "UnknownMessage"
 
-export const CallFailure: Schema.Literals<
-  readonly [
-    "NotRegistered",
-    "MailboxFull",
-    "Timeout",
-    "OutcomeUnknown",
-    "Crashed",
-    "Stopped",
-    "Reentrant",
-    "Encoding",
-    "UnknownMessage"
-  ]
-> = Schema.Literals([
+const callFailures = [
   "NotRegistered",
   "MailboxFull",
   "Timeout",
@@ -188,7 +176,9 @@ export const CallFailure: Schema.Literals<
   "Reentrant",
   "Encoding",
   "UnknownMessage"
-])
+] as const
+
+export const CallFailure: Schema.Literals<typeof callFailures> = Schema.Literals(callFailures)
 
 const CallErrorBase: ErrorClass<
   CallError,
@@ -363,19 +353,7 @@ const handoffFailures = [
   "Died"
 ] as const
 
-export const HandoffFailure: Schema.Literals<
-  readonly [
-    "Busy",
-    "NotRunning",
-    "UnknownNode",
-    "Ignored",
-    "Encoding",
-    "StateTooLarge",
-    "Refused",
-    "Unreachable",
-    "Died"
-  ]
-> = Schema.Literals(handoffFailures)
+export const HandoffFailure: Schema.Literals<typeof handoffFailures> = Schema.Literals(handoffFailures)
 
 const HandoffErrorBase: ErrorClass<
   HandoffError,

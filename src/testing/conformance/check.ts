@@ -1,5 +1,5 @@
 /** Assertions of the cases, and waiting for conditions. */
-import { Cause, Clock, Duration, Effect, Equal, Exit } from "effect"
+import { Cause, Clock, Duration, Effect, Equal, Exit, Ref, type Scope, Stream } from "effect"
 
 /** The backend has broken the promise of a case. */
 export class ConformanceFailure extends Error {
@@ -81,3 +81,14 @@ export const eventuallyEqual = <A, E, R>(
     ({ message }) => failure(`${message}; expected ${show(expected)}, last seen ${show(last)}`)
   )
 }
+
+/** Collects the elements of a stream from now on; the result reads them. */
+export const collect = <A>(
+  stream: Stream.Stream<A>
+): Effect.Effect<Effect.Effect<ReadonlyArray<A>>, never, Scope.Scope> =>
+  Effect.gen(function* () {
+    const seen = yield* Ref.make<ReadonlyArray<A>>([])
+    const add = (element: A): Effect.Effect<void> => Ref.update(seen, (all) => [...all, element])
+    yield* Effect.forkScoped(Stream.runForEach(stream, add), { startImmediately: true })
+    return Ref.get(seen)
+  })

@@ -1,7 +1,6 @@
 /** Cases about moves when nodes join and leave, or on request, also under load. */
-import { Effect, Fiber, Option, Random, Ref, Stream } from "effect"
-import type { Move } from "../../Handoff.ts"
-import { check, equal, eventually, eventuallyEqual, fails, show } from "./check.ts"
+import { Effect, Fiber, Option, Random, Stream } from "effect"
+import { check, collect, equal, eventually, eventuallyEqual, fails, show } from "./check.ts"
 import { group, isOn, memberNames, names, seenBy, type TestCluster, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Journal, Stateless } from "./sworms.ts"
@@ -121,16 +120,6 @@ const enoughLoad = (running: Load, more: number) =>
     return eventually(Effect.sync(() => running.acknowledged() >= goal), `${more} more acknowledged calls`)
   })
 
-const moving = (node: TestNode) =>
-  Effect.gen(function* () {
-    const seen = yield* Ref.make<ReadonlyArray<Move>>([])
-    yield* Effect.forkScoped(
-      Stream.runForEach(node.handoff.moves, (move) => Ref.update(seen, (all) => [...all, move])),
-      { startImmediately: true }
-    )
-    return Ref.get(seen)
-  })
-
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
@@ -224,7 +213,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const ref = yield* a.settled.register("sent@a", Counter, { start: 0 })
         yield* a.settled.client(Counter, "sent@a").Set({ to: 31 })
         yield* a.settled.join("movers", "sent@a")
-        const moves = yield* moving(a)
+        const moves = yield* collect(a.handoff.moves)
         let last = ref.epoch
         for (const [from, target] of [[b, "c"], [a, "b"], [a, "a"], [b, "c"]] as const) {
           const moved = yield* from.handoff.move("conformance/Settled", "sent@a", target)

@@ -1,7 +1,6 @@
 /** Cases about crashes: which processes restart, with which data, and which are given up. */
-import { Effect, Fiber, Ref, Stream } from "effect"
-import type { SupervisorEvent } from "../../Supervisor.ts"
-import { check, equal, eventually, eventuallyEqual, fails, show } from "./check.ts"
+import { Effect, Fiber } from "effect"
+import { check, collect, equal, eventually, eventuallyEqual, fails, show } from "./check.ts"
 import { group, memberNames, seenBy, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Limited, Permanent, Temporary, type WorkersClient } from "./sworms.ts"
@@ -16,17 +15,6 @@ const crash = (workers: WorkersClient, type: AnyCounter, name: string) =>
     { _tag: "CallError", reason: "Crashed" },
     `the call that crashes "${name}"`
   )
-
-/** Collects a node's supervisor events from now on. */
-const collect = (node: TestNode) =>
-  Effect.gen(function* () {
-    const seen = yield* Ref.make<ReadonlyArray<SupervisorEvent>>([])
-    yield* Effect.forkScoped(
-      Stream.runForEach(node.supervisor.events, (event) => Ref.update(seen, (all) => [...all, event])),
-      { startImmediately: true }
-    )
-    return Ref.get(seen)
-  })
 
 const isGone = (nodes: ReadonlyArray<TestNode>, name: string) => seenBy(nodes, name, undefined)
 
@@ -158,7 +146,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       Effect.gen(function* () {
         for (const home of [a, b]) {
           const name = `limited@${home.id}`
-          const events = yield* collect(home)
+          const events = yield* collect(home.supervisor.events)
           let { epoch } = yield* a.workers.register(name, Limited, { start: 0 })
           yield* a.workers.join("limited", name)
           for (let i = 0; i < 2; i++) {

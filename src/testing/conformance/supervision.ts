@@ -2,10 +2,8 @@
  * Cases about the supervisor, besides restarts: options, limits, back-off, full nodes, counts, and processes that were
  * given up.
  */
-import { Deferred, Effect, Fiber, Option, Ref, Schedule, Stream } from "effect"
-import type { SupervisorEvent } from "../../Supervisor.ts"
-import { check, equal, eventually, eventuallyEqual, fails } from "./check.ts"
-import type { TestNode } from "./cluster.ts"
+import { Deferred, Effect, Fiber, Option, Schedule } from "effect"
+import { check, collect, equal, eventually, eventuallyEqual, fails } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { ask, crash, foundOn, group, namesOf, Probe, probe, probes } from "./probes.ts"
 
@@ -20,17 +18,6 @@ const Patient = probes("Patient", {
 const Waiting = probes("Waiting", { backoff: Schedule.spaced("1 hour") })
 const Crowded = probes("Crowded", { maxChildren: 2 })
 const Limited = probes("LimitedProbes", { restartLimit: { max: 1, within: "1 minute" } })
-
-/** Collects a node's supervisor events from now on. */
-const collect = (node: TestNode) =>
-  Effect.gen(function* () {
-    const seen = yield* Ref.make<ReadonlyArray<SupervisorEvent>>([])
-    yield* Effect.forkScoped(
-      Stream.runForEach(node.supervisor.events, (event) => Ref.update(seen, (all) => [...all, event])),
-      { startImmediately: true }
-    )
-    return Ref.get(seen)
-  })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
@@ -78,7 +65,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     ([a, b], stage) =>
       Effect.gen(function* () {
         const [onA, onB] = yield* stage.hostAll([a, b], Patient)
-        const events = yield* collect(b)
+        const events = yield* collect(b.supervisor.events)
         yield* onA.register("patient@b", Probe, { start: 0 })
         for (let i = 1; i <= 2; i++) {
           yield* crash(onB, "patient@b")
@@ -226,7 +213,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     ([a, b], stage) =>
       Effect.gen(function* () {
         const [onA] = yield* stage.hostAll([a, b], Crowded)
-        const events = yield* collect(a)
+        const events = yield* collect(a.supervisor.events)
         for (const name of ["one@a", "two@a", "three@b"]) yield* onA.register(name, Probe, { start: 3 })
         yield* b.kill
         yield* eventually(
