@@ -37,7 +37,7 @@ export interface Output {
 export const withTarget = ({ token, url }: CommonOptions) =>
   Effect.provideService(Target, { url, token: Option.getOrElse(token, () => SWORM_TOKEN)?.trim() || undefined })
 
-export const print = ({ json }: CommonOptions, output: Output) =>
+const print = ({ json }: CommonOptions, output: Output) =>
   Effect.andThen(
     Console.log(json ? JSON.stringify(output.json) : output.text),
     output.isBad === true ? Effect.fail(new CommandError({ code: Code.refused, message: "" })) : Effect.void

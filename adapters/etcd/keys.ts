@@ -6,7 +6,7 @@ const ZERO = new Uint8Array(1)
 
 const utf8 = new TextEncoder()
 
-export const toBytes = (text: string | Uint8Array): Uint8Array => typeof text === "string" ? utf8.encode(text) : text
+const toBytes = (text: string | Uint8Array): Uint8Array => typeof text === "string" ? utf8.encode(text) : text
 
 export const toBase64 = (text: string | Uint8Array): string => Base64.encode(toBytes(text))
 

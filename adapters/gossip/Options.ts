@@ -70,7 +70,7 @@ const scaled = (factor: number): typeof lan => ({
 })
 
 /** The timings behind the presets. */
-export const presets: Readonly<Record<Preset, Omit<SwimConfig, "forgetAfterMs">>> = {
+const presets: Readonly<Record<Preset, Omit<SwimConfig, "forgetAfterMs">>> = {
   lan,
   wan: scaled(3),
   local: scaled(0.25)

@@ -10,7 +10,7 @@ export interface EventWords {
 }
 
 /** By kind: the tags of `SupervisorEvent`, and those that nodes log besides. */
-export const eventWords: Readonly<Record<string, EventWords>> = {
+const eventWords: Readonly<Record<string, EventWords>> = {
   Started: { level: "info", one: "started" },
   Stopped: { level: "info", one: "ended" },
   Passivated: { level: "info", one: "became idle" },

@@ -36,7 +36,7 @@ const afterPrefix = (prefix: string): Uint8Array | null => {
 const array = (items: ReadonlyArray<number | string | null>): string =>
   `{${items.map((item) => item ?? "NULL").join()}}`
 
-export const bytesArray = (items: ReadonlyArray<Uint8Array | null>): string =>
+const bytesArray = (items: ReadonlyArray<Uint8Array | null>): string =>
   array(items.map((item) => item === null ? null : `"\\${hex(item)}"`))
 
 export const keysParam = (keys: ReadonlyArray<string>): string => bytesArray(keys.map((key) => encoder.encode(key)))

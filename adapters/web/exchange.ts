@@ -7,7 +7,7 @@ import type { Connections } from "./connections.ts"
 export const ONLY = "1"
 
 /** The request is not one of the protocol. */
-export const MALFORMED = "malformed" as const
+const MALFORMED = "malformed" as const
 
 type RpcResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>
 

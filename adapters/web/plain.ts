@@ -56,7 +56,7 @@ const LONG_NAME = NAME_PARTS.map((part, at) => `:${part}(${at === 0 ? "" : "[^]{
 type RouteOutcome = Effect.Effect<HttpResponse, HttpResponse, Scope.Scope>
 
 /** Adds the route `{path}/{name}/{last}`. `answer` may fail with a refusal. */
-export const addNamedRoute = (
+const addNamedRoute = (
   add: AddRoute,
   [method, path, last]: readonly [method: "GET" | "POST", path: `/${string}`, last: string],
   answer: (request: HttpRequest, name: string) => RouteOutcome

@@ -80,7 +80,7 @@ export const readHello = (text: string): Hello | string => {
   return data as Hello
 }
 
-export const versionsOf = ({ newest, version }: Hello): Versions => ({ oldest: version, newest: newest ?? version })
+const versionsOf = ({ newest, version }: Hello): Versions => ({ oldest: version, newest: newest ?? version })
 
 /** Why two nodes are incompatible; `undefined` if they aren't. Both log it, so the text is the same on either side. */
 export const incompatibility = (mine: Hello, theirs: Hello): string | undefined => {

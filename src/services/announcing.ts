@@ -21,7 +21,7 @@ type Event = "joined" | "left" | "died"
 const isThere = (status: string | undefined): boolean => status === "alive" || status === "suspect"
 
 /** The kind of a membership change that is worth a line. */
-export const eventOf = ({ before, member }: MemberChange): Event | undefined => {
+const eventOf = ({ before, member }: MemberChange): Event | undefined => {
   const wasThere = before?.boot === member.boot && isThere(before.status)
   if (isThere(member.status)) return wasThere ? undefined : "joined"
   if (!wasThere && before?.status !== "leaving") return undefined

@@ -388,4 +388,4 @@ const remember = (versions: Set<number>, version: number): void => {
 }
 
 /** The key of another name in the same sworm. */
-export const siblingOf = (key: string, name: string): string => `${key.slice(0, key.indexOf("\n") + 1)}${name}`
+const siblingOf = (key: string, name: string): string => `${key.slice(0, key.indexOf("\n") + 1)}${name}`

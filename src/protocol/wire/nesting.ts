@@ -1,6 +1,6 @@
 /** The limit on the nesting of payloads. Encoders recurse, so a state that held a deeper one could not be stored. */
 
-export const MAX_NESTING = 500
+const MAX_NESTING = 500
 
 const childrenOf = (value: object): Iterable<unknown> =>
   value instanceof Map || value instanceof Set ? value.values() : ArrayBuffer.isView(value) ? [] : Object.values(value)

@@ -4,10 +4,10 @@ import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
 import * as Sworm from "../../Sworm.ts"
 
-export const Place = Schema.Struct({ floor: Schema.Int, door: Schema.String })
+const Place = Schema.Struct({ floor: Schema.Int, door: Schema.String })
 
 /** `since` is sent as text, and is a date on each node. */
-export const About = Schema.Struct({ seats: Schema.Int, since: Schema.Date })
+const About = Schema.Struct({ seats: Schema.Int, since: Schema.Date })
 
 export const Room = Process.make("Room", {
   state: Schema.Array(Schema.String),
@@ -28,7 +28,7 @@ export class Rooms extends Sworm.Service<Rooms>()("conformance/Rooms", {
 }) {}
 
 /** The same sworm in an older program, which doesn't know rooms. */
-export class OlderRooms extends Sworm.Service<OlderRooms>()("conformance/Rooms", {
+class OlderRooms extends Sworm.Service<OlderRooms>()("conformance/Rooms", {
   processes: [Closet],
   key: Place,
   metadata: About

@@ -93,7 +93,7 @@ export const Sleeper = Process.make("Sleeper", {
   protocol: [Rpc.make("Get", { success: Schema.Int })]
 })
 
-export const counterTypes = [Counter, Permanent, Temporary, Limited, Narrow, Stateless] as const
+const counterTypes = [Counter, Permanent, Temporary, Limited, Narrow, Stateless] as const
 
 export class Workers extends Sworm.Service<Workers>()("conformance/Workers", {
   processes: [...counterTypes, Journal, Echo, Starter, Hasty, Sleeper],
