@@ -1,9 +1,11 @@
 // The examples in the docs are programs: each ```ts block of README.md, docs/**/*.md and the docstrings is type-checked
 // and run.
 //
-//   ```ts           checked and run: it must end well within 30 seconds
-//   ```ts no-run    checked only (a server that stays up, a cluster that is elsewhere)
-//   ```ts no-check  neither: not a whole program
+//   ```ts                  run: it must end well within 30 seconds
+//   ```ts no-run layers    needs servers or other machines: its layers are built without a network
+//   ```ts no-run stays-up  never ends: it is started without a network, and its layers are built
+//   ```ts no-run vitest    a test file: vitest runs it
+//   ```ts no-run browser   the code of a page: only its types and imports are checked
 //
 // A first line `// file: counter.ts` names the block, and the page's other blocks may import "./counter.ts".
 // With comments `// prints: …`, the lines of stdout must be those, in that order.
@@ -21,6 +23,8 @@ export interface Snippet {
   readonly file: string
   readonly code: string
   readonly runs: boolean
+  /** The word after `no-run`, which tells scripts/noRun.ts how to try the block. */
+  readonly reason?: string | undefined
   /** The expected output, by line; `undefined` without one. */
   readonly prints: ReadonlyArray<string> | undefined
 }
@@ -32,7 +36,6 @@ export const snippetsOf = (path: string, page: string): Array<Snippet> => {
   const fence = /^([ \t]*)```(?:ts|typescript)\b([^\n]*)\n(.*?)^\1```[ \t]*$/gms
   for (const match of page.matchAll(fence)) {
     const [, indent = "", info = "", body = ""] = match
-    if (/\bno-check\b/.test(info)) continue
     const line = page.slice(0, match.index).split("\n").length
     const code = body.split("\n").map((text) => text.startsWith(indent) ? text.slice(indent.length) : text).join("\n")
     const name = /^\s*\/\/ file: (\S+)/.exec(code)?.[1] ?? `line-${line}.ts`
@@ -42,6 +45,7 @@ export const snippetsOf = (path: string, page: string): Array<Snippet> => {
       file: `${folder}/${name}`,
       code,
       runs: !/\bno-run\b/.test(info),
+      reason: /\bno-run (\S+)/.exec(info)?.[1],
       prints: prints.length > 0 ? prints : undefined
     })
   }

@@ -1,17 +1,55 @@
 // Every example in the docs compiles, runs and prints the stated output (see scripts/snippets.ts).
 import { describe, expect, it } from "vitest"
+import { tryNoRun } from "../scripts/noRun.ts"
 import { currentRuntimeName } from "../scripts/runtimes.ts"
 import {
   checkSnippets,
   docstringsOf,
   findSnippets,
   runSnippets,
+  type Snippet,
   snippetsOf,
   writeSnippets
 } from "../scripts/snippets.ts"
+import { needing, onNode } from "./needs.ts"
 import { compilerTime_ms, isOfReadme, itRuns, linesOf, runTime_ms, verify } from "./snippets.ts"
 
 describe("the examples in the docs", () => itRuns(findSnippets().filter((one) => !isOfReadme(one)), currentRuntimeName))
+
+needing(onNode).describe("the examples that can't run", () => {
+  const problemsOf = async (snippets: ReadonlyArray<Snippet>, purpose: string): Promise<ReadonlyArray<string>> => {
+    const problems = await tryNoRun(snippets, writeSnippets(snippets, purpose))
+    expect(problems.size).toBe(snippets.filter(({ runs }) => !runs).length)
+    return snippets.flatMap((snippet) => (problems.get(snippet) ?? []).map((text) => `${snippet.where}: ${text}`))
+  }
+
+  it("build their layers, or pass the check of their reason", async () => {
+    expect(await problemsOf(findSnippets(), "no-run")).toEqual([])
+  }, compilerTime_ms)
+
+  it("fail for a refused option, also behind a database that isn't there, and without a reason", async () => {
+    const imports = [
+      'import { Effect, Layer } from "effect"',
+      'import * as Postgres from "@sworm/sworm/postgres"',
+      'import * as Sql from "@sworm/sworm/sql"',
+      'import * as WebSocketTransport from "@sworm/sworm/websocket"'
+    ].join("; ")
+    const behindDatabase = (options: string): string =>
+      `export const all = WebSocketTransport.layer(${options}).pipe(Layer.provide(Sql.layer()), ` +
+      'Layer.provide(Postgres.layerSqlClient({ url: "postgres://shop@127.0.0.1/shop" })))'
+    const page = [
+      ["layers", behindDatabase('{ listen: "127.0.0.1:0" }')],
+      ["layers", behindDatabase('{ listen: "127.0.0.1:0", visitor: true }')],
+      ["layers", "export const nothing = 1"],
+      ["stays-up", "await Effect.runPromise(Layer.launch(WebSocketTransport.layer({ maxFrameBytes: 1 })))"],
+      ["browser", ""],
+      ["", ""]
+    ].map(([reason, code]) => `\`\`\`ts no-run ${reason}\n${imports}\n${code}\n\`\`\``).join("\n")
+    const problems = await problemsOf(snippetsOf("docs/bad.md", page), "no-run-bad")
+    expect([...new Set(problems.map((text) => Number(text.split(":")[1])))]).toEqual([5, 9, 13, 17, 21])
+    expect(problems[0]).toContain("a visitor doesn't listen")
+  }, compilerTime_ms)
+})
 
 describe("the reading of a docstring", () => {
   const fence = "`".repeat(3)
@@ -42,11 +80,11 @@ describe("the reading of a page", () => {
     "export const a: number = 1",
     fence,
     "text",
-    `${fence}ts no-run`,
+    `${fence}ts no-run layers`,
     'import { a } from "./a.ts"',
     "console.log(a)",
     fence,
-    `${fence}ts no-check`,
+    `${fence}text`,
     "nonsense(",
     fence,
     `${fence}sh`,
@@ -61,7 +99,7 @@ describe("the reading of a page", () => {
   it("finds the blocks, their names and what they promise", () => {
     expect(snippetsOf("docs/x.md", page)).toMatchObject([
       { where: "docs/x.md:2", file: "docs/x/a.ts", runs: true, prints: undefined },
-      { where: "docs/x.md:7", file: "docs/x/line-7.ts", runs: false },
+      { where: "docs/x.md:7", file: "docs/x/line-7.ts", runs: false, reason: "layers" },
       { where: "docs/x.md:18", file: "docs/x/line-18.ts", runs: true, prints: ["2"] }
     ])
   })

@@ -1,13 +1,13 @@
 /**
  * Finds the first peers: by lists, files, DNS, multicast, Kubernetes, Consul, etcd, or several of them.
  *
- * ```ts no-run
+ * ```ts no-run layers
  * import * as Discover from "@sworm/sworm/discovery"
  * import * as WebSocketTransport from "@sworm/sworm/websocket"
  *
  * export const node = WebSocketTransport.layer({
  *   listen: "0.0.0.0:4100",
- *   secret: "…",
+ *   secret: process.env["SWORM_SECRET"],
  *   discovery: Discover.from(Discover.dns("nodes.example"), Discover.file("peers.txt"))
  * })
  * ```

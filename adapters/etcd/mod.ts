@@ -55,13 +55,13 @@ export const layer = (
  * a program and its backend, may share one. It sends nothing before the first request. Fails with `Invalid` for invalid
  * options. Give it a `requestTimeout` of a quarter of the backend's `leaseTtl`, as `layer` does.
  *
- * ```ts no-run
+ * ```ts no-run layers
  * import { Effect, Layer } from "effect"
  * import * as Etcd from "@sworm/sworm/etcd"
  * import * as WebSocketTransport from "@sworm/sworm/websocket"
  *
  * const EtcdLayer = Etcd.layerEtcdClient({ endpoints: ["http://10.0.0.9:2379"], requestTimeout: "1250 millis" })
- * const node = WebSocketTransport.layer({ listen: "0.0.0.0:4100", advertise: "10.0.0.5:4100" })
+ * const node = WebSocketTransport.layer({ listen: "0.0.0.0:4100", secret: process.env["SWORM_SECRET"] })
  * export const backend = Etcd.layerClient().pipe(Layer.provide(node), Layer.provideMerge(EtcdLayer))
  *
  * export const limit = Effect.gen(function* () {

@@ -2,7 +2,7 @@
  * A `SnapshotStore` in files. Nodes on several machines need a shared directory.
  *
  * @example
- * ```ts no-run
+ * ```ts no-run layers
  * import { Layer } from "effect"
  * import { Memory } from "@sworm/sworm"
  * import * as Snapshots from "@sworm/sworm/snapshots"

@@ -2,7 +2,7 @@
  * Stores names and snapshots in a SQL database, so that a whole cluster can stop and continue later.
  *
  * @example
- * ```ts no-run
+ * ```ts no-run layers
  * import { Layer } from "effect"
  * import { Memory } from "@sworm/sworm"
  * import * as Sql from "@sworm/sworm/sql"
@@ -57,14 +57,13 @@ export interface SqlOptions {
  * needs no more than the rights to read and write them.
  *
  * @example
- * ```ts no-run
- * import { Effect, Layer } from "effect"
- * import { SqlClient } from "effect/sql"
+ * ```ts no-run layers
+ * import { Layer } from "effect"
  * import { Memory } from "@sworm/sworm"
+ * import * as Postgres from "@sworm/sworm/postgres"
  * import * as Sql from "@sworm/sworm/sql"
  *
- * // from `@effect/sql-pg`, for example
- * declare const Database: Layer.Layer<SqlClient.SqlClient>
+ * const Database = Postgres.layerSqlClient({ url: "postgres://shop:password@10.0.0.9/shop" })
  *
  * export const Backend = Memory.layer.pipe(Layer.provide(Sql.layer()), Layer.provide(Database))
  * ```
