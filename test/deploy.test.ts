@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { Deployment, StatefulSet } from "kubernetes-models/apps/v1"
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1"
+import { Role, RoleBinding } from "kubernetes-models/rbac.authorization.k8s.io/v1"
 import { Service } from "kubernetes-models/v1"
 import { describe, expect, it } from "vitest"
 import { parse, parseAllDocuments } from "yaml"
@@ -35,14 +36,14 @@ interface Workload {
   }
 }
 
-const kinds = { Deployment, PodDisruptionBudget, Service, StatefulSet }
+const kinds = { PodDisruptionBudget, Role, RoleBinding, Service, StatefulSet }
 const manifests = yaml.filter((text) => !isCompose(text)).flatMap((text) =>
   parseAllDocuments(text).map((document) => {
     if (document.errors.length > 0) throw document.errors[0]!
     return document.toJS() as Workload
   })
 )
-const workloads = manifests.filter(({ kind }) => kind === "Deployment" || kind === "StatefulSet")
+const workloads = manifests.filter(({ kind }) => kind === "StatefulSet")
 
 /** Variables that the program reads. */
 const isRead = (name: string): boolean => new RegExp(`\\b${name}\\b|env\\("${name}"\\)`).test(program)
@@ -52,8 +53,9 @@ const leavesWithin = Number(/shutdownTimeout: Duration\.seconds\((\d+)\)/.exec(p
 describe("docs/deploy.md", () => {
   it("has manifests that match Kubernetes' schemas", () => {
     expect(manifests.map(({ kind }) => kind).sort()).toEqual([
-      "Deployment",
       "PodDisruptionBudget",
+      "Role",
+      "RoleBinding",
       "Service",
       "StatefulSet"
     ])
@@ -64,9 +66,16 @@ describe("docs/deploy.md", () => {
     expect(() => new Service({ spec: { ports: [{ port: "x" }] } } as never).validate()).toThrow()
   })
 
+  it("has a strategy that makes a Deployment of the StatefulSet's template", () => {
+    const { strategy } = parse(/`(strategy: .+)`/.exec(page)![1]!) as { strategy: object }
+    const spec = { selector: {}, strategy, template: workloads[0]!.spec.template }
+    expect(strategy).toEqual({ rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } })
+    expect(() => new Deployment({ spec } as never).validate()).not.toThrow()
+  })
+
   it("sets the variables that the program reads, and gives it the time to leave", () => {
     expect(leavesWithin).toBeGreaterThan(0)
-    expect(workloads).toHaveLength(2)
+    expect(workloads).toHaveLength(1)
     for (const { spec: { template: { spec } } } of workloads) {
       expect(spec.terminationGracePeriodSeconds).toBeGreaterThan(leavesWithin)
       for (const { name } of spec.containers[0]!.env) expect(isRead(name), name).toBe(true)
@@ -92,7 +101,9 @@ describe("docs/deploy.md", () => {
   })
 
   it("lists the variables of the program", () => {
-    const listed = [...page.matchAll(/`([A-Z_]{4,})`/g)].map(([, name]) => name!)
+    const listed = [...page.slice(page.indexOf("## A program to deploy")).matchAll(/`([A-Z_]{4,})`/g)].map(([, name]) =>
+      name!
+    )
     expect(new Set(listed).size).toBeGreaterThan(5)
     for (const name of listed) expect(isRead(name), name).toBe(true)
   })

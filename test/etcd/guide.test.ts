@@ -23,7 +23,7 @@ const withEtcdctl = {
   otherwise: 'no "etcdctl" in PATH: install it ("apt-get install etcd-client")'
 }
 
-const guide = readFileSync(new URL("../../docs/etcd.md", import.meta.url), "utf8")
+const guide = readFileSync(new URL("../../docs/backends.md", import.meta.url), "utf8")
 
 /** The commands that follow a text in the guide. */
 const commandsAfter = (text: string): string => {
@@ -80,7 +80,7 @@ needing(onLinux, withEtcd, withEtcdctl, withOpenssl).describe(
           Effect.sync(() => mkdtempSync(join(tmpdir(), "sworm-guide-"))),
           (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
         )
-        yield* run(directory, commandsAfter("### Certificates"))
+        yield* run(directory, commandsAfter("### Certificates for etcd"))
         const command = commandsAfter("**Three servers**")
         for (const [name, host] of [["e1", "9"], ["e2", "10"], ["e3", "11"]] as const) {
           yield* serve(directory, command, name, host)
@@ -101,7 +101,7 @@ needing(onLinux, withEtcd, withEtcdctl, withOpenssl).describe(
         const auth = { user: "sworm", password: env.SWORM_PASSWORD }
         const client = yield* open({ auth })
         yield* client.put("sworm/prod/a", "before there are users")
-        yield* run(directory, commandsAfter("### Users"))
+        yield* run(directory, commandsAfter("### Users of etcd"))
 
         yield* client.put("sworm/prod/a", "after")
         yield* fails(client.put("elsewhere", ""), "PermissionDenied")

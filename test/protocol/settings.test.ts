@@ -214,8 +214,8 @@ describe("[U9] the differences between the settings of two nodes", () => {
   })
 })
 
-it("[U9] the page on upgrading has the same table of differences", () => {
-  const page = readFileSync(new URL("../../docs/upgrading.md", import.meta.url), "utf8")
+it("[U9] the page on troubleshooting has the same table of differences", () => {
+  const page = readFileSync(new URL("../../docs/troubleshooting.md", import.meta.url), "utf8")
   const rows = new Map<DifferenceRule, Array<string>>()
   for (const [option, rule] of Object.entries<DifferenceRule>(optionRules)) {
     rows.set(rule, [...rows.get(rule) ?? [], `\`${option}\``])
@@ -223,6 +223,6 @@ it("[U9] the page on upgrading has the same table of differences", () => {
   const table = [...rows].map(([{ advice, follows, matters }, options]) =>
     `| ${options.join(", ")} | ${matters ? "warning" : "info"} | ${follows} | ${advice} |`
   )
-  const [, section = ""] = page.split("## Nodes with different settings")
+  const [, section = ""] = page.split("## Nodes have different settings")
   assert.deepStrictEqual(section.split("\n## ")[0]!.split("\n").filter((line) => line.startsWith("| `")), table)
 })
