@@ -115,7 +115,7 @@ const linearizable = (
   name: string
 ): Effect.Effect<Lookup, Unavailable> => {
   if (authority === undefined) {
-    const detail = `gossip cannot give a linearizable answer: ask with "owner", or use the etcd backend`
+    const detail = `gossip cannot give a linearizable answer: ask with "owner", or use PostgreSQL or etcd`
     return Effect.fail(new Unavailable({ operation: `look up "${name}"`, detail }))
   }
   return Effect.map(authority.lookup(sworm, name), (ref) => ({

@@ -12,7 +12,7 @@ export const advising = <I, S, K extends Context.Service<I, S>>(key: K & Context
   return Object.assign(key, found)
 }
 
-const BACKEND = "It is a part of the backend: provide Memory.layer, Gossip.layer() or Etcd.layer(…)"
+const BACKEND = "It is a part of the backend: provide Memory.layer, Gossip.layer(), Postgres.layer(…) or Etcd.layer(…)"
 
 /** A service that a backend provides. */
 export const ofBackend = <S>(key: string): Context.Service<S, S> => advising(Context.Service<S>(key), BACKEND)
