@@ -11,12 +11,14 @@ const statuses: Readonly<Record<string, number>> = {
   InvalidInput: 400,
   NotRegistered: 404,
   NameTaken: 409,
-  // overloaded, or no node is available
+  // not executed: the client may try again
   MailboxFull: 503,
   Stopped: 503,
-  Timeout: 503,
   TooManyProcesses: 503,
-  Unavailable: 503
+  Unavailable: 503,
+  // perhaps executed: a client that repeats the request may add twice
+  OutcomeUnknown: 502,
+  Timeout: 504
 }
 
 /** Returns the result of a call as JSON. For invalid requests, `effect/http` responds with 400. */

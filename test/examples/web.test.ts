@@ -79,15 +79,15 @@ describe(`examples/web, on ${currentRuntimeName}`, () => {
     }
   }, 120_000)
 
-  it("returns a failed call with the reason, and whether it may succeed later", async () => {
+  it("returns a failed call with the reason, and with 503 only if it was not executed", async () => {
     const statuses: Record<SwormError.CallFailure, number> = {
       NotRegistered: 404,
       MailboxFull: 503,
       Stopped: 503,
-      Timeout: 503,
+      Timeout: 504,
       Crashed: 500,
       Encoding: 500,
-      OutcomeUnknown: 500,
+      OutcomeUnknown: 502,
       Reentrant: 500,
       UnknownMessage: 500
     }
