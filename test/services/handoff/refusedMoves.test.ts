@@ -1,5 +1,5 @@
 // A move that `beginHandoff` refuses leaves `run` alone; one that goes ahead carries the state after `run` has ended.
-import { Effect, Exit, Layer, Ref, Schema, Semaphore } from "effect"
+import { Effect, Exit, Layer, Option, Ref, Schema, Semaphore } from "effect"
 import { Rpc } from "effect/rpc"
 import { assert, describe, it } from "vitest"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
@@ -70,6 +70,15 @@ describe("a process with run and beginHandoff", () => {
   it("moves with a state that beginHandoff takes out of the process", async () => {
     const { get, move } = await started({ ask: (state) => Effect.map(Ref.getAndSet(state, 0), Handoff.resume) })
     assert.deepStrictEqual([await move(), await get()], [true, 1])
+  })
+
+  it("moves without its state if beginHandoff asks for a restart", async () => {
+    const { get, move, town } = await started({
+      ask: (state) => Effect.as(Ref.set(state, 2), Handoff.restart)
+    })
+    assert.isTrue(await move())
+    const ref = await town.get("b", (workers) => workers.whereis("one@a"))
+    assert.deepStrictEqual([Option.getOrThrow(ref).node, await get()], ["b", 1])
   })
 
   it("moves if beginHandoff waits for the end of run", async () => {
