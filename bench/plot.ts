@@ -1,7 +1,9 @@
-/** Draws `bench/results/scale.json` as `docs/scale/*.svg`, readable on light and on dark pages. */
+/** Draws `bench/results/scale.json` as `docs/scale/*.svg`, readable on light and on dark pages. A test compares the two. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import process from "node:process"
+import { fileURLToPath } from "node:url"
 import type { Point, Scale } from "./scale.ts"
-import { type Axis, type Chart, draw, type Series } from "./svg.ts"
+import { type Axis, draw, type Series } from "./svg.ts"
 
 const scale = JSON.parse(readFileSync(new URL("./results/scale.json", import.meta.url), "utf8")) as Scale
 const folder = new URL("../docs/scale/", import.meta.url)
@@ -24,81 +26,24 @@ interface Picture {
 
 const MB = 1e-6
 const names: Axis = { label: "names", scale: "log" }
-const processes: Axis = { label: "processes", scale: "log" }
-const nodes: Axis = { label: "nodes", scale: "log" }
-const millis: Axis = { label: "ms", scale: "log" }
 
 const pictures: Readonly<Record<string, Picture>> = {
-  "names-time": {
-    title: "A node joins: until it knows all names",
+  time: {
+    title: "Time that a node needs for its names",
     x: names,
-    y: millis,
+    y: { label: "ms", scale: "log" },
     lines: [
-      { curve: "names", x: "names", y: "ms", name: "time" },
-      { curve: "names", x: "names", y: "cpuMs", name: "its CPU" }
+      { curve: "processes", x: "names", y: "startMs", name: "starts their processes" },
+      { curve: "names", x: "names", y: "ms", name: "learns them as it joins" }
     ]
   },
-  "names-memory": {
-    title: "Memory of a node that knows names and runs none",
+  memory: {
+    title: "Resident memory of a node",
     x: names,
     y: { label: "MB", scale: "log" },
-    lines: [{ curve: "names", x: "names", y: "rssBytes", name: "resident", times: MB }]
-  },
-  "processes-time": {
-    title: "Time to start processes on one node, one caller",
-    x: processes,
-    y: millis,
     lines: [
-      { curve: "processes", x: "names", y: "startMs", name: "time" },
-      { curve: "processes", x: "names", y: "startCpuMs", name: "CPU, all threads" }
-    ]
-  },
-  "processes-memory": {
-    title: "Memory of a node that runs processes",
-    x: processes,
-    y: { label: "MB", scale: "log" },
-    lines: [{ curve: "processes", x: "names", y: "rssBytes", name: "resident", times: MB }]
-  },
-  "nodes-rest": {
-    title: "At rest: what one node sends, by nodes",
-    x: nodes,
-    y: { label: "bytes/s", scale: "log" },
-    lines: [{ curve: "nodes", x: "nodes", y: "bytesPerSecond", name: "sent by each node" }]
-  },
-  "nodes-cpu": {
-    title: "At rest: what one node computes, by nodes",
-    x: nodes,
-    y: { label: "ms of CPU per second", scale: "linear" },
-    lines: [{ curve: "nodes", x: "nodes", y: "cpuMsPerSecond", name: "CPU of each node" }]
-  },
-  "nodes-converge": {
-    title: "Until all nodes know of changes (simulated time)",
-    x: nodes,
-    y: millis,
-    lines: [
-      { curve: "nodes", x: "nodes", y: "oneMs", name: "of 1" },
-      { curve: "nodes", x: "nodes", y: "thousandMs", name: "of 1,000" }
-    ]
-  },
-  "rest-names": {
-    title: "At rest: what one of three nodes sends, by names",
-    x: names,
-    y: { label: "bytes/s", scale: "linear" },
-    lines: [{ curve: "rest", x: "names", y: "bytesPerSecond", name: "sent by each node" }]
-  },
-  "rest-names-cpu": {
-    title: "At rest: what one of three nodes computes, by names",
-    x: names,
-    y: { label: "ms of CPU per second", scale: "linear" },
-    lines: [{ curve: "rest", x: "names", y: "cpuMsPerSecond", name: "CPU of each node" }]
-  },
-  moves: {
-    title: "A node of three is killed, or leaves",
-    x: { label: "processes on that node", scale: "log" },
-    y: millis,
-    lines: [
-      { curve: "moves", x: "failoverNames", y: "failoverMs", name: "killed: all answer again" },
-      { curve: "moves", x: "leaveNames", y: "leaveMs", name: "leaves: all handed over" }
+      { curve: "processes", x: "names", y: "rssBytes", name: "runs their processes", times: MB },
+      { curve: "names", x: "names", y: "rssBytes", name: "only knows them", times: MB }
     ]
   }
 }
@@ -109,12 +54,16 @@ const pointsOf = ({ curve, times = 1, x, y }: Line): Series["points"] =>
     return at === undefined || value === undefined ? [] : [[at, value * times] as const]
   })
 
-mkdirSync(folder, { recursive: true })
-for (const [name, { lines, ...rest }] of Object.entries(pictures)) {
-  const series = lines.map((line) => ({ name: line.name, points: pointsOf(line) })).filter(({ points }) =>
-    points.length > 0
+/** The SVG of each picture, by the name of its file. */
+export const drawPictures = (): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(pictures).map(([name, { lines, ...rest }]) => {
+      const series = lines.map((line) => ({ name: line.name, points: pointsOf(line) }))
+      return [`${name}.svg`, draw({ ...rest, series })]
+    })
   )
-  if (series.length === 0) continue
-  const chart: Chart = { ...rest, series }
-  writeFileSync(new URL(`${name}.svg`, folder), draw(chart))
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  mkdirSync(folder, { recursive: true })
+  for (const [file, svg] of Object.entries(drawPictures())) writeFileSync(new URL(file, folder), svg)
 }

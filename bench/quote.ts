@@ -1,6 +1,6 @@
 /**
- * Writes figures of the stored runs, `reference.jsonl` and `busy.jsonl` in `bench/results`, into the docs:
- * `node bench/quote.ts`. A test compares the two.
+ * Writes figures of the stored run, `bench/results/reference.jsonl`, into the pages that quote it: `node bench/quote.ts`.
+ * A test compares the two.
  */
 import { readFileSync, writeFileSync } from "node:fs"
 import process from "node:process"
@@ -13,27 +13,60 @@ import { summaries, type Summary } from "./table.ts"
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
 
-/** When and where the stored run was made. */
-export interface About {
-  readonly date: string
+/** Where the stored run was made. */
+interface About {
   readonly machine: string
   readonly versions: string
 }
 
-/** The quoted figures: id, description, and the yardstick beside it. */
-const quoted: ReadonlyArray<readonly [id: string, what: string, beside: string]> = [
-  ["call.local", "calls on the same node, one after the other", "effect/cluster"],
-  ["call.local.100", "the same, 100 callers", "effect/cluster"],
-  ["call.remote.effect-cluster", "calls to another node, one after the other", "effect/cluster"],
+type Figure = readonly [id: string, what: string]
+
+/** The figures of the README: both kinds of call, a failover and memory. */
+const headlines: ReadonlyArray<Figure> = [
+  ["call.local", "calls on the same node, one caller"],
+  ["call.remote.100", "calls to another node, 100 callers"],
+  ["failover.1k", "1,000 names on three gossip nodes, one is killed: until all answer"],
+  ["memory.million", "memory of a node with a million processes"]
+]
+
+/** The figures of `docs/performance.md`. */
+const figures: ReadonlyArray<Figure> = [
+  ["lookup.10k", "look-ups among 10,000 names"],
+  ["call.local", "calls on the same node, one caller"],
+  ["call.local.100", "the same, 100 callers of 10,000 names"],
+  ["call.remote", "a call to another node"],
+  ["call.remote.100", "calls to another node, 100 callers"],
+  ["start.local", "starts on one node"],
+  ["start.cluster", "starts on three nodes, 100 callers"],
+  ["start.cluster.cold", "the same, on nodes that have just started"],
+  ["etcd.register", "starts through etcd, 64 callers"],
+  ["postgres.register", "starts through PostgreSQL, 100 callers"],
+  ["failover.1k", "1,000 names on three nodes, one is killed: until all answer"],
+  ["failover.10k", "the same, 10,000 names"],
+  ["etcd.failover", "the same, 3,000 names on etcd with a node's lease of 2 s"],
+  ["handoff.leave10k", "10,000 names on three nodes, one leaves: until all answer, with their states"],
+  ["handoff.pause", "what a caller of a moving process waits, p99"],
+  ["heal", "a split heals: until 1,000 names have one copy each"],
+  ["follow.1000", "1,000 followers on another node, 10 changes a second: share of a core"],
+  ["memory.million", "memory of a node with a million processes"]
+]
+
+/** The comparisons of `docs/performance.md`: id of the line, description, and the yardstick beside it. */
+const comparisons: ReadonlyArray<readonly [id: string, what: string, beside: string]> = [
+  ["call.local", "calls on the same node", "effect/cluster"],
+  ["call.local.moleculer", "", "moleculer, which has no mailbox or state"],
+  ["call.local.100.moleculer", "the same, 100 callers", "moleculer"],
+  ["call.remote.effect-cluster", "a call to another node", "effect/cluster"],
+  ["call.remote", "", "a round trip over raw `ws`"],
   ["call.remote.100.effect-cluster", "the same, 100 callers", "effect/cluster"],
-  ["start.local.effect-cluster", "processes started on one node", "effect/cluster"],
-  ["call.remote.100", "calls to another node, 100 callers", "as many messages there and back over raw `ws`"],
-  [
-    "start.cluster",
-    "processes registered and placed over three nodes",
-    "as many messages there and back over raw `ws`"
-  ],
-  ["etcd.register", "processes registered through etcd", "as many transactions of etcd alone"]
+  ["call.remote.100.moleculer", "", "moleculer"],
+  ["call.remote.100", "", "round trips over raw `ws`"],
+  ["call.remote.100.tls", "the same, over TLS", "Sworm without TLS"],
+  ["start.local.effect-cluster", "starts on one node", "effect/cluster"],
+  ["start.local.nact", "", "nact"],
+  ["start.cluster", "starts on three nodes", "round trips over raw `ws`"],
+  ["etcd.register", "starts through etcd", "transactions of etcd alone"],
+  ["postgres.register", "starts through PostgreSQL", "ordered transactions of one name each"]
 ]
 
 /** How many times as fast as its yardstick: of rates the ratio, of times its reciprocal. */
@@ -43,44 +76,23 @@ export const timesAsFast = ({ ratio, unit }: Line): string | undefined => {
   return times >= 10 ? times.toFixed(0) : times.toPrecision(2)
 }
 
-/** Figures whose ratios the README quotes; `docs/performance.md` has all. */
-const headlines: ReadonlyArray<string> = [
-  "call.local",
-  "call.remote.effect-cluster",
-  "start.local.effect-cluster",
-  "call.remote.100"
-]
-
-/** Figures whose values the README quotes. */
-const headlineValues: ReadonlyArray<readonly [id: string, what: string]> = [
-  ["lookup.10k", "look-ups among 10,000 names"],
-  ["start.local", "processes started on one node"],
-  ["start.cluster", "processes started on three nodes"],
-  ["failover.1k", "one of three nodes is killed: until 1,000 names answer again"],
-  ["handoff.leave10k", "one of three nodes leaves: until 10,000 names answer, with their states"],
-  ["memory.million", "a node with a million processes"]
-]
-
 const tableRow = (cells: ReadonlyArray<string>): string => `| ${cells.join(" | ")} |`
 
 const RUNTIME_TITLES = runtimeNames.map((name) => name[0]!.toUpperCase() + name.slice(1))
 const RUNTIME_ALIGNMENTS = runtimeNames.map(() => "---:")
 
-/** A cell for each runtime, empty where the figure was not measured. */
-const cellsOf = (lines: ReadonlyArray<Line>, id: string, show: (line: Line) => string | undefined): Array<string> =>
+/** A cell for each runtime. A missing figure is an error, since an empty cell would hide a runtime's failure. */
+export const cellsOf = (
+  lines: ReadonlyArray<Line>,
+  id: string,
+  show: (line: Line) => string | undefined
+): Array<string> =>
   runtimeNames.map((runtime) => {
     const line = lines.find((one) => one.id === id && one.runtime === runtime)
-    return line === undefined ? "" : show(line) ?? ""
+    const cell = line === undefined ? undefined : show(line)
+    if (cell === undefined) throw new Error(`The stored run has no ${id} on ${runtime}`)
+    return cell
   })
-
-const ratioTable = (lines: ReadonlyArray<Line>, { date, machine, versions }: About, rows: typeof quoted): string =>
-  [
-    `How many times as fast Sworm is as the system beside it, in the same run of \`npm run bench\` (${date}, ${machine}, ${versions}):`,
-    "",
-    `| | beside | ${RUNTIME_TITLES.join(" | ")} |`,
-    tableRow(["---", "---", ...RUNTIME_ALIGNMENTS]),
-    ...rows.map(([id, what, beside]) => tableRow([what, beside, ...cellsOf(lines, id, timesAsFast)]))
-  ].join("\n")
 
 /** Formats a value with two significant digits, since runs differ in the second one. */
 const rounded = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 2 })
@@ -102,28 +114,35 @@ export const besideText = (lines: ReadonlyArray<Line>, { id, runtime, unit }: Li
     return isBeside && yardstickValue !== undefined ? [`${yardstick}: ${amount(yardstickValue, unit)}`] : []
   }).join("; ")
 
-/** The best runtime's value of a figure. */
-const bestText = (lines: ReadonlyArray<Line>, id: string): string =>
-  summaries(lines.filter((line) => line.id === id)).map(({ best }) => valueText(best)).join()
-
-const headlineTable = (quiet: ReadonlyArray<Line>, busy: ReadonlyArray<Line>): string =>
+const figureTable = (lines: ReadonlyArray<Line>, rows: ReadonlyArray<Figure>): string =>
   [
-    "| on the best runtime | quiet host | busy host |",
-    "| --- | ---: | ---: |",
-    ...headlineValues.map(([id, what]) => tableRow([what, bestText(quiet, id), bestText(busy, id)]))
+    `| | ${RUNTIME_TITLES.join(" | ")} |`,
+    tableRow(["---", ...RUNTIME_ALIGNMENTS]),
+    ...rows.map(([id, what]) => tableRow([what, ...cellsOf(lines, id, ({ unit, value }) => amount(value, unit))]))
   ].join("\n")
 
-const goalTable = (quiet: ReadonlyArray<Line>, busy: ReadonlyArray<Line>): string => {
-  const row = ({ best }: Summary): string => {
+const comparisonTable = (lines: ReadonlyArray<Line>): string =>
+  [
+    `| | beside | ${RUNTIME_TITLES.join(" | ")} |`,
+    tableRow(["---", "---", ...RUNTIME_ALIGNMENTS]),
+    ...comparisons.map(([id, what, beside]) => tableRow([what, beside, ...cellsOf(lines, id, timesAsFast)]))
+  ].join("\n")
+
+const goalTable = (lines: ReadonlyArray<Line>): string => {
+  const row = ({ best, verdict }: Summary): string => {
     const { id } = best
-    const cells = [bestText(quiet, id), ...cellsOf(busy, id, valueText), besideText(busy, best)]
-    return tableRow([`\`${id}\``, goalText(goals[id]!), ...cells])
+    return tableRow([
+      `\`${id}\``,
+      goalText(goals[id]!),
+      verdict,
+      ...cellsOf(lines, id, valueText),
+      besideText(lines, best)
+    ])
   }
-  const onBusyHost = RUNTIME_TITLES.map((title) => `busy host: ${title}`)
   return [
-    tableRow(["figure", "goal", "quiet host: best runtime", ...onBusyHost, "beside the best of these"]),
-    tableRow(["---", "---", "---:", ...RUNTIME_ALIGNMENTS, "---"]),
-    ...summaries(busy.filter(({ id }) => id in goals)).map(row)
+    tableRow(["figure", "goal", "verdict", ...RUNTIME_TITLES, "beside the best of these"]),
+    tableRow(["---", "---", "---", ...RUNTIME_ALIGNMENTS, "---"]),
+    ...summaries(lines.filter(({ id }) => id in goals)).map(row)
   ].join("\n")
 }
 
@@ -131,13 +150,21 @@ const stored = (file: string): string => readFileSync(at(`bench/results/${file}`
 
 /** The pages that quote figures, and the text between their marks. */
 export const readQuotes = (): Readonly<Record<string, string>> => {
-  const quiet = readRun(stored("reference.jsonl"))
-  const busy = readRun(stored("busy.jsonl"))
-  const about = JSON.parse(stored("reference.json")) as About
-  const headlineRatios = quoted.filter(([id]) => headlines.includes(id))
+  const lines = readRun(stored("reference.jsonl"))
+  const { machine, versions } = JSON.parse(stored("reference.json")) as About
+  const run = `One run of \`npm run bench\`, on ${machine}`
   return {
-    "README.md": `${ratioTable(quiet, about, headlineRatios)}\n\n${headlineTable(quiet, busy)}`,
-    "docs/performance.md": `${ratioTable(quiet, about, quoted)}\n\n${goalTable(quiet, busy)}`
+    "README.md": [
+      figureTable(lines, headlines),
+      `${run}.\n[Performance](docs/performance.md) has the rest, also where Sworm is slower than other libraries.`
+    ].join("\n\n"),
+    "docs/performance.md": [
+      `${run} (${versions}):`,
+      figureTable(lines, figures),
+      "How many times as fast Sworm is as something else in the same rounds. Below 1, Sworm is slower:",
+      comparisonTable(lines)
+    ].join("\n\n"),
+    "bench/README.md": goalTable(lines)
   }
 }
 

@@ -1,12 +1,13 @@
 // The output of the benchmarks, their comparison with a stored run, and a goal for every figure.
-import { readFileSync } from "node:fs"
+import { readdirSync, readFileSync } from "node:fs"
 import process from "node:process"
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest"
 import { compare, readRun, worse } from "../bench/compare.ts"
 import { families } from "../bench/families.ts"
 import { goalOf, goals, verdictOf } from "../bench/goals.ts"
 import { eachWanted, type Line, lineOf, linesOf, median, randomIndexes, readLine, spreadOf } from "../bench/measure.ts"
-import { besideText, quotedIn, readQuotes, timesAsFast, valueText } from "../bench/quote.ts"
+import { drawPictures } from "../bench/plot.ts"
+import { besideText, cellsOf, quotedIn, readQuotes, timesAsFast, valueText } from "../bench/quote.ts"
 import { row, summaries, summaryText } from "../bench/table.ts"
 import { currentRuntimeName } from "../scripts/runtimes.ts"
 
@@ -163,6 +164,21 @@ const contract = [
 describe("the docs", () => {
   it.each(Object.entries(readQuotes()))("quote the stored run: %s", (path, text) => {
     expect(quotedIn(readFileSync(new URL(`../${path}`, import.meta.url), "utf8"))).toBe(text)
+  })
+
+  it("quote a figure only if each runtime has it", () => {
+    const lines = [line({ runtime: "node", value: 1 }), line({ runtime: "deno", value: 2 }), line({ value: 3 })]
+    expect(cellsOf(lines, "call.local", valueText)).toEqual(["1/s", "2/s", "3/s"])
+    expect(() => cellsOf(lines.slice(1), "call.local", valueText)).toThrow("no call.local on node")
+  })
+
+  it("show the pictures of the stored curves, and have no others", () => {
+    const folder = new URL("../docs/scale/", import.meta.url)
+    const files = readdirSync(folder)
+    const stored = Object.fromEntries(files.map((file) => [file, readFileSync(new URL(file, folder), "utf8")]))
+    expect(stored).toEqual(drawPictures())
+    const page = readFileSync(new URL("../docs/performance.md", import.meta.url), "utf8")
+    expect(files.filter((file) => !page.includes(`](./scale/${file})`))).toEqual([])
   })
 
   it("say by which factor a rate is higher, or a time shorter", () => {
