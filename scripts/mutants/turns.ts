@@ -1,4 +1,4 @@
-/** Faults in the rules of stored data: docs/consistency.md numbers them. */
+/** Faults in the rules of stored data: docs/guarantees.md numbers them. */
 import { edit, type Mutant } from "./mutant.ts"
 
 const process = "src/process/localProcess.ts"

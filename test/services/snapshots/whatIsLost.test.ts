@@ -1,4 +1,4 @@
-// Each cell of the table "What is lost, when" in docs/handoff.md.
+// What each fault loses of a state: "What survives what" in docs/guarantees.md.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
