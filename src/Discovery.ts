@@ -1,4 +1,8 @@
-/** Where a node finds its first peers. Answers are hints: an empty one never removes a member. */
+/**
+ * Where a node finds its first peers. Answers are hints: an empty one never removes a member.
+ *
+ * @module
+ */
 import { Context, Effect, Layer } from "effect"
 
 export interface Discovery {

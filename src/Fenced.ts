@@ -27,6 +27,8 @@
  *   }
  * })
  * ```
+ *
+ * @module
  */
 import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 import { KeyValueStore } from "effect/persistence"

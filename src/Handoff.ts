@@ -1,4 +1,26 @@
-/** Moving processes, with their state and their waiting messages: one by one, a whole node, or not at all. */
+/**
+ * Moves processes, with their state and their waiting messages: one by one, a whole node, or not at all.
+ *
+ * Every backend provides this service. Processes move by themselves when nodes join and leave; use it to move one by hand,
+ * to empty a node before maintenance, and to pause moves. `resume`, `restart` and `ignore` are the answers of `beginHandoff`.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Option, Stream } from "effect"
+ * import { Handoff, Memory } from "@sworm/sworm"
+ *
+ * const program = Effect.gen(function* () {
+ *   const handoff = yield* Handoff.Handoff
+ *   // before maintenance: this node gets no new processes, and gives away those that it has
+ *   const last = yield* Stream.runLast(handoff.drain({ deadline: "30 seconds" }))
+ *   console.log(`left: ${Option.getOrThrow(last).left}`) // prints: left: 0
+ *   yield* handoff.uncordon()
+ * })
+ * await Effect.runPromise(Effect.provide(program, Memory.layer))
+ * ```
+ *
+ * @module
+ */
 import { Context, type Duration, type Effect, type Stream } from "effect"
 import { ofBackend } from "./util/advising.ts"
 import type { HandoffError, NotRegistered, ProcessRef, Unavailable } from "./SwormError.ts"
@@ -12,10 +34,13 @@ export type HandoffAnswer<State> =
   /** Stay on this node, whatever placement wants. */
   | { readonly _tag: "Ignore" }
 
+/** The answer of `beginHandoff` that moves the process with this state. */
 export const resume = <State>(state: State): HandoffAnswer<State> => ({ _tag: "Resume", state })
 
+/** The answer of `beginHandoff` that starts the process on the new node from its args. */
 export const restart: HandoffAnswer<never> = { _tag: "Restart" }
 
+/** The answer of `beginHandoff` that keeps the process on its node. */
 export const ignore: HandoffAnswer<never> = { _tag: "Ignore" }
 
 /** A finished move, reported on the node that gave the process away. */
@@ -120,4 +145,5 @@ export interface Handoff {
   readonly resume: (node?: string) => Effect.Effect<void, Unavailable>
 }
 
+/** The key of the service: `yield* Handoff.Handoff`. */
 export const Handoff: Context.Service<Handoff, Handoff> = ofBackend<Handoff>("sworm/Handoff")

@@ -1,4 +1,25 @@
-/** The nodes of the cluster, and their status. */
+/**
+ * Lists the nodes of the cluster with their status, and reports when they come and go.
+ *
+ * Every backend provides this service. Use it to wait until a node is ready, to change its labels, and to make it leave.
+ *
+ * @example
+ * ```ts
+ * import { Effect } from "effect"
+ * import { Membership, Memory } from "@sworm/sworm"
+ *
+ * const program = Effect.gen(function* () {
+ *   const membership = yield* Membership.Membership
+ *   yield* membership.awaitSynced
+ *   yield* membership.setLabels({ zone: "a" })
+ *   const members = yield* membership.members
+ *   for (const { labels, status } of members) console.log(status, labels["zone"]) // prints: alive a
+ * })
+ * await Effect.runPromise(Effect.provide(program, Memory.layer))
+ * ```
+ *
+ * @module
+ */
 import { Context, Effect, type Stream } from "effect"
 import type { Status } from "./protocol/rules/members.ts"
 import { ofBackend } from "./util/advising.ts"
@@ -69,6 +90,7 @@ export interface Membership {
   readonly leave: Effect.Effect<void>
 }
 
+/** The key of the service: `yield* Membership.Membership`. */
 export const Membership: Context.Service<Membership, Membership> = ofBackend<Membership>("sworm/Membership")
 
 /**

@@ -3,6 +3,8 @@
  * it keeps one record for each name, and replaces it only if its writer knows the previous one.
  *
  * `@sworm/sworm/sql` has implementations for SQLite and for any other SQL database.
+ *
+ * @module
  */
 import { Context, Effect, Layer } from "effect"
 import type { SnapshotStoreError } from "./SwormError.ts"

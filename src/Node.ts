@@ -1,4 +1,8 @@
-/** The identity of this node. */
+/**
+ * The identity of this node.
+ *
+ * @module
+ */
 import { Clock, Context, Effect, Layer, Random } from "effect"
 import { type SectionId, sectionId } from "./protocol/rules/ids.ts"
 import { InvalidInput } from "./SwormError.ts"
@@ -19,11 +23,14 @@ export interface Node {
 export const Node: Context.Service<Node, Node> = Context.Service<Node>("sworm/Node")
 
 export interface NodeOptions {
-  /** Default: `<host>-<8 random base32 characters>`. Give a stable one only if no two running nodes can share it. */
+  /**
+   * The id of this node. Give a stable one only if no two running nodes can share it. Default: the host's name and 8 random
+   * characters.
+   */
   readonly id?: string | undefined
-  /** Default `"default"`. */
+  /** The name of the cluster. Nodes of different clusters refuse each other. Default `"default"`. */
   readonly cluster?: string | undefined
-  /** Default none. */
+  /** Labels by which placements select nodes: `{ zone: "a" }`. Default: none. */
   readonly labels?: Readonly<Record<string, string>> | undefined
   /** Prefix of a random id; adapters pass the host's name. Default `"node"`. */
   readonly host?: string | undefined

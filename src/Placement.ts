@@ -18,6 +18,8 @@
  *   )
  * )
  * ```
+ *
+ * @module
  */
 import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/rules/hash.ts"
 import { compareText } from "./protocol/rules/ids.ts"

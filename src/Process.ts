@@ -1,4 +1,8 @@
-/** Process types: what a process is started with, what it remembers, and which messages it answers. */
+/**
+ * Process types: what a process is started with, what it remembers, and which messages it answers.
+ *
+ * @module
+ */
 import type { DateTime, Duration, Effect, Ref, Schedule, Schema, Scope, Stream } from "effect"
 import { Context, Schema as S } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
@@ -35,7 +39,10 @@ export interface SnapshotOptions {
  * How a process is supervised. Options of `register` win over those of the process type, and these over the sworm's.
  */
 export interface ProcessOptions {
-  /** Default `"transient"`. */
+  /**
+   * When a process that has ended starts again: `"permanent"` always, `"transient"` after a crash, `"temporary"` never.
+   * Default `"transient"`.
+   */
   readonly restart?: Restart | undefined
   /**
    * A process that restarts more than `max` times within `within` is given up: its name is freed, or with a durable name it
@@ -309,11 +316,15 @@ export interface Definition<
   readonly args?: Args | undefined
   /** The process's memory, which it keeps when it moves. Leave it out for a process without a state. */
   readonly state?: State | undefined
+  /** The messages that the process answers, each made by `Rpc.make`. */
   readonly protocol: Rpcs
 }
 
 /**
- * Declares a process type.
+ * Declares a process type: its args, its state, its messages, and how it is supervised. `toLayer` of a sworm implements it.
+ *
+ * @param name - The name of the type, the same on all nodes.
+ * @param definition - Its schemas and options.
  *
  * @example
  * ```ts
@@ -407,6 +418,7 @@ export interface Implementation<
    * with the process. It can call, join and register.
    */
   readonly init: (context: InitContext<Args, State, Rpcs, Held>) => Effect.Effect<State, EI, RI>
+  /** A function for each message, which gets the payload and the process itself. They run one at a time. */
   readonly handlers: H
   /**
    * Runs alongside the handlers while the process serves. If it fails, the process crashes; if it ends, nothing

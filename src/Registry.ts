@@ -1,5 +1,26 @@
 /**
- * The names and groups of all sworms, readable on every node. Methods take the id of a sworm, which scopes the names.
+ * Says who has which name: the names, groups and metadata of all sworms, readable on every node.
+ *
+ * Every backend provides this service. A sworm's client has most of its functions, with types; use the service itself for
+ * code that works on any sworm. Its functions take the id of a sworm, which scopes the names.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Option } from "effect"
+ * import { Memory, Registry } from "@sworm/sworm"
+ *
+ * const program = Effect.gen(function* () {
+ *   const registry = yield* Registry.Registry
+ *   yield* registry.adopt("Sockets", "ada", { metadata: { room: "kitchen" } })
+ *   yield* registry.join("Sockets", "online", "ada")
+ *   console.log(Option.isSome(yield* registry.whereis("Sockets", "ada"))) // prints: true
+ *   const online = yield* registry.members("Sockets", "online")
+ *   console.log(online.map(({ name }) => name).join()) // prints: ada
+ * })
+ * await Effect.runPromise(program.pipe(Effect.scoped, Effect.provide(Memory.layer)))
+ * ```
+ *
+ * @module
  */
 import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
 import type { EndReason } from "./protocol/rules/claims.ts"
@@ -43,7 +64,11 @@ export interface DurableEntry<Metadata = unknown> extends Omit<Entry<Metadata>, 
   readonly isAsleep: boolean
 }
 
-/** Selects stored names, in the order of their UTF-8. */
+/**
+ * Selects stored names, in the order of their UTF-8.
+ *
+ * @internal
+ */
 export interface StoredQuery {
   /** Only names after this one. */
   readonly after?: string | undefined
@@ -64,7 +89,11 @@ export interface DurableQuery<Metadata = unknown> {
   readonly where?: ((entry: DurableEntry<Metadata>) => boolean) | undefined
 }
 
-/** The outcome of an attempt to wake a name. */
+/**
+ * The outcome of an attempt to wake a name.
+ *
+ * @internal
+ */
 export type WakeOutcome =
   | { readonly _tag: "Running" }
   /** The name has ended. */
@@ -72,7 +101,11 @@ export type WakeOutcome =
   /** `isLasting`: further attempts fail, too, until an operator acts. */
   | { readonly _tag: "Failed"; readonly why: string; readonly isLasting: boolean }
 
-/** Operations of a registry on durable names. */
+/**
+ * Operations of a registry on durable names.
+ *
+ * @internal
+ */
 export interface StoredNames {
   /** Declares that the names of a sworm are durable: calls wait for a node that hosts it. */
   readonly declare: (sworm: string) => Effect.Effect<void>
@@ -107,7 +140,7 @@ export interface Query<Metadata = unknown> {
 /**
  * The guarantee of a look-up. `"cached"`: what this node knows, including its own registrations; changes on other nodes
  * may not have arrived yet. `"owner"`: confirmed by the node that holds the name, or by its registrar.
- * `"linearizable"`: no later answer, anywhere, is older; etcd can guarantee that, gossip can't.
+ * `"linearizable"`: no later answer, anywhere, is older; PostgreSQL and only the strict backends guarantee that.
  */
 export type Guarantee = "cached" | "owner" | "linearizable"
 
@@ -224,7 +257,9 @@ export interface Registry {
   readonly renew: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
   /** Reads a value that belongs to the sworm as a whole. It is the same on every node; the last write wins. */
   readonly meta: (sworm: string, key: string) => Effect.Effect<Option.Option<unknown>>
+  /** Writes a value of the sworm. */
   readonly putMeta: (sworm: string, key: string, value: unknown) => Effect.Effect<void, InvalidInput | Unavailable>
+  /** Removes a value of the sworm. */
   readonly deleteMeta: (sworm: string, key: string) => Effect.Effect<void, InvalidInput | Unavailable>
   /** Adds a name to a group, for as long as it is registered. Joining twice has no further effect. */
   readonly join: (
@@ -247,7 +282,11 @@ export interface Registry {
   readonly watch: (sworm: string, target: WatchTarget) => Stream.Stream<WatchEvent>
   /** Reports whether a process is up: its present state, then each change with its reason. Never ends by itself. */
   readonly monitor: (sworm: string, name: string) => Stream.Stream<MonitorEvent>
-  /** Names that outlive all nodes, where the backend keeps any. */
+  /**
+   * Names that outlive all nodes, where the backend keeps any.
+   *
+   * @internal
+   */
   readonly stored?: StoredNames | undefined
   /** How much this node keeps, for metrics and alarms. */
   readonly tables: Effect.Effect<RegistryTables>
@@ -283,4 +322,5 @@ export interface RegistryTables {
   readonly questions: number
 }
 
+/** The key of the service: `yield* Registry.Registry`. */
 export const Registry: Context.Service<Registry, Registry> = ofBackend<Registry>("sworm/Registry")

@@ -13,6 +13,8 @@
  *
  * export const Backend = Memory.layer.pipe(Layer.provide(Stored))
  * ```
+ *
+ * @module
  */
 import { Context, Effect, Layer } from "effect"
 import { KeyValueStore } from "effect/persistence"

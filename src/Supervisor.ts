@@ -1,4 +1,33 @@
-/** Starts processes where placement says, restarts them, and stops them. */
+/**
+ * Starts processes where placement says, restarts them after a crash, and stops them.
+ *
+ * Every backend provides this service. A sworm's client has most of its functions, with types; use the service itself for
+ * code that works on any sworm, such as a monitor. Its functions take the id of a sworm.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Layer } from "effect"
+ * import { Memory, Process, Supervisor, Sworm } from "@sworm/sworm"
+ *
+ * const Worker = Process.make("Worker", { protocol: [] })
+ * class Workers extends Sworm.Service<Workers>()("Workers", { processes: [Worker] }) {}
+ * const App = Workers.layer.pipe(
+ *   Layer.provide(Workers.toLayer(Worker, { init: () => Effect.void, handlers: {} })),
+ *   Layer.provideMerge(Memory.layer)
+ * )
+ *
+ * const program = Effect.gen(function* () {
+ *   const supervisor = yield* Supervisor.Supervisor
+ *   yield* supervisor.start({ sworm: "Workers", name: "ada", type: "Worker", args: {} })
+ *   const [child] = yield* supervisor.which("Workers")
+ *   console.log(child?.ref.name, child?.status) // prints: ada running
+ *   yield* supervisor.terminate("Workers", "ada")
+ * })
+ * await Effect.runPromise(Effect.provide(program, App))
+ * ```
+ *
+ * @module
+ */
 import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
 import type { Link, SpecOptions } from "./protocol/rules/claims.ts"
 import type { Placement } from "./Placement.ts"
@@ -97,9 +126,9 @@ export type SupervisorEvent =
    * it (`maxTombs`). Every node reports it.
    */
   | { readonly _tag: "Forgotten"; readonly node: string; readonly deadMs: number }
-  /** This node could not renew its lease in etcd. It has stopped its processes there, and tries to get a new lease. */
+  /** This node could not renew its lease in PostgreSQL or etcd. It has stopped its processes, and keeps trying. */
   | { readonly _tag: "LeaseLost"; readonly node: string }
-  /** This node has a lease in etcd again, and can run processes there. */
+  /** This node has a lease in PostgreSQL or etcd again, and can run processes there. */
   | { readonly _tag: "LeaseRegained"; readonly node: string }
   /**
    * This node took over a name but failed to start its process, or no node can read its state. It tries again.
@@ -207,10 +236,15 @@ export interface Supervisor {
   readonly explain: (sworm: string, name: string) => Effect.Effect<Explanation>
   /** Shows what a change of placement or nodes would move, without moving it. Needs a node that hosts the sworm. */
   readonly plan: (sworm: string, change: PlanChange) => Effect.Effect<Option.Option<Plan>>
-  /** Lets processes of a sworm run on this node, until the scope closes. */
+  /**
+   * Lets processes of a sworm run on this node, until the scope closes.
+   *
+   * @internal
+   */
   readonly host: (sworm: Hosted) => Effect.Effect<void, never, Scope.Scope>
   /** Events of this node from now on. A subscriber that is 4,096 events behind misses the oldest. */
   readonly events: Stream.Stream<SupervisorEvent>
 }
 
+/** The key of the service: `yield* Supervisor.Supervisor`. */
 export const Supervisor: Context.Service<Supervisor, Supervisor> = ofBackend<Supervisor>("sworm/Supervisor")

@@ -1,5 +1,7 @@
 /**
  * Sworms: named, typed collections of processes. Declared once, and implemented and used on the nodes that start them.
+ *
+ * @module
  */
 import { Context, Effect, Layer, type Schema, type Scope } from "effect"
 import type { Rpc } from "effect/rpc"
@@ -41,6 +43,7 @@ export interface Implemented<Sworm, Name extends string> {
 }
 
 export interface SwormOptions<Processes extends ReadonlyArray<Process.Any>> extends Process.ProcessOptions {
+  /** The process types that can run in the sworm. */
   readonly processes: Processes
   /** Decides where names live. Must be the same on all nodes. Default `Placement.rendezvous`. */
   readonly placement?: Placement.Placement | undefined

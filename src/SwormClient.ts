@@ -66,8 +66,8 @@ type TagsOf<P> = Process.EffectTags<RpcsOf<P>>
 
 export interface FollowOptions {
   /**
-   * The shortest time between two values. Changes that come faster are skipped, except the latest. Default and least 20
-   * milliseconds.
+   * The shortest time between two values. Changes that come faster are skipped, except the latest. It can't be
+   * lower than the default. Default 20 ms.
    */
   readonly atMost?: Duration.Input | undefined
   /** How long to wait for the first value. Default 5 seconds. */
@@ -90,6 +90,11 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Registers a name and starts its process on the node that placement picks. Returns once `init` has finished and a
    * second node has stored the registration.
+   *
+   * @param name - Fails with `NameTaken` if a process has it already.
+   * @param type - One of the sworm's process types.
+   * @param args - What `init` gets, on every start of the process.
+   * @param options - Metadata, a lease, and options that differ from those of the type.
    */
   readonly register: <Q extends P>(
     name: Key,
@@ -151,7 +156,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
 
   /**
    * Returns who has the name, as this node knows it. If you ask for a guarantee, the answer says which one it has.
-   * `"linearizable"` asks etcd; on gossip it fails with `Unavailable`.
+   * `"linearizable"` asks PostgreSQL or etcd; on gossip it fails with `Unavailable`.
    */
   readonly whereis: {
     (name: Key): Effect.Effect<Option.Option<ProcessRef>>
@@ -211,7 +216,14 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     args: Q["args"]["~type.make.in"],
     options?: RegisterOptions<Metadata> & CallOptions
   ) => Process.Client<RpcsOf<Q>, CallError | EnsureError>
-  /** Sends a message to a process and waits for its answer. */
+  /**
+   * Sends a message to a process and waits for its answer.
+   *
+   * @param type - The type of the process.
+   * @param name - Its name, or an alias.
+   * @param tag - The message, as named in `Rpc.make`.
+   * @param payload - The message's payload, or `undefined`; then options, such as `timeout`.
+   */
   readonly call: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,
     name: Key,
@@ -222,6 +234,11 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * Sends a message without waiting for an answer. Returns `false` if nobody has the name. Messages from one node to
    * one name are handled in the order in which they were sent, each at most once, even if the process moves. A lost
    * message delays later ones by half a second.
+   *
+   * @param type - The type of the process.
+   * @param name - Its name, or an alias.
+   * @param tag - The message, as named in `Rpc.make`.
+   * @param payload - The message's payload, if it has one.
    */
   readonly cast: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,
@@ -234,6 +251,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
 
   /** Adds a process to a group. */
   readonly join: (group: string, name: Key) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
+  /** Removes a process from a group. */
   readonly leave: (group: string, name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
   /** The members of a group, in order of name. */
   readonly members: (group: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
@@ -273,7 +291,9 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   ) => Effect.Effect<Metadata, NotOwner | NotRegistered | InvalidInput | Unavailable>
   /** Reads a value that belongs to the sworm as a whole. It is the same on every node; the last write wins. */
   readonly meta: (key: string) => Effect.Effect<Option.Option<unknown>>
+  /** Writes a value of the sworm. */
   readonly putMeta: (key: string, value: unknown) => Effect.Effect<void, InvalidInput | Unavailable>
+  /** Removes a value of the sworm. */
   readonly deleteMeta: (key: string) => Effect.Effect<void, InvalidInput | Unavailable>
 
   // ---- supervision
@@ -286,6 +306,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   readonly link: (
     link: Omit<LinkOptions, "names"> & { readonly names: ReadonlyArray<Key> }
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
+  /** Takes a process out of its link. */
   readonly unlink: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
   /** Processes that exceeded their restart limit and have not been started since. */
   readonly givenUp: Effect.Effect<ReadonlyArray<GivenUp>>

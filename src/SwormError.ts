@@ -1,6 +1,8 @@
 /**
  * Every failure that Sworm reports, typed. Each is a schema, so it crosses nodes and logs as data; each message says what
  * went wrong and what to do.
+ *
+ * @module
  */
 import { Schema } from "effect"
 import { type ErrorClass, TaggedError } from "./util/readable.ts"
@@ -400,7 +402,11 @@ export class HandoffError extends HandoffErrorBase {
   }
 }
 
-/** Reads the reason that another node gave; an unknown one counts as a refusal. */
+/**
+ * Reads the reason that another node gave; an unknown one counts as a refusal.
+ *
+ * @internal
+ */
 export const asHandoffFailure = (reason: unknown): HandoffFailure =>
   handoffFailures.find((known) => known === reason) ?? "Refused"
 
@@ -419,12 +425,21 @@ const RegisterErrorSchema: Schema.Codec<RegisterError, unknown> = Schema.Union([
 const encodeError = Schema.encodeUnknownExit(RegisterErrorSchema)
 const decodeError = Schema.decodeUnknownExit(RegisterErrorSchema)
 
-/** Plain data for an error that crosses nodes. */
+/**
+ * Plain data for an error that crosses nodes.
+ *
+ * @internal
+ */
 export const encodeRegisterError = (error: RegisterError): unknown => {
   const exit = encodeError(error)
   return exit._tag === "Success" ? exit.value : { _tag: "Unavailable", operation: "register", detail: String(error) }
 }
 
+/**
+ * Reads what `encodeRegisterError` has written.
+ *
+ * @internal
+ */
 export const decodeRegisterError = (data: unknown): RegisterError => {
   const exit = decodeError(data)
   return exit._tag === "Success"

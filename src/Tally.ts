@@ -1,6 +1,8 @@
 /**
  * A count that survives a split: both copies of a process go on counting, and one sum is left in which each thing was
  * counted once. It is the state of a process type whose `resolveConflict` is `merge`.
+ *
+ * @module
  */
 import { Schema } from "effect"
 import type { FencingToken } from "./Process.ts"

@@ -1,4 +1,8 @@
-/** Sends frames between nodes. */
+/**
+ * Sends frames between nodes.
+ *
+ * @module
+ */
 import { Context, type Effect } from "effect"
 import type { Lane } from "./protocol/wire/relayFrames.ts"
 import type { Run } from "./protocol/rules/runs.ts"

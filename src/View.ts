@@ -1,4 +1,8 @@
-/** Views: what of a process's state programs can follow. */
+/**
+ * Views: what of a process's state programs can follow.
+ *
+ * @module
+ */
 import { Duration, type Schema } from "effect"
 import type { RpcMiddleware } from "effect/rpc"
 import type * as Process from "./Process.ts"

@@ -1,6 +1,8 @@
 /**
  * A network in one program: nodes send each other frames as they would over sockets, through the real codec, with the
  * delay, loss and cuts that a test asks for. Seeded, so that a run can be repeated.
+ *
+ * @module
  */
 import { Clock, Context, Effect, Layer, type Scope } from "effect"
 import { Node } from "./Node.ts"

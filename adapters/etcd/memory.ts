@@ -1,4 +1,8 @@
-/** An in-memory etcd for tests. The real client runs against it with the same messages, and faults can be injected. */
+/**
+ * An in-memory etcd for tests. The real client runs against it with the same messages, and faults can be injected.
+ *
+ * @module
+ */
 import { Clock, Context, Duration, Effect, Latch, Layer, Queue, type Scope, Stream } from "effect"
 import { steadyMs } from "../../src/util/clocks.ts"
 import { type EtcdLimits, type EtcdOptions, makeWith } from "./client.ts"

@@ -12,7 +12,7 @@ export interface GossipOptions extends EngineOptions {
    */
   readonly preset?: Preset | undefined
   /**
-   * How often seeds and dead nodes are dialled again, so that the sides of a network partition find each other once it
+   * How often seeds and dead nodes are dialled again, so that the sides of a split find each other once it
    * has healed. Nodes that died recently are dialled more often: first every 150 ms (`"lan"`), then after a twentieth
    * of the time since their death. Default 10 seconds.
    */
@@ -26,7 +26,7 @@ export interface GossipOptions extends EngineOptions {
   /** How long a node that finds no cluster to join waits for others before it forms one. Default 200 ms. */
   readonly formDelay?: Duration.Input | undefined
   /**
-   * Time after which a dead node is evicted: its data is dropped, and if it returns it has to rejoin. Should be the
+   * Time after which a dead node is forgotten: its data is dropped, and if it returns it has to rejoin. Should be the
    * same on all nodes. Default 24 hours.
    */
   readonly forgetAfter?: Duration.Input | undefined

@@ -1,6 +1,8 @@
 /**
  * The gossip backend over an in-memory network: for a single program, for tests, and for several nodes in one process.
  * Frames go through the real codec.
+ *
+ * @module
  */
 import { Effect, Layer, Option } from "effect"
 import * as Discovery from "../../src/Discovery.ts"

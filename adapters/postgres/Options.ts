@@ -49,6 +49,7 @@ export interface PostgresSsl {
   readonly ca?: string | ReadonlyArray<string> | undefined
   /** A client certificate, for servers that ask for one. */
   readonly cert?: string | undefined
+  /** The private key of `cert`. */
   readonly key?: string | Redacted.Redacted | undefined
   /** The password of an encrypted `key`. */
   readonly passphrase?: string | Redacted.Redacted | undefined

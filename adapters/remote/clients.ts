@@ -13,7 +13,7 @@ export type ExposedTypes = Readonly<Record<string, AnyExposed>>
 
 /** How often values of a view come. */
 export interface PaceOptions {
-  /** The shortest time between two values. Default and least 20 milliseconds. */
+  /** The shortest time between two values. It can't be lower than the default. Default 20 ms. */
   readonly atMost?: Duration.Input | undefined
 }
 

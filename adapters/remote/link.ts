@@ -9,7 +9,7 @@ import { makeWebSocketTransport, type WebSocketLike } from "./webSocket.ts"
 export interface ConnectOptions {
   /** The address of `Web.layer`: `https://chat.example/rooms`, or relative to the page: `/rooms`. */
   readonly url: string
-  /** Default `"websocket"`; `"http"` where the runtime has no `WebSocket`, as Node 20. */
+  /** How messages travel. It is `"http"` where the runtime has no `WebSocket`, as on Node 20. Default `"websocket"`. */
   readonly protocol?: "websocket" | "http" | undefined
   /** Sent with each message, for its middleware and for `allow`: `{ authorization: "Bearer …" }`. */
   readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined

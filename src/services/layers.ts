@@ -1,6 +1,8 @@
 /**
  * Layers of the public services (Membership, Registry, Supervisor, Handoff) with the engine behind them: `layer` for any
  * backend, `layerOnStore` for an external store that owns the names, such as etcd.
+ *
+ * @module
  */
 import { Effect, Layer, type Scope } from "effect"
 import type { Backend, EngineEvents } from "../backend/backend.ts"

@@ -1,6 +1,8 @@
 /**
  * The conformance cases that every backend must pass. They need no test runner: write a harness that starts nodes of the
  * backend, and run each case with any runner.
+ *
+ * @module
  */
 import { cases as calls } from "./conformance/calls.ts"
 import { cases as crowds } from "./conformance/crowds.ts"

@@ -2,6 +2,8 @@
  * Deterministic simulation: several nodes in one program, in virtual time, with a network, stores and machines that fail as a
  * seed determines. A seed has the same history on every runtime. After FoundationDB's simulator (Zhou et al., SIGMOD
  * 2021).
+ *
+ * @module
  */
 export type { Delivery, Weather } from "../VirtualNetwork.ts"
 export { EPOCH_MS, Machine } from "./simulation/Machine.ts"

@@ -11,7 +11,7 @@
  *   its origin:  ["", sinceMs, hash of id, [caller, fingerprint]]     follows the answer, if its message asks for either
  * ```
  *
- * The origin is an entry of its own, since 7371b6d demands four fields. That release finds the answer by its id, and passes the
+ * The origin is an entry of its own, since version 0.1.0 demands four fields. It finds the answer by its id, and passes the
  * origin on as an answer that nobody asks for. When it merges two copies it keeps one origin only, perhaps behind another answer.
  */
 import { msgpack } from "../wire/codec.ts"
