@@ -1,0 +1,169 @@
+// The fixed limits of docs/options.md. Their values are read from the source.
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { root } from "../run.ts"
+
+/** The value of a constant, or of what the first group of a pattern matches: a number, or a product of numbers. */
+export const valueIn = (path: string, constant: string | RegExp): number => {
+  const pattern = typeof constant === "string" ? new RegExp(`^(?:export )?const ${constant} = (.+)$`, "m") : constant
+  const [, product = "missing"] = pattern.exec(readFileSync(join(root, path), "utf8")) ?? []
+  const value = product.split(" * ").reduce((all, factor) => all * Number(factor.replaceAll("_", "")), 1)
+  if (Number.isNaN(value)) throw new Error(`${path} has no number ${constant}: correct scripts/options/limits.ts`)
+  return value
+}
+
+/** Reads a value, and writes it in the largest unit that divides it. */
+const inUnits =
+  (units: ReadonlyArray<readonly [size: number, name: string]>) =>
+  (path: string, constant: string | RegExp, times = 1): string => {
+    const value = valueIn(path, constant) * times
+    const [size, name] = units.findLast(([size]) => value % size === 0)!
+    return `${(value / size).toLocaleString("en-US")} ${name}`.trim()
+  }
+
+const count = inUnits([[1, ""]])
+const bytes = inUnits([[1, "bytes"], [1024, "KiB"], [1024 ** 2, "MiB"]])
+const time = inUnits([[1, "ms"], [1000, "s"], [60_000, "min"], [86_400_000, "days"]])
+
+type Limit = readonly [what: string, limit: string]
+
+const ofNames = (): ReadonlyArray<Limit> => [
+  ["a name, alias or group", `${bytes("src/node/attempts.ts", "MAX_NAME_BYTES")} of UTF-8; not empty`],
+  [
+    "args of a process; its metadata; its groups",
+    `a quarter of a frame each, ${bytes("src/backend/options.ts", /deltaBytes: Math\.min\(([^,]+),/)} at most; ` +
+    "its aliases half of that"
+  ],
+  [
+    "timers of a process",
+    `${count("src/process/timers.ts", "MAX_TIMERS")}, with ${
+      bytes("src/process/timers.ts", "MAX_TIMER_BYTES")
+    } of payloads`
+  ],
+  ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],
+  ["processes in a link", count("src/services/supervisor.ts", "MAX_LINKED")],
+  ["given-up processes that a node remembers", count("src/supervision/givenUp.ts", "MAX")],
+  ["ends of one name that are remembered", count("src/protocol/rules/transitions.ts", "MAX_ENDS")],
+  [
+    "changes, events or moves that wait for a slow reader",
+    `${count("src/services/engine.ts", /Topic\.make<RegistryChange>\((\w+)\)/)}; then it misses the oldest`
+  ]
+]
+
+const ofCalls = (): ReadonlyArray<Limit> => [
+  [
+    "answers to keyed messages that a process remembers",
+    `${count("src/protocol/rules/keyedAnswers.ts", "MAX_ANSWERS")}, and ` +
+    `${bytes("src/supervision/endings.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
+  ],
+  [
+    "calls from other nodes that wait for a busy node",
+    `${count("src/calls/inbox.ts", "MAX_WAITING")}, or half of their deadline; then \`Overloaded\``
+  ],
+  [
+    "refused calls that a node remembers",
+    `${count("src/protocol/rules/refusedCalls.ts", "MAX_REFUSED")}, for ${
+      time("src/protocol/rules/refusedCalls.ts", "LATE_MS")
+    }`
+  ],
+  [
+    "casts per process that wait for an earlier one",
+    `${count("src/protocol/rules/casts.ts", "MAX_EARLY")}, for ${time("src/protocol/rules/casts.ts", "GAP_MS")}`
+  ],
+  [
+    "casts per node that wait for a name that has just left memory",
+    `${count("src/calls/castsToWake.ts", "MAX_WAITING")}, for ${time("src/Dispatch.ts", "DEFAULT_TIMEOUT_MS")}`
+  ],
+  ["chunks of a stream that wait for a slow reader", count("src/calls/streams.ts", "WINDOW")],
+  ["streaming to a node that confirms nothing", time("src/calls/streams.ts", "GONE_MS")],
+  [
+    'nesting of a payload from the web, or to an `"eachCall"` process',
+    `${count("src/protocol/wire/nesting.ts", "MAX_NESTING")} levels`
+  ]
+]
+
+const ofStores = (): ReadonlyArray<Limit> => [
+  ["a request to the snapshot store", time("src/snapshots/stored.ts", "TIMEOUT_MS")],
+  ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
+  ["the end of a durable name is remembered", time("src/protocol/rules/durableNames.ts", "KEEP_ENDS_MS")],
+  [
+    "failovers per node that read the snapshot store",
+    `${count("src/supervision/takeoverLine.ts", "PLACES")} at a time, and as many more that callers wait for`
+  ],
+  ["names that a node wakes for timers and groups", `${count("src/durable/pacedWaking.ts", "PLACES")} at a time`],
+  ["names that `stored` reads", `${count("src/durable/listing.ts", "MAX_PAGE")} at a time`],
+  ["a wait for a lock in PostgreSQL", `${count("adapters/postgres/tables.ts", /lock_timeout = '(\d+)s'/)} s`]
+]
+
+const ofViews = (): ReadonlyArray<Limit> => [
+  [
+    "a value of a view",
+    `a frame; at least ${time("src/following/viewMessages.ts", "MIN_EVERY_MS")} after the one before`
+  ],
+  ["followers on a node", count("src/following/followedViews.ts", "MAX_FOLLOWERS")],
+  [
+    "nodes that follow one view",
+    `${count("src/following/publishedViews.ts", "MAX_READERS")}; with middleware ` +
+    `${count("src/following/publishedViews.ts", "MAX_GUARDED_READERS")} followers; then \`MailboxFull\``
+  ],
+  ["calls of one connection at a time", count("adapters/web/connections.ts", "MAX_RUNNING")],
+  [
+    "silence on a page's connection",
+    `${time("adapters/remote/frames.ts", "HEARTBEAT_MS", valueIn("adapters/remote/webSocket.ts", "SILENT_TICKS"))}; ` +
+    `a heartbeat comes every ${time("adapters/remote/frames.ts", "HEARTBEAT_MS")}`
+  ],
+  ["a part of a large message to a page", `${count("adapters/web/heartbeats.ts", "PART_LENGTH")} characters`],
+  ["`allow`", `${time("adapters/web/allowing.ts", "ALLOW_TIMEOUT_MS")}; then \`MailboxFull\``],
+  [
+    "names in one page of `list`",
+    `${count("adapters/remote/exposed.ts", /const limit = .*maximum: (\w+)/)}, by default ` +
+    `${count("adapters/web/listing.ts", "USUAL_LIMIT")}; the server reads up to ` +
+    `${count("adapters/web/listing.ts", "MAX_READ")} for it`
+  ]
+]
+
+const ofNodes = (): ReadonlyArray<Limit> => [
+  [
+    "labels of a node",
+    `${count("src/services/services.ts", "MAX_LABELS")}, with ` +
+    `${count("src/services/services.ts", "MAX_LABEL_CHARACTERS")} characters in all`
+  ],
+  ["a message of the handshake", bytes("adapters/websocket/handshake.ts", "MAX_HELLO_BYTES")],
+  ["a source of peers answers", `within ${time("adapters/discovery/combine.ts", "LOOK_MS")}`],
+  [
+    "a joining node waits for members that don't answer",
+    time("src/services/readiness.ts", "LOOK_MS", valueIn("src/services/readiness.ts", "LOOKS"))
+  ],
+  [
+    "a leaving node waits for one that joins, if no other can take its processes",
+    time("src/handoff/leaving.ts", "TARGET_MS")
+  ],
+  [
+    "what a node records for its page",
+    `${count("src/process/recordedCalls.ts", "RECORDED_MINUTES")} min, a point every ` +
+    time("src/services/recorder.ts", "POINT_MS")
+  ],
+  [
+    "events that a node keeps for its page",
+    `the last ${count("src/node/eventLog.ts", "MAX_ENTRIES")}, and as many important ones for a day`
+  ],
+  [
+    "the history of names, for `explain`",
+    `${count("src/registry/history.ts", "SIZE")} lines each of timers, other events and changes per node; from ` +
+    `${count("src/services/witnesses.ts", "MAX_ASKED")} nodes, within ${time("src/services/witnesses.ts", "ASK_MS")}`
+  ]
+]
+
+const tableOf = (subject: string, limits: ReadonlyArray<Limit>): string =>
+  [`| ${subject} | limit |`, "| --- | --- |", ...limits.map((row) => `| ${row.join(" | ")} |`)].join("\n")
+
+/** The heading and the tables of the limits. */
+export const limits = (): ReadonlyArray<string> => [
+  "## Limits",
+  "No option changes these. A caller that exceeds one gets a typed error.",
+  tableOf("names and processes", ofNames()),
+  tableOf("calls", ofCalls()),
+  tableOf("stores", ofStores()),
+  tableOf("views and browsers", ofViews()),
+  tableOf("nodes", ofNodes())
+]
