@@ -1,7 +1,7 @@
 /**
  * The figures, their goals, and what other libraries reach: Swarm 3.4.0, Horde 0.10, Sworm 0.5.13 and syn 3 on Elixir
  * 1.14 and OTP 25, a plain `GenServer` called by pid, and effect/cluster 4.1.0 on Node 24, Deno 2.9 and Bun 1.4.
- * Measured on 2026-11-20 on a machine with 2 shared cores and 24 GiB (Debian 12), each node an operating-system process
+ * Measured on a machine with 2 shared cores and 24 GiB (Debian 12), each node an operating-system process
  * on loopback, medians of 3 to 6 runs.
  */
 import type { Line, Unit } from "./measure.ts"

@@ -1,12 +1,10 @@
 // `npm run sim:mutants`: puts small faults into the protocol, one at a time, in temporary copies of the project, and
 // shows that each is caught: by a simulated history, else by a test. The last line is `N passed, N failed`; passed is
-// caught. docs/mutants.md says why.
+// caught. docs/internals/testing.md says how.
 //   --list         what there is            --only A,B  these only
-//   --jobs N       at a time (default 2)    --write     writes the table into docs/mutants.md
+//   --jobs N       at a time (default 2)
 //   --share 3/8    every eighth, from the third on
 //   --search N     number of seeds that are tried for a mutant that is not caught (default 100)
-import { readFileSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
 import process from "node:process"
 import { parseArgs } from "node:util"
 import { isInShare, parseShare } from "../test/share.ts"
@@ -14,7 +12,6 @@ import { mutants as all } from "./mutants/all.ts"
 import { removeCopies } from "./mutants/copy.ts"
 import { endChildren, Judge, type Verdict } from "./mutants/judge.ts"
 import type { Mutant } from "./mutants/mutant.ts"
-import { root } from "./run.ts"
 
 const { values } = parseArgs({
   options: {
@@ -22,8 +19,7 @@ const { values } = parseArgs({
     only: { type: "string" },
     jobs: { type: "string", default: "2" },
     search: { type: "string", default: "100" },
-    share: { type: "string", default: "1/1" },
-    write: { type: "boolean", default: false }
+    share: { type: "string", default: "1/1" }
   }
 })
 
@@ -87,23 +83,6 @@ const judgeAll = async (mutants: ReadonlyArray<Mutant>): Promise<ReadonlyArray<J
   return mutants.map(({ id }) => judged.get(id)!)
 }
 
-const cell = (text: string): string => text.replaceAll("|", "\\|").replaceAll("<", "&lt;").replaceAll("{{", "{ {")
-
-const MARKS = ["<!-- written by scripts/mutants.ts -->", "<!-- end -->"] as const
-
-/** Replaces the table between the marks. */
-const write = (judged: ReadonlyArray<Judged>): void => {
-  const path = join(root, "docs", "mutants.md")
-  const page = readFileSync(path, "utf8")
-  const [from, to] = [page.indexOf(MARKS[0]), page.indexOf(MARKS[1])]
-  if (from < 0 || to < from) return stop("docs/mutants.md has lost the marks that its table stands between")
-  const rows = judged.map(({ mutant: { id, rule, what }, verdict }) =>
-    `| \`${id}\` | ${cell(what)} | ${rule} | ${cell(caughtBy(verdict))} |`
-  )
-  const table = ["| mutant | what is broken | rule, hole | caught by |", "| --- | --- | --- | --- |", ...rows]
-  writeFileSync(path, `${page.slice(0, from + MARKS[0].length)}\n\n${table.join("\n")}\n\n${page.slice(to)}`)
-}
-
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
   process.once(signal, () => {
     endChildren()
@@ -117,7 +96,6 @@ if (values.list) {
   for (const { id, rule, what } of mutants) console.log(`${id.padEnd(width)}  ${rule.padEnd(ruleWidth)}  ${what}`)
 } else {
   const judged = await judgeAll(mutants)
-  if (values.write && judged.length === all.length) write(judged)
   const passed = judged.filter(({ verdict }) => verdict._tag !== "Missed").length
   console.log(`\n${passed} passed, ${judged.length - passed} failed`)
   process.exitCode = passed < judged.length || judged.length === 0 ? 1 : 0

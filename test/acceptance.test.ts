@@ -1,7 +1,7 @@
-// Checks docs/acceptance.md: the peers' own tests, their users' complaints, and histories that break simple designs. Each
-// line is shown by a test, or left out for a reason.
+// Checks the tables in test/acceptance. Each requirement is shown by a test, or left out for a reason, and each guarantee
+// names tests that exist.
 import { assert, describe, it } from "@effect/vitest"
-import { readdirSync, readFileSync } from "node:fs"
+import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 
 const root = fileURLToPath(new URL("../", import.meta.url))
@@ -18,10 +18,14 @@ const texts = new Map([...sources("test"), ...sources("src/testing")])
 /** Tags in the names of tests. */
 const tags = new Set([...texts.values()].flatMap((text) => text.match(/\[[PDHTU]\d+\]/g) ?? []))
 
-/** Rows of the page: the tag, the requirement, and its tests or the reason why it has none. */
+/** The cells of each row of a table, without comments. */
+const tableOf = (name: string): ReadonlyArray<ReadonlyArray<string>> =>
+  readFileSync(`${root}test/acceptance/${name}.tsv`, "utf8").split("\n").filter((row) => /^[^#]/.test(row))
+    .map((row) => row.split("\t"))
+
+/** The tag, the requirement, and its tests or the reason why it has none. */
 const rows = new Map(
-  [...readFileSync(`${root}docs/acceptance.md`, "utf8").matchAll(/^\| ([PDHTU]\d+) \| (.+?) \| (.+?) \|$/gm)]
-    .map(([, line, what, where]) => [line!, { what: what!, where: where! }] as const)
+  tableOf("requirements").map(([line, what, where]) => [line!, { what: what!, where: where! }] as const)
 )
 
 const range = (from: number, to: number): Array<number> => Array.from({ length: to - from + 1 }, (_, i) => from + i)
@@ -37,21 +41,30 @@ const lines = [
 
 const whereOf = (line: string): string => rows.get(line)?.where ?? ""
 
-describe("the pages of docs", () => {
+describe("the guarantees", () => {
+  const guarantees = tableOf("guarantees")
+
+  it("each name a test or a checker", () => {
+    assert.isAbove(guarantees.length, 70)
+    assert.deepStrictEqual(guarantees.filter(([, , tests = ""]) => !/test\/|checker/.test(tests)), [])
+  })
+
   it("name only tests that exist", () => {
-    const pages = readdirSync(`${root}docs`).filter((page) => page.endsWith(".md"))
-    const named = pages.flatMap((page) =>
-      [...readFileSync(`${root}docs/${page}`, "utf8").matchAll(/`(test\/[^`*]+\.ts)`/g)].map((
-        [, path]
-      ) => [page, path!])
-    )
+    const named = guarantees.flatMap(([, , tests = ""]) => tests.match(/test\/[\w./-]*\w/g) ?? [])
     assert.isAbove(named.length, 100)
-    assert.deepStrictEqual(named.filter(([, path]) => !texts.has(path!)), [])
+    assert.deepStrictEqual(named.filter((path) => !existsSync(`${root}${path}`)), [])
   })
 })
 
-describe("docs/acceptance.md", () => {
-  it("has every line of the contract, and no other", () => {
+describe("the requirements", () => {
+  it("are described, the failure histories in the protocol", () => {
+    const protocol = readFileSync(`${root}docs/internals/protocol.md`, "utf8")
+    const isDescribed = (line: string): boolean =>
+      line.startsWith("H") ? protocol.includes(`\n| ${line} | `) : rows.get(line)?.what !== ""
+    assert.deepStrictEqual(lines.filter((line) => !isDescribed(line)), [])
+  })
+
+  it("are all there, and no others", () => {
     assert.deepStrictEqual([...rows.keys()].sort(), [...lines].sort())
   })
 
@@ -59,8 +72,10 @@ describe("docs/acceptance.md", () => {
     const where = whereOf(line)
     if (where.startsWith("left out: ")) return assert.isAbove(where.length, 30, "a reason")
     assert.isTrue(tags.has(`[${line}]`), `no test is named [${line}]`)
-    for (const [, path] of where.matchAll(/`([^`]+\.ts)`/g)) {
-      assert.include(texts.get(path!) ?? "", `[${line}]`, `${path} has no test named [${line}]`)
+    const paths = where.match(/[\w./-]+\.ts\b/g) ?? []
+    assert.isNotEmpty(paths)
+    for (const path of paths) {
+      assert.include(texts.get(path) ?? "", `[${line}]`, `${path} has no test named [${line}]`)
     }
   })
 

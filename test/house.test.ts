@@ -1,4 +1,4 @@
-// CONTRIBUTING.md and docs/protocol.md name the right files for rooms, terms and requests.
+// CONTRIBUTING.md and the pages in docs/internals name the right files for rooms, terms and requests.
 import { existsSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { describe, expect, it } from "vitest"
@@ -20,22 +20,29 @@ const pathsIn = (text: string): ReadonlyArray<string> =>
   [...text.matchAll(/`([\w./-]+\.ts)`/g)].map(([, file]) => file!)
 
 const contributing = read("CONTRIBUTING.md")
-const protocol = read("docs/protocol.md")
+const code = read("docs/internals/code.md")
+const protocol = read("docs/internals/protocol.md")
 
 describe("CONTRIBUTING", () => {
   it("lists the rooms in their order", () => {
     expect(tableOf(contributing, "| room | what |").map(([room]) => room)).toEqual(rooms.map((room) => `\`${room}\``))
   })
 
+  it("names files that are there, as do the pages on code and tests", () => {
+    const files = [contributing, code, read("docs/internals/testing.md")].flatMap(pathsIn)
+    expect(files.filter((file) => file.includes("/") && !existsSync(path(file)))).toEqual([])
+  })
+})
+
+describe("the page about the code", () => {
   it("leads from each of the words to files that are there", () => {
-    const files = tableOf(contributing, "| word | file |")
+    const files = tableOf(code, "| word | file |")
     const words = files.flatMap(([of]) => of!.split(", "))
     const terms = tableOf(read("docs/concepts.md"), "| term | also called | meaning |")
     expect(terms.length).toBeGreaterThan(20)
     const isFiled = (names: string): boolean => names.split(", ").every((name) => words.includes(name))
     expect(terms.filter(([term, other]) => !isFiled(term!) && !isFiled(other!)).map(([term]) => term)).toEqual([])
     for (const [word, where] of files) expect(pathsIn(where!), word).not.toEqual([])
-    expect(pathsIn(contributing).filter((file) => !existsSync(path(file)))).toEqual([])
   })
 })
 

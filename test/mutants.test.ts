@@ -23,11 +23,12 @@ it('"npm test" has the seeds that catch mutants', () => {
   assert.include(testFiles().filter((file) => suiteOf(file) === "quick"), "test/simulation/mutants.test.ts")
 })
 
-it("docs/mutants.md lists each mutant, with what is broken and the rules", () => {
-  const page = textOf("docs/mutants.md")
-  const missing = mutants.map(({ id, rule, what }) => `| \`${id}\` | ${what} | ${rule} |`)
-    .filter((row) => !page.includes(`\n${row}`))
-  assert.deepStrictEqual(missing, [])
+it("each mutant has an id of its own, and names only rules and histories that the protocol has", () => {
+  assert.strictEqual(new Set(mutants.map(({ id }) => id)).size, mutants.length)
+  const page = textOf("docs/internals/protocol.md")
+  const named = new Set(mutants.flatMap(({ rule }) => rule.match(/\b[RH]\d+\b/g) ?? []))
+  assert.isAbove(named.size, 30)
+  assert.deepStrictEqual([...named].filter((one) => !page.includes(`### ${one} `) && !page.includes(`| ${one} |`)), [])
 })
 
 const textOf = (file: string): string => readFileSync(fileURLToPath(new URL(`../${file}`, import.meta.url)), "utf8")
