@@ -38,6 +38,15 @@ export const asSitePage = (path: string, text: string, pages: ReadonlyMap<string
     return route === undefined ? words : `[${words}](${route}${anchor})`
   })
 
+/** Leads the links of a page in `docs` to the site's copies of files outside that folder, such as the changelog. */
+export const withProjectLinks = (path: string, text: string): string => {
+  const pages = routes()
+  return text.replace(LINK, (link, words: string, target: string, anchor = "") => {
+    const route = pages.get(normalize(joinPath(dirname(path), target)))
+    return route === undefined ? link : `[${words}](${route}${anchor})`
+  })
+}
+
 /** The code of an example, `main.ts` first. */
 const exampleOf = (name: string): string => {
   const files = readdirSync(join(root, "examples", name)).filter((file) => /\.(ts|html)$/.test(file))
@@ -64,7 +73,9 @@ const apiIndex = (): string => {
   const modules = [...read(main).matchAll(/^export \* as (\w+) from "\.\/(.+)"$/gm)]
   return [
     "# API",
-    "What each entry of the package is for. Types, options and defaults are on their pages.",
+    "Most programs need three pages: [`Process`](./sworm/namespaces/Process) to define a process, " +
+    "[`Sworm`](./sworm/namespaces/Sworm) to implement and host it, and [`SwormClient`](./sworm/namespaces/SwormClient) to " +
+    "register and call it. [Options and limits](/options) has all defaults.",
     ["| import | for |", "| --- | --- |", `| [\`@sworm/sworm\`](./sworm/) | ${purposeOf(read(main))} |`]
       .concat(
         others.map(([name, path]) =>

@@ -10,15 +10,22 @@
  * import { Memory, Process, Supervisor, Sworm } from "@sworm/sworm"
  *
  * const Worker = Process.make("Worker", { protocol: [] })
- * class Workers extends Sworm.Service<Workers>()("Workers", { processes: [Worker] }) {}
+ * class Workers extends Sworm.Service<Workers>()("Workers", {
+ *   processes: [Worker]
+ * }) {}
+ * const WorkerLayer = Workers.toLayer(Worker, {
+ *   init: () => Effect.void,
+ *   handlers: {}
+ * })
  * const App = Workers.layer.pipe(
- *   Layer.provide(Workers.toLayer(Worker, { init: () => Effect.void, handlers: {} })),
+ *   Layer.provide(WorkerLayer),
  *   Layer.provideMerge(Memory.layer)
  * )
  *
  * const program = Effect.gen(function* () {
  *   const supervisor = yield* Supervisor.Supervisor
- *   yield* supervisor.start({ sworm: "Workers", name: "ada", type: "Worker", args: {} })
+ *   const ada = { sworm: "Workers", name: "ada", type: "Worker", args: {} }
+ *   yield* supervisor.start(ada)
  *   const [child] = yield* supervisor.which("Workers")
  *   console.log(child?.ref.name, child?.status) // prints: ada running
  *   yield* supervisor.terminate("Workers", "ada")

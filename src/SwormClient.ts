@@ -81,8 +81,8 @@ export type EnsureError = Exclude<RegisterError, NameTaken>
 export type Watched<Key> = { readonly name: Key } | { readonly prefix: string } | "everything"
 
 /**
- * The client of a sworm. Names are strings, or values of the sworm's key schema. If the schema refuses a key, methods
- * that can't fail with `InvalidInput` die of it.
+ * The client of a sworm: what `yield* Counters` gives. Names are strings, or values of the sworm's key schema. If the
+ * schema refuses a key, methods that can't fail with `InvalidInput` die of it.
  */
 export interface SwormClient<in out P extends Process.Any, in out Key = string, in out Metadata = unknown> {
   // ---- registering

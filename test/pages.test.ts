@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { EtcdError } from "../adapters/etcd/mod.ts"
 import { badLinks, readPages } from "../scripts/links.ts"
-import { asSitePage, purposeOf } from "../scripts/pages.ts"
+import { asSitePage, purposeOf, withProjectLinks } from "../scripts/pages.ts"
 import { root } from "../scripts/run.ts"
 import * as SwormError from "../src/SwormError.ts"
 
@@ -32,6 +32,11 @@ describe("the links of the pages", () => {
       "[a](../docs/start.md#x) [b](workers) [c](../test/examples) [d](https://a.b) [e](#f) [g](../docs/b/index.md)"
     const made = asSitePage("examples/README.md", text, new Map([["examples/workers", "/project/examples/workers"]]))
     assert.strictEqual(made, "[a](/start#x) [b](/project/examples/workers) c [d](https://a.b) [e](#f) [g](/b/)")
+  })
+
+  it("from docs to the changelog lead to the site's copy, and others stay", () => {
+    const made = withProjectLinks("docs/a.md", "[a](../CHANGELOG.md#x) [b](./start.md) ![c](./scale/c.svg)")
+    assert.strictEqual(made, "[a](/project/changelog#x) [b](./start.md) ![c](./scale/c.svg)")
   })
 })
 

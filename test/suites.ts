@@ -1,4 +1,4 @@
-/** The suite of each test file, which decides the commands that run it: see "Tests" in CONTRIBUTING.md. */
+/** The suite of each test file, which decides the commands that run it: see "Suites" in CONTRIBUTING.md. */
 import { readdirSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 
@@ -21,7 +21,19 @@ const quickInRealTime = within("", "cluster/cluster", "readme", "websocket/dials
 /** Files, and folders with a final `/`, below `test/`. The longest match counts. Files run in this order. */
 const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
   quick: [
-    ...within("", "acceptance", "house", "mutants", "options", "pages", "suites", "virtualTime"),
+    ...within(
+      "",
+      "acceptance",
+      "addresses",
+      "history",
+      "house",
+      "mutants",
+      "options",
+      "pages",
+      "soak",
+      "suites",
+      "virtualTime"
+    ),
     ...["protocol/", "gossip/", "decoders/", "store/"],
     ...within("etcd/", "backDuringTakeover", "doubts", "endedNames", "groups", "handoff", "leaseLost"),
     ...within("etcd/", "finalEnds", "leaseLostTwice"),

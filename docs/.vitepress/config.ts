@@ -1,6 +1,8 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs"
+import { existsSync, readFileSync } from "node:fs"
 import { type DefaultTheme, defineConfig } from "vitepress"
 import { anchorOf } from "../../scripts/anchors.ts"
+import { withProjectLinks } from "../../scripts/pages.ts"
+import { scriptOf, targetsByPage, writeRedirects } from "../../scripts/redirects.ts"
 
 type Item = DefaultTheme.SidebarItem
 
@@ -8,69 +10,64 @@ const docs = new URL("../", import.meta.url)
 
 const readJson = (path: string): unknown => JSON.parse(readFileSync(new URL(path, docs), "utf8"))
 
-/** The pages of a folder under the titles they give themselves. */
-const pagesOf = (folder: string): Array<Item> => {
-  const path = new URL(`${folder}/`, docs)
-  if (!existsSync(path)) return []
-  return readdirSync(path).filter((name) => name.endsWith(".md") && name !== "index.md").sort().map((name) => ({
-    text: /^# (.+)$/m.exec(readFileSync(new URL(name, path), "utf8"))?.[1] ?? name,
-    link: `/${folder}/${name.replace(/\.md$/, "")}`
-  }))
-}
+/** The modules that most programs need, before the others. */
+const firstModules = ["Process", "Sworm", "SwormClient", "Registry", "Supervisor", "Membership", "Handoff"]
 
-/** The API's pages, as typedoc lists them; it writes them before the site is built. */
-const api = (): Array<Item> =>
-  existsSync(new URL("api/typedoc-sidebar.json", docs)) ? readJson("api/typedoc-sidebar.json") as Array<Item> : []
+/** The API's pages, of typedoc's list; it writes them before the site is built. */
+const api = (): Array<Item> => {
+  const list = "api/typedoc-sidebar.json"
+  const entries = existsSync(new URL(list, docs)) ? readJson(list) as Array<Item> : []
+  const pagesOf = ({ items = [] }: Item): Array<Item> => items.flatMap((one) => one.link ? [one] : pagesOf(one))
+  const rank = ({ text = "" }: Item): number => [...firstModules, text].indexOf(text)
+  const modules = entries.filter(({ text }) => text === "sworm").flatMap(pagesOf).sort((a, b) => rank(a) - rank(b))
+  const adapters = entries.filter(({ text }) => text !== "sworm")
+    .map((entry) => entry.items === undefined ? entry : { ...entry, items: pagesOf(entry) })
+  return [{ text: "@sworm/sworm", link: "/api/", items: modules }, { text: "@sworm/sworm/…", items: adapters }]
+}
 
 const page = (text: string, link: string): Item => ({ text, link })
 
-/** For people who use Sworm. */
+/** For people who use Sworm, in the order of what they do. */
 const using: Array<Item> = [
   { text: "Start", items: [page("Getting started", "/start"), page("Concepts", "/concepts")] },
   {
-    text: "Guides",
+    text: "Build",
     items: [
+      page("Define a process", "/processes"),
+      page("Call it", "/calls"),
+      page("Names and groups", "/names"),
+      page("Keep its state", "/state"),
       page("Supervision", "/supervision"),
-      page("The registry", "/registry"),
       page("Placement", "/placement"),
-      page("When processes move", "/redistribution"),
-      page("Handoff and snapshots", "/handoff"),
-      page("Storage", "/storage"),
-      page("Durable names", "/durable-names"),
-      page("Following a state", "/following"),
-      page("Idempotent calls", "/idempotent-calls"),
-      page("Reach from a browser", "/reach"),
-      page("Writing a page", "/page"),
-      page("Simulating your processes", "/simulation")
-    ]
-  },
-  { text: "Recipes", link: "/recipes/", items: [...pagesOf("recipes"), page("Examples", "/project/examples/")] },
-  {
-    text: "Backends",
-    items: [
-      page("Which one", "/concepts#backends-and-their-services"),
-      page("PostgreSQL", "/postgres"),
-      page("Etcd", "/etcd"),
-      page("Writing an adapter", "/adapter")
+      page("Browsers", "/browsers"),
+      page("Testing", "/testing"),
+      page("Recipes", "/recipes")
     ]
   },
   {
-    text: "Operation",
+    text: "Run",
     items: [
-      page("Deploying", "/deploy"),
-      page("Finding peers", "/discovery"),
-      page("Monitoring and operating", "/operate"),
-      page("Consistency and limits", "/consistency"),
+      page("Choose a backend", "/backends"),
+      page("Production checklist", "/production"),
+      page("Deploy", "/deploy"),
       page("Security", "/security"),
-      page("Troubleshooting", "/troubleshooting"),
-      page("Upgrading", "/upgrading"),
-      page("Performance", "/performance"),
-      page("Scale", "/scale")
+      page("Operate", "/operate"),
+      page("Upgrade", "/upgrading"),
+      page("Troubleshoot", "/troubleshooting")
     ]
   },
-  { text: "Reference", items: [page("API", "/api/"), page("Changelog", "/project/changelog")] },
-  { text: "Moving from others", items: [page("Coming from another library", "/coming-from")] }
+  {
+    text: "Look up",
+    items: [
+      page("Guarantees", "/guarantees"),
+      page("Options and limits", "/options"),
+      page("Performance", "/performance"),
+      page("Coming from others", "/coming-from")
+    ]
+  }
 ]
+
+const toManual: Item = { text: "Using Sworm", items: [page("The manual", "/start")] }
 
 /** For people who work on it. */
 const working: Array<Item> = [
@@ -78,36 +75,33 @@ const working: Array<Item> = [
     text: "Working on Sworm",
     items: [
       page("Contributing", "/project/contributing"),
-      page("Protocol", "/protocol"),
-      page("How Sworm is simulated", "/simulated"),
-      page("Mutants", "/mutants"),
-      page("Soak", "/soak"),
-      page("Acceptance", "/acceptance"),
+      page("The code", "/internals/code"),
+      page("Protocol", "/internals/protocol"),
+      page("Decisions", "/internals/decisions"),
+      page("How Sworm is tested", "/internals/testing"),
+      page("Writing an adapter", "/internals/adapter"),
       page("Benchmarks", "/project/bench")
     ]
   },
-  { text: "Decisions", items: pagesOf("decisions") },
-  { text: "Using Sworm", items: [page("The manual", "/start")] }
+  toManual
 ]
 
-const workingPaths = [
-  "/project/contributing",
-  "/project/bench",
-  "/protocol",
-  "/simulated",
-  "/mutants",
-  "/soak",
-  "/acceptance",
-  "/decisions/"
-]
+const workingPaths = ["/project/contributing", "/project/bench", "/internals/"]
 
-/** What people look for is on the manual's pages first. It is sent to the browser as text, so it uses nothing from here. */
+/**
+ * Ranks the guides first, then the reference, and last the pages that use the same words for other things. It is sent to
+ * the browser as text, so it uses nothing from here.
+ */
 const boostDocument = (id: string): number =>
-  /^\/(protocol|simulated|mutants|soak|acceptance|decisions|project\/(contributing|bench))\b/.test(id)
-    ? 0.1
-    : /^\/(api|project)\//.test(id)
-    ? 0.3
+  /^\/(internals|coming-from|project\/(contributing|bench))\b/.test(id)
+    ? 0.05
+    : id.startsWith("/project/")
+    ? 0.2
+    : id.startsWith("/api/") && !id.endsWith("/Process#make")
+    ? 0.4
     : 1
+
+const moved = targetsByPage()
 
 /** Where the sources are, if the package says so. */
 const { repository } = readJson("../package.json") as { readonly repository?: string | { readonly url: string } }
@@ -120,25 +114,45 @@ export default defineConfig({
   cleanUrls: true,
   // a link to a page that is not there fails the build; examples may name servers on this machine
   ignoreDeadLinks: "localhostLinks",
-  markdown: { anchor: { slugify: anchorOf } },
+  markdown: {
+    anchor: { slugify: anchorOf },
+    config: (markdown) =>
+      markdown.core.ruler.before("block", "project-links", (state) => {
+        state.src = withProjectLinks(`docs/${state.env.relativePath}`, state.src)
+      })
+  },
+  transformPageData: ({ frontmatter, relativePath }) => {
+    if (relativePath.startsWith("api/")) frontmatter["pageClass"] = "reference"
+    if (relativePath === "options.md") frontmatter["pageClass"] = "options"
+  },
+  // a page that still exists may have lost sections to others
+  transformHead: ({ page }) => {
+    const targets = moved.get(page.replace(/\.md$/, ""))
+    return targets === undefined ? [] : [["script", {}, scriptOf(targets)]]
+  },
+  buildEnd: ({ outDir }) => writeRedirects(outDir),
   themeConfig: {
     search: { provider: "local", options: { miniSearch: { searchOptions: { boostDocument } } } },
     nav: [
       { text: "Manual", link: "/start" },
+      { text: "Guarantees", link: "/guarantees" },
+      { text: "Options", link: "/options" },
       { text: "Examples", link: "/project/examples/" },
       { text: "API", link: "/api/" },
-      { text: "Changelog", link: "/project/changelog" },
-      { text: "Contributing", link: "/project/contributing" },
-      ...(sources === undefined ? [] : [{ text: "Sources", link: sources }])
+      {
+        text: "Project",
+        items: [
+          { text: "Changelog", link: "/project/changelog" },
+          { text: "Contributing", link: "/project/contributing" },
+          ...(sources === undefined ? [] : [{ text: "Sources", link: sources }])
+        ]
+      }
     ],
     outline: [2, 3],
     // the first that fits: "/" fits all
     sidebar: {
       ...Object.fromEntries(workingPaths.map((path) => [path, working])),
-      "/api/": [{ text: "API", link: "/api/", items: api() }, {
-        text: "Using Sworm",
-        items: [page("The manual", "/start")]
-      }],
+      "/api/": [...api(), toManual],
       "/": using
     }
   }

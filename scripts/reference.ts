@@ -1,0 +1,135 @@
+// A plugin of typedoc (docs/typedoc.json) that shapes the API reference for readers: what they call comes first, each function
+// with a heading of its own, and without sections that repeat its signature.
+import {
+  type Application,
+  Comment,
+  CommentTag,
+  Converter,
+  DeclarationReflection,
+  PageEvent,
+  type ProjectReflection,
+  ReflectionFlag,
+  ReflectionKind
+} from "typedoc"
+import { ofProcessMake, ofSwormService } from "./options/sections.ts"
+
+/** Interfaces whose members are what users call, each with the variable by which they call them. */
+const services: Readonly<Record<string, string>> = {
+  "Handoff.Handoff": "handoff",
+  "Membership.Membership": "membership",
+  "Registry.Registry": "registry",
+  "Supervisor.Supervisor": "supervisor",
+  "Sworm.ServiceClass": "MySworm"
+}
+
+const find = (project: ProjectReflection, path: string, kind: ReflectionKind): DeclarationReflection => {
+  const found = project.getReflectionsByKind(kind).find((one) => one.getFullName() === `sworm.${path}`)
+  if (found instanceof DeclarationReflection) return found
+  throw new Error(`The reference has no ${path}: correct scripts/reference.ts`)
+}
+
+const move = (member: DeclarationReflection, to: DeclarationReflection): void => {
+  ;(member.parent as DeclarationReflection).removeChild(member)
+  member.parent = to
+  to.addChild(member)
+}
+
+const setGroup = (member: DeclarationReflection, text: string): void => {
+  member.comment ??= new Comment()
+  member.comment.blockTags.push(new CommentTag("@group", [{ kind: "text", text }]))
+}
+
+/** Lists a field under "Functions". One that is an effect or a stream is shown with its type instead of a signature. */
+const toFunction = (member: DeclarationReflection, name: string): void => {
+  const signatures = member.type?.type === "reflection" ? member.type.declaration.signatures : undefined
+  member.name = name
+  member.kind = signatures === undefined ? ReflectionKind.Variable : ReflectionKind.Function
+  member.flags.setFlag(ReflectionFlag.Readonly, false)
+  setGroup(member, "Functions")
+  if (signatures === undefined) return
+  for (const signature of signatures) Object.assign(signature, { name, parent: member })
+  member.signatures = signatures
+  delete member.type
+}
+
+/** Moves the members of a service to the page of its module, where the outline shows them. */
+const spread = (service: DeclarationReflection, variable: string): void => {
+  const own = (service.children ?? []).filter(({ inheritedFrom, kind }) =>
+    inheritedFrom === undefined && kind === ReflectionKind.Property
+  )
+  for (const member of own) {
+    toFunction(member, `${variable}.${member.name}`)
+    move(member, service.parent as DeclarationReflection)
+  }
+  const text = "\n\nIts members are under [Functions](#functions)."
+  service.comment ??= new Comment()
+  service.comment.summary.push({ kind: "text", text })
+}
+
+/** Makes a page of the client of a sworm: it has more functions than any module. */
+const giveOwnPage = (client: DeclarationReflection): void => {
+  for (const member of client.children ?? []) toFunction(member, member.name)
+  client.kind = ReflectionKind.Namespace
+  delete client.typeParameters
+  move(client, client.parent!.parent as DeclarationReflection)
+}
+
+const shape = (project: ProjectReflection): void => {
+  for (const [path, variable] of Object.entries(services)) {
+    spread(find(project, path, ReflectionKind.Interface), variable)
+  }
+  giveOwnPage(find(project, "Sworm.SwormClient", ReflectionKind.Interface))
+  for (const name of ["singleton", "daemons"]) {
+    const daemons = find(project, `Sworm.${name}`, ReflectionKind.Function)
+    setGroup(daemons, "Singletons and daemons")
+  }
+  // users catch errors, and don't construct them
+  for (const member of project.getReflectionsByKind(ReflectionKind.Constructor | ReflectionKind.Accessor)) {
+    const { extendedTypes = [] } = member.parent as DeclarationReflection
+    if (extendedTypes.length > 0) project.removeReflection(member)
+  }
+}
+
+/** The function that a page is about, with the table of its options. */
+const mainFunctions: Readonly<Record<string, readonly [name: string, options: () => string]>> = {
+  "sworm/namespaces/Process.md": ["make", ofProcessMake],
+  "sworm/namespaces/Sworm.md": ["Service", ofSwormService]
+}
+
+/** Moves the section of a page's main function to the top of "Functions", and appends its options. */
+const withMainFunction = (url: string, page: string): string => {
+  const [name, options] = mainFunctions[url] ?? []
+  if (options === undefined) return page
+  const [found, section] = new RegExp(`(?:^\\*{3}\\n\\n)?(^### ${name}\\(\\)\\n[^]*?\\n)(?=\\*{3}\\n|## )`, "m").exec(
+    page
+  )!
+  const table = `**Options** ([all options and limits](/options))\n\n${options()}\n\n`
+  return page.replace(found, "").replace("## Functions\n\n", (heading) => heading + section + table)
+}
+
+const TYPE_PARAMETERS = /^#{4,6} Type Parameters\n\n.*\n.*\n((?:\|.*\n)+)/gm
+
+/** Shortens a page. Minor headings become text, since the search takes each heading for a result of its own. */
+const tidied = (page: string): string =>
+  page
+    .replace(TYPE_PARAMETERS, (_, rows: string) => {
+      const bounded = rows.split("\n").map((row) => row.slice(2).split(/ \|(?: |$)/)[0]!)
+        .filter((parameter) => parameter.includes("*extends*"))
+      return bounded.length === 0 ? "" : `<small>Where ${bounded.join("; ")}.</small>\n`
+    })
+    .replace(/^#{4,6} Returns\n\n.+\n(?=\n(?:#|\*\*\*)|\s*(?![^]))/gm, "")
+    .replace(/^#{4,6} (?:Parameters|Properties|Call Signature|Type Declaration|Type Literal|Get Signature)\n/gm, "")
+    .replace(/^#{4,6} (Returns|Example|Extends|Extended by|Implements|Union Members|Methods|Accessors)$/gm, "**$1**")
+    .replaceAll('\\[`"args"`\\]\\[`"~type.make.in"`\\]', "'s args")
+    // a union of events fills a screen, and its members follow one by one
+    .replace(/^(> \*\*\w+\*\*.*? = )\\\{.{500,}$/gm, "$1one of the following")
+    .replace(/^## Variables$/m, "## Values")
+    .replace(/^## Type Aliases$/m, "## Other types")
+
+export const load = (app: Application): void => {
+  // before typedoc groups and sorts the members
+  app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => shape(project), 100)
+  app.renderer.on(PageEvent.END, (page) => {
+    page.contents = withMainFunction(page.url, tidied(page.contents ?? ""))
+  })
+}
