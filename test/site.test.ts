@@ -109,7 +109,7 @@ describe("the site", () => {
       ]
     ) {
       await page.goto(origin + from)
-      await page.until(`${isAlive} && location.pathname + location.hash === "${to}"`)
+      await page.until(`${isAlive} && location.pathname.replace(".html", "") + location.hash === "${to}"`)
     }
   }, LOOK_MS)
 
@@ -136,7 +136,7 @@ describe("the site", () => {
   }
 
   it("shows `Process.make` with its options, and no wire function", () => {
-    const [, make = ""] = built("api/sworm/namespaces/Process").split(/<h[23] /).slice(1)
+    const [, make = ""] = built("api/sworm/namespaces/Process").split(/<h3 (?=id=)/)
     for (const text of ['id="make"', "mailboxCapacity", "rememberKeys"]) assert.include(make, text)
     const errors = built("api/sworm/namespaces/SwormError")
     assert.include(errors, "NameTaken")
