@@ -127,6 +127,16 @@ const privateUses: Readonly<Record<string, RegExp>> = {
     /\bObject\.create\(Object\.getPrototypeOf\(|\bprototype: Object\.getPrototypeOf\(/u
 }
 
+/** Ways around the table of requests. Causality wraps the exchange, whatever it carries. */
+const bypassesTable = /\bChannel\.request\b|\bexchange\.(ask|answer)\(|\/requests\/formats\.ts"/u
+const belowTable = ["src/requests/", "src/node/causality.ts"]
+const usesRequests = /\brequests\.(ask|answer)\(/u
+const decodesByHand = /\bas(Array|Bytes|Count|Flag|Millis|Section|Texts?)\b/u
+
+/** Telling a node's release from a failed request. */
+const probesPeers = /\breason [!=]== "Unknown"|\bno method\b|\bExpected an array of\b/u
+const probing = ["src/requests/peers.ts", "src/requests/exchange.ts"]
+
 /** Rooms whose classes must not have public writable fields. */
 const closed = ["src/process/"]
 
@@ -158,6 +168,7 @@ export const violations = (files: ReadonlyMap<string, string>): Array<string> =>
       ...dependencies(source, sources),
       ...ownership(source),
       ...privacy(source),
+      ...requests(source),
       ...purity(source),
       ...tidiness(source)
     ]),
@@ -368,6 +379,21 @@ const privacy = ({ path, text }: Source): Array<string> =>
     ? []
     : Object.entries(privateUses).filter(([, sign]) => sign.test(text))
       .map(([what]) => `${path}: only ${effectInternals} may use ${what}`)
+
+/** Requests are declared in one table, and one file finds out what other nodes can do. */
+const requests = ({ path, text }: Source): Array<string> => {
+  if (!path.startsWith("src/")) return []
+  const isAbove = !anyWithin(...belowTable)(path)
+  return [
+    ...(isAbove && bypassesTable.test(text) ? [`${path}: requests are declared in src/requests/table.ts`] : []),
+    ...(isAbove && usesRequests.test(text) && decodesByHand.test(text)
+      ? [`${path}: requests and their replies are decoded by src/requests/table.ts`]
+      : []),
+    ...(probesPeers.test(text) && !probing.includes(path)
+      ? [`${path}: only src/requests/peers.ts finds out what another node can do`]
+      : [])
+  ]
+}
 
 // ---- purity
 

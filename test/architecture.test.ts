@@ -89,6 +89,14 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     `sections.write(nameKey(a, b), c)`,
     "only src/node/names.ts writes"
   ],
+  ["no request bypasses the table", "src/services/engine.ts", `exchange.ask(node, 42, [])`, "requests are declared in"],
+  ["no reply is decoded by hand", "src/services/engine.ts", `map(requests.ask(node, kind), asCount)`, "are decoded by"],
+  [
+    "only one file probes other nodes",
+    "src/services/engine.ts",
+    `if (error.reason === "Unknown") old.add(node)`,
+    "only src/requests/peers.ts"
+  ],
   [
     "listeners are passed to constructors",
     "src/calls/caller.ts",

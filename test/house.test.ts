@@ -1,9 +1,9 @@
-// CONTRIBUTING.md and docs/protocol.md name the right files for rooms, terms and requests.
+// CONTRIBUTING.md and the page about the protocol name the right files for rooms, terms and requests.
 import { existsSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { describe, expect, it } from "vitest"
 import { rooms } from "../scripts/architecture.ts"
-import { Method } from "../src/requests/requests.ts"
+import { PROTOCOL_PAGE, withRequestTable } from "../scripts/requests.ts"
 
 const path = (file: string): string => fileURLToPath(new URL(`../${file}`, import.meta.url))
 const read = (file: string): string => readFileSync(path(file), "utf8")
@@ -20,7 +20,7 @@ const pathsIn = (text: string): ReadonlyArray<string> =>
   [...text.matchAll(/`([\w./-]+\.ts)`/g)].map(([, file]) => file!)
 
 const contributing = read("CONTRIBUTING.md")
-const protocol = read("docs/protocol.md")
+const protocol = read(PROTOCOL_PAGE)
 
 describe("CONTRIBUTING", () => {
   it("lists the rooms in their order", () => {
@@ -46,14 +46,7 @@ describe("the page about the protocol", () => {
     expect(found.filter((file) => !existsSync(path(file)))).toEqual([])
   })
 
-  it("lists all that nodes ask each other, and where it is answered", () => {
-    const rows = tableOf(protocol, "| request | from → to | purpose | handled in |")
-    expect(rows.map(([question]) => question)).toEqual(
-      Object.entries(Method).map(([name, number]) => `\`${name}\` ${number}`)
-    )
-    for (const [question, , , where] of rows) {
-      const name = question!.slice(1, question!.lastIndexOf("`"))
-      expect(read(`src/${pathsIn(where!)[0]}`), question).toMatch(new RegExp(`answer\\(\\s*Method\\.${name}\\b`))
-    }
+  it("has the present table of requests: `node scripts/requests.ts` writes it", () => {
+    expect(protocol).toBe(withRequestTable(protocol))
   })
 })

@@ -108,7 +108,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "requests-numbered-anew",
     what: "a node that restarts numbers its requests from 1 again",
     rule: "H21",
-    edits: edit("src/requests/requests.ts", "numbersFrom(startedMs)", "numbersFrom(0)"),
+    edits: edit("src/requests/exchange.ts", "numbersFrom(startedMs)", "numbersFrom(0)"),
     test: ["test/services/calls/questions.test.ts", "earlier run"]
   }
 ]

@@ -76,7 +76,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "problems-not-requested",
     what: "`doctor` shows the problems of the asked node only",
     rule: "reports",
-    edits: edit("src/inspection/conditions.ts", "own(core, body === true)", "own(core, false)"),
+    edits: edit("src/inspection/conditions.ts", "condition: own(core, withProblems)", "condition: own(core, false)"),
     test: ["test/services/turns/operating.test.ts", "is reported by another node"]
   },
   {

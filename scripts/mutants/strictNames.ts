@@ -23,7 +23,11 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "option-not-asked",
     what: "names sleep although a member lacks the option",
     rule: "sleep",
-    edits: edit("src/durable/sleepAbility.ts", "authority === undefined || reply === true", "true"),
+    edits: edit(
+      "src/requests/peers.ts",
+      'this.#note(run, "sleepingNames", can)',
+      'this.#note(run, "sleepingNames", true)'
+    ),
     test: [tests, "all names come back to memory"]
   },
   {

@@ -3,7 +3,7 @@
  * context are the last fields of a call or cast, which nodes of earlier releases ignore.
  */
 import { Fiber } from "effect"
-import { Headers } from "effect/http"
+import type { Headers } from "effect/http"
 import { RpcClient } from "effect/rpc"
 import type { Message } from "../hosted/hosted.ts"
 import type { Forwarded, SpanId } from "../protocol/wire/callFrames.ts"
@@ -17,11 +17,4 @@ export const laterFields = (span: SpanId | undefined, headers: Forwarded["header
   const trace = span === undefined ? undefined : encodeSpan(span)
   if (headers === undefined) return trace === undefined ? [] : [trace]
   return [trace ?? null, { ...headers }]
-}
-
-/** Decodes the headers of a frame, without values that are no text. */
-export const decodeHeaders = (u: unknown): Headers.Headers | undefined => {
-  if (typeof u !== "object" || u === null || Array.isArray(u)) return undefined
-  const texts = Object.entries(u).filter((entry): entry is [string, string] => typeof entry[1] === "string")
-  return Headers.fromInput(texts)
 }

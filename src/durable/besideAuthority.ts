@@ -15,7 +15,7 @@ import type { Core } from "../node/core.ts"
 import { info } from "../util/log.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
-import type { SleepAbility } from "./sleepAbility.ts"
+import { allLetSleep } from "./sleepAbility.ts"
 
 const LOOK_MS = 1000
 const PAGE = 500
@@ -25,7 +25,6 @@ const FIRST_ANSWER_MS = 10_000
 export interface BesideAuthorityParts {
   readonly core: Core
   readonly durable: DurableNames
-  readonly ability: SleepAbility
   readonly paced: PacedWaking
   /** Called when this node begins to keep the names of a sworm. */
   readonly onKept: (sworm: string) => void
@@ -102,11 +101,11 @@ export class BesideAuthority {
   }
 
   #watchMembers(sworm: string): Effect.Effect<void> {
-    const { ability, core, durable } = this.#parts
+    const { core, durable } = this.#parts
     return Effect.gen({ self: this }, function* () {
       yield* core.warming.awaited
       for (let isComplete = false; durable.keeps(sworm); yield* Effect.sleep(LOOK_MS)) {
-        if (!durable.isKeeper(sworm) || (yield* ability.ofAll) === true) isComplete = false
+        if (!durable.isKeeper(sworm) || (yield* allLetSleep(core)) === true) isComplete = false
         else if (!isComplete) {
           isComplete = yield* Effect.orElseSucceed(this.#wakeAll(sworm), () => false)
           if (isComplete) {
@@ -119,11 +118,12 @@ export class BesideAuthority {
 
   /** Wakes every stored name; returns whether all were in memory already. One may fall asleep behind the cursor. */
   #wakeAll(sworm: string): Effect.Effect<boolean, string> {
-    const { ability, core: { parts: { directory } }, durable, paced } = this.#parts
+    const { core, durable, paced } = this.#parts
+    const { directory } = core.parts
     return Effect.gen(function* () {
       let isComplete = true
       for (let after: string | undefined, isMore = true; isMore;) {
-        if ((yield* ability.ofAll) !== false || !durable.isKeeper(sworm)) return false
+        if ((yield* allLetSleep(core)) !== false || !durable.isKeeper(sworm)) return false
         const page = yield* durable.access.use("list names", (store) => store.list(sworm, { after, limit: PAGE }))
         const asleep = page.map(({ name }) => name).filter((name) => !directory.isClaimed(sworm, name))
         yield* paced.each(sworm, asleep, (_, outcome) =>

@@ -20,7 +20,7 @@ import { expireAnswers } from "../process/keyedCalls.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { DurableNames } from "./durableNames.ts"
-import type { SleepAbility } from "./sleepAbility.ts"
+import { allLetSleep } from "./sleepAbility.ts"
 
 const LOOK_MS = 250
 /** How many processes leave at a time. */
@@ -33,15 +33,13 @@ const BURIAL_MS = 30_000
 export class LeavingMemory {
   readonly #core: Core
   readonly #durable: DurableNames
-  readonly #ability: SleepAbility
   /** Passive processes, and since when. */
   readonly #passive = new Map<LocalProcess, number>()
   #isLooking = false
 
-  constructor(core: Core, durable: DurableNames, ability: SleepAbility) {
+  constructor(core: Core, durable: DurableNames) {
     this.#core = core
     this.#durable = durable
-    this.#ability = ability
   }
 
   /** A process has become passive. */
@@ -76,7 +74,7 @@ export class LeavingMemory {
     }
     if (leaving.length === 0) return Effect.void
     return Effect.flatMap(
-      this.#ability.ofAll,
+      allLetSleep(this.#core),
       (canAll) =>
         canAll === true
           ? Effect.forEach(leaving, (process) => this.#leave(process), { concurrency: "unbounded", discard: true })

@@ -8,12 +8,11 @@ import { Effect, Option, Schedule, Stream } from "effect"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { areEnded } from "../protocol/rules/durableNames.ts"
-import { asArray, asCount, asText, asTexts, optional } from "../protocol/wire/wire.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Host } from "../placement/hosts.ts"
 import type { DurableEntry, StoredQuery } from "../Registry.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import { Unavailable } from "../SwormError.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -42,19 +41,10 @@ export class Listing {
   constructor(core: Core, durable: DurableNames) {
     this.#core = core
     this.#durable = durable
-    core.parts.requests.answer(Method.stored, (_, body) => {
-      const [sworm, after, prefix, group, limit] = asArray(body, 5)
-      const query = {
-        after: optional(after, asText),
-        prefix: optional(prefix, asText),
-        group: optional(group, asText),
-        limit: asCount(limit)
-      }
-      return Effect.match(this.#read(asText(sworm), query), {
-        onFailure: (detail) => detail,
-        onSuccess: (all) => all.map(({ groups, metadata, name, names, type }) => [name, type, metadata, groups, names])
-      })
-    })
+    core.parts.requests.answer(
+      Method.stored,
+      ({ sworm, ...query }) => Effect.catch(this.#read(sworm, query), Effect.succeed)
+    )
   }
 
   /** The next names after `query.after`; none after the last. */
@@ -218,16 +208,11 @@ export class Listing {
       areEnded(claim.registrations, directory.view(sworm, name).tombed)
   }
 
-  #ask(
-    host: Host,
-    sworm: string,
-    { after, group, limit, prefix }: StoredQuery
-  ): Effect.Effect<ReadonlyArray<Listed>, string> {
-    const body = [sworm, after ?? null, prefix ?? null, group ?? null, limit ?? MAX_PAGE]
+  #ask(host: Host, sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
+    const body = { ...query, sworm, limit: query.limit ?? MAX_PAGE }
     return Effect.matchEffect(this.#core.parts.requests.ask(host.id, Method.stored, body, ASK_TIMEOUT_MS), {
       onFailure: ({ detail }) => Effect.fail(`"${host.id}" does not answer: ${detail}`),
-      onSuccess: (reply) =>
-        typeof reply === "string" ? Effect.fail(reply) : Effect.sync(() => asArray(reply).map(readListed))
+      onSuccess: (reply) => typeof reply === "string" ? Effect.fail(reply) : Effect.succeed(reply)
     })
   }
 }
@@ -246,14 +231,3 @@ const listedOf = (name: string, claim: Claim | undefined, groups: ReadonlyArray<
   groups,
   names: [name, ...extrasOf(claim ?? {}).aliases]
 })
-
-const readListed = (u: unknown): Listed => {
-  const [name, type, metadata, groups, names] = asArray(u, 5)
-  return {
-    name: asText(name),
-    type: optional(type, asText),
-    metadata: metadata ?? undefined,
-    groups: asTexts(groups),
-    names: asTexts(names)
-  }
-}

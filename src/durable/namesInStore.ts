@@ -39,7 +39,6 @@ export class NamesInStore implements Registry.StoredNames {
     this.besideAuthority = core.parts.authority === undefined ? undefined : new BesideAuthority({
       core,
       durable,
-      ability: waking.ability,
       paced: this.#paced,
       onKept: (sworm) => this.#watchDue(sworm)
     })

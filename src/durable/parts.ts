@@ -20,6 +20,6 @@ export const makeDurable = (core: Core, store: NameStore | undefined): DurablePa
     durable,
     waking,
     storedEnds: new StoredEnds(core, durable),
-    leavingMemory: new LeavingMemory(core, durable, waking.ability)
+    leavingMemory: new LeavingMemory(core, durable)
   }
 }

@@ -4,10 +4,10 @@
  */
 import { Effect } from "effect"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
-import { asArray, asText, asTexts, nameKey } from "../protocol/wire/wire.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
 import { ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import { Unavailable } from "../SwormError.ts"
 import type { DurableNames } from "./durableNames.ts"
 
@@ -27,14 +27,7 @@ export class StoredEnds {
   constructor(core: Core, durable: DurableNames) {
     this.#core = core
     this.#durable = durable
-    core.parts.requests.answer(Method.keepEnds, (_, body) => {
-      const [sworm, ended] = asArray(body, 2)
-      const names = asArray(ended).map((one): EndedName => {
-        const [name, registrations] = asArray(one, 2)
-        return [asText(name), asTexts(registrations)]
-      })
-      return Effect.match(this.#keep(asText(sworm), names), { onFailure: () => false, onSuccess: () => true })
-    })
+    core.parts.requests.answer(Method.keepEnds, ({ ended, sworm }) => Effect.isSuccess(this.#keep(sworm, ended)))
   }
 
   /** Waits until the ends are durable, if the names of the sworm are. */
@@ -111,10 +104,10 @@ export class StoredEnds {
       const host = all[tries % Math.max(1, all.length)]
       const asked = host === undefined
         ? Effect.succeed(false)
-        : Effect.orElseSucceed(requests.ask(host, Method.keepEnds, [sworm, ended], ASK_TIMEOUT_MS), () => false)
+        : Effect.orElseSucceed(requests.ask(host, Method.keepEnds, { sworm, ended }, ASK_TIMEOUT_MS), () => false)
       return Effect.flatMap(
         asked,
-        (isKept) => isKept === true ? Effect.void : Effect.andThen(Effect.sleep(RETRY_MS), attempt(tries + 1))
+        (isKept) => isKept ? Effect.void : Effect.andThen(Effect.sleep(RETRY_MS), attempt(tries + 1))
       )
     }
     const operation = ended.length === 1 ? `unregister "${ended[0]![0]}"` : `unregister ${ended.length} names`

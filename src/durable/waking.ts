@@ -16,17 +16,15 @@ import { Deferred, Effect, Exit } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { areEnded, claimToWake, type DurableName } from "../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
-import { nodeOf, type SectionId, sectionId } from "../protocol/rules/ids.ts"
-import { asText, asTexts } from "../protocol/wire/wire.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Host } from "../placement/hosts.ts"
 import type { Authority } from "../backend/backend.ts"
 import { sectionOf } from "../backend/views.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { DurableNames } from "./durableNames.ts"
-import { HAS_OPTION, SleepAbility } from "./sleepAbility.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
 
 /**
@@ -38,9 +36,6 @@ export type Woken = "absent" | "coming" | { readonly trouble: string }
 const absent = Exit.succeed<Woken>("absent")
 const coming = Exit.succeed<Woken>("coming")
 const troubled = (trouble: string): Exit.Exit<Woken> => Exit.succeed({ trouble })
-
-/** In a request: looks into the registry only. */
-const REGISTRY = "registry"
 
 /** Limit of remembered names with unreadable records. Callers that still wait find theirs again. */
 const MAX_UNREADABLE = 10_000
@@ -62,20 +57,14 @@ export class Waking {
   readonly #troubles = new Map<string, string>()
   /** Names whose records can't be read, as their last look-up has found. */
   readonly #unreadable = new Set<string>()
-  readonly ability: SleepAbility
 
   constructor(core: Core, durable: DurableNames) {
     this.#core = core
     this.#durable = durable
-    this.ability = new SleepAbility(core)
-    core.parts.requests.answer(Method.wake, ({ boot, id }, body) => {
-      this.ability.askedBy(sectionId(id, boot))
-      const [sworm, name, where] = asTexts(body)
-      if (where === HAS_OPTION) return Exit.succeed(core.parts.authority?.letsSleep === true)
-      // asked by a node that wakes the name itself
-      if (where === REGISTRY) return core.parts.directory.isClaimed(sworm!, name!) ? coming : absent
-      return Effect.map(this.#wakeHere(sworm!, name!), (woken) => typeof woken === "string" ? woken : [woken.trouble])
-    })
+    const { authority, directory, requests } = core.parts
+    requests.answer(Method.wake, ({ name, sworm }) => this.#wakeHere(sworm, name))
+    requests.answer(Method.claimed, ({ name, sworm }) => Exit.succeed(directory.isClaimed(sworm, name)))
+    requests.answer(Method.letsSleep, () => Exit.succeed(authority?.letsSleep === true))
   }
 
   /** A program on this node uses a sworm with durable names. */
@@ -98,12 +87,11 @@ export class Waking {
         ? this.#declared.has(sworm) ? troubled(`no node that hosts "${sworm}" is there`) : absent
         : home.id === node.id
         ? this.#wakeHere(sworm, name)
-        : Effect.match(requests.ask(home.id, Method.wake, [sworm, name], ASK_TIMEOUT_MS), {
+        : Effect.catch(
+          requests.ask(home.id, Method.wake, { sworm, name }, ASK_TIMEOUT_MS),
           // the node is about to answer, or to be declared dead
-          onFailure: ({ detail }): Woken => ({ trouble: `"${home.id}" does not answer: ${detail}` }),
-          onSuccess: (reply): Woken =>
-            reply === "absent" || reply === "coming" ? reply : { trouble: asText(asTexts(reply)[0]) }
-        })
+          ({ detail }) => troubled(`"${home.id}" does not answer: ${detail}`)
+        )
       return Effect.tap(woken, (result) => Effect.sync(() => this.#note(sworm, name, result)))
     })
   }
@@ -196,11 +184,8 @@ export class Waking {
     // an earlier run of a member has nothing any more, whatever the clocks say
     const isThere = members.view().present.some((member) => sectionOf(member) === holder)
     if (holder === node.section || !isThere) return Exit.succeed(false)
-    return Effect.match(requests.ask(id, Method.wake, [sworm, name, REGISTRY], ASK_TIMEOUT_MS), {
-      // the node answers, or is declared dead, before the caller looks again
-      onFailure: () => true,
-      onSuccess: (reply) => reply === "coming"
-    })
+    // after a failure the node answers, or is declared dead, before the caller looks again
+    return Effect.orElseSucceed(requests.ask(id, Method.claimed, { sworm, name }, ASK_TIMEOUT_MS), () => true)
   }
 
   /** Writes the stored claim into this node's section, for the home of the name to start it. */

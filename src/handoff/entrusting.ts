@@ -5,8 +5,7 @@
 import { Effect, Ref } from "effect"
 import { hash32, score } from "../protocol/rules/hash.ts"
 import { claimId, type SectionId } from "../protocol/rules/ids.ts"
-import { encodeSnapshot, type Snapshot } from "../protocol/rules/snapshots.ts"
-import { asArray } from "../protocol/wire/wire.ts"
+import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import { describe } from "../util/describe.ts"
 import { encodeState, packImage } from "../image/formats.ts"
 import { capture } from "../image/image.ts"
@@ -18,7 +17,6 @@ import { encodeHandled } from "../image/handled.ts"
 import { isLost, reportLosses } from "./losses.ts"
 import type { Refusals } from "./refusals.ts"
 import { SnapshotSender } from "../snapshots/sending.ts"
-import { KEPT } from "../snapshots/ownSnapshots.ts"
 
 const CONCURRENCY = 16
 
@@ -27,12 +25,15 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
   const { dispatch, node } = core.parts
   const { name, snapshots, sworm, type } = process
   const keepAt = (section: SectionId, snapshot: Snapshot): Effect.Effect<boolean> => {
-    const whole = [sworm, name, encodeSnapshot(snapshot)]
     return Effect.match(
-      sender.send(section, { whole: () => whole, changes: undefined, bytes: snapshot.state.byteLength }),
+      sender.send(section, {
+        whole: () => ({ sworm, name, snapshot }),
+        changes: undefined,
+        bytes: snapshot.state.byteLength
+      }),
       {
         onFailure: () => false,
-        onSuccess: (reply) => asArray(reply, 2)[0] === KEPT
+        onSuccess: ({ outcome }) => outcome === "kept"
       }
     )
   }

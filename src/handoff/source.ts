@@ -23,7 +23,7 @@ import { Quorum } from "../placement/quorum.ts"
 import { ConfirmedFloors } from "../calls/confirmedFloors.ts"
 import { encodeHandled, type Floors } from "../image/handled.ts"
 import { sectionOf } from "../backend/views.ts"
-import { encodeOffer, forwardedOf, inParts } from "./frames.ts"
+import { forwardedOf, inParts } from "./waitingMessages.ts"
 import type { NoAnswer, NoAnswerReason } from "../requests/requests.ts"
 import { failed, goesAtOnce, type Packed, Packer } from "./packing.ts"
 import { Refusals } from "./refusals.ts"
@@ -195,7 +195,7 @@ export class Mover {
     const epoch = names.nextEpoch(sworm, name)
     const handled = encodeHandled(parts, sworm, name, process, { floors })
     const answered = this.#core.linkedFailures.leave(process, claim)
-    return { process, packed, epoch, floors, body: encodeOffer(process, epoch, claim, packed, handled), answered }
+    return { process, packed, epoch, claim, floors, handled, answered }
   }
 
   // ---- prepare
@@ -205,7 +205,7 @@ export class Mover {
     const { section, target } = move
     const { launcher, parts: { sections } } = this.#core
     if (offers.length === 0) return Exit.succeed(offers)
-    return Effect.matchEffect(this.#requests.offer(target, section, offers), {
+    return Effect.matchEffect(this.#requests.offer(target, offers), {
       onFailure: (error) => {
         // a single process may have made the batch too large or unreadable: they are moved one by one
         if (offers.length === 1 || error.reason === "Unreachable") {
@@ -218,7 +218,7 @@ export class Mover {
         const prepared = offers.filter(({ floors, process }, at) => {
           const answer = answers[at]!
           if (answer.isSlow) launcher.slow.add(process.type)
-          if (answer._tag === "Refused") {
+          if (!answer.ok) {
             this.#refused(move, process, answer.reason, answer.detail)
             return false
           }

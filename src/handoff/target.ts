@@ -14,7 +14,7 @@ import { type Cause, Effect, Exit } from "effect"
 import { hasOtherCopy, latestEpoch } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
-import { asArray, BadFrame } from "../protocol/wire/wire.ts"
+import { BadFrame } from "../protocol/wire/wire.ts"
 import { attempted, isDone, outcomes } from "../util/done.ts"
 import { describe } from "../util/describe.ts"
 import { decodeAttachments, decodeImage } from "../image/formats.ts"
@@ -24,9 +24,10 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure, TooManyProcesses } from "../SwormError.ts"
 import type { Peer } from "../Transport.ts"
 import type { Core } from "../node/core.ts"
-import { applyFloors, applyHandled } from "../image/handled.ts"
-import { type Commit, decodeCommit, decodeOffer, type Offered, type Prepared } from "./frames.ts"
-import { Method } from "../requests/requests.ts"
+import { applyFloors, applyHandled, decodeHandled, type HandledTable } from "../image/handled.ts"
+import { arriving } from "./waitingMessages.ts"
+import { Method } from "../requests/table.ts"
+import type { Commit, Offered, Prepared } from "../requests/messages/images.ts"
 import type { Refusals } from "./refusals.ts"
 
 const LITTLE_MEMORY = "that node has little memory left"
@@ -34,7 +35,7 @@ const LITTLE_MEMORY = "that node has little memory left"
 const whyFull = ({ isOutOfMemory, max }: TooManyProcesses): string =>
   isOutOfMemory === true ? LITTLE_MEMORY : `it has no room: it runs ${max}`
 
-const refused = (reason: HandoffFailure, detail: string): Prepared => [false, detail, reason]
+const refused = (reason: HandoffFailure, detail: string): Prepared => ({ ok: false, detail, reason })
 
 const NEWER = "that node knows a newer claim of the name"
 
@@ -45,39 +46,41 @@ export class MoveTarget {
   constructor(core: Core, refusals: Refusals) {
     this.#core = core
     this.#refusals = refusals
-    core.parts.requests.answer(Method.offer, (from, body) => this.#offered(from, body))
-    core.parts.requests.answer(Method.offerAll, (from, body) => this.#allOffered(from, body))
-    core.parts.requests.answer(Method.commit, (_, body) => this.#committed([body]))
-    core.parts.requests.answer(Method.commitAll, (_, body) => this.#committed(asArray(body)))
+    core.parts.requests.answer(Method.offer, (offered, from) => this.#offered(from, offered))
+    core.parts.requests.answer(Method.offerAll, (all, from) => this.#allOffered(from, all))
+    core.parts.requests.answer(Method.commit, (commit) => this.#committed([commit]))
+    core.parts.requests.answer(Method.commitAll, (all) => this.#committed(all))
   }
 
   /** Prepares a batch. An unreadable offer fails alone. Each answer says whether the others have waited for that process. */
-  #allOffered(from: Peer, body: unknown): Effect.Effect<ReadonlyArray<readonly [...Prepared, isSlow: boolean]>> {
-    const offered = asArray(body).map((one) => attempted(() => this.#offered(from, one, true)))
+  #allOffered(from: Peer, all: ReadonlyArray<Offered | BadFrame>): Effect.Effect<ReadonlyArray<Prepared>> {
+    const offered = all.map((one) =>
+      one instanceof BadFrame ? Exit.die(one) : attempted(() => this.#offered(from, one, true))
+    )
     const refusal = (cause: Cause.Cause<never>): Prepared => refused("Refused", describe(Exit.failCause(cause)))
     return Effect.map(outcomes(offered), (exits) =>
       exits.map((exit, at) => {
         const prepared = exit._tag === "Success" ? exit.value : refusal(exit.cause)
-        return [...prepared, !isDone(offered[at]!)] as const
+        return { ...prepared, isSlow: !isDone(offered[at]!) }
       }))
   }
 
   /** Prepares one process. Begins at once: the answer is an exit if there is nothing to wait for, and needs no fiber. */
-  #offered(from: Peer, body: unknown, isShared = false): Effect.Effect<Prepared> {
+  #offered(from: Peer, offered: Offered, isShared = false): Effect.Effect<Prepared> {
     const { nowMs, wallMs } = this.#core.parts
-    const offered = decodeOffer(body, nowMs())
+    const handled = decodeHandled(offered.handled, nowMs())
     const { epoch, name, sworm } = offered
     if (epoch > latestEpoch(wallMs())) return Exit.die(new BadFrame("Expected no epoch from the future"))
     // only the first offer of a batch has the floors, and the others need them even if that one is rejected
-    if (isShared) applyFloors(this.#core.parts, offered.handled.floors)
-    return this.#core.operations.run(sworm, name, () => this.#prepare(`${from.boot}/${from.id}`, offered)) ??
+    if (isShared) applyFloors(this.#core.parts, handled.floors)
+    return this.#core.operations.run(sworm, name, () => this.#prepare(`${from.boot}/${from.id}`, offered, handled)) ??
       Exit.succeed(refused("Busy", "another change of it is under way there"))
   }
 
-  #prepare(source: SectionId, offered: Offered): Effect.Effect<Prepared> {
+  #prepare(source: SectionId, offered: Offered, handled: HandledTable): Effect.Effect<Prepared> {
     const core = this.#core
     const { directory, members, processes, stamps, wallMs } = core.parts
-    const { answered, claim, epoch, handled, keyed, name, state, sworm, tried, withState } = offered
+    const { answered, attachments: encoded, claim, epoch, name, state, sworm, tried, withState } = offered
     const { spec } = claim
     const view = directory.view(sworm, name)
     if (members.self().status !== "alive") return Exit.succeed(refused("Refused", "that node is leaving"))
@@ -99,7 +102,7 @@ export class MoveTarget {
       return Exit.succeed(refused("Refused", LITTLE_MEMORY))
     }
     const type = processes.hosted(sworm)?.types.get(spec.type)
-    const attachments = keyed === undefined ? undefined : decodeAttachments(type, keyed, momentOf(core.parts))
+    const attachments = encoded === undefined ? undefined : decodeAttachments(type, encoded, momentOf(core.parts))
     const decoded = withState && type !== undefined ? decodeImage(type, state, attachments) : undefined
     if (decoded?._tag === "Failure") {
       return Exit.succeed(refused("Encoding", `its state does not decode there: ${describe(decoded)}`))
@@ -121,7 +124,7 @@ export class MoveTarget {
         epoch,
         continuity
       })
-      return [true, version, epoch]
+      return { ok: true, version, epoch }
     }
     const late = type?.implementation?.acquire === undefined ? undefined : { from: source, state: handoff, tried }
     const started = core.launcher.startNow(sworm, name, spec, epoch, handoff, late)
@@ -137,20 +140,19 @@ export class MoveTarget {
     })
   }
 
-  #committed(bodies: ReadonlyArray<unknown>): Effect.Effect<boolean> {
-    const { authority, nowMs, sections: { replica } } = this.#core.parts
-    for (const body of bodies) this.#commit(decodeCommit(body, nowMs()))
-    const done = Exit.succeed(true)
+  #committed(commits: ReadonlyArray<Commit>): Effect.Effect<void> {
+    const { authority, sections: { replica } } = this.#core.parts
+    for (const commit of commits) this.#commit(commit)
     // on a strict store the move is complete when the store has accepted the claim
-    return authority === undefined ? done : Effect.as(authority.accepted(replica.version(replica.own)), true)
+    return authority === undefined ? Exit.void : Effect.asVoid(authority.accepted(replica.version(replica.own)))
   }
 
   #commit({ epoch, index, isLast, messages, name, sworm }: Commit): void {
-    const { dispatch, processes } = this.#core.parts
+    const { dispatch, nowMs, processes } = this.#core.parts
     const process = processes.get(sworm, name)
     if (process === undefined || process.hasPart(epoch, index + 1)) return
     process.partCame(epoch, index + 1)
-    dispatch.adopt(process, messages)
+    dispatch.adopt(process, messages.map((message) => arriving(message, nowMs())))
     const claim = this.#core.names.entry(sworm, name)?.claim
     const isPrepared = process.status === "prepared" && claim?.mode === "prepared" && claim.epoch === epoch
     if (isLast && isPrepared) this.#core.names.apply(sworm, name, { _tag: "Serve" })

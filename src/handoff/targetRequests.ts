@@ -2,17 +2,18 @@
  * The requests of a move's source to its target. A single process is sent as the request that every release knows, and a batch as
  * one request where the target knows that.
  */
-import { Effect, Exit } from "effect"
+import { Effect } from "effect"
+import type { Claim } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
-import { asArray } from "../protocol/wire/wire.ts"
 import type { Floors } from "../image/handled.ts"
-import { sectionOf } from "../backend/views.ts"
 import { encodeAttachments } from "../image/formats.ts"
 import { attachmentsOf } from "../image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import { Method, type NoAnswer } from "../requests/requests.ts"
-import { decodeAnswer, encodeCommit, type OfferAnswer, type Part, withLaterFields } from "./frames.ts"
+import type { NoAnswer } from "../requests/requests.ts"
+import { Method, type RequestKind } from "../requests/table.ts"
+import type { Commit, Offered, Prepared } from "../requests/messages/images.ts"
+import { departing, type Part } from "./waitingMessages.ts"
 import type { Packed } from "./packing.ts"
 
 /** Delay before an unanswered commit is sent again. */
@@ -23,18 +24,24 @@ export interface MoveOffer {
   readonly process: LocalProcess
   readonly packed: Packed
   readonly epoch: number
+  readonly claim: Claim
   readonly floors: Floors
-  /** As nodes of every release can read it. */
-  readonly body: ReadonlyArray<unknown>
-  readonly answered: ReadonlyArray<number> | undefined
+  readonly handled: Offered["handled"]
+  readonly answered: Offered["answered"]
 }
 
-const wholeOf = ({ answered, body, process }: MoveOffer): ReadonlyArray<unknown> =>
-  withLaterFields(body, {
-    answered,
-    keyed: encodeAttachments(attachmentsOf(process)),
-    tried: process.late?.tried ?? []
-  })
+const bodyOf = ({ answered, claim, epoch, handled, packed, process }: MoveOffer): Offered => ({
+  sworm: process.sworm,
+  name: process.name,
+  epoch,
+  claim,
+  withState: packed.withState,
+  state: packed.state ?? null,
+  handled,
+  tried: process.late?.tried ?? [],
+  answered,
+  attachments: encodeAttachments(attachmentsOf(process))
+})
 
 /** A closed process, with the messages that were waiting for it. */
 export interface Released extends MoveOffer {
@@ -45,8 +52,6 @@ export interface Released extends MoveOffer {
 
 export class TargetRequests {
   readonly #core: Core
-  /** Nodes of an earlier release, which don't support batches. */
-  readonly #old = new Set<SectionId>()
 
   constructor(core: Core) {
     this.#core = core
@@ -54,36 +59,16 @@ export class TargetRequests {
 
   /** Whether the target accepts a batch. On a strict store each claim is accepted by itself. */
   takesSeveral(target: string): boolean {
-    const { authority, members } = this.#core.parts
-    const member = members.member(target)
-    return authority === undefined && member !== undefined && !this.#old.has(sectionOf(member))
+    const { authority, members, requests: { peers } } = this.#core.parts
+    return authority === undefined && members.member(target) !== undefined &&
+      peers.can(target, Method.offerAll.number) !== false
   }
 
   /** Phase 1, prepare: returns the target's answer for each offer. */
-  offer(
-    target: string,
-    section: SectionId,
-    offers: ReadonlyArray<MoveOffer>
-  ): Effect.Effect<ReadonlyArray<OfferAnswer>, NoAnswer> {
-    const [first] = offers
-    if (first !== undefined && offers.length === 1) return this.#offerOne(target, first)
-    return Effect.matchEffect(this.#ask(target, Method.offerAll, offers.map(wholeOf)), {
-      onFailure: (error) => {
-        if (error.reason === "Unknown") this.#old.add(section)
-        return Exit.fail(error)
-      },
-      onSuccess: (reply) => Exit.succeed(asArray(reply, offers.length).map(decodeAnswer))
-    })
-  }
-
-  #offerOne(target: string, offer: MoveOffer): Effect.Effect<ReadonlyArray<OfferAnswer>, NoAnswer> {
-    const { body } = offer
-    const whole = wholeOf(offer)
-    const asked = whole === body ? this.#ask(target, Method.offer, body) : Effect.catch(
-      this.#ask(target, Method.offer, whole),
-      (error) => error.reason === "Died" ? this.#ask(target, Method.offer, body) : Exit.fail(error)
-    )
-    return Effect.map(asked, (reply) => [decodeAnswer(reply)])
+  offer(target: string, offers: ReadonlyArray<MoveOffer>): Effect.Effect<ReadonlyArray<Prepared>, NoAnswer> {
+    return offers.length === 1
+      ? Effect.map(this.#ask(target, Method.offer, bodyOf(offers[0]!)), (prepared) => [prepared])
+      : this.#ask(target, Method.offerAll, offers.map(bodyOf))
   }
 
   /**
@@ -93,21 +78,15 @@ export class TargetRequests {
   commit(target: string, section: SectionId, released: ReadonlyArray<Released>): Effect.Effect<void> {
     const { authority, members, nowMs, options } = this.#core.parts
     const first = released[0]!
-    const askWith = (withHeaders: boolean): Effect.Effect<unknown, NoAnswer> => {
-      const bodyOf = ({ epoch, parts, process }: Released, index: number): ReadonlyArray<unknown> =>
-        encodeCommit(process, epoch, index, parts[index]!, nowMs(), withHeaders)
-      return released.length === 1
-        ? Effect.forEach(first.parts, (_, index) => this.#ask(target, Method.commit, bodyOf(first, index)), {
-          discard: true
-        })
-        : Effect.suspend(() => this.#ask(target, Method.commitAll, released.map((one) => bodyOf(one, 0))))
+    const partOf = ({ epoch, parts, process: { name, sworm } }: Released, index: number): Commit => {
+      const { isLast, messages } = parts[index]!
+      return { sworm, name, epoch, index, isLast, messages: messages.map((message) => departing(message, nowMs())) }
     }
-    const hasHeaders = released.some(({ parts }) =>
-      parts.some(({ messages }) => messages.some(({ headers }) => headers !== undefined))
-    )
-    const ask = hasHeaders
-      ? Effect.catch(askWith(true), (error) => error.reason === "Died" ? askWith(false) : Exit.fail(error))
-      : askWith(false)
+    const ask = released.length === 1
+      ? Effect.forEach(first.parts, (_, index) => this.#ask(target, Method.commit, partOf(first, index)), {
+        discard: true
+      })
+      : Effect.suspend(() => this.#ask(target, Method.commitAll, released.map((one) => partOf(one, 0))))
     // on a strict store the target may serve only after the release is accepted; if it isn't, the store decides who does
     const commit = authority === undefined
       ? ask
@@ -123,8 +102,12 @@ export class TargetRequests {
     })
   }
 
-  #ask(target: string, method: number, body: unknown): Effect.Effect<unknown, NoAnswer> {
+  #ask<Body, Reply>(
+    target: string,
+    kind: RequestKind<Body, Reply>,
+    body: NoInfer<Body>
+  ): Effect.Effect<Reply, NoAnswer> {
     const { options, requests } = this.#core.parts
-    return requests.ask(target, method, body, options.handoffTimeoutMs)
+    return requests.ask(target, kind, body, options.handoffTimeoutMs)
   }
 }

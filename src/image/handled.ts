@@ -87,7 +87,7 @@ export const decodeHandled = (u: unknown, nowMs: number): HandledTable => {
   }
 }
 
-export const readFloors = (u: unknown): Floors =>
+const readFloors = (u: unknown): Floors =>
   asArray(u).map((item) => {
     const [caller, floor] = asArray(item, 2)
     return [asSection(caller), asCount(floor)]

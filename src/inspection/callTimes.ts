@@ -1,7 +1,7 @@
 /** Call times as nodes send them to each other and as they are shown: the JSON of `/times` and `/nodes`. */
-import { asArray, asMillis, asText, optional } from "../protocol/wire/reading.ts"
 import { PARTS } from "../process/recordedCalls.ts"
 import type { Parts, Recent, Sum } from "../process/timings.ts"
+import type { SentTimes } from "../requests/messages/reports.ts"
 
 export { noParts, PARTS } from "../process/recordedCalls.ts"
 export type { Parts } from "../process/timings.ts"
@@ -54,53 +54,12 @@ export const nodeTimesOf = ({ forMs, messages, processes }: Recent, limit = Infi
   return { forMs: Math.round(forMs), messages: slowest(messages), processes: slowest(processes) }
 }
 
-// ---- between nodes
-
-/** `busy` is sent as a share of `waiting`, so that the sum is right on nodes of releases that know only four parts. */
-export const encodeParts = ({ busy, handler, replicas, store, waiting }: Parts): ReadonlyArray<number> => [
-  waiting + busy,
-  handler,
-  replicas,
-  store,
-  busy
-]
-
-export const decodeParts = (u: unknown, factor = 1): Parts => {
-  const [waiting = 0, handler = 0, replicas = 0, store = 0, busy = 0] = asArray(u).slice(0, PARTS.length)
-    .map((ms) => asMillis(ms) * factor)
-  return { waiting: Math.max(0, waiting - busy), handler, replicas, store, busy }
-}
-
-const encodeOne = ({ calls, longestMs, message, name, parts, sworm, type }: CallTimes): ReadonlyArray<unknown> => [
-  sworm,
-  type,
-  message ?? null,
-  name ?? null,
-  calls,
-  longestMs,
-  encodeParts(parts)
-]
-
-const decodeOne = (u: unknown): CallTimes => {
-  const [sworm, type, messageField, nameField, callsField, longest, partsField] = asArray(u)
-  const [message, name] = [optional(messageField, asText), optional(nameField, asText)]
-  const calls = Math.max(1, asMillis(callsField))
-  const parts = decodeParts(partsField, calls)
-  const of = { ...message === undefined ? {} : { message }, ...name === undefined ? {} : { name } }
-  return timesOf({ sworm: asText(sworm), type: asText(type), ...of, calls, longest: asMillis(longest), parts })
-}
-
-export const encodeTimes = ({ forMs, messages, processes }: NodeTimes): ReadonlyArray<unknown> => [
-  forMs,
-  messages.map(encodeOne),
-  processes.map(encodeOne)
-]
-
-export const decodeTimes = (u: unknown): NodeTimes => {
-  const [forMs, messages, processes] = asArray(u)
-  return {
-    forMs: asMillis(forMs),
-    messages: asArray(messages).map(decodeOne),
-    processes: asArray(processes).map(decodeOne)
+/** Completes the times of another node, which sends only what can't be computed from the rest. */
+export const receivedTimes = ({ forMs, messages, processes }: SentTimes): NodeTimes => {
+  const complete = ({ calls: sent, longestMs, parts, ...of }: SentTimes["messages"][number]): CallTimes => {
+    const calls = Math.max(1, sent)
+    const sums = Object.fromEntries(PARTS.map((part) => [part, parts[part] * calls])) as unknown as Parts
+    return timesOf({ ...of, calls, longest: longestMs, parts: sums } as Sum)
   }
+  return { forMs, messages: messages.map(complete), processes: processes.map(complete) }
 }

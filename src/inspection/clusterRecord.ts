@@ -6,9 +6,8 @@ import { Effect } from "effect"
 import { isUsual, type LoggedEvent } from "../node/eventLog.ts"
 import { RECORDED_MINUTES, type RecordedMessage } from "../process/recordedCalls.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
-import { asArray, asCount, asMillis, asText, asTexts } from "../protocol/wire/reading.ts"
-import { Method, NoAnswer } from "../requests/requests.ts"
-import { decodeParts, encodeParts } from "./callTimes.ts"
+import { Method } from "../requests/table.ts"
+import type { SentRecord } from "../requests/messages/reports.ts"
 import type { Core } from "../node/core.ts"
 import { type Point, POINT_MS, type Recorder } from "./recorder.ts"
 
@@ -51,68 +50,6 @@ export interface ClusterRecord {
   readonly messages: (minutes: number) => Effect.Effect<ReadonlyArray<NodeMessages>>
 }
 
-// ---- between nodes
-
-const encodePoint = (
-  { arrived, calls, departed, errors, lagMs, latencies, memoryBytes, processes, slot }: Point
-): ReadonlyArray<unknown> => [slot, calls, errors, latencies, processes, arrived, departed, memoryBytes, lagMs]
-
-const asPairs = (u: unknown): ReadonlyArray<number> => asArray(u).map(asMillis)
-
-const decodePoint = (u: unknown, slotsAhead: number): Point => {
-  const [slot, calls, errors, latencies, processes, arrived, departed, memoryBytes, lagMs] = asArray(u)
-  return {
-    slot: asCount(slot) - slotsAhead,
-    calls: asCount(calls),
-    errors: asCount(errors),
-    latencies: asPairs(latencies),
-    processes: asCount(processes),
-    arrived: asCount(arrived),
-    departed: asCount(departed),
-    memoryBytes: asCount(memoryBytes),
-    lagMs: asMillis(lagMs)
-  }
-}
-
-const encodeEvent = (
-  { atMs, count, detail, id, kind, names, node, sworm, untilMs, version }: LoggedEvent
-): ReadonlyArray<unknown> => [id, version, kind, atMs, untilMs, count, sworm, node, names, detail]
-
-const decodeEvent = (u: unknown): LoggedEvent => {
-  const [id, version, kind, atMs, untilMs, count, sworm, node, names, detail] = asArray(u)
-  return {
-    id: asCount(id),
-    version: asCount(version),
-    kind: asText(kind),
-    atMs: asMillis(atMs),
-    untilMs: asMillis(untilMs),
-    count: asCount(count),
-    sworm: asText(sworm),
-    node: asText(node),
-    names: asTexts(names),
-    detail: asText(detail)
-  }
-}
-
-const encodeMessage = (
-  { calls, errors, latencies, message, parts, sworm, type }: RecordedMessage
-): ReadonlyArray<unknown> => [sworm, type, message, calls, errors, encodeParts(parts), latencies]
-
-const decodeMessage = (u: unknown): RecordedMessage => {
-  const [sworm, type, message, calls, errors, parts, latencies] = asArray(u)
-  return {
-    sworm: asText(sworm),
-    type: asText(type),
-    message: asText(message),
-    calls: asCount(calls),
-    errors: asCount(errors),
-    parts: decodeParts(parts),
-    latencies: asPairs(latencies)
-  }
-}
-
-// ---- the records that this node keeps
-
 /** The record of another node. */
 class KeptRecord {
   readonly node: string
@@ -132,30 +69,24 @@ class KeptRecord {
   }
 
   /** What to ask for: everything after this slot and this version of the events. */
-  get known(): readonly [section: string, slot: number, version: number] {
-    return [this.#section, this.#slot, this.#version]
+  get known(): Pick<SentRecord, "section" | "slot" | "version"> {
+    return { section: this.#section, slot: this.#slot, version: this.#version }
   }
 
-  take(reply: unknown, slot: number): void {
-    const [section, theirSlot, version, points, events] = asArray(reply)
+  take({ events, points, section, slot: theirSlot, version }: SentRecord, slot: number): void {
     if (section !== this.#section) {
-      this.#section = asText(section)
-      const ahead = asCount(theirSlot) - slot
+      this.#section = section
+      const ahead = theirSlot - slot
       // two readings of the same clock may differ by one
       this.#slotsAhead = Math.abs(ahead) > 1 ? ahead : 0
     }
-    this.#version = asCount(version)
-    for (const one of asArray(points)) {
-      const point = decodePoint(one, this.#slotsAhead)
-      this.#slot = point.slot + this.#slotsAhead
-      this.#points.push(point)
-    }
+    this.isSilent = false
+    this.#version = version
+    this.#slot = points.at(-1)?.slot ?? this.#slot
+    for (const point of points) this.#points.push({ ...point, slot: point.slot - this.#slotsAhead })
     this.#points = this.#points.slice(-MAX_POINTS)
-    if (asArray(events).length === 0) return
-    for (const one of asArray(events)) {
-      const event = decodeEvent(one)
-      this.#events.set(`${this.#section} ${event.id}`, event)
-    }
+    if (events.length === 0) return
+    for (const event of events) this.#events.set(`${section} ${event.id}`, event)
     // important ones go last
     for (const drops of [isUsual, () => true]) {
       for (const [key, event] of this.#events) {
@@ -178,27 +109,22 @@ class KeptRecord {
   }
 }
 
-const POINTS = 0
-const MESSAGES = 1
-
 export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord => {
   const { fork, isVisitor, members, node, nowMs, requests } = core.parts
   const slot = (): number => recorder.slot
   if (isVisitor) return { slot, nodes: Effect.succeed([]), messages: () => Effect.succeed([]) }
-  requests.answer(Method.record, (_, body) =>
+  requests.answer(Method.record, (known) =>
     Effect.sync(() => {
-      const [what, ...rest] = asArray(body)
-      if (what === MESSAGES) return recorder.messages(asCount(rest[0])).map(encodeMessage)
-      const [section, slot, version, withNodes] = rest
-      const isKnown = section === node.section
-      return [
-        node.section,
-        recorder.slot,
-        core.reports.log.version,
-        recorder.since(isKnown ? asCount(slot) : 0).map(encodePoint),
-        core.reports.log.since(isKnown ? asCount(version) : 0, withNodes === true).map(encodeEvent)
-      ]
+      const isSameRun = known.section === node.section
+      return {
+        section: node.section,
+        slot: recorder.slot,
+        version: core.reports.log.version,
+        points: recorder.since(isSameRun ? known.slot : 0),
+        events: core.reports.log.since(isSameRun ? known.version : 0, known.withNodes)
+      }
     }))
+  requests.answer(Method.recordedMessages, ({ minutes }) => Effect.sync(() => recorder.messages(minutes)))
   const present = (): ReadonlyArray<MemberRecord> =>
     members.everyone().filter(({ status }) => status !== "dead" && status !== "left").slice(0, MAX_NODES)
 
@@ -209,34 +135,18 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
   const forget = Effect.gen(function* () {
     while (nowMs() - askedAtMs < KEPT_MS) yield* Effect.sleep(KEPT_MS)
     kept.clear()
-    earlier.clear()
     yield* drop
     isForgetting = false
   })
 
-  /** Runs of nodes of earlier releases. They don't know the request, and log a warning each time. */
-  const earlier = new Map<string, number>()
-  const ask = ({ boot, id }: MemberRecord, body: ReadonlyArray<unknown>): Effect.Effect<unknown, NoAnswer> =>
-    earlier.get(id) === boot
-      ? Effect.fail(new NoAnswer(id, "it runs an earlier release", "Unknown"))
-      : Effect.tapError(requests.ask(id, Method.record, body, ASK_MS), ({ reason }) =>
-        Effect.sync(() => {
-          if (reason === "Unknown") earlier.set(id, boot)
-        }))
-
-  const askForNews = (member: MemberRecord, isObserver: boolean): Effect.Effect<void> => {
-    const { id } = member
+  const askForNews = ({ id }: MemberRecord, withNodes: boolean): Effect.Effect<void> => {
     let record = kept.get(id)
     if (record === undefined) kept.set(id, record = new KeptRecord(id))
     const known = record
-    return ask(member, [POINTS, ...known.known, isObserver]).pipe(
-      Effect.map((reply) => known.take(reply, recorder.slot)),
-      Effect.matchCause({
-        // of an earlier release, or what can't be read
-        onFailure: () => void (known.isSilent = true),
-        onSuccess: () => void (known.isSilent = false)
-      })
-    )
+    return Effect.match(requests.ask(id, Method.record, { ...known.known, withNodes }, ASK_MS), {
+      onFailure: () => void (known.isSilent = true),
+      onSuccess: (news) => known.take(news, recorder.slot)
+    })
   }
   const own = (): NodeRecord => ({
     node: node.id,
@@ -266,15 +176,13 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
 
   const [nodes, drop] = Effect.runSync(Effect.cachedInvalidateWithTTL(all, FRESH_MS))
 
-  const messagesOf = (member: MemberRecord, minutes: number): Effect.Effect<NodeMessages> => {
-    const { id } = member
-    return id === node.id
+  const messagesOf = ({ id }: MemberRecord, minutes: number): Effect.Effect<NodeMessages> =>
+    id === node.id
       ? Effect.sync(() => ({ node: id, messages: recorder.messages(minutes) }))
-      : ask(member, [MESSAGES, minutes]).pipe(
-        Effect.map((reply): NodeMessages => ({ node: id, messages: asArray(reply).map(decodeMessage) })),
-        Effect.catchCause(() => Effect.succeed({ node: id, messages: undefined }))
-      )
-  }
+      : Effect.match(requests.ask(id, Method.recordedMessages, { minutes }, ASK_MS), {
+        onFailure: () => ({ node: id, messages: undefined }),
+        onSuccess: (messages) => ({ node: id, messages })
+      })
   const messages = new Map<number, Effect.Effect<ReadonlyArray<NodeMessages>>>()
   return {
     slot,

@@ -4,12 +4,11 @@
  */
 import { Duration, Effect } from "effect"
 import { sectionOf } from "../backend/views.ts"
-import { asArray, asCount, asMillis, asText, optional } from "../protocol/wire/reading.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import { usage } from "../util/environment.ts"
-import { decodeTimes, encodeTimes, type NodeTimes, nodeTimesOf } from "./callTimes.ts"
+import { type NodeTimes, nodeTimesOf, receivedTimes } from "./callTimes.ts"
 import type { Core } from "../node/core.ts"
-import { decodeProblems, encodeProblems, type Problems, problemsOf } from "./problems.ts"
+import { type Problems, problemsOf } from "./problems.ts"
 
 const TIMEOUT_MS = 2000
 const ASKED_AT_A_TIME = 16
@@ -89,44 +88,6 @@ const own = (core: Core, withProblems: boolean): OwnCondition => {
   }
 }
 
-const encode = (
-  { busiest, cpuMs, memoryBytes, memoryFull = 0, problems, processes, sees, times, waiting }: OwnCondition
-): ReadonlyArray<unknown> => [
-  cpuMs,
-  memoryBytes,
-  processes,
-  waiting,
-  busiest.map(({ name, sworm, waiting }) => [sworm, name, waiting]),
-  Object.entries(sees),
-  memoryFull,
-  times === undefined ? null : encodeTimes(times),
-  ...problems === undefined ? [] : [encodeProblems(problems)]
-]
-
-/** Decodes a response. Later releases may add fields. */
-const decode = (u: unknown): OwnCondition => {
-  const [cpuMs, memoryBytes, processes, waiting, busiest, sees, memoryFull, times, problems] = asArray(u)
-  return {
-    cpuMs: asCount(cpuMs),
-    memoryBytes: asCount(memoryBytes),
-    memoryFull: optional(memoryFull, asMillis),
-    processes: asCount(processes),
-    waiting: asCount(waiting),
-    busiest: asArray(busiest).map((one) => {
-      const [sworm, name, waiting] = asArray(one)
-      return { sworm: asText(sworm), name: asText(name), waiting: asCount(waiting) }
-    }),
-    sees: Object.fromEntries(
-      asArray(sees).map((one) => {
-        const [id, status] = asArray(one)
-        return [asText(id), asText(status)]
-      })
-    ),
-    times: optional(times, decodeTimes),
-    problems: optional(problems, decodeProblems)
-  }
-}
-
 export interface ConditionRequests {
   /** Health of all nodes, and their views of the members. */
   readonly conditions: Effect.Effect<Conditions>
@@ -140,10 +101,11 @@ export const makeConditions = (core: Core): ConditionRequests => {
   const versionOfOwn = (): number => replica.version(replica.own)
   requests.answer(
     Method.condition,
-    (_, body) => Effect.sync(() => [wallMs(), versionOfOwn(), encode(own(core, body === true))])
+    (withProblems) =>
+      Effect.sync(() => ({ wallMs: wallMs(), version: versionOfOwn(), condition: own(core, withProblems) }))
   )
   const ask = (member: ReturnType<typeof members.self>, withProblems: boolean): Effect.Effect<Condition | SilentNode> =>
-    Effect.suspend(() => {
+    Effect.suspend((): Effect.Effect<Condition | SilentNode> => {
       const { id } = member
       if (id === node.id) {
         return Effect.succeed({
@@ -155,23 +117,22 @@ export const makeConditions = (core: Core): ConditionRequests => {
         })
       }
       const beganMs = nowMs()
-      return requests.ask(id, Method.condition, withProblems ? true : null, TIMEOUT_MS).pipe(
-        Effect.map((reply) => {
-          const [theirMs, version, told] = asArray(reply)
+      return Effect.match(requests.ask(id, Method.condition, withProblems, TIMEOUT_MS), {
+        onFailure: ({ detail }) => ({ node: id, error: detail, isEarlier: false }),
+        onSuccess: (reply) => {
+          if (reply === undefined) return { node: id, error: "it runs an earlier release", isEarlier: true }
+          const { condition, version, wallMs: theirMs } = reply
           const answeredInMs = nowMs() - beganMs
           return {
             node: id,
             answeredInMs,
-            clockAheadMs: Math.round(asMillis(theirMs) - (wallMs() - answeredInMs / 2)),
-            newsBehind: Math.max(0, asCount(version) - replica.version(sectionOf(member))),
-            ...decode(told)
+            clockAheadMs: Math.round(theirMs - (wallMs() - answeredInMs / 2)),
+            newsBehind: Math.max(0, version - replica.version(sectionOf(member))),
+            ...condition,
+            times: condition.times && receivedTimes(condition.times)
           }
-        }),
-        Effect.catch(({ detail, reason }) =>
-          Effect.succeed({ node: id, error: detail, isEarlier: reason === "Unknown" })
-        ),
-        Effect.catchDefect(() => Effect.succeed({ node: id, error: "its answer can't be read", isEarlier: false }))
-      )
+        }
+      })
     })
   const askAll = (withProblems: boolean): Effect.Effect<Conditions> => {
     const all = Effect.suspend(() => {

@@ -2,11 +2,10 @@
 import { Effect } from "effect"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { entryOf } from "../registry/nameEntries.ts"
-import { asTexts } from "../protocol/wire/reading.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import type { InspectedParts } from "./parts.ts"
 import { known } from "./explain.ts"
-import { encodeInspection, inspectAt, type Inspection, type WaitingMessage } from "./inspecting.ts"
+import { inspectAt, type Inspection, type WaitingMessage } from "./inspecting.ts"
 
 export interface SeenTimer {
   readonly id: string
@@ -51,11 +50,7 @@ const inspect = (engine: InspectedParts, sworm: string, name: string): Inspectio
 export const makeDetails = (engine: InspectedParts): DetailsOf => {
   const { core, witnesses } = engine
   const { directory, node, requests } = core.parts
-  requests.answer(Method.inspect, (_, body) =>
-    Effect.sync(() => {
-      const [sworm, name] = asTexts(body)
-      return encodeInspection(inspect(engine, sworm!, name!))
-    }))
+  requests.answer(Method.inspect, ({ name, sworm }) => Effect.sync(() => inspect(engine, sworm, name)))
   return (sworm, asked) =>
     Effect.suspend(() => {
       const slot = directory.resolve(sworm, asked)

@@ -4,8 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
-import { asArray, asCount, asText, asTexts, optional } from "../protocol/wire/reading.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 
 const ASK_MS = 1000
 
@@ -26,32 +25,6 @@ export interface Inspection {
   readonly views: ReadonlyArray<string>
 }
 
-export const encodeInspection = (
-  { home, mailbox, pendingMove, views, waiting, why }: Inspection
-): ReadonlyArray<unknown> => [
-  why,
-  home ?? null,
-  pendingMove ?? null,
-  waiting,
-  mailbox.map(({ from, message }) => [message, from ?? null]),
-  views
-]
-
-const decode = (u: unknown): Inspection => {
-  const [why, home, pendingMove, waiting, mailbox, views] = asArray(u)
-  return {
-    why: asText(why),
-    home: optional(home, asText),
-    pendingMove: optional(pendingMove, asText),
-    waiting: asCount(waiting),
-    mailbox: asArray(mailbox).map((one) => {
-      const [message, from] = asArray(one)
-      return { message: asText(message), from: optional(from, asText) }
-    }),
-    views: asTexts(views)
-  }
-}
-
 /** `undefined` if the node doesn't answer, runs an earlier release, or if the caller can't wait (`Effect.runSync`). */
 export const inspectAt = (
   { parts: { isVisitor, requests } }: Core,
@@ -61,7 +34,7 @@ export const inspectAt = (
 ): Effect.Effect<Inspection | undefined> =>
   Effect.withFiber(({ cache: { scheduler } }) =>
     isVisitor || scheduler.executionMode === "sync" ? Effect.undefined : Effect.catchCause(
-      Effect.map(requests.ask(host, Method.inspect, [sworm, name], ASK_MS), decode),
+      requests.ask(host, Method.inspect, { sworm, name }, ASK_MS),
       () => Effect.undefined
     )
   )

@@ -1,13 +1,12 @@
 /** What is wrong on one node and needs an operator, for `sworm doctor` and `sworm status` on any node. */
 import { keptTimersOf } from "../process/timerRetries.ts"
-import { asArray, asCount, asText } from "../protocol/wire/reading.ts"
 import { storeTrouble } from "../supervision/unreadable.ts"
 import { lastWarnings, type Warning } from "../util/log.ts"
 import type { Core } from "../node/core.ts"
+import { MAX_WARNINGS } from "../requests/messages/reports.ts"
 
 /** How long a warning of the log is shown. */
 const WARNINGS_MS = 10 * 60_000
-const MAX_WARNINGS = 10
 /** How long a failure of a store is shown: as long as the calls that it has delayed count in the call times. */
 const STORE_FAILURES_MS = 60_000
 
@@ -68,21 +67,3 @@ export const problemsOf = (core: Core): Problems => ({
   obstacles: obstaclesOf(core),
   warnings: recentWarnings(lastWarnings(), core.parts.wallMs())
 })
-
-// ---- between nodes
-
-export const encodeProblems = ({ obstacles, warnings }: Problems): ReadonlyArray<unknown> => [
-  obstacles.map(({ count, kind, text }) => [kind, count, text]),
-  warnings
-]
-
-export const decodeProblems = (u: unknown): Problems => {
-  const [obstacles, warnings] = asArray(u)
-  return {
-    obstacles: asArray(obstacles).map((one) => {
-      const [kind, count, text] = asArray(one)
-      return { kind: asText(kind), count: asCount(count), text: asText(text) }
-    }),
-    warnings: asArray(warnings).slice(-MAX_WARNINGS).map(asText)
-  }
-}

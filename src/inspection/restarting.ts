@@ -4,8 +4,7 @@
  */
 import { Effect, Exit } from "effect"
 import { keptTimersOf } from "../process/timerRetries.ts"
-import { asTexts } from "../protocol/wire/wire.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
 import type { InspectedParts } from "./parts.ts"
 import { explain } from "./explain.ts"
@@ -28,10 +27,7 @@ export const makeRestart = (engine: InspectedParts): RestartByHand => {
     process.resume(false)
     return true
   }
-  requests.answer(Method.restart, (_, body) => {
-    const [sworm, name] = asTexts(body)
-    return Exit.succeed(here(sworm!, name!))
-  })
+  requests.answer(Method.restart, ({ name, sworm }) => Exit.succeed(here(sworm, name)))
   return (sworm, name) =>
     Effect.suspend((): Effect.Effect<void, NotRegistered | Unavailable> => {
       const operation = `restart "${name}"`
@@ -47,10 +43,10 @@ export const makeRestart = (engine: InspectedParts): RestartByHand => {
       if (ref === undefined) return explainRefusal
       const asked = ref.node === node.id
         ? Effect.sync(() => here(sworm, ref.name))
-        : requests.ask(ref.node, Method.restart, [sworm, ref.name], ASK_MS)
+        : requests.ask(ref.node, Method.restart, { sworm, name: ref.name }, ASK_MS)
       return Effect.matchEffect(asked, {
         onFailure: ({ detail }) => refuse(detail),
-        onSuccess: (is) => is === true ? Effect.void : explainRefusal
+        onSuccess: (is) => is ? Effect.void : explainRefusal
       })
     })
 }

@@ -1,12 +1,11 @@
 /** Status and history of processes, collected from the nodes that know them. */
 import { Effect, Exit } from "effect"
 import type { MemberRecord } from "../protocol/rules/members.ts"
-import { type Account, decodeAccounts, encodeAccounts } from "../protocol/rules/history.ts"
-import { asArray, asCount, asText, asTexts, optional } from "../protocol/wire/reading.ts"
+import type { Account } from "../protocol/rules/history.ts"
 import type { Core } from "../node/core.ts"
 import { STORE_ADVICE } from "../node/storeFailures.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { Method } from "../requests/requests.ts"
+import { Method, type RequestKind } from "../requests/table.ts"
 import type { Child } from "../Supervisor.ts"
 
 const ASK_MS = 1000
@@ -31,14 +30,9 @@ const STATUSES: Readonly<Record<LocalProcess["status"], Child["status"]>> = {
 /** The status of a process on this node, as `which` returns it. */
 export const statusOf = ({ status }: LocalProcess): Child["status"] => STATUSES[status]
 
-const CHILD_STATUSES: ReadonlySet<string> = new Set(Object.values(STATUSES))
-/** Later releases may add statuses. */
-const asStatus = (u: unknown): Child["status"] | undefined =>
-  typeof u === "string" && CHILD_STATUSES.has(u) ? u as Child["status"] : undefined
-
 /** A node's report about one name. */
 interface Testimony {
-  readonly waiting: number | undefined
+  readonly waiting: number
   /** Missing if the node does not run the process. */
   readonly status: Child["status"] | undefined
   readonly accounts: ReadonlyArray<Account>
@@ -46,7 +40,7 @@ interface Testimony {
   readonly holdUp?: string | undefined
 }
 
-const SILENT: Testimony = { waiting: undefined, status: undefined, accounts: [] }
+const SILENT: Testimony = { waiting: 0, status: undefined, accounts: [] }
 
 export interface Witnesses {
   /** Requests the length of a process's mailbox; `undefined` if its node does not answer. */
@@ -75,43 +69,24 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
       holdUp: holdUpOf(process)
     }
   }
-  const idle = (sworm: string): ReadonlyArray<readonly [name: string, status: string]> => {
-    const found: Array<readonly [string, string]> = []
+  const idle = (sworm: string): ReadonlyArray<readonly [name: string, status: Child["status"]]> => {
+    const found: Array<readonly [string, Child["status"]]> = []
     for (const process of processes.of(sworm)) {
       const status = statusOf(process)
       if (status !== "running" && found.push([process.name, status]) === MAX_NAMED) break
     }
     return found
   }
-  /** Nodes of earlier releases request only the first, and answer all three with a count. */
-  requests.answer(Method.mailbox, (_, body) => {
-    const [sworm, name, what] = asTexts(body)
-    if (what === undefined) return Exit.succeed(testify(sworm!, name!).waiting)
-    if (what === "all") return Exit.succeed(idle(sworm!))
-    const { accounts, holdUp, status, waiting } = testify(sworm!, name!)
-    return Exit.succeed([waiting, status ?? null, encodeAccounts(accounts), ...holdUp === undefined ? [] : [holdUp]])
-  })
+  requests.answer(Method.mailbox, ({ name, sworm }) => Exit.succeed(testify(sworm, name).waiting))
+  requests.answer(Method.testimony, ({ name, sworm }) => Exit.succeed(testify(sworm, name)))
+  requests.answer(Method.statuses, ({ sworm }) => Exit.succeed(idle(sworm)))
 
-  const questioned = <A>(
+  const questioned = <Body, Reply, Else>(
     of: string,
-    body: ReadonlyArray<string>,
-    read: (reply: unknown) => A,
-    otherwise: A
-  ): Effect.Effect<A> =>
-    Effect.map(requests.ask(of, Method.mailbox, body, ASK_MS), read).pipe(
-      // an undecodable response is a defect
-      Effect.catchCause(() => Effect.succeed(otherwise))
-    )
-  const readTestimony = (reply: unknown): Testimony => {
-    if (typeof reply === "number") return { ...SILENT, waiting: reply }
-    const [waiting, status, accounts, holdUp] = asArray(reply)
-    return {
-      waiting: asCount(waiting),
-      status: optional(status, asStatus),
-      accounts: decodeAccounts(accounts),
-      holdUp: optional(holdUp, asText)
-    }
-  }
+    kind: RequestKind<Body, Reply>,
+    body: NoInfer<Body>,
+    otherwise: Else
+  ): Effect.Effect<Reply | Else> => Effect.orElseSucceed(requests.ask(of, kind, body, ASK_MS), () => otherwise)
   /** Returns no nodes if the caller can't wait (`Effect.runSync`), or is a visitor, which members do not answer. */
   const others: Effect.Effect<ReadonlyArray<MemberRecord>> = Effect.withFiber(({ cache: { scheduler } }) =>
     Effect.succeed(
@@ -129,7 +104,7 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
           present.some(({ id }) =>
               id === of
             )
-            ? questioned(of, [sworm, name], asCount, undefined)
+            ? questioned(of, Method.mailbox, { sworm, name }, undefined)
             : Effect.succeed(undefined)),
     ask: (sworm, name, holder) =>
       Effect.flatMap(others, (present) => {
@@ -137,7 +112,7 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
           .slice(0, MAX_ASKED)
         const asked = Effect.forEach(
           few,
-          ({ id }) => questioned(id, [sworm, name, "one"], readTestimony, SILENT),
+          ({ id }) => questioned(id, Method.testimony, { sworm, name }, SILENT),
           { concurrency: "unbounded" }
         )
         return Effect.map(asked, (answers) => {
@@ -158,7 +133,7 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
         const asked = Effect.forEach(
           holders,
           ({ id }) =>
-            Effect.map(questioned(id, [sworm, "", "all"], readIdle, new Map()), (idle) => [id, idle] as const),
+            Effect.map(questioned(id, Method.statuses, { sworm }, []), (idle) => [id, new Map(idle)] as const),
           { concurrency: MAX_ASKED }
         )
         return Effect.map(asked, (answers) => {
@@ -171,14 +146,3 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
       })
   }
 }
-
-type Idle = ReadonlyMap<string, Child["status"]>
-
-const readIdle = (reply: unknown): Idle =>
-  new Map(
-    typeof reply === "number" ? [] : asArray(reply).flatMap((one): Array<[string, Child["status"]]> => {
-      const [name, status] = asArray(one)
-      const known = asStatus(status)
-      return known === undefined ? [] : [[asText(name), known]]
-    })
-  )

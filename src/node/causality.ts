@@ -5,17 +5,17 @@
 import { Effect } from "effect"
 import { asArray, asCount } from "../protocol/wire/reading.ts"
 import type { Causality } from "../backend/backend.ts"
-import type { Requests } from "../requests/requests.ts"
+import type { Exchange } from "../requests/exchange.ts"
 
-export const causal = (requests: Requests, causality: Causality): Requests => ({
-  underWay: requests.underWay,
+export const causal = (exchange: Exchange, causality: Causality): Exchange => ({
+  underWay: exchange.underWay,
   ask: (node, method, body, timeoutMs) =>
-    Effect.flatMap(Effect.suspend(() => requests.ask(node, method, [causality.known(), body], timeoutMs)), (reply) => {
+    Effect.flatMap(Effect.suspend(() => exchange.ask(node, method, [causality.known(), body], timeoutMs)), (reply) => {
       const [revision, answer] = asArray(reply, 2)
       return Effect.as(causality.reached(asCount(revision)), answer)
     }),
   answer: (method, answer) =>
-    requests.answer(method, (from, body) => {
+    exchange.answer(method, (from, body) => {
       const [revision, asked] = asArray(body, 2)
       return Effect.andThen(
         causality.reached(asCount(revision)),

@@ -18,7 +18,8 @@ import { seededRandom } from "../protocol/rules/random.ts"
 import { HybridClock } from "../protocol/rules/stamp.ts"
 import type { Directory, DirectoryListener } from "../registry/directory.ts"
 import { makeDirectory } from "../registry/parts.ts"
-import * as Requesting from "../requests/requests.ts"
+import { makeExchange } from "../requests/exchange.ts"
+import { makeRequests } from "../requests/requests.ts"
 import { SnapshotStore } from "../SnapshotStore.ts"
 import type { SupervisorEvent } from "../Supervisor.ts"
 import { Transport } from "../Transport.ts"
@@ -91,12 +92,16 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
 
   const { authority, causality, convergence, members, sections } = backend
   const isAloneHere = (): boolean => isAlone(members, transport)
-  const requests = yield* Requesting.make(
+  const exchange = yield* makeExchange(
     transport,
     { frameBytes: options.deltaBytes, partsBytes: 2 * options.maxStateBytes },
     () => sections.flush(),
     isAloneHere
   )
+  const requests = makeRequests(causality === undefined ? exchange : causal(exchange, causality), {
+    member: (id) => members.member(id),
+    letsSleep: authority?.letsSleep
+  })
   const processes = new LocalProcesses()
   const dispatch = yield* Dispatching.make(
     node,
@@ -119,7 +124,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     convergence,
     directory,
     members,
-    requests: causality === undefined ? requests : causal(requests, causality),
+    requests,
     processes,
     memory: new Memory(yield* ProgramMemory, options.maxMemoryBytes, nowMs),
     timings: new Timings(exactMs(clock), isInRealTime(context) ? realDelay : undefined),

@@ -4,8 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Hosts } from "../placement/hosts.ts"
-import { asTexts } from "../protocol/wire/wire.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import type { CoreParts } from "./parts.ts"
 
 /** Delay of the request to other nodes. Most names run by then, and need none. */
@@ -26,10 +25,9 @@ export class WantedNames {
   constructor(parts: CoreParts, hosts: Hosts) {
     this.#parts = parts
     this.#hosts = hosts
-    parts.requests.answer(Method.wanted, (_, body) => {
-      const [sworm, ...names] = asTexts(body)
-      for (const name of names.slice(0, MAX_NAMES)) this.#notify(sworm!, name)
-      return Effect.succeed(null)
+    parts.requests.answer(Method.wanted, ({ names, sworm }) => {
+      for (const name of names.slice(0, MAX_NAMES)) this.#notify(sworm, name)
+      return Effect.void
     })
   }
 
@@ -61,10 +59,10 @@ export class WantedNames {
     this.#unsent.delete(sworm)
     const others = this.#hosts.of(sworm).filter(({ id }) => id !== node.id)
     if (names.length === 0 || others.length === 0) return Effect.void
-    const asked = isVisitor
+    const asked: ReadonlyArray<Effect.Effect<unknown, unknown>> = isVisitor
       // a visitor may only locate names: the member that it asks notes them
-      ? names.map((name) => requests.ask(others[0]!.id, Method.locate, [sworm, name], TIMEOUT_MS))
-      : others.map(({ id }) => requests.ask(id, Method.wanted, [sworm, ...names], TIMEOUT_MS))
+      ? names.map((name) => requests.ask(others[0]!.id, Method.locate, { sworm, name, canWake: false }, TIMEOUT_MS))
+      : others.map(({ id }) => requests.ask(id, Method.wanted, { sworm, names }, TIMEOUT_MS))
     return Effect.forEach(asked, (one) => Effect.ignore(one), { concurrency: "unbounded", discard: true })
   }
 }

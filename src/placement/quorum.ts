@@ -9,14 +9,14 @@
  */
 import { Effect, type Scope } from "effect"
 import type { SectionId } from "../protocol/rules/ids.ts"
-import { asArray, asCount, asText } from "../protocol/wire/wire.ts"
 import type { Hosted } from "../hosted/hosted.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
 import type { Authority, Members } from "../backend/backend.ts"
 import type { Hosts } from "./hosts.ts"
 import type { Signal } from "../util/signal.ts"
 import { ticking } from "../util/ticking.ts"
-import { Method, type Requests } from "../requests/requests.ts"
+import type { Requests } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import { sectionOf } from "../backend/views.ts"
 
 /** Safety margin of the starting side, for clocks that run at different speeds and for frames in flight. */
@@ -69,15 +69,12 @@ export class Quorum {
     this.#stopWithinMs = parts.stopWithinMs
     this.#sinceMs = parts.nowMs()
     const { nowMs, requests } = parts
-    requests.answer(Method.contact, ({ id }) =>
+    requests.answer(Method.contact, (_, { id }) =>
       Effect.suspend(() => {
         this.#lastContact.set(id, nowMs())
-        return (this.#barred.get(id) ?? 0) > nowMs() ? Effect.die("it counts as silent") : Effect.succeed(true)
+        return (this.#barred.get(id) ?? 0) > nowMs() ? Effect.die("it counts as silent") : Effect.void
       }))
-    requests.answer(
-      Method.silence,
-      (_, body) => Effect.sync(() => asArray(body).map((id) => this.#confirmSilence(asText(id))))
-    )
+    requests.answer(Method.silence, (ids) => Effect.sync(() => ids.map((id) => this.#confirmSilence(id))))
   }
 
   /**
@@ -212,14 +209,14 @@ export class Quorum {
     const askedMs = nowMs()
     for (const id of others) this.#parts.fork(this.#requestContact(id))
     /** By answering member: for how long it has not heard from each dead one. */
-    const silences = new Map([[self, dead.map(({ id }) => this.#confirmSilence(id))]])
+    const silences = new Map<string, ReadonlyArray<number>>([[self, dead.map(({ id }) => this.#confirmSilence(id))]])
     if (dead.length === 0) return Effect.void
     const ids = dead.map(({ id }) => id)
     return Effect.andThen(
       Effect.forEach(others, (id) =>
         Effect.ignore(Effect.map(
           requests.ask(id, Method.silence, ids, this.#stopWithinMs / 2),
-          (ages) => void silences.set(id, asArray(ages).map(asCount))
+          (ages) => void silences.set(id, ages)
         )), { concurrency: "unbounded", discard: true }),
       Effect.sync(() => {
         dead.forEach(({ section }, at) => {
@@ -240,7 +237,7 @@ export class Quorum {
   #requestContact(id: string): Effect.Effect<void> {
     return Effect.suspend(() => {
       const askedMs = this.#parts.nowMs()
-      const asked = this.#parts.requests.ask(id, Method.contact, null, this.#stopWithinMs)
+      const asked = this.#parts.requests.ask(id, Method.contact, undefined, this.#stopWithinMs)
       return Effect.ignore(Effect.map(asked, () => {
         this.#contact.set(id, Math.max(askedMs, this.#contact.get(id) ?? 0))
         this.#known = new WeakMap()

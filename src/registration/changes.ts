@@ -6,11 +6,10 @@ import { Effect } from "effect"
 import type { Location } from "../calls/locator.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { asArray, asCount, asText, decodeChange, encodeChange } from "../protocol/wire/wire.ts"
 import { type InvalidInput, NotOwner, NotRegistered, type Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, checkMetadata, retryingUntilKept } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import type { Leases } from "./leases.ts"
 import type { Lookups } from "./lookups.ts"
 
@@ -23,7 +22,14 @@ export class Changes {
     this.#core = core
     this.#lookups = lookups
     this.#leases = leases
-    core.parts.requests.answer(Method.change, (_, body) => this.#onChange(body))
+    core.parts.requests.answer(
+      Method.change,
+      ({ change, name, sworm }) =>
+        Effect.match(this.#change(sworm, name, change), {
+          onFailure: () => undefined,
+          onSuccess: (version) => version === AGAIN ? undefined : version
+        })
+    )
   }
 
   change(sworm: string, name: string, change: Change): Effect.Effect<void, NotRegistered | Unavailable> {
@@ -50,11 +56,11 @@ export class Changes {
         const version = yield* this.#change(sworm, at.name, change)
         return version === AGAIN ? AGAIN : { section: node.section, version }
       }
-      const body = [sworm, at.name, encodeChange(change)]
-      const reply = yield* requests.ask(nodeOf(at.section), Method.change, body, ASK_TIMEOUT_MS).pipe(
-        Effect.catchTag("NoAnswer", () => Effect.succeed(null))
+      const version = yield* Effect.orElseSucceed(
+        requests.ask(nodeOf(at.section), Method.change, { sworm, name: at.name, change }, ASK_TIMEOUT_MS),
+        () => undefined
       )
-      return reply === null ? AGAIN : { section: at.section, version: asCount(reply) }
+      return version === undefined ? AGAIN : { section: at.section, version }
     })
     return retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt)
   }
@@ -102,14 +108,6 @@ export class Changes {
       if (at === "moving" || (at === undefined && this.#core.names.isReturning(sworm, name))) return AGAIN
       return at ?? (yield* Effect.fail(new NotRegistered({ sworm, name })))
     })
-  }
-
-  #onChange(body: unknown): Effect.Effect<unknown> {
-    const [sworm, name, change] = asArray(body, 3)
-    return Effect.map(
-      Effect.orElseSucceed(this.#change(asText(sworm), asText(name), decodeChange(change)), () => AGAIN),
-      (version) => version === AGAIN ? null : version
-    )
   }
 
   /** Whether the name is arriving by a move. That may still be undone, and a change made here would be lost with it. */

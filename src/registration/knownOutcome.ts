@@ -3,7 +3,7 @@ import { Exit } from "effect"
 import { nodeOf, type RegistrationId } from "../protocol/rules/ids.ts"
 import { NameTaken, type RegisterError, Unregistered } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
-import type { Registered } from "./frames.ts"
+import type { Registered } from "../requests/messages/registration.ts"
 
 /** Whether the holder of an adopted name is dead: its tombstone is about to be written (R4). */
 export const isAboutToEnd = ({ parts: { directory } }: Core, sworm: string, name: string): boolean => {

@@ -4,7 +4,6 @@
  */
 import { Effect, Option } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import { asArray, asCount, asFlag, asText, asTexts } from "../protocol/wire/wire.ts"
 import type { Lookup } from "../Registry.ts"
 import type { Location } from "../calls/locator.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
@@ -13,19 +12,8 @@ import type { Core } from "../node/core.ts"
 import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import { registrarOf } from "./registrarOf.ts"
 import type { View } from "../backend/backend.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import type { Waking } from "../durable/waking.ts"
-
-/** In a request: the asker can wake a durable name itself. */
-export const CAN_WAKE = "wakes"
-
-const encodeLocation = ({ continuity, epoch, isAdopted, name, section }: Location): ReadonlyArray<unknown> => [
-  name,
-  section,
-  epoch,
-  continuity,
-  isAdopted
-]
 
 export class Lookups {
   readonly #core: Core
@@ -35,8 +23,8 @@ export class Lookups {
     this.#core = core
     this.#waking = waking
     const { requests } = core.parts
-    requests.answer(Method.locate, (_, body) => this.#onLocate(body))
-    requests.answer(Method.confirm, (_, body) => this.#onConfirm(body))
+    requests.answer(Method.locate, ({ canWake, name, sworm }) => this.#onLocate(sworm, name, canWake))
+    requests.answer(Method.confirm, ({ name, sworm }) => Effect.succeed(this.#confirmed(sworm, name)))
   }
 
   /**
@@ -88,34 +76,20 @@ export class Lookups {
     const registrar = registrarOf(this.#core.parts.members, name, active)
     if (registrar === undefined || registrar === node.id) return Effect.succeed(undefined)
     const { directory, isVisitor } = this.#core.parts
-    const asked = !isVisitor && directory.isStored(sworm) ? [sworm, name, CAN_WAKE] : [sworm, name]
-    return requests.ask(registrar, Method.locate, asked, ASK_TIMEOUT_MS).pipe(
-      Effect.map((reply): Location | "moving" | undefined => {
-        if (reply === null || reply === "moving") return reply ?? undefined
-        const [primary, section, epoch, continuity, isAdopted] = asArray(reply, 5)
-        return {
-          name: asText(primary),
-          section: asText(section),
-          epoch: asCount(epoch),
-          continuity: asCount(continuity),
-          isAdopted: asFlag(isAdopted)
-        }
-      }),
-      Effect.catchTag("NoAnswer", () => Effect.succeed("moving" as const))
+    const canWake = !isVisitor && directory.isStored(sworm)
+    return Effect.orElseSucceed(
+      requests.ask(registrar, Method.locate, { sworm, name, canWake }, ASK_TIMEOUT_MS),
+      () => "moving" as const
     )
   }
 
-  /** Visitors and nodes of earlier releases don't say that they can wake a durable name: this node does it for them. */
-  #onLocate(body: unknown): Effect.Effect<unknown> {
-    const [sworm, name, canWake] = asTexts(body)
+  /** Wakes a durable name for an asker that can't do so itself. */
+  #onLocate(sworm: string, name: string, canWake: boolean): Effect.Effect<Location | "moving" | undefined> {
     const { directory } = this.#core.parts
-    const at = directory.find(sworm!, name!)
-    if (at !== undefined) return Effect.succeed(encodeLocation(at))
-    if (directory.isClaimed(sworm!, name!)) return Effect.succeed(this.#awaited(sworm!, name!))
-    return canWake === CAN_WAKE ? Effect.succeed(null) : Effect.map(
-      this.#wake(sworm!, name!),
-      (woken) => woken === undefined ? null : woken === "moving" ? woken : encodeLocation(woken)
-    )
+    const at = directory.find(sworm, name)
+    if (at !== undefined) return Effect.succeed(at)
+    if (directory.isClaimed(sworm, name)) return Effect.succeed(this.#awaited(sworm, name))
+    return canWake ? Effect.undefined : this.#wake(sworm, name)
   }
 
   /** Finds the process with a name, and confirms with its node that it runs there. */
@@ -125,13 +99,13 @@ export class Lookups {
       const at = this.#core.parts.directory.find(sworm, name) ?? (yield* this.locate(sworm, name))
       if (at === "moving") return AGAIN
       if (at === undefined) return Option.none<ProcessRef>()
-      const reply = at.section === node.section ? this.#confirmed(sworm, at.name) : yield* Effect.orElseSucceed(
-        requests.ask(nodeOf(at.section), Method.confirm, [sworm, at.name], ASK_TIMEOUT_MS),
-        () => null
+      const epoch = at.section === node.section ? this.#confirmed(sworm, at.name) : yield* Effect.orElseSucceed(
+        requests.ask(nodeOf(at.section), Method.confirm, { sworm, name: at.name }, ASK_TIMEOUT_MS),
+        () => undefined
       )
       // the process has just left that node: the registry is about to change
-      if (reply === null) return AGAIN
-      return Option.some({ sworm, name: at.name, node: nodeOf(at.section), epoch: asCount(reply) })
+      if (epoch === undefined) return AGAIN
+      return Option.some({ sworm, name: at.name, node: nodeOf(at.section), epoch })
     })
     return Effect.map(
       retrying(
@@ -149,13 +123,8 @@ export class Lookups {
   }
 
   /** The epoch at which this node holds a name. */
-  #confirmed(sworm: string, name: string): number | null {
+  #confirmed(sworm: string, name: string): number | undefined {
     const claim = this.#core.names.entry(sworm, name)?.claim
-    return claim?.mode === "live" || claim?.mode === "adopted" ? claim.epoch : null
-  }
-
-  #onConfirm(body: unknown): Effect.Effect<unknown> {
-    const [sworm, name] = asTexts(body)
-    return Effect.succeed(this.#confirmed(sworm!, name!))
+    return claim?.mode === "live" || claim?.mode === "adopted" ? claim.epoch : undefined
   }
 }

@@ -11,8 +11,8 @@ import { AGAIN, again, ASK_TIMEOUT_MS, soon } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { known } from "./knownOutcome.ts"
 import { sectionOf } from "../backend/views.ts"
-import { readHolder, type Registered, type Registration } from "./frames.ts"
-import { Method } from "../requests/requests.ts"
+import type { Registered, Registration } from "../requests/messages/registration.ts"
+import { Method } from "../requests/table.ts"
 
 export class LostAnswers {
   readonly #core: Core
@@ -99,16 +99,19 @@ export class LostAnswers {
     const { members, requests } = this.#core.parts
     const { name, sworm } = this.#registration
     if (members.isGone(section)) return Effect.undefined
-    return Effect.match(requests.ask(nodeOf(section), Method.reserved, [sworm, name, this.#reg], ASK_TIMEOUT_MS), {
-      onFailure: () => undefined,
-      onSuccess: (reply) => {
-        if (reply === false) return undefined
-        this.#silent?.delete(section)
-        if (reply === null) return undefined
-        const { isSame, made } = readHolder(reply)
-        return isSame ? made : undefined
+    return Effect.match(
+      requests.ask(nodeOf(section), Method.reserved, { sworm, name, reg: this.#reg }, ASK_TIMEOUT_MS),
+      {
+        onFailure: () => undefined,
+        onSuccess: (reply) => {
+          if (reply === false) return undefined
+          this.#silent?.delete(section)
+          if (reply === null) return undefined
+          const { isSame, ...made } = reply
+          return isSame ? made : undefined
+        }
       }
-    })
+    )
   }
 
   /** Whether the process that had the name before the first request still runs: then no other was started. */
@@ -121,7 +124,7 @@ export class LostAnswers {
     }
     if (nodeOf(top.section) !== at || members.isGone(top.section)) return Effect.succeed(false)
     if (top.section === node.section) return Effect.succeed(true)
-    return Effect.match(requests.ask(at, Method.confirm, [sworm, name], ASK_TIMEOUT_MS), {
+    return Effect.match(requests.ask(at, Method.confirm, { sworm, name }, ASK_TIMEOUT_MS), {
       onFailure: () => false,
       onSuccess: (reply) => reply === epoch
     })

@@ -1,10 +1,10 @@
 /** Selects the node that starts a newly registered name, or explains why there is none. */
 import { Effect, Exit } from "effect"
-import { asArray, asFlag, asText, asTexts } from "../protocol/wire/wire.ts"
 import { AGAIN, ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { askInformed } from "./outdatedRefusals.ts"
-import { Method, type NoAnswer } from "../requests/requests.ts"
+import type { NoAnswer } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 
 const NOWHERE = "nowhere" as const
 
@@ -13,7 +13,12 @@ export class Targets {
 
   constructor(core: Core) {
     this.#core = core
-    core.parts.requests.answer(Method.home, (_, body) => this.#onHome(body))
+    core.parts.requests.answer(Method.home, ({ caller, name, refused, sworm, type }) => {
+      const hosted = core.parts.processes.hosted(sworm)
+      return hosted === undefined || core.quorum.isWaiting(hosted)
+        ? Exit.succeed({ isHost: false, target: undefined })
+        : Exit.succeed({ isHost: true, target: core.placing.target(hosted, name, type, caller, refused)?.id })
+    })
   }
 
   /** Applies the placement without nodes that have refused. A node that does not host the sworm asks one that does. */
@@ -36,27 +41,14 @@ export class Targets {
     if (host === undefined) return Effect.succeed(undefined)
     const ask = (): Effect.Effect<string, NoAnswer | typeof AGAIN | typeof NOWHERE> =>
       Effect.flatMap(
-        requests.ask(host.id, Method.home, [sworm, name, type, caller, ...refused], ASK_TIMEOUT_MS),
-        (reply) => {
-          const [isHost, target] = asArray(reply, 2)
-          return !asFlag(isHost)
-            ? Effect.fail(AGAIN)
-            : target === null
-            ? Effect.fail(NOWHERE)
-            : Exit.succeed(asText(target))
-        }
+        requests.ask(host.id, Method.home, { sworm, name, type, caller, refused }, ASK_TIMEOUT_MS),
+        ({ isHost, target }) =>
+          !isHost ? Effect.fail(AGAIN) : target === undefined ? Effect.fail(NOWHERE) : Exit.succeed(target)
       )
     return Effect.catch(
       askInformed(this.#core, host.id, ask, (error) => error === NOWHERE),
       (error) => Effect.succeed(error === NOWHERE ? undefined : AGAIN)
     )
-  }
-
-  #onHome(body: unknown): Effect.Effect<unknown> {
-    const [sworm, name, type, caller, ...refused] = asTexts(body)
-    const hosted = this.#core.parts.processes.hosted(sworm!)
-    if (hosted === undefined || this.#core.quorum.isWaiting(hosted)) return Effect.succeed([false, null])
-    return Effect.succeed([true, this.#core.placing.target(hosted, name!, type!, caller!, refused)?.id ?? null])
   }
 
   /** The reason why no node can start the name now. */

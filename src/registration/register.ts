@@ -4,6 +4,7 @@
  */
 import { Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, registrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { beginEach } from "../util/beginEach.ts"
 import { isDone, outcomes } from "../util/done.ts"
@@ -14,18 +15,11 @@ import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { askInformed, mayBeOutdated } from "./outdatedRefusals.ts"
 import { LostAnswers } from "./lostAnswers.ts"
-import {
-  checkData,
-  readOutcome,
-  readRegistered,
-  type Registered,
-  registerMillis,
-  type RegisterRequest,
-  registerRequests,
-  type Registration
-} from "./frames.ts"
-import { askAlone, beginEachAsked, type Responded, type Single } from "../requests/grouped.ts"
+import { checkData, registerMillis } from "./limits.ts"
+import { beginEachAsked, type Grouping, type Responded, type Single } from "../requests/grouped.ts"
 import type { NoAnswer } from "../requests/requests.ts"
+import type { AttemptOutcome, Registered, RegisterRequest, Registration } from "../requests/messages/registration.ts"
+import { Method } from "../requests/table.ts"
 import type { Registrar } from "./registrar.ts"
 import type { StartAttempt } from "./start.ts"
 
@@ -48,6 +42,17 @@ interface Attempts {
   readonly hasLimit: () => boolean
   readonly why: () => string | undefined
 }
+
+type FirstResponse = Responded<RegisterRequest, AttemptOutcome>
+
+const grouping: Grouping<RegisterRequest, AttemptOutcome> = {
+  alone: Method.register,
+  together: Method.registerAll,
+  bytes: ({ registration: { metadata, spec } }) => weigh(spec?.args) + weigh(metadata)
+}
+
+const madeIn = (outcome: AttemptOutcome): Registered | undefined =>
+  outcome._tag === "Success" && outcome.value !== AGAIN ? outcome.value : undefined
 
 const NOTHING_SEEN: RegisterRequest["seen"] = []
 
@@ -82,7 +87,7 @@ export class Registering {
       if (authority !== undefined) return beginEach(all, (wanted) => this.#begin(wanted))
       const made = beginEachAsked(
         requests,
-        registerRequests,
+        grouping,
         all,
         (wanted) => "reg" in wanted ? this.#firstRequest(wanted) : undefined,
         (wanted, responded) => "reg" in wanted ? this.#make(wanted, responded) : Exit.fail(wanted)
@@ -133,10 +138,10 @@ export class Registering {
   #ask(wanted: Wanted, request: Single<RegisterRequest>): Effect.Effect<ProcessRef, RegisterError> {
     const { nowMs, requests } = this.#core.parts
     wanted.sinceMs = nowMs()
-    return Effect.matchEffect(askAlone(requests, registerRequests, request), {
+    return Effect.matchEffect(requests.ask(request.node, Method.register, request.body, request.timeoutMs), {
       onFailure: (error) => this.#retry(wanted, { ...request, response: Exit.fail(error) }),
       onSuccess: (response) => {
-        const made = readRegistered(response)
+        const made = madeIn(response)
         return made === undefined
           ? this.#retry(wanted, { ...request, response: Exit.succeed(response) })
           : this.#keep(wanted, made)
@@ -161,7 +166,7 @@ export class Registering {
   /** Registers a name, with as many attempts as it takes. The other arguments are those of `#attempts`. */
   #retry(
     wanted: Wanted,
-    responded?: Responded<RegisterRequest>,
+    responded?: FirstResponse,
     begun?: StartAttempt
   ): Effect.Effect<ProcessRef, RegisterError> {
     const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, responded, begun)
@@ -172,7 +177,7 @@ export class Registering {
   }
 
   /** Registers a name of a list, without waiting for its replication. */
-  #make(wanted: Wanted, responded: Responded<RegisterRequest> | undefined): Effect.Effect<Registered, RegisterError> {
+  #make(wanted: Wanted, responded: FirstResponse | undefined): Effect.Effect<Registered, RegisterError> {
     const first = this.#attempt(wanted, responded)
     if (isDone(first) && first.value !== AGAIN) return first as Exit.Success<Registered>
     const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, undefined, first)
@@ -208,7 +213,7 @@ export class Registering {
    * The attempts of a registration. `responded`: the response to the first request, if that was sent. `begun`: the
    * first attempt, if it has begun.
    */
-  #attempts(wanted: Wanted, responded?: Responded<RegisterRequest>, begun?: StartAttempt): Attempts {
+  #attempts(wanted: Wanted, responded?: FirstResponse, begun?: StartAttempt): Attempts {
     const { name, spec, sworm } = wanted.registration
     const { members, node, nowMs } = this.#core.parts
     let first = begun
@@ -256,14 +261,14 @@ export class Registering {
     return Exit.fail(new Unavailable({ operation: `register "${name}"`, detail }))
   }
 
-  #attempt(wanted: Wanted, responded: Responded<RegisterRequest> | undefined): StartAttempt {
+  #attempt(wanted: Wanted, responded: FirstResponse | undefined): StartAttempt {
     const { reg, registration } = wanted
     const { members, node } = this.#core.parts
     const registrar = responded?.node ?? this.#registrarOf(registration.name)
     if (registrar === undefined) return again
     const view = responded?.body.view ?? members.view().hash
     if (registrar === node.id) return this.#registrar.serve(view, reg, registration, node.section)
-    const made = responded?.response._tag === "Success" ? readRegistered(responded.response.value) : undefined
+    const made = responded?.response._tag === "Success" ? madeIn(responded.response.value) : undefined
     return made === undefined ? this.#attemptAt(registrar, view, wanted, responded) : Exit.succeed(made)
   }
 
@@ -272,7 +277,7 @@ export class Registering {
     registrar: string,
     view: number,
     wanted: Wanted,
-    responded: Responded<RegisterRequest> | undefined
+    responded: FirstResponse | undefined
   ): StartAttempt {
     const { registration } = wanted
     const { nowMs, requests } = this.#core.parts
@@ -280,11 +285,11 @@ export class Registering {
     let first = responded?.response
     const ask = (): Effect.Effect<Registered | typeof AGAIN, RegisterError | NoAnswer> => {
       const response = first ?? Effect.suspend(() => {
-        const request = this.#request(registrar, view, wanted, Math.floor(nowMs() - sinceMs))
-        return askAlone(requests, registerRequests, request)
+        const { body, timeoutMs } = this.#request(registrar, view, wanted, Math.floor(nowMs() - sinceMs))
+        return requests.ask(registrar, Method.register, body, timeoutMs)
       })
       first = undefined
-      return Effect.flatMapEager(response, readOutcome)
+      return Effect.flatMapEager(response, (outcome) => outcome)
     }
     const isNo = (error: RegisterError | NoAnswer): boolean =>
       error._tag !== "NoAnswer" && mayBeOutdated(error, registration.name)

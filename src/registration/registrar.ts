@@ -19,7 +19,6 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
-import { asTexts, encodeSpec } from "../protocol/wire/wire.ts"
 import { beginEach } from "../util/beginEach.ts"
 import { isDone, isOver } from "../util/done.ts"
 import { onExitOfBegun } from "../util/effectInternals.ts"
@@ -30,20 +29,12 @@ import { registrarOf } from "./registrarOf.ts"
 import type { Changes } from "./changes.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { isAboutToEnd, known } from "./knownOutcome.ts"
-import {
-  outcomeOf,
-  readAllToRegister,
-  readHolder,
-  readOutcome,
-  readToRegister,
-  type Registered,
-  type RegisterRequest,
-  type Registration,
-  startMillis
-} from "./frames.ts"
+import { startMillis } from "./limits.ts"
 import { sectionOf } from "../backend/views.ts"
 import { askInformed } from "./outdatedRefusals.ts"
-import { Method, type NoAnswer } from "../requests/requests.ts"
+import type { NoAnswer } from "../requests/requests.ts"
+import { Method, type ReplyOf } from "../requests/table.ts"
+import type { AttemptOutcome, Registered, RegisterRequest, Registration } from "../requests/messages/registration.ts"
 import { Targets } from "./pickNode.ts"
 import type { StartAttempt, StartCommand, Starter } from "./start.ts"
 import { UnansweredStarts } from "./unansweredStarts.ts"
@@ -88,19 +79,18 @@ export class Registrar {
     this.#changes = changes
     this.#targets = new Targets(core)
     const { requests } = core.parts
-    requests.answer(Method.register, (_, body) => this.#onRegister(readToRegister(body)))
+    requests.answer(Method.register, (one) => this.#onRegister(one))
     requests.answer(
       Method.registerAll,
-      // decodes all requests before it begins with the first: a malformed one starts nothing
-      (_, body) => Effect.flatMap(beginEach(readAllToRegister(body), (one) => this.#onRegister(one)), valuesOf)
+      (all) => Effect.flatMap(beginEach(all, (one) => this.#onRegister(one)), valuesOf)
     )
-    requests.answer(Method.reserved, (_, body) => this.#onReserved(body))
+    requests.answer(Method.reserved, ({ name, reg, sworm }) => this.#onReserved(sworm, name, reg))
   }
 
-  #onRegister({ caller, reg, registration, seen, view }: RegisterRequest): Effect.Effect<unknown> {
-    if (seen.length === 0) return outcomeOf(this.serve(view, reg, registration, caller))
+  #onRegister({ caller, reg, registration, seen, view }: RegisterRequest): Effect.Effect<AttemptOutcome> {
+    if (seen.length === 0) return Effect.exit(this.serve(view, reg, registration, caller))
     const serve = () => this.serve(view, reg, registration, caller)
-    return outcomeOf(Effect.flatMapEager(this.#catchUp(registration.name, nodeOf(caller), seen), serve))
+    return Effect.exit(Effect.flatMapEager(this.#catchUp(registration.name, nodeOf(caller), seen), serve))
   }
 
   /** Waits, for a limited time, until this node has the entries of the name that the caller has. */
@@ -297,12 +287,11 @@ export class Registrar {
     const { leaseMs, metadata, name, spec, sworm } = registration
     const core = this.#core
     const { members, nowMs, requests } = core.parts
-    const plainSpec = spec === undefined ? null : encodeSpec(spec)
-    const body = [sworm, name, reg, epoch, start, plainSpec, metadata ?? null, leaseMs ?? null]
+    const body = { sworm, name, reg, epoch, start, spec, metadata, leaseMs }
     const ask = () =>
       requests.ask(target, Method.start, body, startMillis(spec)).pipe(
         Effect.tap(() => Effect.sync(() => this.#unanswered.answered(sworm, name))),
-        Effect.flatMap(readOutcome)
+        Effect.flatten
       )
     // the host may not know yet that the former registration of the name has ended
     const isOver = (error: RegisterError | NoAnswer): boolean =>
@@ -350,11 +339,11 @@ export class Registrar {
   ): Effect.fn.Return<RegistrationOutcome | undefined> {
     for (const registrar of registrars) {
       const reply = yield* Effect.orElseSucceed(
-        this.#core.parts.requests.ask(registrar, Method.reserved, [sworm, name, reg], ASK_TIMEOUT_MS),
+        this.#core.parts.requests.ask(registrar, Method.reserved, { sworm, name, reg }, ASK_TIMEOUT_MS),
         () => null
       )
       if (reply === null || reply === false) continue
-      const { isSame, made } = readHolder(reply)
+      const { isSame, ...made } = reply
       if (isSame) return Exit.succeed(made)
       const { epoch, section, version } = made
       // an earlier registrar may not know that this registration has ended: `unregister` informs only the current one
@@ -370,24 +359,22 @@ export class Registrar {
    * `null` if nobody has the name. `false` means unknown: the registration may have been made on a node that is gone or
    * has not responded.
    */
-  #onReserved(body: unknown): Effect.Effect<unknown> {
-    const [sworm, name, reg] = asTexts(body)
-    const holder = (): unknown => {
+  #onReserved(sworm: string, name: string, reg: RegistrationId): Effect.Effect<ReplyOf<typeof Method.reserved>> {
+    const holder = (): ReplyOf<typeof Method.reserved> => {
       const { directory, sections } = this.#core.parts
-      const top = directory.slot(sworm!, name!)?.top
-      const isSame = top?.claim.registrations.includes(reg!) === true
+      const top = directory.slot(sworm, name)?.top
+      const isSame = top?.claim.registrations.includes(reg) === true
       if (top === undefined || directory.isGone(top.section)) {
-        return isSame || this.#unanswered.of(sworm!, name!)?.reg === reg ? false : null
+        return isSame || this.#unanswered.of(sworm, name)?.reg === reg ? false : null
       }
       const { claim, section } = top
-      return [section, sections.replica.version(section), claim.epoch, isSame]
+      return { section, version: sections.replica.version(section), epoch: claim.epoch, isSame }
     }
-    const reserved = this.#reserved.get(keyOf(sworm!, name!))
+    const reserved = this.#reserved.get(keyOf(sworm, name))
     if (reserved === undefined) return Effect.sync(holder)
-    return Effect.map(givenTo(reserved), (outcome) => {
-      if (outcome._tag === "Failure") return holder()
-      const { epoch, section, version } = outcome.value
-      return [section, version, epoch, reserved.reg === reg]
-    })
+    return Effect.map(
+      givenTo(reserved),
+      (outcome) => outcome._tag === "Failure" ? holder() : { ...outcome.value, isSame: reserved.reg === reg }
+    )
   }
 }

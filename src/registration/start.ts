@@ -6,7 +6,6 @@ import { Effect, Exit } from "effect"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import { NO_EXTRAS } from "../protocol/rules/claimExtras.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
-import { asArray, asCount, asText } from "../protocol/wire/wire.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"
@@ -15,8 +14,8 @@ import type { Core } from "../node/core.ts"
 import type { StartFailure } from "../node/launcher.ts"
 import { isAboutToEnd, known } from "./knownOutcome.ts"
 import type { Recall, StoredState } from "../snapshots/recall.ts"
-import { outcomeOf, readRegistration, type Registered, type Registration } from "./frames.ts"
-import { Method } from "../requests/requests.ts"
+import type { Registered, Registration } from "../requests/messages/registration.ts"
+import { Method } from "../requests/table.ts"
 import type { DurableNames } from "../durable/durableNames.ts"
 import type { Waking } from "../durable/waking.ts"
 
@@ -49,14 +48,11 @@ export class Starter {
     this.#recall = recall
     this.#durable = durable
     this.#waking = waking
-    core.parts.requests.answer(Method.start, (_, body) => this.#onStart(body))
-  }
-
-  #onStart(body: unknown): Effect.Effect<unknown> {
-    const [sworm, name, reg, epoch, start, spec, metadata, leaseMs] = asArray(body, 8)
-    const registration = readRegistration([sworm, name, spec, metadata, leaseMs, null])
-    const asked = { reg: asText(reg), registration, epoch: asCount(epoch), start: asCount(start) }
-    return outcomeOf(this.start(asked))
+    core.parts.requests.answer(
+      Method.start,
+      ({ epoch, leaseMs, metadata, name, reg, spec, start, sworm }) =>
+        Effect.exit(this.start({ reg, registration: { sworm, name, spec, metadata, leaseMs }, epoch, start }))
+    )
   }
 
   /** Starts the process under the name's lock. Returns `AGAIN` if the registrar has to retry. */

@@ -4,11 +4,10 @@
  */
 import { Effect } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
-import { asTexts } from "../protocol/wire/wire.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 
 interface Unanswered {
   readonly reg: RegistrationId
@@ -24,7 +23,11 @@ export class UnansweredStarts {
 
   constructor(core: Core) {
     this.#core = core
-    core.parts.requests.answer(Method.starting, (_, body) => this.#onStarting(body))
+    core.parts.requests.answer(
+      Method.starting,
+      ({ name, sworm }) =>
+        Effect.sync(() => core.operations.isUnderWay(sworm, name) || core.names.entry(sworm, name)?.claim !== undefined)
+    )
   }
 
   note(sworm: string, name: string, start: Unanswered): void {
@@ -54,19 +57,12 @@ export class UnansweredStarts {
   resolve(sworm: string, name: string, { section }: Unanswered): Effect.Effect<void> {
     return Effect.map(
       Effect.orElseSucceed(
-        this.#core.parts.requests.ask(nodeOf(section), Method.starting, [sworm, name], ASK_TIMEOUT_MS),
+        this.#core.parts.requests.ask(nodeOf(section), Method.starting, { sworm, name }, ASK_TIMEOUT_MS),
         () => true
       ),
       (isStarting) => {
-        if (isStarting === false) this.answered(sworm, name)
+        if (!isStarting) this.answered(sworm, name)
       }
-    )
-  }
-
-  #onStarting(body: unknown): Effect.Effect<boolean> {
-    const [sworm, name] = asTexts(body)
-    return Effect.sync(() =>
-      this.#core.operations.isUnderWay(sworm!, name!) || this.#core.names.entry(sworm!, name!)?.claim !== undefined
     )
   }
 }

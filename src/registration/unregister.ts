@@ -4,7 +4,7 @@
 import { Effect, Exit } from "effect"
 import { type EndReason, union } from "../protocol/rules/claims.ts"
 import { lapseOf, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { asArray, asCount, asText, asTexts, nameKey } from "../protocol/wire/wire.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying, retryingUntilKept } from "../node/attempts.ts"
@@ -14,8 +14,10 @@ import { registrarOf } from "./registrarOf.ts"
 import { sectionOf } from "../backend/views.ts"
 import type { Changes } from "./changes.ts"
 import type { Lookups } from "./lookups.ts"
-import { askAlone, beginEachAsked, type Grouping, type Responded, type Single } from "../requests/grouped.ts"
-import { Method, type NoAnswer } from "../requests/requests.ts"
+import { beginEachAsked, type Grouping, type Responded, type Single } from "../requests/grouped.ts"
+import type { NoAnswer } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
+import type { HolderAnswer, ToEnd } from "../requests/messages/registration.ts"
 import type { EndedName, StoredEnds } from "../durable/storedEnds.ts"
 import { isDone } from "../util/done.ts"
 import { countProcess } from "../util/effectInternals.ts"
@@ -28,14 +30,6 @@ interface TombstonePosition {
   readonly version: number
 }
 
-/** A request to a holder: ends these registrations of the name, and no later ones. */
-interface ToEnd {
-  readonly sworm: string
-  readonly name: string
-  readonly registrations: ReadonlyArray<string>
-  readonly holder: SectionId
-}
-
 /** An end in progress. */
 interface Ending {
   readonly sworm: string
@@ -44,20 +38,13 @@ interface Ending {
   registrations: ReadonlyArray<string>
   /** Set if a holder was asked and may have ended them: then a tombstone proves it. */
   mayHaveEnded: boolean
+  /** The holder to which the first request was sent, if that was in a batch. */
+  firstAsked?: SectionId
 }
 
-/**
- * Answer of a holder: the version of its tombstone, its own registrations if they are others, `null` if it has done
- * nothing, or `"perhaps"` if that is unknown.
- */
-type HolderAnswer = number | ReadonlyArray<string> | "perhaps" | null
-
-const grouping: Grouping<ToEnd> = {
-  alone: ({ name, registrations, sworm }) => [Method.unregister, [sworm, name, registrations]],
-  together: (all) => [
-    Method.unregisterAll,
-    [all[0]!.sworm, all.map(({ name, registrations }) => [name, registrations])]
-  ],
+const grouping: Grouping<ToEnd, HolderAnswer> = {
+  alone: Method.unregister,
+  together: Method.unregisterAll,
   bytes: () => 0
 }
 
@@ -75,10 +62,16 @@ export class Ends {
     this.#stored = stored
     this.#lookups = lookups
     this.#changes = changes
-    const { requests } = core.parts
-    requests.answer(Method.unregister, (_, body) => this.#onUnregister(body))
-    requests.answer(Method.unregisterAll, (_, body) => this.#onUnregisterAll(body))
-    requests.answer(Method.ended, (_, body) => this.#onEnded(body))
+    const { requests, sections } = core.parts
+    requests.answer(Method.unregister, (one) => this.#endIfHeld(one))
+    requests.answer(
+      Method.unregisterAll,
+      (all) => Effect.forEach(all, (one) => this.#endIfHeld(one), { concurrency: "unbounded" })
+    )
+    requests.answer(
+      Method.ended,
+      ({ name, section, version }) => Effect.ignore(sections.have(section, version, `unregister "${name}"`))
+    )
   }
 
   unregister(sworm: string, name: string): Effect.Effect<void, NotRegistered | Unavailable> {
@@ -129,13 +122,16 @@ export class Ends {
   }
 
   /** `responded`: the first response, if it came with those of other names. */
-  #begin(ending: Ending, responded?: Responded<ToEnd>): Effect.Effect<TombstonePosition, NotRegistered | Unavailable> {
+  #begin(
+    ending: Ending,
+    responded?: Responded<ToEnd, HolderAnswer>
+  ): Effect.Effect<TombstonePosition, NotRegistered | Unavailable> {
     let first = responded
     const attempt = (): Effect.Effect<TombstonePosition | typeof AGAIN, NotRegistered | Unavailable> => {
       if (first === undefined) return this.#attempt(ending)
-      const { body, response } = first
+      const { response } = first
       first = undefined
-      return this.#answered(ending, body.holder, answerOf(response))
+      return this.#answered(ending, ending.firstAsked!, answerOf(response))
     }
     // each request has a timeout of its own
     return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true)
@@ -213,16 +209,17 @@ export class Ends {
     // with an external store, each name may take its own time
     if (authority !== undefined) return undefined
     const at = directory.find(ending.sworm, ending.name)
-    return at?.name !== ending.name || at.section === node.section ? undefined : requestTo(at.section, ending)
+    if (at?.name !== ending.name || at.section === node.section) return undefined
+    ending.firstAsked = at.section
+    return { node: nodeOf(at.section), body: ending, timeoutMs: ASK_TIMEOUT_MS }
   }
 
   #endAt(section: SectionId, ending: Ending): Effect.Effect<TombstonePosition | typeof AGAIN> {
     const { node, requests } = this.#core.parts
-    const request = requestTo(section, ending)
     return section === node.section
-      ? Effect.flatMapEager(this.#endIfHeld(request.body), (answer) => this.#answered(ending, section, answer))
+      ? Effect.flatMapEager(this.#endIfHeld(ending), (answer) => this.#answered(ending, section, answer))
       : Effect.flatMap(
-        Effect.exit(askAlone(requests, grouping, request)),
+        Effect.exit(requests.ask(nodeOf(section), Method.unregister, ending, ASK_TIMEOUT_MS)),
         (response) => this.#answered(ending, section, answerOf(response))
       )
   }
@@ -275,7 +272,7 @@ export class Ends {
     const { members, requests } = this.#core.parts
     const attempt = (): Effect.Effect<unknown> =>
       Effect.catch(
-        requests.ask(registrar, Method.ended, [name, section, version], ASK_TIMEOUT_MS),
+        requests.ask(registrar, Method.ended, { name, section, version }, ASK_TIMEOUT_MS),
         ({ reason }) => reason === "Unreachable" && members.member(registrar)?.status === "alive" ? again : Effect.void
       )
     return Effect.ignore(retrying(this.#core, `unregister "${name}"`, ASK_TIMEOUT_MS, attempt, () => true))
@@ -283,28 +280,7 @@ export class Ends {
 
   // ---- responses
 
-  #onEnded(body: unknown): Effect.Effect<unknown> {
-    const [name, section, version] = asArray(body, 3)
-    const { sections } = this.#core.parts
-    const operation = `unregister "${asText(name)}"`
-    return Effect.as(Effect.ignore(sections.have(asText(section), asCount(version), operation)), true)
-  }
-
-  #onUnregister(body: unknown): Effect.Effect<unknown> {
-    const [sworm, name, registrations] = asArray(body, 3)
-    return this.#endIfHeld({ sworm: asText(sworm), name: asText(name), registrations: asTexts(registrations) })
-  }
-
-  #onUnregisterAll(body: unknown): Effect.Effect<unknown> {
-    const [sworm, all] = asArray(body, 2)
-    return Effect.forEach(
-      asArray(all),
-      (one) => this.#onUnregister([sworm, ...asArray(one, 2)]),
-      { concurrency: "unbounded" }
-    )
-  }
-
-  #endIfHeld({ name, registrations, sworm }: Omit<ToEnd, "holder">): Effect.Effect<HolderAnswer> {
+  #endIfHeld({ name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
     const { operations, parts: { authority, directory, processes } } = this.#core
     if (operations.isUnderWay(sworm, name)) return Exit.succeed(null)
     const held = this.#held(sworm, name)
@@ -318,7 +294,7 @@ export class Ends {
    * Ends a name that no node runs, as its owner in a strict backend. A name that was woken to be ended is being started at the
    * same time, and a tombstone that races with that start would have an unknown outcome.
    */
-  #endOwned(authority: Authority, { name, registrations, sworm }: Omit<ToEnd, "holder">): Effect.Effect<HolderAnswer> {
+  #endOwned(authority: Authority, { name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
     const { names, operations } = this.#core
     let isBegun = false
     const end = Effect.suspend(() => {
@@ -392,17 +368,8 @@ export class Ends {
 const briefly = (closed: Effect.Effect<void>): Effect.Effect<void> =>
   isDone(closed) ? closed : Effect.timeoutOrElse(closed, { duration: CLOSE_MS, orElse: () => Effect.void })
 
-const requestTo = (holder: SectionId, { name, registrations, sworm }: Ending): Single<ToEnd> => ({
-  node: nodeOf(holder),
-  body: { sworm, name, registrations, holder },
-  timeoutMs: ASK_TIMEOUT_MS
-})
-
-const answerOf = (response: Exit.Exit<unknown, NoAnswer>): HolderAnswer => {
-  if (response._tag === "Failure") return "perhaps"
-  const { value } = response
-  return value === null || value === "perhaps" ? value : Array.isArray(value) ? asTexts(value) : asCount(value)
-}
+const answerOf = (response: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
+  response._tag === "Failure" ? "perhaps" : response.value
 
 const operationOf = ({ name }: Ending): string => `unregister "${name}"`
 

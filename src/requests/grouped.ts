@@ -3,17 +3,15 @@
  * response has an element for each name. After that each name continues as if it had sent its own request.
  */
 import { Effect, Exit } from "effect"
-import { asArray } from "../protocol/wire/wire.ts"
 import { beginEach } from "../util/beginEach.ts"
 import { mapInSlices } from "../util/slices.ts"
 import type { NoAnswer, Requests } from "./requests.ts"
+import type { RequestKind } from "./table.ts"
 
-type EncodedRequest = readonly [method: number, body: unknown]
-
-/** Encodings of a kind of request: for one name, which every release knows, and for many. */
-export interface Grouping<Body> {
-  readonly alone: (body: Body) => EncodedRequest
-  readonly together: (bodies: ReadonlyArray<Body>) => EncodedRequest
+/** A request for one name, which every release knows, and its batch. */
+export interface Grouping<Body, Reply> {
+  readonly alone: RequestKind<Body, Reply>
+  readonly together: RequestKind<ReadonlyArray<Body>, ReadonlyArray<Reply>>
   /** Size of the user's data in the request. */
   readonly bytes: (body: Body) => number
 }
@@ -26,8 +24,8 @@ export interface Single<Body> {
 }
 
 /** A request about one name, with its response. */
-export interface Responded<Body> extends Single<Body> {
-  readonly response: Exit.Exit<unknown, NoAnswer>
+export interface Responded<Body, Reply> extends Single<Body> {
+  readonly response: Exit.Exit<Reply, NoAnswer>
 }
 
 /** Maximum number of names in a request: a node handles them without a break. */
@@ -37,29 +35,24 @@ const MAX_BYTES = 256 * 1024
 /** Maximum number of concurrent requests for one list. */
 const MAX_REQUESTS = 8
 
-export const askAlone = <Body>(
-  requests: Requests,
-  { alone }: Grouping<Body>,
-  { body, node, timeoutMs }: Single<Body>
-): Effect.Effect<unknown, NoAnswer> => {
-  const [method, written] = alone(body)
-  return requests.ask(node, method, written, timeoutMs)
-}
-
 /** Sends requests to one node as a batch; one by one if the node can't handle that. */
-const askTogether = <Body>(
+const askTogether = <Body, Reply>(
   requests: Requests,
-  grouping: Grouping<Body>,
+  grouping: Grouping<Body, Reply>,
   singles: ReadonlyArray<Single<Body>>
-): Effect.Effect<ReadonlyArray<Responded<Body>["response"]>> => {
-  const oneByOne = Effect.forEach(singles, (single) => Effect.exit(askAlone(requests, grouping, single)), {
-    concurrency: "unbounded"
-  })
+): Effect.Effect<ReadonlyArray<Exit.Exit<Reply, NoAnswer>>> => {
+  const oneByOne = Effect.forEach(
+    singles,
+    ({ body, node, timeoutMs }) => Effect.exit(requests.ask(node, grouping.alone, body, timeoutMs)),
+    {
+      concurrency: "unbounded"
+    }
+  )
   if (singles.length === 1) return oneByOne
-  const [method, written] = grouping.together(singles.map(({ body }) => body))
+  const bodies = singles.map(({ body }) => body)
   const timeoutMs = Math.max(...singles.map((single) => single.timeoutMs))
-  return Effect.matchEffect(requests.ask(singles[0]!.node, method, written, timeoutMs), {
-    onSuccess: (response) => Effect.sync(() => asArray(response, singles.length).map((one) => Exit.succeed(one))),
+  return Effect.matchEffect(requests.ask(singles[0]!.node, grouping.together, bodies, timeoutMs), {
+    onSuccess: (replies) => Effect.succeed(replies.map((one) => Exit.succeed(one))),
     // the node may have executed these, so each name checks the result; after other errors it has done nothing
     onFailure: (error) =>
       error.reason === "Unreachable" || error.reason === "Died"
@@ -72,16 +65,16 @@ const askTogether = <Body>(
  * Like `beginEach`, but sends the first requests of all items in batches, and passes each response to `begin`. Items
  * without a request begin at once.
  */
-export const beginEachAsked = <Item, Body, A, E>(
+export const beginEachAsked = <Item, Body, Reply, A, E>(
   requests: Requests,
-  grouping: Grouping<Body>,
+  grouping: Grouping<Body, Reply>,
   items: ReadonlyArray<Item>,
   requestOf: (item: Item) => Single<Body> | undefined,
-  begin: (item: Item, responded?: Responded<Body>) => Effect.Effect<A, E>
+  begin: (item: Item, responded?: Responded<Body, Reply>) => Effect.Effect<A, E>
 ): Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>> =>
   Effect.flatMap(mapInSlices(items, requestOf), (singles) => {
     const exits = new Array<Exit.Exit<A, E>>(items.length)
-    const beginAt = (places: ReadonlyArray<number>, responses: ReadonlyArray<Responded<Body>["response"]> = []) =>
+    const beginAt = (places: ReadonlyArray<number>, responses: ReadonlyArray<Exit.Exit<Reply, NoAnswer>> = []) =>
       Effect.map(
         beginEach(places, (place, i) => {
           const response = responses[i]
@@ -107,7 +100,7 @@ export const beginEachAsked = <Item, Body, A, E>(
   })
 
 /** Returns the indexes of the items in each batch, and of those without a request. */
-const inGroups = <Body>(singles: ReadonlyArray<Single<Body> | undefined>, grouping: Grouping<Body>) => {
+const inGroups = <Body, Reply>(singles: ReadonlyArray<Single<Body> | undefined>, grouping: Grouping<Body, Reply>) => {
   const rest: Array<number> = []
   const groups: Array<ReadonlyArray<number>> = []
   const filling = new Map<string, { readonly places: Array<number>; bytes: number }>()

@@ -5,10 +5,8 @@
 import { Effect } from "effect"
 import type { Difference } from "../Membership.ts"
 import { compareText, type SectionId } from "../protocol/rules/ids.ts"
-import { asArray, asText, asTexts } from "../protocol/wire/reading.ts"
 import {
   compare,
-  decodeSettings,
   encodeSettings,
   fingerprint,
   lineOf,
@@ -23,7 +21,8 @@ import { info, warn } from "../util/log.ts"
 import { settingsOf } from "../process/settings.ts"
 import type { Core } from "../node/core.ts"
 import { Quorum } from "../placement/quorum.ts"
-import { Method, type NoAnswer } from "../requests/requests.ts"
+import type { NoAnswer } from "../requests/requests.ts"
+import { Method, type ReplyOf } from "../requests/table.ts"
 import { sectionOf } from "../backend/views.ts"
 
 /**
@@ -47,7 +46,6 @@ interface OwnSettings extends Settings {
   /** Differences to the settings of other nodes: a cache. */
   readonly compared: WeakMap<Settings, ReadonlyArray<Differing>>
   readonly sworms: ReadonlyArray<Hosted>
-  readonly encoded: ReadonlyArray<unknown>
 }
 
 interface Answered {
@@ -75,10 +73,10 @@ export class Comparing {
     this.#core = core
     this.#maxFrameBytes = maxFrameBytes
     this.#isOn = isOn
-    core.parts.requests.answer(Method.settings, (_, body) =>
+    core.parts.requests.answer(Method.settings, (known) =>
       Effect.sync(() => {
-        const { encoded, print } = this.#mine()
-        return asTexts(body).includes(print) ? [print] : [print, encoded]
+        const { print, settings } = this.#mine()
+        return known.includes(print) ? { print } : { print, settings }
       }))
   }
 
@@ -148,20 +146,15 @@ export class Comparing {
   }
 
   /** `known`: fingerprints that the request has listed; the response contains only the fingerprint then. */
-  #read(answer: unknown, known: ReadonlyMap<string, Settings>): Settings | undefined {
-    try {
-      const [first, encoded] = asArray(answer)
-      const print = asText(first)
-      const named = known.get(print)
-      if (named !== undefined) return named
-      const settings = { print, settings: decodeSettings(encoded) }
-      if (this.#known.size >= MAX_KNOWN) this.#known.delete(this.#known.keys().next().value!)
-      this.#known.set(print, settings)
-      return settings
-    } catch {
-      // optional: a failure has no consequence
-      return undefined
-    }
+  #read(
+    { print, settings }: ReplyOf<typeof Method.settings>,
+    known: ReadonlyMap<string, Settings>
+  ): Settings | undefined {
+    if (known.has(print) || settings === undefined) return known.get(print)
+    if (this.#known.size >= MAX_KNOWN) this.#known.delete(this.#known.keys().next().value!)
+    const theirs = { print, settings }
+    this.#known.set(print, theirs)
+    return theirs
   }
 
   /**
@@ -187,8 +180,8 @@ export class Comparing {
     const own = this.#own
     if (own?.sworms.length === sworms.length && sworms.every((sworm, at) => sworm === own.sworms[at])) return own
     const settings = [...this.#options(sworms), ...sworms.flatMap(settingsOf)]
-    const encoded = encodeSettings(settings)
-    return this.#own = { sworms, settings, encoded, print: fingerprint(encoded), compared: new WeakMap() }
+    const print = fingerprint(encodeSettings(settings))
+    return this.#own = { sworms, settings, print, compared: new WeakMap() }
   }
 
   #options(sworms: ReadonlyArray<Hosted>): ReadonlyArray<Setting> {

@@ -1,12 +1,11 @@
 /** The Handoff service: moves on command, and maintenance commands for nodes. */
 import { Duration, Effect, Option, Schedule, Stream } from "effect"
 import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
-import { asArray, asCount, asFlag, asText } from "../protocol/wire/wire.ts"
-import { asHandoffFailure, HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
+import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, retrying } from "../node/attempts.ts"
 import type { Engine } from "./engine.ts"
 import { asking } from "../process/tracing.ts"
-import { Method } from "../requests/requests.ts"
+import { type BodyOf, Method, type ReplyOf } from "../requests/table.ts"
 
 /** Interval of progress events during a drain. */
 const PROGRESS_MS = 200
@@ -16,18 +15,15 @@ const TURN_MS = 20
 
 export const handoffOf = (engine: Engine): Handoff => {
   const { moves, requests } = engine.core.parts
-  requests.answer(Method.move, (_, body) => {
-    const [sworm, name, target] = asArray(body, 3)
-    return Effect.match(moveHere(engine, asText(sworm), asText(name), asText(target)), {
-      onFailure: (error) =>
-        error._tag === "HandoffError" ? [false, error.detail, error.reason] : [false, error.message, "NotRunning"],
-      onSuccess: (ref) => [true, ref.epoch]
-    })
-  })
-  requests.answer(Method.control, (_, body) => {
-    const [command, deadlineMs] = asArray(body, 2)
-    return Effect.map(obey(engine, asText(command), asCount(deadlineMs)), encodeProgress)
-  })
+  requests.answer(Method.move, ({ name, sworm, target }) =>
+    Effect.match(moveHere(engine, sworm, name, target), {
+      onFailure: (error): ReplyOf<typeof Method.move> =>
+        error._tag === "HandoffError"
+          ? { ok: false, detail: error.detail, reason: error.reason }
+          : { ok: false, detail: error.message, reason: "NotRunning" },
+      onSuccess: ({ epoch }) => ({ ok: true as const, epoch })
+    }))
+  requests.answer(Method.control, ({ command, deadlineMs }) => obey(engine, command, deadlineMs))
   return {
     move: (sworm, name, node) => asking("move", { sworm, name }, moveInTurn(engine, sworm, name, node)),
     moves: moves.stream,
@@ -79,29 +75,28 @@ const move = Effect.fnUntraced(function* (
   if (ref.node === target) return ref
   if (ref.node === node.id) return yield* moveHere(engine, sworm, name, target)
   const operation = `move "${name}"`
-  const ask = requests.ask(ref.node, Method.move, [sworm, name, target], 2 * options.handoffTimeoutMs)
+  const ask = requests.ask(ref.node, Method.move, { sworm, name, target }, 2 * options.handoffTimeoutMs)
   return yield* retrying(engine.core, operation, 3 * options.handoffTimeoutMs, () =>
     Effect.matchEffect(ask, {
       onFailure: ({ detail }) => Effect.fail(new Unavailable({ operation, detail })),
       onSuccess: (reply): Effect.Effect<ProcessRef | typeof AGAIN, HandoffError> => {
-        const [ok, value, reason] = asArray(reply)
-        if (ok === true) return Effect.succeed({ sworm, name, node: target, epoch: asCount(value) })
-        const why = { reason: asHandoffFailure(reason), detail: asText(value) }
+        if (reply.ok) return Effect.succeed({ sworm, name, node: target, epoch: reply.epoch })
+        const { detail, reason } = reply
         // the holder may not know yet of a node that has just joined
-        const isNew = why.reason === "UnknownNode" && members.view().present.some(({ id }) => id === target)
-        return isNew ? again : Effect.fail(new HandoffError({ name, node: target, ...why }))
+        const isNew = reason === "UnknownNode" && members.view().present.some(({ id }) => id === target)
+        return isNew ? again : Effect.fail(new HandoffError({ name, node: target, reason, detail }))
       }
     }))
 })
 
 // ---- commands
 
-type Command = "cordon" | "uncordon" | "pause" | "resume" | "drain" | "drained"
+type Command = BodyOf<typeof Method.control>["command"]
 
 /** Executes a maintenance command of its own program or of another node. 0 stands for the default deadline. */
 const obey = (
   { budget, core, draining, redistribution }: Engine,
-  command: string,
+  command: Command,
   deadlineMs: number
 ): Effect.Effect<DrainProgress | undefined> =>
   Effect.suspend(() => {
@@ -124,8 +119,6 @@ const obey = (
         return draining.progress(0)
       case "drained":
         return draining.progress(PROGRESS_MS)
-      default:
-        return Effect.die(new Error(`unknown command "${command}"`))
     }
   })
 
@@ -138,14 +131,9 @@ const told = (
   const { node: self, requests } = engine.core.parts
   if (node === undefined || node === self.id) return obey(engine, command, deadlineMs)
   const operation = `${command === "drained" ? "drain" : command} "${node}"`
-  return requests.ask(node, Method.control, [command, deadlineMs], ASK_TIMEOUT_MS).pipe(
-    Effect.mapError(({ detail }) => new Unavailable({ operation, detail })),
-    Effect.flatMap((reply) =>
-      Effect.try({
-        try: () => decodeProgress(reply),
-        catch: (error) => new Unavailable({ operation, detail: `its answer is not readable: ${String(error)}` })
-      })
-    )
+  return Effect.mapError(
+    requests.ask(node, Method.control, { command, deadlineMs }, ASK_TIMEOUT_MS),
+    ({ detail }) => new Unavailable({ operation, detail })
   )
 }
 
@@ -170,26 +158,4 @@ const drain = (
         return Effect.succeed([[progress], next] as const)
       })
   )
-}
-
-const encodeProgress = (progress: DrainProgress | undefined): unknown => {
-  if (progress === undefined) return null
-  const { failed, isFinal, left, moved, node, stays } = progress
-  return [node, moved, left, failed, stays.map(({ detail, name, sworm }) => [sworm, name, detail]), isFinal]
-}
-
-const decodeProgress = (u: unknown): DrainProgress | undefined => {
-  if (u === null) return undefined
-  const [node, moved, left, failed, stays, isFinal] = asArray(u, 6)
-  return {
-    node: asText(node),
-    moved: asCount(moved),
-    left: asCount(left),
-    failed: asCount(failed),
-    stays: asArray(stays).map((stay) => {
-      const [sworm, name, detail] = asArray(stay, 3)
-      return { sworm: asText(sworm), name: asText(name), detail: asText(detail) }
-    }),
-    isFinal: asFlag(isFinal)
-  }
 }

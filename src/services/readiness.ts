@@ -9,7 +9,8 @@ import type { Core } from "../node/core.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { lifeOf, type MemberRecord } from "../protocol/rules/members.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
-import { Method, type NoAnswerReason } from "../requests/requests.ts"
+import type { NoAnswerReason } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import { warn } from "../util/log.ts"
 
 /** Readiness waits for an unresponsive member for 2 s at most. */
@@ -146,7 +147,7 @@ export class Readiness {
     const isAwaited = (): boolean => this.#living().some((one) => sectionOf(one) === section)
     const ask: Effect.Effect<void> = Effect.suspend(() =>
       !isAwaited() ? Effect.void : Effect.matchEffect(
-        requests.ask(member.id, Method.ended, ["", node.section, version], ASK_TIMEOUT_MS),
+        requests.ask(member.id, Method.ended, { name: "", section: node.section, version }, ASK_TIMEOUT_MS),
         {
           onFailure: ({ reason }) =>
             isRead.includes(reason) ? Effect.void : Effect.andThen(Effect.sleep(RETRY_MS), ask),

@@ -6,10 +6,9 @@ import { Effect } from "effect"
 import type { Held } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { type ClaimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { decodeSnapshot, type HolderState, type Snapshot, type SnapshotTable } from "../protocol/rules/snapshots.ts"
+import type { HolderState, Snapshot, SnapshotTable } from "../protocol/rules/snapshots.ts"
 import type { Moment } from "../protocol/rules/keyedAnswers.ts"
 import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
-import { asArray } from "../protocol/wire/reading.ts"
 import type { HostedType } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { unpackImage } from "../image/formats.ts"
@@ -17,7 +16,7 @@ import type { Side } from "../image/merge.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { sectionOf } from "../backend/views.ts"
-import { Method } from "../requests/requests.ts"
+import { type BodyOf, Method } from "../requests/table.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import type { Stored, Unstored } from "./stored.ts"
 
@@ -72,7 +71,7 @@ export class Gathering {
       const own = this.#table.promise(keyOf(sworm, name), epoch)
       const answers = Effect.forEach(
         asked.filter((other) => other !== node.section),
-        (other) => this.#ask(other, [sworm, name, epoch], listed.has(other) ? untilMs : 0),
+        (other) => this.#ask(other, { sworm, name, epoch }, listed.has(other) ? untilMs : 0),
         { concurrency: "unbounded" }
       )
       const read = Effect.result(
@@ -91,22 +90,21 @@ export class Gathering {
     return this.#stored.isClusterWhole ? this.#stored.get(sworm, name) : this.#stored.fence(sworm, name, epoch)
   }
 
-  #ask(section: SectionId, body: ReadonlyArray<unknown>, untilMs: number): Effect.Effect<ReadonlyArray<Snapshot>> {
+  #ask(
+    section: SectionId,
+    body: BodyOf<typeof Method.recall>,
+    untilMs: number
+  ): Effect.Effect<ReadonlyArray<Snapshot>> {
     const { members, nowMs, requests } = this.#core.parts
     const isKeeper = untilMs > 0
     const answer = requests.ask(nodeOf(section), Method.recall, body, isKeeper ? KEEPER_TIMEOUT_MS : ASK_TIMEOUT_MS)
     const gone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
-    const ask: Effect.Effect<ReadonlyArray<Snapshot>> = Effect.matchEffect(
+    const ask: Effect.Effect<ReadonlyArray<Snapshot>> = Effect.catch(
       isKeeper ? Effect.raceFirst(answer, gone) : answer,
-      {
-        onFailure: () =>
-          nowMs() >= untilMs || members.isGone(section)
-            ? Effect.succeed([])
-            : Effect.andThen(Effect.sleep(RETRY_MS), ask),
-        onSuccess: (reply) => Effect.sync(() => asArray(reply).map(decodeSnapshot))
-      }
+      () =>
+        nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.andThen(Effect.sleep(RETRY_MS), ask)
     )
-    return Effect.catchCause(ask, () => Effect.succeed([]))
+    return ask
   }
 }
 

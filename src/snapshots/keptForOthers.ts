@@ -5,23 +5,16 @@ import { Effect } from "effect"
 import type { Held } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import {
-  decodeSnapshot,
-  encodeSnapshot,
-  isIn,
-  isNewer,
-  type Snapshot,
-  SnapshotTable
-} from "../protocol/rules/snapshots.ts"
-import { asArray, asCount, asText } from "../protocol/wire/wire.ts"
+import { isIn, isNewer, type Snapshot, SnapshotTable } from "../protocol/rules/snapshots.ts"
+import { PatchedBytes } from "../protocol/wire/patchedBytes.ts"
+import { checkPatch, checkSplitPatch } from "../protocol/wire/patches.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Review } from "../util/slices.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
+import type { PatchedSnapshot, ReplicaReply } from "../requests/messages/images.ts"
 import { isLeft } from "./formerHolders.ts"
-import { NOT_THERE, readPatched } from "./sending.ts"
 import type { Slot } from "../registry/nameEntries.ts"
-import { FULL, KEPT, PROMISED, SUPERSEDED } from "./ownSnapshots.ts"
 
 /** Grace period: a claim is updated shortly after another copy's state was merged. */
 const OWED_AFTER_MS = 500
@@ -48,19 +41,14 @@ export class SnapshotKeeper {
       const slot = core.parts.directory.slot(sworm, name)
       if (slot !== undefined) this.lookAt(slot)
     }, core.parts.fork)
-    core.parts.requests.answer(Method.keep, (_, body) =>
-      Effect.sync(() => {
-        const [sworm, name, snapshot] = asArray(body, 3)
-        return this.#onKeep(asText(sworm), asText(name), decodeSnapshot(snapshot))
-      }))
-    const onPatch = (method: number, body: unknown) =>
-      Effect.sync(() => {
-        const changed = readPatched(this.table, method, body, 2 * core.parts.options.maxStateBytes)
-        return changed === undefined ? [NOT_THERE, 0] : this.#onKeep(changed.sworm, changed.name, changed.snapshot)
-      })
-    core.parts.requests.answer(Method.patch, (_, body) => onPatch(Method.patch, body))
-    core.parts.requests.answer(Method.patchParts, (_, body) => onPatch(Method.patchParts, body))
-    core.parts.requests.answer(Method.recall, (_, body) => Effect.sync(() => this.#onRecall(body)))
+    const { requests } = core.parts
+    requests.answer(Method.keep, ({ name, snapshot, sworm }) => Effect.sync(() => this.#onKeep(sworm, name, snapshot)))
+    requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
+    requests.answer(Method.patchParts, (body) => Effect.sync(() => this.#onPatch(body)))
+    requests.answer(
+      Method.recall,
+      ({ epoch, name, sworm }) => Effect.sync(() => this.table.promise(keyOf(sworm, name), epoch))
+    )
   }
 
   /** Checks all snapshots after a change of members. */
@@ -68,22 +56,35 @@ export class SnapshotKeeper {
     this.#review.begin()
   }
 
-  #onKeep(sworm: string, name: string, snapshot: Snapshot): readonly [outcome: number, promised: number] {
+  #onKeep(sworm: string, name: string, snapshot: Snapshot): ReplicaReply {
     const { directory } = this.#core.parts
     const { claims: [top], endedEpoch } = directory.view(sworm, name)
     const isSuperseded = top !== undefined && !directory.isGone(top.section) && top.claim.epoch > snapshot.epoch
-    if (isSuperseded || snapshot.epoch <= endedEpoch) return [SUPERSEDED, 0]
-    if (this.#core.parts.memory.isFull(snapshot.state.byteLength)) return [FULL, 0]
+    if (isSuperseded || snapshot.epoch <= endedEpoch) return { outcome: "superseded", promised: 0 }
+    if (this.#core.parts.memory.isFull(snapshot.state.byteLength)) return { outcome: "full", promised: 0 }
     const key = keyOf(sworm, name)
     const kept = this.table.keep(key, snapshot)
-    if (kept === "full") return [FULL, 0]
+    if (kept === "full") return { outcome: "full", promised: 0 }
     const promised = this.table.promised(key)
-    return kept === "stale" && promised > snapshot.epoch ? [PROMISED, promised] : [KEPT, 0]
+    return kept === "stale" && promised > snapshot.epoch
+      ? { outcome: "promised", promised }
+      : { outcome: "kept", promised: 0 }
   }
 
-  #onRecall(body: unknown): unknown {
-    const [sworm, name, epoch] = asArray(body, 3)
-    return this.table.promise(keyOf(asText(sworm), asText(name)), asCount(epoch)).map(encodeSnapshot)
+  /** Keeps the snapshot that results from a patch, if its base is here. */
+  #onPatch(
+    { epoch, name, patch, seq, snapshot, sworm }: PatchedSnapshot
+  ): ReplicaReply {
+    const before = this.table.of(keyOf(sworm, name)).find((kept) =>
+      kept.holder === snapshot.holder && kept.epoch === epoch && kept.seq === seq
+    )?.state
+    if (before === undefined) return { outcome: "no base", promised: 0 }
+    const base = before instanceof Uint8Array ? new PatchedBytes([before]) : before
+    const maxBytes = 2 * this.#core.parts.options.maxStateBytes
+    const state = "at" in patch
+      ? base.patchSplit(checkSplitPatch(patch, before.byteLength, maxBytes))
+      : base.patch(checkPatch(patch, before.byteLength, maxBytes))
+    return this.#onKeep(sworm, name, { ...snapshot, state })
   }
 
   /** Checks, after a change of the name, whether its snapshots are still needed. */
@@ -150,7 +151,7 @@ export class SnapshotKeeper {
         const { epoch, holder, seq } = unmerged
         const notified: Effect.Effect<unknown, unknown> = top.section === node.section
           ? this.#takeIn(sworm, name, unmerged)
-          : requests.ask(nodeOf(top.section), Method.owed, [sworm, name, holder, epoch, seq], OWED_TIMEOUT_MS)
+          : requests.ask(nodeOf(top.section), Method.owed, { sworm, name, holder, epoch, seq }, OWED_TIMEOUT_MS)
         return Effect.ensuring(
           Effect.ignore(notified),
           Effect.sync(() => {

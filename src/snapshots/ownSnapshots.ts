@@ -9,7 +9,6 @@ import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot, SnapshotTable } from "../protocol/rules/snapshots.ts"
-import { asArray, asCount } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { StorageOutcome } from "../process/commits.ts"
 import type { Taken } from "../process/takeSnapshots.ts"
@@ -38,12 +37,6 @@ const NOTHING = new Uint8Array()
 
 /** A node that had no room for a snapshot, or did not answer, is avoided for this long while there are others. */
 const AVOID_MS = 10_000
-
-/** Responses of a replica. `PROMISED`: a failover has asked it for the state, so it rejects this epoch. */
-export const KEPT = 0
-export const PROMISED = 1
-export const SUPERSEDED = 2
-export const FULL = 3
 
 interface Avoided {
   readonly untilMs: number
@@ -204,11 +197,10 @@ export class Snapshots {
   #keepAt(process: LocalProcess, section: SectionId, sending: Sending): Effect.Effect<StorageOutcome> {
     const node = nodeOf(section)
     if (this.#avoided.get(node)?.isFull === true) return Effect.succeed("not kept")
-    return Effect.map(this.#sender.send(section, sending), (reply) => {
-      const [outcome, promised] = asArray(reply, 2)
-      if (outcome === FULL) this.#avoid(node, true)
-      if (outcome === PROMISED) return this.#rise(process, asCount(promised)) ? "not kept" : "superseded"
-      return outcome === SUPERSEDED ? "superseded" : outcome === KEPT ? "kept" : "not kept"
+    return Effect.map(this.#sender.send(section, sending), ({ outcome, promised }) => {
+      if (outcome === "full") this.#avoid(node, true)
+      if (outcome === "promised") return this.#rise(process, promised) ? "not kept" : "superseded"
+      return outcome === "superseded" || outcome === "kept" ? outcome : "not kept"
     }).pipe(Effect.catchCause(() => {
       this.#avoid(node, false)
       return Effect.succeed<StorageOutcome>("not kept")

@@ -1,10 +1,10 @@
 /** Snapshots on a node that leaves (H23): it waits, for a limited time, until other replicas have them. */
 import { Effect } from "effect"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
-import { encodeSnapshot, type SnapshotTable } from "../protocol/rules/snapshots.ts"
+import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 
 const TIMEOUT_MS = 2000
 /** Polling interval. */
@@ -34,7 +34,7 @@ const handOn = (core: Core, table: SnapshotTable): Effect.Effect<void> => {
       const { id } = core.hosts.of(sworm).find((host) => host.id !== node.id) ?? others[at % others.length]!
       return Effect.forEach(
         table.of(keyOf(sworm, name)),
-        (kept) => Effect.ignore(requests.ask(id, Method.keep, [sworm, name, encodeSnapshot(kept)], TIMEOUT_MS)),
+        (snapshot) => Effect.ignore(requests.ask(id, Method.keep, { sworm, name, snapshot }, TIMEOUT_MS)),
         { discard: true }
       )
     },

@@ -13,7 +13,6 @@ import {
   type Snapshot,
   type SnapshotTable
 } from "../protocol/rules/snapshots.ts"
-import { asArray, asCount, asSection, asText } from "../protocol/wire/reading.ts"
 import { replaces } from "../image/merge.ts"
 import { momentOf } from "../process/keyedCalls.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -22,7 +21,7 @@ import { applyHandled, decodeHandled } from "../image/handled.ts"
 import { reportClaimedTimers, reportUndecoded } from "./droppedStates.ts"
 import { accountedBy, decodeSide, type Gathering, isUndecodableSide, type UndecodableSnapshot } from "./gathering.ts"
 import { mergeInto } from "./mergeInto.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { isLeft } from "./formerHolders.ts"
 import { stepDown } from "./stepDown.ts"
@@ -38,7 +37,7 @@ export class SnapshotMerger {
     this.#core = core
     this.#table = table
     this.#gathering = gathering
-    core.parts.requests.answer(Method.owed, (_, body) => this.#onUnmerged(body))
+    core.parts.requests.answer(Method.owed, ({ name, sworm, ...unmerged }) => this.takeIn(sworm, name, unmerged))
   }
 
   /** Claims of dead duplicates whose states have not been merged into the copy on this node. */
@@ -59,12 +58,6 @@ export class SnapshotMerger {
   }
 
   /** Answers a replica that keeps a snapshot which this node's copy may not contain. */
-  #onUnmerged(body: unknown): Effect.Effect<unknown> {
-    const [swormField, nameField, holder, epoch, seq] = asArray(body, 5)
-    const [sworm, name] = [asText(swormField), asText(nameField)]
-    return this.takeIn(sworm, name, { holder: asSection(holder), epoch: asCount(epoch), seq: asCount(seq) })
-  }
-
   /** Merges what a dead duplicate had acknowledged; returns whether this copy contains it now. */
   takeIn(sworm: string, name: string, unmergedStates: HolderState): Effect.Effect<boolean> {
     const { directory, processes } = this.#core.parts

@@ -23,7 +23,6 @@
 import { Effect, Ref } from "effect"
 import type { Held } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { asArray, asCount, asFlag, asText, encodeClaim } from "../protocol/wire/wire.ts"
 import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
 import { encodeAttachments, encodeState } from "../image/formats.ts"
 import { answersOf, attachmentsOf, capture } from "../image/image.ts"
@@ -31,7 +30,9 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import { encodeHandled, type Floors } from "../image/handled.ts"
 import { inGroups } from "../handoff/pacing.ts"
-import { Method, type NoAnswer } from "../requests/requests.ts"
+import type { NoAnswer } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
+import type { MergeReply, SupersededImage } from "../requests/messages/images.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { Merging } from "./merging.ts"
@@ -50,8 +51,6 @@ const TOGETHER_SHARE = 1 / 10
 
 /** The share of `settleTimeout` in which answers to messages with a key are sent. */
 const ANSWERS_SHARE = 1 / 2
-/** Number of fields of a request that nodes of earlier releases know. */
-const FIRST_FIELDS = 8
 
 /** A superseded copy. */
 interface SupersededCopy {
@@ -73,12 +72,16 @@ export class ConflictResolver {
   readonly #raised = new WeakMap<LocalProcess, Set<SectionId>>()
   /** Copies whose last request had no state, because that does not encode. */
   readonly #unfit = new WeakSet<LocalProcess>()
-  /** Nodes of an earlier release, which don't support batches. */
-  readonly #old = new Set<SectionId>()
 
   constructor(core: Core, merger: SnapshotMerger) {
     this.#core = core
-    core.parts.requests.answer(Method.relaySettle, (_, body) => this.#relay(body))
+    const { options, requests } = core.parts
+    // relays for a copy that can't reach the surviving one (H18)
+    requests.answer(
+      Method.relaySettle,
+      ({ survivor, ...copy }) =>
+        Effect.orElseSucceed(requests.ask(survivor, Method.settle, copy, options.handoffTimeoutMs), () => undefined)
+    )
     new Merging(core, this.#raised, merger)
   }
 
@@ -92,11 +95,11 @@ export class ConflictResolver {
   }
 
   #resolveAll(): void {
-    const { fork } = this.#core.parts
+    const { fork, requests: { peers } } = this.#core.parts
     const all = [...this.#superseded]
     this.#superseded.clear()
     for (const [survivor, copies] of all) {
-      const mayShare = copies.length > 1 && !this.#old.has(survivor)
+      const mayShare = copies.length > 1 && peers.can(nodeOf(survivor), Method.settleAll.number) !== false
       const together: Array<SupersededCopy> = []
       for (const copy of copies) {
         if (mayShare && this.#goesAtOnce(copy)) together.push(copy)
@@ -133,11 +136,11 @@ export class ConflictResolver {
 
   /** Sends the states of frozen copies to the surviving copy's node. Returns `false` if one of them has to be sent again. */
   #merge(survivor: SectionId, copies: ReadonlyArray<SupersededState>): Effect.Effect<boolean, unknown> {
-    const { dispatch, sections } = this.#core.parts
+    const { dispatch, options, requests, sections } = this.#core.parts
     const floors = [...dispatch.calls.floors()]
     const isAlone = copies.length === 1
     const sent: Array<SupersededState> = []
-    const bodies: Array<ReadonlyArray<unknown>> = []
+    const bodies: Array<SupersededImage> = []
     for (const copy of copies) {
       const body = this.#pack(copy, isAlone ? floors : [])
       if (body === undefined) continue
@@ -145,65 +148,32 @@ export class ConflictResolver {
       bodies.push(body)
     }
     if (sent.length === 0) return Effect.succeed(false)
-    const replies = isAlone
-      ? Effect.map(this.#send(nodeOf(survivor), bodies[0]!), (reply) => [reply])
-      : this.#sendTogether(survivor, [floors, bodies])
+    const replies = isAlone ? Effect.map(this.#send(nodeOf(survivor), bodies[0]!), (reply) => [reply]) : requests.ask(
+      nodeOf(survivor),
+      Method.settleAll,
+      { floors, copies: bodies },
+      options.handoffTimeoutMs * TOGETHER_SHARE
+    )
     return Effect.flatMap(replies, (replies) => {
-      const versions = sent.map((copy, at) => this.#versionAfter(copy, survivor, replies[at]))
+      const versions = sent.map((copy, at) => this.#versionAfter(copy, survivor, replies[at]!))
       const version = Math.max(0, ...versions.map((version) => version ?? 0))
       const what = isAlone ? `"${copies[0]!.slot.name}"` : `${sent.length} names`
       return Effect.as(sections.have(survivor, version, `settle ${what}`), !versions.includes(undefined))
     })
   }
 
-  /** Sends a batch, if the receiving node supports that. */
-  #sendTogether(
-    survivor: SectionId,
-    body: readonly [floors: Floors, bodies: ReadonlyArray<unknown>]
-  ): Effect.Effect<ReadonlyArray<unknown>, NoAnswer> {
-    const { options, requests } = this.#core.parts
-    const timeoutMs = options.handoffTimeoutMs * TOGETHER_SHARE
-    return Effect.matchEffect(requests.ask(nodeOf(survivor), Method.settleAll, body, timeoutMs), {
-      onFailure: (error) => {
-        if (error.reason === "Unknown") this.#old.add(survivor)
-        return Effect.fail(error)
-      },
-      onSuccess: (reply) => Effect.succeed(asArray(reply, body[1].length))
-    })
-  }
-
-  /** Relays for a copy that can't reach the surviving one (H18). */
-  #relay(body: unknown): Effect.Effect<unknown> {
-    const [survivor, ...sent] = asArray(body)
-    const { options, requests } = this.#core.parts
-    return Effect.orElseSucceed(
-      requests.ask(asText(survivor), Method.settle, sent, options.handoffTimeoutMs),
-      () => null
-    )
-  }
-
   /** Sends a single copy, directly or else through a third node. */
-  #send(survivor: string, body: ReadonlyArray<unknown>): Effect.Effect<unknown, NoAnswer> {
+  #send(survivor: string, copy: SupersededImage): Effect.Effect<MergeReply, NoAnswer> {
     const { members, node, options, random, requests } = this.#core.parts
-    const ask = (sent: ReadonlyArray<unknown>) =>
-      requests.ask(survivor, Method.settle, sent, options.handoffTimeoutMs / 3)
-    const asked = body.length === FIRST_FIELDS
-      ? ask(body)
-      : Effect.catch(ask(body), (error) =>
-        error.reason === "Died" ? ask(body.slice(0, FIRST_FIELDS)) : Effect.fail(error))
-    return Effect.catchTag(
-      asked,
-      "NoAnswer",
-      (error): Effect.Effect<unknown, NoAnswer> => {
-        const others = members.view().present.filter(({ id }) => id !== node.id && id !== survivor)
-        const other = others[Math.floor(random() * others.length)]
-        if (other === undefined) return Effect.fail(error)
-        return Effect.flatMap(
-          requests.ask(other.id, Method.relaySettle, [survivor, ...body], options.handoffTimeoutMs / 2),
-          (reply) => reply === null ? Effect.fail(error) : Effect.succeed(reply)
-        )
-      }
-    )
+    return Effect.catch(requests.ask(survivor, Method.settle, copy, options.handoffTimeoutMs / 3), (error) => {
+      const others = members.view().present.filter(({ id }) => id !== node.id && id !== survivor)
+      const other = others[Math.floor(random() * others.length)]
+      if (other === undefined) return Effect.fail(error)
+      return Effect.flatMap(
+        requests.ask(other.id, Method.relaySettle, { survivor, ...copy }, options.handoffTimeoutMs / 2),
+        (reply) => reply === undefined ? Effect.fail(error) : Effect.succeed(reply)
+      )
+    })
   }
 
   /**
@@ -243,14 +213,13 @@ export class ConflictResolver {
   #versionAfter(
     { isGivenUp, process }: SupersededState,
     survivor: SectionId,
-    reply: unknown
+    { isRecalled, ok, undecodable, version }: MergeReply
   ): number | undefined {
-    const [ok, version, undecodable, isRecalled] = asArray(reply)
-    if (asFlag(ok)) {
+    if (ok) {
       if (process !== undefined) this.#ended(process, isGivenUp, isRecalled === true)
-      return asCount(version)
+      return version
     }
-    if (process === undefined || typeof undecodable !== "string") return undefined
+    if (process === undefined || undecodable === undefined) return undefined
     this.#rise(process, survivor)
     return 0
   }
@@ -276,7 +245,7 @@ export class ConflictResolver {
   #pack(
     { isGivenUp, process, slot: { name, sworm } }: SupersededState,
     floors: Floors
-  ): ReadonlyArray<unknown> | undefined {
+  ): SupersededImage | undefined {
     const { names, parts } = this.#core
     const claim = names.entry(sworm, name)?.claim
     if (claim === undefined) return undefined
@@ -289,18 +258,23 @@ export class ConflictResolver {
     if (process !== undefined) this.#unfit[encoded?._tag === "Failure" ? "add" : "delete"](process)
     if (isRead && bytesAbove(encoded.value, parts.options.maxStateBytes) !== undefined) return undefined
     const handled = encodeHandled(parts, sworm, name, process, { floors })
-    const kept = process?.snapshots?.current
-    const state = isRead ? [true, encoded.value] : [false, null]
-    const snapshot = kept === undefined ? null : [kept.epoch, kept.seq]
-    const body = [sworm, name, parts.node.section, encodeClaim(claim), ...state, handled, snapshot]
     const hasAnswers = process !== undefined && (isRead || !process.type.hasState) && this.#sendsAnswers(process)
-    const answers = hasAnswers ? encodeAttachments(attachmentsOf(process)) : undefined
-    return answers === undefined ? body : [...body, answers]
+    return {
+      sworm,
+      name,
+      section: parts.node.section,
+      claim,
+      withState: isRead,
+      state: isRead ? encoded.value : null,
+      handled,
+      snapshot: process?.snapshots?.current,
+      attachments: hasAnswers ? encodeAttachments(attachmentsOf(process)) : undefined
+    }
   }
 
   /**
-   * Whether the answers to messages with a key go along. Nodes of earlier releases refuse them, and behind a relay nobody
-   * says why a request has failed: so the last tries do without.
+   * Whether the answers to messages with a key go along. They may be why the request fails, and behind a relay nobody says
+   * why it has: so the last tries do without.
    */
   #sendsAnswers(process: LocalProcess): boolean {
     const { nowMs, options } = this.#core.parts

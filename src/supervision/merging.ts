@@ -6,8 +6,8 @@ import { Effect, Exit, Metric } from "effect"
 import { type Claim, compareClaims, type Held, union } from "../protocol/rules/claims.ts"
 import { extrasOf, mergedExtras } from "../protocol/rules/claimExtras.ts"
 import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { afterCopy, isIn } from "../protocol/rules/snapshots.ts"
-import { asArray, asBytes, asCount, asFlag, asText, decodeClaim, optional } from "../protocol/wire/wire.ts"
+import { afterCopy, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
+import { BadFrame } from "../protocol/wire/wire.ts"
 import { describe } from "../util/describe.ts"
 import { attempted, isDone, isOver } from "../util/done.ts"
 import { decodeAttachments, decodeImage } from "../image/formats.ts"
@@ -15,12 +15,13 @@ import type { Attachments } from "../image/image.ts"
 import { momentOf } from "../process/keyedCalls.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import { applyHandled, decodeHandled, type Floors, readFloors } from "../image/handled.ts"
+import { applyHandled, decodeHandled, type Floors } from "../image/handled.ts"
 import { replaces } from "../image/merge.ts"
 import { reportClaimedTimers, reportUndecoded } from "../snapshots/droppedStates.ts"
 import { mergeInto } from "../snapshots/mergeInto.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
+import type { MergeReply, SupersededImage } from "../requests/messages/images.ts"
 
 export const settled = Metric.counter("sworm_conflicts_settled", {
   description: "Names that ran twice after a split, and whose other copy was merged into this node's",
@@ -30,14 +31,8 @@ export const settled = Metric.counter("sworm_conflicts_settled", {
 /** Maximum number of merged claims that are listed. A superseded copy has seen itself there long before so many others were merged. */
 const MAX_MERGED = 64
 
-/**
- * The response to the superseded copy. `undecodable`: why its state can't be read here; that copy then survives instead.
- * `isRecalled`: it has sent no state, and its last snapshot was merged.
- */
-type MergeReply = readonly [ok: boolean, version: number, undecodable?: string | null, isRecalled?: boolean]
-
 /** The superseded copy has to send its state again. */
-const NOT_NOW: MergeReply = [false, 0]
+const NOT_NOW: MergeReply = { ok: false, version: 0 }
 
 /** Copies that survive because others could not read their state, with the sections of those others. */
 export type Raised = WeakMap<LocalProcess, Set<SectionId>>
@@ -53,16 +48,18 @@ export class Merging {
     this.#merger = merger
     this.#core = core
     this.#raised = raised
-    core.parts.requests.answer(Method.settle, (_, body) => this.#merge(body))
-    core.parts.requests.answer(Method.settleAll, (_, body) => this.#mergeAll(body))
+    core.parts.requests.answer(Method.settle, (copy) => this.#merge(copy))
+    core.parts.requests.answer(Method.settleAll, ({ copies, floors }) => this.#mergeAll(copies, floors))
   }
 
   /** Merges a batch. A merge that has to wait continues in the background, and its copy sends the request again. */
-  #mergeAll(body: unknown): Effect.Effect<ReadonlyArray<MergeReply>> {
-    const [floors, all] = asArray(body, 2)
-    const told = readFloors(floors)
-    const merged = asArray(all).map((one) => {
-      const merging = attempted(() => this.#merge(one, told))
+  #mergeAll(
+    copies: ReadonlyArray<SupersededImage | BadFrame>,
+    floors: Floors
+  ): Effect.Effect<ReadonlyArray<MergeReply>> {
+    const merged = copies.map((copy) => {
+      if (copy instanceof BadFrame) return NOT_NOW
+      const merging = attempted(() => this.#merge(copy, floors))
       if (isDone(merging)) return merging.value
       if (!isOver(merging)) this.#core.parts.fork(merging)
       return NOT_NOW
@@ -71,15 +68,13 @@ export class Merging {
   }
 
   /** Merges one state. `told` are the floors of a batch. */
-  #merge(body: unknown, told: Floors = []): Effect.Effect<MergeReply> {
-    const [swormField, nameField, section, claimField, withState, state, handledField, kept, keyed] = asArray(body)
-    const sworm = asText(swormField)
-    const name = asText(nameField)
-    const theirs: Held = { section: asText(section), claim: decodeClaim(claimField) }
+  #merge(copy: SupersededImage, told: Floors = []): Effect.Effect<MergeReply> {
+    const { name, snapshot, state, sworm, withState } = copy
+    const theirs: Held = { section: copy.section, claim: copy.claim }
     const core = this.#core
-    const decoded = decodeHandled(handledField, core.parts.nowMs())
+    const decoded = decodeHandled(copy.handled, core.parts.nowMs())
     const type = core.parts.processes.hosted(sworm)?.types.get(theirs.claim.spec?.type ?? "")
-    const attachments = decodeAttachments(type, optional(keyed, asBytes), momentOf(core.parts))
+    const attachments = decodeAttachments(type, copy.attachments, momentOf(core.parts))
     const handled = { ...decoded, floors: [...decoded.floors, ...told] }
     const merge = (): Effect.Effect<MergeReply> => {
       const claim = core.names.entry(sworm, name)?.claim
@@ -90,13 +85,13 @@ export class Merging {
       if (!mayFreeze) return Exit.succeed(NOT_NOW)
       if (claim.merged.includes(id)) return this.#kept(process, id)
       if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(NOT_NOW)
-      const recalling = asFlag(withState) || process === undefined ? undefined : this.#recallFirst(process, theirs)
+      const recalling = withState || process === undefined ? undefined : this.#recallFirst(process, theirs)
       if (recalling !== undefined) return Effect.as(recalling, NOT_NOW)
-      const undecodable = asFlag(withState) && process !== undefined
+      const undecodable = withState && process !== undefined
         ? this.#whyUndecodable(process, claim, theirs, state)
         : undefined
       const isRaised = process !== undefined && this.#raised.get(process)?.has(theirs.section) === true
-      if (undecodable !== undefined && !isRaised) return Exit.succeed([false, 0, undecodable])
+      if (undecodable !== undefined && !isRaised) return Exit.succeed({ ...NOT_NOW, undecodable })
       if (undecodable !== undefined) {
         const { epoch, node } = process!
         const detail = `this copy continues without what "${
@@ -108,15 +103,14 @@ export class Merging {
         // read only now: the message that was being handled may have changed or ended the claim
         const claim = core.names.entry(sworm, name)?.claim
         if (claim === undefined || (process !== undefined && !process.isFrozen)) return Exit.succeed(NOT_NOW)
-        const isWithState = asFlag(withState)
-        const hasImage = process !== undefined && (isWithState || !process.type.hasState)
-        const merged = hasImage && !isKnown(process, claim, theirs.section, kept)
+        const hasImage = process !== undefined && (withState || !process.type.hasState)
+        const merged = hasImage && !isKnown(process, claim, theirs.section, snapshot)
           ? this.#mergeImages(process, claim, theirs, state, attachments)
           : "mine"
         // the timers of an `"eachCall"` copy are in its image, and were merged with it
         const isInImage = process?.snapshots?.isEachCall === true && (hasImage || this.#hasSnapshotOf(process, theirs))
         if (process !== undefined && !isInImage) reportClaimedTimers(core, process, claim, theirs)
-        const isRecalled = process !== undefined && !isWithState && this.#hasSnapshotOf(process, theirs)
+        const isRecalled = process !== undefined && !withState && this.#hasSnapshotOf(process, theirs)
         if (isRecalled) this.#recalled.get(process)?.set(id, true)
         process?.snapshots?.ancestry.comesAfterCopy(theirs.section, theirs.claim, merged !== "mine")
         // without the other's state, calls that it answered are executed again; casts are not, in any case
@@ -134,7 +128,7 @@ export class Merging {
             groups: union(claim.groups, theirs.claim.groups),
             extras: mergedExtras(claim, theirs.claim),
             // the other's state contains what that copy had merged
-            merged: union(isWithState ? theirs.claim.merged : [], claim.merged, [id]).slice(-MAX_MERGED)
+            merged: union(withState ? theirs.claim.merged : [], claim.merged, [id]).slice(-MAX_MERGED)
           }
         })
         return this.#kept(process, id)
@@ -187,7 +181,7 @@ export class Merging {
   #kept(process: LocalProcess | undefined, id: ClaimId): Effect.Effect<MergeReply> {
     const { replica } = this.#core.parts.sections
     const isRecalled = process !== undefined && this.#recalled.get(process)?.get(id) === true
-    const done = (version: number): MergeReply => isRecalled ? [true, version, null, true] : [true, version]
+    const done = (version: number): MergeReply => ({ ok: true, version, isRecalled: isRecalled || undefined })
     return Effect.flatMapEager(
       process?.snapshots?.keep ?? Exit.succeed("kept" as const),
       (kept) => Exit.succeed(kept === "kept" ? done(replica.version(replica.own)) : NOT_NOW)
@@ -234,8 +228,10 @@ const freeze = (process: LocalProcess | undefined): Effect.Effect<void> => {
  * Whether this process contains the other copy's state already: a replica's snapshot of it was merged while its node
  * was thought dead.
  */
-const isKnown = ({ snapshots }: LocalProcess, { merged }: Claim, holder: SectionId, kept: unknown): boolean => {
-  if (snapshots === undefined || kept === null) return false
-  const [epoch, seq] = asArray(kept, 2)
-  return isIn([...snapshots.ancestry.after, ...merged], { holder, epoch: asCount(epoch), seq: asCount(seq) })
-}
+const isKnown = (
+  { snapshots }: LocalProcess,
+  { merged }: Claim,
+  holder: SectionId,
+  kept: SnapshotId | undefined
+): boolean =>
+  snapshots !== undefined && kept !== undefined && isIn([...snapshots.ancestry.after, ...merged], { holder, ...kept })

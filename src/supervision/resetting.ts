@@ -1,12 +1,11 @@
 /** `reset`: starts a process that has crashed too often, or whose state no node can read. */
 import { Effect, Exit } from "effect"
-import { asArray, asFlag, asText } from "../protocol/wire/wire.ts"
 import type { Waking } from "../durable/waking.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Changes } from "../registration/changes.ts"
 import type { Registering } from "../registration/register.ts"
-import { Method } from "../requests/requests.ts"
+import { Method, type ReplyOf } from "../requests/table.ts"
 import type { Stored } from "../snapshots/stored.ts"
 import type { ResetOptions } from "../Supervisor.ts"
 import { NotRegistered, type ProcessRef, type RegisterError, Unavailable } from "../SwormError.ts"
@@ -33,17 +32,17 @@ const STORE_TIMEOUT_MS = 10_000
 const LOOK_MS = 20
 
 /** The holder's response. `"running"`: it was not paused, and keeps its state. */
-type Resumed = "restarts" | "running" | "busy" | "not stored" | "not durable"
+type Resumed = ReplyOf<typeof Method.reset>
 
 export class Resetting {
   readonly #parts: ResetParts
 
   constructor(parts: ResetParts) {
     this.#parts = parts
-    parts.core.parts.requests.answer(Method.reset, (_, body) => {
-      const [sworm, name, dropsState] = asArray(body, 3)
-      return this.#resumeHere(asText(sworm), asText(name), asFlag(dropsState))
-    })
+    parts.core.parts.requests.answer(
+      Method.reset,
+      ({ dropsState, name, sworm }) => this.#resumeHere(sworm, name, dropsState)
+    )
   }
 
   reset(sworm: string, name: string, { dropState = false }: ResetOptions = {}): Reset {
@@ -109,14 +108,10 @@ export class Resetting {
   #ask(node: string, sworm: string, name: string, dropsState: boolean): Effect.Effect<Resumed, Unavailable> {
     const { node: self, requests } = this.#parts.core.parts
     if (node === self.id) return this.#resumeHere(sworm, name, dropsState)
-    return Effect.matchEffect(requests.ask(node, Method.reset, [sworm, name, dropsState], START_TIMEOUT_MS), {
-      onSuccess: (reply) => Effect.succeed(asText(reply) as Resumed),
-      // earlier releases pause no process
-      onFailure: ({ detail, reason }) =>
-        reason === "Unknown"
-          ? Effect.succeed<Resumed>("not durable")
-          : Effect.fail(new Unavailable({ operation: `reset "${name}"`, detail }))
-    })
+    return Effect.mapError(
+      requests.ask(node, Method.reset, { sworm, name, dropsState }, START_TIMEOUT_MS),
+      ({ detail }) => new Unavailable({ operation: `reset "${name}"`, detail })
+    )
   }
 
   readonly #resumeHere = Effect.fnUntraced({ self: this }, function* (

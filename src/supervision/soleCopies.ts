@@ -14,8 +14,7 @@ import { latestEpoch } from "../protocol/rules/claims.ts"
 import type { Hosted } from "../hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { CAN_WAKE } from "../registration/lookups.ts"
-import { Method } from "../requests/requests.ts"
+import { Method } from "../requests/table.ts"
 import { info } from "../util/log.ts"
 
 /** Limit for the members' answers, during which the refused write waits. */
@@ -78,8 +77,12 @@ const isOnlySide = ({ parts: { authority, members }, quorum }: Core, hosted: Hos
 }
 
 /** Whether a member knows this node as the holder. */
-const agrees = ({ parts: { node, requests } }: Core, process: LocalProcess, id: string): Effect.Effect<boolean> =>
-  Effect.match(requests.ask(id, Method.locate, [process.sworm, process.name, CAN_WAKE], ASK_MS), {
+const agrees = (
+  { parts: { node, requests } }: Core,
+  { name, sworm }: LocalProcess,
+  id: string
+): Effect.Effect<boolean> =>
+  Effect.match(requests.ask(id, Method.locate, { sworm, name, canWake: true }, ASK_MS), {
     onFailure: () => false,
-    onSuccess: (location) => Array.isArray(location) && location[1] === node.section
+    onSuccess: (location) => typeof location === "object" && location.section === node.section
   })

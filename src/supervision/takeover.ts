@@ -16,7 +16,6 @@ import { Effect, Exit } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { Decision } from "../protocol/rules/decide.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
-import { asArray, asFlag, asText, asTexts } from "../protocol/wire/wire.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -31,8 +30,8 @@ import { keyOf } from "../util/keyOf.ts"
 import { applyHandled, decodeHandled } from "../image/handled.ts"
 import { isUndecodable, isUnread, type Recall, type Recalled } from "../snapshots/recall.ts"
 import type { UndecodableSnapshot } from "../snapshots/gathering.ts"
-import { startMillis } from "../registration/frames.ts"
-import { Method } from "../requests/requests.ts"
+import { startMillis } from "../registration/limits.ts"
+import { Method } from "../requests/table.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
 import { storeTrouble, UndecodableNames } from "./unreadable.ts"
@@ -104,14 +103,11 @@ export class Takeovers {
     this.#undecodable = new UndecodableNames(core)
     this.#unreachable = new UnreachableStates(core)
     const { requests } = core.parts
-    requests.answer(Method.takeOver, (_, body) => {
-      const [sworm, name] = asTexts(body)
-      return Effect.map(this.#onTakeOver(sworm!, name!, false), (answer) => answer === true)
-    })
-    requests.answer(Method.resume, (_, body) => {
-      const [sworm, name, isAnew] = asArray(body, 3)
-      return this.#onTakeOver(asText(sworm), asText(name), asFlag(isAnew))
-    })
+    requests.answer(
+      Method.takeOver,
+      ({ name, sworm }) => Effect.map(this.#onTakeOver(sworm, name, false), (answer) => answer === true)
+    )
+    requests.answer(Method.resume, ({ isAnew, name, sworm }) => this.#onTakeOver(sworm, name, isAnew))
   }
 
   isDue({ name, sworm }: Slot, { from }: TakeOver): boolean {
@@ -167,9 +163,9 @@ export class Takeovers {
       // nodes that refused, or are full, are asked again with the next retry
       const isFull = target !== undefined && this.#core.hosts.at(sworm, target)?.isFull === true
       if (target === undefined || isFull) return Effect.sync(() => this.#later(slot))
-      return requests.ask(target, Method.takeOver, [sworm, name], startMillis(decision.from.spec)).pipe(
+      return requests.ask(target, Method.takeOver, { sworm, name }, startMillis(decision.from.spec)).pipe(
         Effect.orElseSucceed(() => false),
-        Effect.flatMap((isTaken) => isTaken === true ? this.#arrived(slot) : attempt([...refused, target]))
+        Effect.flatMap((isTaken) => isTaken ? this.#arrived(slot) : attempt([...refused, target]))
       )
     }
     return doing(isTraced, "takeOver", slot, () => attempt([]))
@@ -186,34 +182,34 @@ export class Takeovers {
     const hosts = this.#core.hosts.of(sworm, type)
     // a host that was busy, or had not seen the release yet, may be able to decode the state
     let isUntried = false
-    const ask = (
-      method: number,
-      body: ReadonlyArray<unknown>,
-      refused: ReadonlyArray<string>,
-      old: ReadonlyArray<string>
-    ): Effect.Effect<boolean> =>
+    /** Hosts that don't know `resume`. */
+    const earlier: Array<string> = []
+    const timeoutMs = startMillis(from.spec)
+    const resume = (host: string) =>
+      Effect.map(requests.ask(host, Method.resume, { sworm, name, isAnew: false }, timeoutMs), (reply) => {
+        if (reply === undefined) earlier.push(host)
+        isUntried ||= reply === false
+        return reply === true
+      })
+    const takeOver = (host: string) => requests.ask(host, Method.takeOver, { sworm, name }, timeoutMs)
+    const askInTurn = (ask: typeof resume, refused: ReadonlyArray<string>): Effect.Effect<boolean> =>
       Effect.suspend(() => {
         const hosted = processes.hosted(sworm)
         const target = hosted === undefined ? undefined : this.#core.placing.home(hosted, name, type, refused)?.id
-        if (target === undefined) {
-          const isAsked = method === Method.takeOver || old.length === 0 || !this.#recall.isKept(sworm, from.spec!)
-          return isAsked ? Effect.succeed(false) : ask(
-            Method.takeOver,
-            [sworm, name],
-            hosts.filter(({ id }) => !old.includes(id)).map(({ id }) => id),
-            []
-          )
-        }
-        return Effect.matchEffect(requests.ask(target, method, body, startMillis(from.spec)), {
-          onFailure: ({ reason }) =>
-            ask(method, body, [...refused, target], reason === "Unknown" ? [...old, target] : old),
-          onSuccess: (reply) => {
-            isUntried ||= method === Method.resume && reply === false
-            return reply === true ? Effect.succeed(true) : ask(method, body, [...refused, target], old)
-          }
-        })
+        if (target === undefined) return Exit.succeed(false)
+        return Effect.flatMap(
+          Effect.orElseSucceed(ask(target), () => false),
+          (isTaken) => isTaken ? Exit.succeed(true) : askInTurn(ask, [...refused, target])
+        )
       })
-    return Effect.flatMap(ask(Method.resume, [sworm, name, false], [node.id], []), (isTaken) => {
+    const asked = Effect.flatMap(
+      askInTurn(resume, [node.id]),
+      (isTaken) =>
+        isTaken || earlier.length === 0 || !this.#recall.isKept(sworm, from.spec!)
+          ? Exit.succeed(isTaken)
+          : askInTurn(takeOver, hosts.map(({ id }) => id).filter((id) => !earlier.includes(id)))
+    )
+    return Effect.flatMap(asked, (isTaken) => {
       if (isTaken) return this.#arrived(slot)
       return Effect.sync(() => {
         this.#undecodable.note(slot, why)
@@ -243,7 +239,7 @@ export class Takeovers {
       if (teller === undefined) return again
       const begun = teller === node.section
         ? this.#onTakeOver(sworm, name, true)
-        : Effect.ignore(requests.ask(nodeOf(teller), Method.resume, [sworm, name, true], START_TIMEOUT_MS))
+        : Effect.ignore(requests.ask(nodeOf(teller), Method.resume, { sworm, name, isAnew: true }, START_TIMEOUT_MS))
       return Effect.andThen(begun, again)
     })
     return retrying(this.#core, `reset "${name}"`, START_TIMEOUT_MS, () => attempt)

@@ -1,6 +1,5 @@
 /** All decoders of external data, with valid input and the errors of each. */
 import { Effect, Exit, Schema } from "effect"
-import { Headers } from "effect/http"
 import { type Decode, decodeRange, decodeStatus, decodeTxn, decodeWatch } from "../../adapters/etcd/messages.ts"
 import { Instances } from "../../adapters/discovery/consul.ts"
 import { hostsOf, ResourceEvent, ResourceList } from "../../adapters/discovery/kubernetesResponses.ts"
@@ -11,23 +10,16 @@ import { decodeFile, encodeFile } from "../../adapters/snapshots/format.ts"
 import { makeHello, parseProven, readHello } from "../../adapters/websocket/handshake.ts"
 import { signing } from "../../adapters/websocket/signing.ts"
 import { decodeHandled } from "../../src/image/handled.ts"
-import {
-  decodeAnswer,
-  decodeCommit,
-  decodeOffer,
-  encodeCommit,
-  encodeOffer,
-  withLaterFields
-} from "../../src/handoff/frames.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
-import { decodePatch, encodePatch } from "../../src/protocol/wire/patches.ts"
+import { checkPatch, decodePatch, encodePatch } from "../../src/protocol/wire/patches.ts"
 import { decodeRelay, encodeRelay } from "../../src/protocol/wire/relayFrames.ts"
 import { decodeSettings, encodeSettings } from "../../src/protocol/rules/settings.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
-import { decodeChange, encodeChange, encodeSpec } from "../../src/protocol/wire/wire.ts"
-import { readOutcome, readRegistration } from "../../src/registration/frames.ts"
+import { asArray, decodeChange, encodeChange } from "../../src/protocol/wire/wire.ts"
 import { decodeEntry, decodeMember, decodeName, decodeState } from "../../src/store/layout.ts"
-import { claim, entry, spec, tombstone } from "../protocol/support.ts"
+import { claim, entry, tombstone } from "../protocol/support.ts"
+import { onTheWire } from "./requests.ts"
+import { Method } from "../../src/requests/table.ts"
 
 export interface Decoder {
   /** The decoder's input: the value of a frame, a text, or bytes. */
@@ -139,27 +131,10 @@ export const decoders: Readonly<Record<string, Decoder>> = {
     encodeRelay({ _tag: "From", from: { id: "a", boot: 5, address: "" }, session: 1, message: [0] }),
     encodeRelay({ _tag: "Pass", to: "a", session: 1, lane: "user", message: [4, 1, 2, true, new Uint8Array(3)] })
   ),
-  "a registration": frame(readRegistration, ["S", "name", encodeSpec(spec!), { a: 1 }, 1000, null]),
-  "the outcome of one": frame(readOutcome, [0, "5/a", 3, 4], [0, "5/b", 1, 1]),
   "a change": frame(
     decodeChange,
     encodeChange({ _tag: "SetTimer", timer: extras.timers[0] }),
     encodeChange({ _tag: "Link", link: extras.link })
-  ),
-  "an offer": frame(
-    (u) => decodeOffer(u, 0),
-    encodeOffer({ sworm: "S", name: "name" }, 8, full, { withState: true, state: { count: 1 } }, [[], [], [[
-      "5/a",
-      3
-    ]]]),
-    withLaterFields(
-      encodeOffer({ sworm: "S", name: "name" }, 8, full, { withState: false, state: null }, [[], [], []]),
-      {
-        tried: ["b"],
-        answered: [1, 2],
-        keyed: new Uint8Array(3)
-      }
-    )
   ),
   "what was handled": frame((u) => decodeHandled(u, 0), [[["5/a", 1, 100, [0, 7]]], [["5/a", 1, 2]], [["5/a", 3]]]),
   "a snapshot": frame(
@@ -178,7 +153,7 @@ export const decoders: Readonly<Record<string, Decoder>> = {
     })
   ),
   "a patch": frame(
-    (u) => decodePatch(u, 10, 100),
+    (u) => checkPatch(decodePatch(u), 10, 100),
     encodePatch({ length: 12, tail: 3, parts: [[2, new Uint8Array(4)]] })
   ),
   "settings": frame(
@@ -239,28 +214,11 @@ export const decoders: Readonly<Record<string, Decoder>> = {
   "a name in a store": bytes(decodeName, msgpack.encode(["5/a", 3, true]), msgpack.encode(["name"])),
   "a state in a store": bytes(decodeState, msgpack.encode([3, { count: 1 }])),
   "a file of a snapshot": bytes((given) => decodeFile("S", "name", given), encodeFile("S", "name", new Uint8Array(20))),
-  "the answer to an offer": frame(decodeAnswer, [true, 9, 8], [false, "it is full", "Refused", true]),
-  "a commit": frame(
-    (u) => decodeCommit(u, 0),
-    encodeCommit(
-      { sworm: "S", name: "name" },
-      8,
-      0,
-      {
-        isLast: true,
-        messages: [{
-          caller: "5/a",
-          seq: undefined,
-          type: "T",
-          tag: "Do",
-          payload: [1],
-          deadlineMs: 9,
-          cast: { series: 1, number: 2, first: 1 },
-          headers: Headers.fromInput({ authorization: "Bearer ada" })
-        }]
-      },
-      0,
-      true
-    )
+  ...Object.fromEntries(
+    Object.entries(onTheWire).map(([name, [, ...examples]]) => {
+      const { body, reply } = Method[name as keyof typeof Method]
+      const read = (u: unknown) => [body.decode(asArray(u)[0]), reply.decode(asArray(u)[1])]
+      return [`the request ${name} and its reply`, frame(read, ...examples)]
+    })
   )
 }

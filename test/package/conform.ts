@@ -50,7 +50,9 @@ const lookUps = Effect.gen(function* () {
   return isOthersTurn
 })
 if (!(await Effect.runPromise(Effect.provide(lookUps, Memory.layer)))) {
-  failed.push("A loop of look-ups never gives way: does `src/util/effectInternals.ts` count what this `effect` looks at?")
+  failed.push(
+    "A loop of look-ups never gives way: does `src/util/effectInternals.ts` count what this `effect` looks at?"
+  )
 }
 for (const failure of failed) console.log(failure)
 console.log(`${passed} passed, ${failed.length} failed`)

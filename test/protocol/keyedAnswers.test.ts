@@ -3,7 +3,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { packImage } from "../../src/image/formats.ts"
 import { KeyedAnswers, MAX_ANSWERS, type Moment, REMEMBER_MS } from "../../src/protocol/rules/keyedAnswers.ts"
-import { decodeSplitPatch, encodeSplitPatch, type SplitPatch } from "../../src/protocol/wire/patches.ts"
+import {
+  checkSplitPatch,
+  decodeSplitPatch,
+  encodeSplitPatch,
+  type SplitPatch
+} from "../../src/protocol/wire/patches.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { PatchedBytes } from "../../src/protocol/wire/patchedBytes.ts"
 import {
@@ -127,7 +132,7 @@ describe("a packed state with answers", () => {
         const body = msgpack.encode(encodeSplitPatch(patch as SplitPatch))
         sent += body.byteLength
         const old = bytesOf(last)
-        const read = decodeSplitPatch(msgpack.decode(body), old.byteLength, whole.byteLength)
+        const read = checkSplitPatch(decodeSplitPatch(msgpack.decode(body)), old.byteLength, whole.byteLength)
         if (nth % 100 < 2) assert.deepStrictEqual(new PatchedBytes([old]).patchSplit(read).join(), whole)
       }
       last = packed

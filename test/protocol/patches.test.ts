@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { PatchedBytes } from "../../src/protocol/wire/patchedBytes.ts"
-import { areSame, decodePatch, diff, encodePatch } from "../../src/protocol/wire/patches.ts"
+import { areSame, checkPatch, decodePatch, diff, encodePatch } from "../../src/protocol/wire/patches.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { BadFrame } from "../../src/protocol/wire/wire.ts"
 
@@ -15,7 +15,7 @@ const through = (before: Uint8Array, after: Uint8Array, maxBytes = Infinity): Ui
   const patch = diff(before, after, maxBytes)
   if (patch === undefined) return undefined
   const sent = msgpack.decode(msgpack.encode(encodePatch(patch)))
-  return new PatchedBytes([before]).patch(decodePatch(sent, before.length, after.length)).join()
+  return new PatchedBytes([before]).patch(checkPatch(decodePatch(sent), before.length, after.length)).join()
 }
 
 describe("a patch between two states", () => {
@@ -75,13 +75,16 @@ describe("a patch between two states", () => {
   it("is refused if it doesn't fit the existing state", () => {
     const part = new Uint8Array(10)
     for (
-      const bad of [[10, 11, []], [10, 5, [[0, part]]], [101, 0, []], [10, 0, [[-1, part]]], [10, 0, [[0, "x"]]], [
+      const bad of [[10, 11, []], [20, 11, []], [10, 5, [[0, part]]], [101, 0, []], [10, 0, [[-1, part]]], [10, 0, [[
+        0,
+        "x"
+      ]]], [
         1e99,
         0,
         []
       ], "x"]
     ) {
-      assert.throws(() => decodePatch(bad, 10, 100), BadFrame)
+      assert.throws(() => checkPatch(decodePatch(bad), 10, 100), BadFrame)
     }
   })
 })

@@ -19,7 +19,7 @@ import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { encodeSwim, encodeSync } from "../../adapters/gossip/frames.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { Channel } from "../../src/protocol/wire/wire.ts"
-import { Method } from "../../src/requests/requests.ts"
+import { Method } from "../../src/requests/table.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
 import { open, waitUntil } from "./support.ts"
 
@@ -223,13 +223,13 @@ describe("a visitor", () => {
         answers.push(...(msgpack.decode(body) as ReadonlyArray<unknown>).slice(1))
       })
       const questions: ReadonlyArray<readonly [method: number, body: unknown]> = [
-        [Method.register, ["Open", "mine", ["Counter", {}, 0, null], null, null, null]],
-        [Method.unregister, ["Open", "count", ["1/liar"]]],
-        [Method.move, ["Open", "count", "b"]],
-        [Method.control, ["cordon", 0]],
-        [Method.recall, ["Open", "count", 1]],
-        [Method.locate, ["Hidden", "secret"]],
-        [Method.locate, ["Open", "count"]]
+        [Method.register.number, ["Open", "mine", ["Counter", {}, 0, null], null, null, null]],
+        [Method.unregister.number, ["Open", "count", ["1/liar"]]],
+        [Method.move.number, ["Open", "count", "b"]],
+        [Method.control.number, ["cordon", 0]],
+        [Method.recall.number, ["Open", "count", 1]],
+        [Method.locate.number, ["Hidden", "secret"]],
+        [Method.locate.number, ["Open", "count"]]
       ]
       questions.forEach(([method, body], at) => say(Channel.request, [1, [0, at + 1, method, body, 5000]]))
       yield* waitUntil("all is answered", () => answers.length === questions.length)

@@ -79,12 +79,11 @@ export const diff = (before: Uint8Array, after: Uint8Array, maxBytes: number): P
 
 export const encodePatch = ({ length, parts, tail }: Patch): ReadonlyArray<unknown> => [length, tail, parts]
 
-/** Decodes a patch to a state of `before` bytes, which makes one of at most `maxBytes`. */
-export const decodePatch = (u: unknown, before: number, maxBytes: number): Patch => {
+export const decodePatch = (u: unknown): Patch => {
   const [lengthField, tailField, partsField] = asArray(u, 3)
   const length = asCount(lengthField)
   const tail = asCount(tailField)
-  if (length > maxBytes || tail > Math.min(before, length)) fail("a patch that fits its state")
+  if (tail > length) fail("a patch that fits its state")
   const parts = asArray(partsField).map((part) => {
     const [atField, bytesField] = asArray(part, 2)
     const [at, bytes] = [asCount(atField), asBytes(bytesField)]
@@ -93,19 +92,22 @@ export const decodePatch = (u: unknown, before: number, maxBytes: number): Patch
   return { length, tail, parts }
 }
 
+/** Returns a peer's patch if it applies to a state of `before` bytes, and makes one of at most `maxBytes`. */
+export const checkPatch = (patch: Patch, before: number, maxBytes: number): Patch =>
+  patch.length > maxBytes || patch.tail > before ? fail("a patch that fits its state") : patch
+
 export const encodeSplitPatch = ({ at, first, second }: SplitPatch): ReadonlyArray<unknown> => [
   at,
   encodePatch(first),
   encodePatch(second)
 ]
 
-export const decodeSplitPatch = (u: unknown, before: number, maxBytes: number): SplitPatch => {
-  const [atField, first, second] = asArray(u, 3)
-  const at = asCount(atField)
-  if (at > before) fail("a part that begins within its state")
-  return {
-    at,
-    first: decodePatch(first, at, maxBytes),
-    second: decodePatch(second, before - at, maxBytes)
-  }
+export const decodeSplitPatch = (u: unknown): SplitPatch => {
+  const [at, first, second] = asArray(u, 3)
+  return { at: asCount(at), first: decodePatch(first), second: decodePatch(second) }
 }
+
+export const checkSplitPatch = ({ at, first, second }: SplitPatch, before: number, maxBytes: number): SplitPatch =>
+  at > before
+    ? fail("a part that begins within its state")
+    : { at, first: checkPatch(first, at, maxBytes), second: checkPatch(second, before - at, maxBytes) }

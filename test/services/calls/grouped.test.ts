@@ -2,7 +2,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { beginEachAsked, type Grouping, type Responded } from "../../../src/requests/grouped.ts"
-import { NoAnswer, type NoAnswerReason, type Requests } from "../../../src/requests/requests.ts"
+import { makeRequests, NoAnswer, type NoAnswerReason } from "../../../src/requests/requests.ts"
+import type { RequestKind } from "../../../src/requests/table.ts"
+import type { Exchange } from "../../../src/requests/exchange.ts"
+import { plain, type WireFormat } from "../../../src/requests/formats.ts"
 
 const ALONE = 1
 const TOGETHER = 29
@@ -12,9 +15,15 @@ interface ToDo {
   readonly bytes?: number
 }
 
-const grouping: Grouping<ToDo> = {
-  alone: ({ name }) => [ALONE, name],
-  together: (all) => [TOGETHER, all.map(({ name }) => name)],
+const kindOf = <Body, Reply>(number: number, encode: (body: Body) => unknown): RequestKind<Body, Reply> => ({
+  number,
+  body: { ...plain as WireFormat<Body>, encode },
+  reply: plain as WireFormat<Reply>
+})
+
+const grouping: Grouping<ToDo, unknown> = {
+  alone: kindOf(ALONE, ({ name }) => name),
+  together: kindOf(TOGETHER, (all) => all.map(({ name }) => name)),
   bytes: ({ bytes = 0 }) => bytes
 }
 
@@ -32,7 +41,7 @@ const askAll = (
 ) =>
   Effect.gen(function* () {
     const sent: Array<readonly [node: string, method: number, names: number]> = []
-    const requests: Requests = {
+    const exchange: Exchange = {
       ask: (node, method, body) => {
         sent.push([node, method, Array.isArray(body) ? body.length : 1])
         return reply(node, method, body)
@@ -40,11 +49,12 @@ const askAll = (
       answer: () => {},
       underWay: () => 0
     }
+    const requests = makeRequests(exchange, { member: () => undefined, letsSleep: undefined })
     const requestOf = (body: ToDo) => {
       const node = nodeOf(body)
       return node === undefined ? undefined : { node, body, timeoutMs: 1000 }
     }
-    const begin = (_: ToDo, responded?: Responded<ToDo>): Effect.Effect<unknown, NoAnswer> =>
+    const begin = (_: ToDo, responded?: Responded<ToDo, unknown>): Effect.Effect<unknown, NoAnswer> =>
       responded?.response ?? Exit.succeed("asked nobody")
     const exits = yield* beginEachAsked(requests, grouping, all, requestOf, begin)
     return { exits, sent }

@@ -3,8 +3,9 @@ import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { Node, Transport } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import * as Requests from "../../../src/requests/requests.ts"
-import { type Sending, SnapshotSender } from "../../../src/snapshots/sending.ts"
+import { type Exchange, makeExchange } from "../../../src/requests/exchange.ts"
+import { makeRequests } from "../../../src/requests/requests.ts"
+import { Method } from "../../../src/requests/table.ts"
 import { itVirtual } from "../../virtualTime.ts"
 
 const limits = { frameBytes: 1024, partsBytes: 64 * 1024 }
@@ -20,28 +21,31 @@ const two = Effect.gen(function* () {
         Layer.build
       )
       const transport = Context.get(services, Transport.Transport)
-      return { transport, requests: yield* Requests.make(transport, limits, () => {}) }
+      return { transport, requests: yield* makeExchange(transport, limits, () => {}) }
     })
   const [a, b] = [yield* start("a"), yield* start("b")]
   yield* a.transport.connect(b.transport.address)
   /** The next run of "a" on its transport. */
-  const restarted = Requests.make(a.transport, limits, () => {})
+  const restarted = makeExchange(a.transport, limits, () => {})
   return { asker: a.requests, asked: b.requests, restarted }
 })
+
+const typed = (exchange: Exchange) => makeRequests(exchange, { member: () => undefined, letsSleep: undefined })
+const named = { sworm: "S", name: "name" }
 
 describe("[U4] a request", () => {
   itVirtual("that the other node doesn't know fails at once with that reason", () =>
     Effect.gen(function* () {
       const { asker } = yield* two
-      const { reason } = yield* Effect.flip(asker.ask("b", 999, "who are you?", 60_000))
+      const { reason } = yield* Effect.flip(typed(asker).ask("b", Method.restart, named, 60_000))
       assert.strictEqual(reason, "Unknown")
     }))
 
   itVirtual("that fails on the other node has another reason than an unknown one", () =>
     Effect.gen(function* () {
       const { asked, asker } = yield* two
-      asked.answer(999, () => Effect.die("there is no method in it"))
-      const { reason } = yield* Effect.flip(asker.ask("b", 999, "who are you?", 60_000))
+      typed(asked).answer(Method.restart, () => Effect.die("there is no method in it"))
+      const { reason } = yield* Effect.flip(typed(asker).ask("b", Method.restart, named, 60_000))
       assert.strictEqual(reason, "Died")
     }))
 
@@ -53,22 +57,15 @@ describe("[U4] a request", () => {
       assert.strictEqual(yield* (yield* restarted).ask("b", 999, "later", 60_000), "later")
     }))
 
-  itVirtual(
-    "[H23] for a patch of a state is replaced by the whole state for an older node, from then on at once",
-    () =>
-      Effect.gen(function* () {
-        const { asked, asker } = yield* two
-        const { keep, patch } = Requests.Method
-        asked.answer(keep, (_, body) => Effect.succeed(["kept", body]))
-        const methods: Array<number> = []
-        const ask: Requests.Requests["ask"] = (node, method, ...rest) => {
-          methods.push(method)
-          return asker.ask(node, method, ...rest)
-        }
-        const sender = new SnapshotSender({ ...asker, ask })
-        const sending: Sending = { whole: () => ["all"], changes: { method: patch, body: ["a little"] }, bytes: 1 }
-        for (const _ of [1, 2]) assert.deepStrictEqual(yield* sender.send("1/b", sending), ["kept", ["all"]])
-        assert.deepStrictEqual(methods, [patch, keep, keep])
-      })
-  )
+  itVirtual("reaches its own handler if it shares its number with others", () =>
+    Effect.gen(function* () {
+      const { asked, asker } = yield* two
+      const [a, b] = [typed(asker), typed(asked)]
+      b.answer(Method.claimed, () => Effect.succeed(true))
+      b.answer(Method.wake, ({ name }) => Effect.succeed({ trouble: name }))
+      b.answer(Method.letsSleep, () => Effect.succeed(true))
+      assert.isTrue(yield* a.ask("b", Method.claimed, named, 1000))
+      assert.deepStrictEqual(yield* a.ask("b", Method.wake, named, 1000), { trouble: "name" })
+      assert.isTrue(yield* a.ask("b", Method.letsSleep, {}, 1000))
+    }))
 })

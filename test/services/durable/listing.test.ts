@@ -11,7 +11,8 @@ import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { encodeDurableName } from "../../../src/protocol/rules/durableNames.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import type { Directory } from "../../../src/registry/directory.ts"
-import type { RequestHandler } from "../../../src/requests/requests.ts"
+import type { Exchange, RequestHandler } from "../../../src/requests/exchange.ts"
+import { makeRequests } from "../../../src/requests/requests.ts"
 import { itVirtual } from "../../virtualTime.ts"
 
 const claimOf = (metadata: string, groups: ReadonlyArray<string>): Claim => ({
@@ -48,6 +49,11 @@ const makeCluster = () => {
     list: (...args) => Effect.tap(store.list(...args), () => events.afterRead)
   }, { warn: () => {}, storeFailures: { report: () => {} } } as never)
   let answer: RequestHandler | undefined
+  const exchange: Exchange = {
+    answer: (_, handler) => void (answer ??= handler),
+    ask: (_node, _method, body) => answer!({ id: "caller", boot: 1, address: "" }, body),
+    underWay: () => 0
+  }
   const listingOf = (keeps: boolean): Listing =>
     new Listing({
       hosts: { of: () => events.hosts },
@@ -56,10 +62,7 @@ const makeCluster = () => {
         directory,
         nowMs: () => 0,
         authority: { holds: () => true, letsSleep: true },
-        requests: {
-          answer: (_: number, handler: RequestHandler) => void (answer ??= handler),
-          ask: (_node: string, _method: number, body: unknown) => answer!(undefined as never, body)
-        }
+        requests: makeRequests(exchange, { member: () => undefined, letsSleep: true })
       }
     } as unknown as Core, { keeps: () => keeps, access } as unknown as DurableNames)
   const write = (name: string, claim: Claim) =>

@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Handoff, Node, Process, Sworm } from "@sworm/sworm"
 import type { LocalDispatch } from "../../../src/calls/dispatch.ts"
 import { Dispatch } from "../../../src/Dispatch.ts"
-import { Method } from "../../../src/requests/requests.ts"
+import { Method } from "../../../src/requests/table.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { numbersFrom } from "../../../src/protocol/rules/numbering.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
@@ -77,7 +77,7 @@ const leaving = async (lost: string | undefined, afterMs: number) => {
     if (channel !== Channel.request || from !== "a") return
     for (const message of (msgpack.decode(body) as ReadonlyArray<unknown>).slice(1)) {
       const [, , method, all] = message as ReadonlyArray<unknown>
-      if (method === Method.offerAll) offered.push((all as ReadonlyArray<unknown>).length)
+      if (method === Method.offerAll.number) offered.push((all as ReadonlyArray<unknown>).length)
     }
   })
   await town.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
@@ -156,7 +156,7 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
     town.world.network.trace(({ body, channel, from }) => {
       if (channel !== Channel.request || from !== "a" || isCommitted) return
       const messages = (msgpack.decode(body) as ReadonlyArray<ReadonlyArray<unknown>>).slice(1)
-      if (!messages.some(([, , method]) => method === Method.commitAll)) return
+      if (!messages.some(([, , method]) => method === Method.commitAll.number)) return
       isCommitted = true
       // loses the response
       town.world.network.cut("b", "a")

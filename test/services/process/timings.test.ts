@@ -5,7 +5,8 @@ import { Rpc } from "effect/rpc"
 import { Membership, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
 import type { Message } from "../../../src/hosted/hosted.ts"
 import { Timings } from "../../../src/process/timings.ts"
-import { decodeParts, decodeTimes, encodeParts, encodeTimes, nodeTimesOf } from "../../../src/inspection/callTimes.ts"
+import { nodeTimesOf, receivedTimes } from "../../../src/inspection/callTimes.ts"
+import * as Reports from "../../../src/requests/messages/reports.ts"
 import { lookInside } from "../../../src/inspection/inside.ts"
 import { Town } from "../simulated.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
@@ -104,7 +105,10 @@ describe("the durations of calls", () => {
     const { call, timings } = make()
     call(messageOf("Post"), "one", 12.34, 3)
     const told = nodeTimesOf(timings.recent, 5)
-    assert.deepStrictEqual(decodeTimes(JSON.parse(JSON.stringify(encodeTimes(told)))), told)
+    assert.deepStrictEqual(
+      receivedTimes(Reports.nodeTimes.decode(JSON.parse(JSON.stringify(Reports.nodeTimes.encode(told))))),
+      told
+    )
   })
 })
 
@@ -151,8 +155,9 @@ describe("a blocked event loop", () => {
 
   it("counts as waiting on nodes that know four parts", () => {
     const parts = { waiting: 1, handler: 2, replicas: 3, store: 4, busy: 50 }
-    assert.deepStrictEqual(decodeParts(encodeParts(parts)), parts)
-    assert.deepStrictEqual(decodeParts(encodeParts(parts).slice(0, 4)), { ...parts, waiting: 51, busy: 0 })
+    const sent = Reports.parts.encode(parts) as ReadonlyArray<number>
+    assert.deepStrictEqual(Reports.parts.decode(sent), parts)
+    assert.deepStrictEqual(Reports.parts.decode(sent.slice(0, 4)), { ...parts, waiting: 51, busy: 0 })
   })
 })
 

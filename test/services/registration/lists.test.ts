@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { Method } from "../../../src/requests/requests.ts"
+import { Method } from "../../../src/requests/table.ts"
 import { beginEach } from "../../../src/util/beginEach.ts"
 import { countProcess } from "../../../src/util/effectInternals.ts"
 import { Town } from "../simulated.ts"
@@ -13,11 +13,11 @@ const NAMES = Array.from({ length: 60 }, (_, i) => `${i}@${i % 2 === 0 ? "b" : "
 const wanted = NAMES.map((name) => ({ name, args: { start: 0 } }))
 
 const ABOUT_NAMES: ReadonlySet<number> = new Set([
-  Method.register,
-  Method.registerAll,
-  Method.unregister,
-  Method.unregisterAll,
-  Method.ended
+  Method.register.number,
+  Method.registerAll.number,
+  Method.unregister.number,
+  Method.unregisterAll.number,
+  Method.ended.number
 ])
 
 const townOf = async () => {
@@ -45,14 +45,14 @@ describe("a request about many names", { timeout: TIMEOUT_MS }, () => {
     const { newlyAsked, town } = await townOf()
     const registered = await town.get("a", (things) => things.registerAll(Thing, wanted))
     assert.isTrue(registered.every(({ exit }) => Exit.isSuccess(exit)))
-    assert.deepStrictEqual(newlyAsked(), [Method.registerAll, Method.registerAll])
+    assert.deepStrictEqual(newlyAsked(), [Method.registerAll.number, Method.registerAll.number])
     await town.until("all know all", () => town.isAgreed())
     const ended = await town.get("a", (things) => things.unregisterAll(NAMES))
     assert.isTrue(ended.every(({ exit }) => Exit.isSuccess(exit)))
     const asked = newlyAsked()
-    assert.deepStrictEqual(asked.filter((method) => method !== Method.ended), [
-      Method.unregisterAll,
-      Method.unregisterAll
+    assert.deepStrictEqual(asked.filter((method) => method !== Method.ended.number), [
+      Method.unregisterAll.number,
+      Method.unregisterAll.number
     ])
     assert.isAtMost(asked.length, 4, "each registrar is told once")
   })
@@ -63,7 +63,7 @@ describe("a request about many names", { timeout: TIMEOUT_MS }, () => {
     await town.get("a", (things) => things.registerAll(Thing, [{ name: one, args: { start: 0 } }]))
     await town.until("all know it", () => town.isAgreed())
     await town.get("a", (things) => things.unregisterAll([one]))
-    assert.deepStrictEqual(newlyAsked(), [Method.register, Method.unregister])
+    assert.deepStrictEqual(newlyAsked(), [Method.register.number, Method.unregister.number])
   })
 
   it("ends the current registration of a name whose change the caller doesn't know yet", async () => {

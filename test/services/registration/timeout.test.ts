@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { VirtualNetwork } from "@sworm/sworm/testing"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { registerMillis } from "../../../src/registration/frames.ts"
+import { registerMillis } from "../../../src/registration/limits.ts"
 import { failureOf, Town } from "../simulated.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 

@@ -96,9 +96,9 @@ describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT
 it.effect("nothing remains in memory of nodes to which large states were sent", () =>
   Effect.gen(function* () {
     const arrived = Latch.makeUnsafe()
-    const ask: Requests["ask"] = () => Effect.as(arrived.await, null)
-    const sender = new SnapshotSender({ ask, answer: () => {}, underWay: () => 0 })
-    const sending = { whole: () => [], changes: undefined, bytes: 10 * 1024 * 1024 }
+    const requests = { ask: () => arrived.await } as unknown as Requests
+    const sender = new SnapshotSender(requests)
+    const sending = { whole: () => ({}) as never, changes: undefined, bytes: 10 * 1024 * 1024 }
     const all = ["a", "b", "b"].map((id) => sender.send(sectionId(id, 1), sending))
     const fibers = yield* Effect.forEach(all, (one) => Effect.forkChild(one))
     yield* Effect.yieldNow

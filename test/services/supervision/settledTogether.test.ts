@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { Method } from "../../../src/requests/requests.ts"
+import { Method } from "../../../src/requests/table.ts"
 import { sameNames, Town } from "../simulated.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
@@ -63,8 +63,8 @@ const parted = async (seed: number) => {
     if (channel !== Channel.request) return
     for (const message of (msgpack.decode(body) as ReadonlyArray<unknown>).slice(1)) {
       const [kind, , method] = message as ReadonlyArray<unknown>
-      if (kind === 0 && method === Method.settleAll) asked.together++
-      if (kind === 0 && method === Method.settle) asked.alone++
+      if (kind === 0 && method === Method.settleAll.number) asked.together++
+      if (kind === 0 && method === Method.settle.number) asked.alone++
     }
   })
   return { town, acknowledged, asked }

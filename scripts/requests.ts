@@ -1,0 +1,54 @@
+// Generates the table of requests in the page about the protocol from src/requests/table.ts: `node scripts/requests.ts`.
+// test/house.test.ts fails if it is out of date.
+import { readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import process from "node:process"
+import { pathToFileURL } from "node:url"
+import { Method } from "../src/requests/table.ts"
+import { readTree } from "./architecture.ts"
+import { root } from "./run.ts"
+
+export const PROTOCOL_PAGE = "docs/protocol.md"
+
+const MARKED = /(<!-- requests -->\n)[^]*?(<!-- end -->)/
+const HEAD = ["request", "from → to", "purpose", "body", "reply", "notes", "handled in"]
+
+const rowOf = (cells: ReadonlyArray<string>): string =>
+  `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`
+
+const rowsOf = (files: ReadonlyMap<string, string>): ReadonlyArray<string> =>
+  Object.entries(Method).toSorted(([, a], [, b]) => a.number - b.number).map(([name, kind]) => {
+    const { body, earlier, number, reply, visitors } = kind
+    const docstring = new RegExp(`/\\*\\* (.+? → .+?): (.+) \\*/\\n +${name}: request\\(`)
+    const [, route, purpose] = docstring.exec(files.get("src/requests/table.ts")!) ?? []
+    if (route === undefined || purpose === undefined) throw new Error(`${name} has no docstring "from → to: purpose"`)
+    const answers = new RegExp(`answer\\(\\s*Method\\.${name}\\b`)
+    const handlers = [...files].filter(([path, text]) => path.startsWith("src/") && answers.test(text))
+    if (handlers.length !== 1) throw new Error(`${name} is answered in ${handlers.length} files`)
+    const notes = [
+      ...visitors === "allowed" ? ["visitors may send it"] : [],
+      ...earlier === undefined ? [] : [`has an earlier form, for nodes without \`${earlier.lacking}\``]
+    ]
+    const handledIn = `\`${handlers[0]![0].slice("src/".length)}\``
+    return rowOf([
+      `\`${name}\` ${number}`,
+      route,
+      purpose,
+      `\`${body.shape}\``,
+      `\`${reply.shape}\``,
+      notes.join("; "),
+      handledIn
+    ])
+  })
+
+/** Returns the page with an up-to-date table between its marks. */
+export const withRequestTable = (page: string): string => {
+  if (!MARKED.test(page)) throw new Error(`${PROTOCOL_PAGE} lacks the marks <!-- requests --> and <!-- end -->`)
+  const table = [rowOf(HEAD), rowOf(HEAD.map(() => "---")), ...rowsOf(readTree(root))]
+  return page.replace(MARKED, (_, start: string, end: string) => [start, ...table, "", end].join("\n"))
+}
+
+if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
+  const path = join(root, PROTOCOL_PAGE)
+  writeFileSync(path, withRequestTable(readFileSync(path, "utf8")))
+}

@@ -1,0 +1,53 @@
+/** The messages that wait for a process which moves: they are sent to its target with the commit. */
+import { weigh } from "../protocol/wire/weigh.ts"
+import type { Forwarded } from "../protocol/wire/callFrames.ts"
+import type { Envelope } from "../process/envelope.ts"
+import type { MovedMessage } from "../requests/messages/images.ts"
+
+/** The messages of one commit. */
+export interface Part {
+  readonly messages: ReadonlyArray<Forwarded>
+  readonly isLast: boolean
+}
+
+/** Splits waiting messages into parts that fit a frame each. There is at least one part, so that there is a commit. */
+export const inParts = (
+  messages: ReadonlyArray<Forwarded>,
+  maxBytes: number
+): ReadonlyArray<Part> => {
+  const parts: Array<Array<Forwarded>> = [[]]
+  let bytes = 0
+  for (const message of messages) {
+    const size = weigh(message.payload) + 128
+    if (bytes > 0 && bytes + size > maxBytes) {
+      parts.push([])
+      bytes = 0
+    }
+    parts[parts.length - 1]!.push(message)
+    bytes += size
+  }
+  return parts.map((part, at) => ({ messages: part, isLast: at === parts.length - 1 }))
+}
+
+/** A message travels with the time that it has left, since the clocks of two nodes differ. */
+export const departing = (
+  { cast, deadlineMs, isHanded = false, ...message }: Forwarded,
+  nowMs: number
+): MovedMessage => ({
+  ...message,
+  remainingMs: Math.max(0, Math.ceil(deadlineMs - nowMs)),
+  cast: cast === undefined ? undefined : { ...cast, isHanded }
+})
+
+export const arriving = ({ cast, remainingMs, ...message }: MovedMessage, nowMs: number): Forwarded => ({
+  ...message,
+  deadlineMs: nowMs + remainingMs,
+  cast,
+  isHanded: cast?.isHanded
+})
+
+/** Prepares the waiting messages of a process for its target: those in the mailbox, then casts that arrived too early. */
+export const forwardedOf = (waiting: ReadonlyArray<Envelope>, early: ReadonlyArray<Forwarded>): Array<Forwarded> => [
+  ...waiting.map((envelope) => ({ ...envelope.forward(), isHanded: true })),
+  ...early
+]

@@ -1,0 +1,104 @@
+/** Each request as it is on the wire: its number, then bodies with their replies. Released nodes send and read the same. */
+import { encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
+import { encodeChange, encodeClaim, encodeSpec } from "../../src/protocol/wire/wire.ts"
+import type { Method } from "../../src/requests/table.ts"
+import { claim, spec } from "../protocol/support.ts"
+
+type Example = readonly [body: unknown, reply: unknown]
+
+const name = ["S", "name"]
+const registration = [...name, encodeSpec(spec!), { a: 1 }, 1000, null]
+const alias = [...name, null, null, null, "other"]
+const image = [encodeClaim(claim(7, ["1/5/a"])), true, { count: 1 }, [[], [], [["5/a", 3]]]]
+const attachments = new Uint8Array(3)
+const offer = [...name, 8, ...image]
+const cast = ["5/a", null, "T", "Do", [1], 9, [1, 2, 1, true], { authorization: "Bearer ada" }]
+const commit = [...name, 8, 0, true, [["5/a", 4, "T", "Get", null, 9, null], cast]]
+const copy = [...name, "5/a", ...image, null]
+const snapshot = encodeSnapshot({
+  ...{ epoch: 1, seq: 2, holder: "5/a", after: [], takenMs: 3, continuity: 4, isComplete: true, type: "T" },
+  ...{ state: new Uint8Array(5), handled: [[], [], []] }
+})
+const patch = [12, 3, [[2, new Uint8Array(4)]]]
+const parts = [5, 2, 0, 0, 1]
+const times = [1000, [["S", "T", "Get", null, 2, 9, parts]], [["S", "T", null, "name", 2, 9, parts]]]
+const health = [1, 2, 3, 4, [[...name, 4]], [["a", "alive"]], 0.5, times]
+
+export const onTheWire: Readonly<Record<keyof typeof Method, readonly [number: number, ...ReadonlyArray<Example>]>> = {
+  register: [1, [[7, "1/5/a", registration, "5/a", [["5/b", 2]]], [0, "5/b", 3, 4]], [[7, "1/5/a", alias, "5/a", []], [
+    2
+  ]]],
+  start: [2, [[...name, "1/5/a", 4, 9, encodeSpec(spec!), null, null], [1, {
+    _tag: "Unavailable",
+    operation: "o",
+    detail: "d"
+  }]]],
+  reserved: [3, [[...name, "1/5/a"], ["5/b", 3, 4, true]], [[...name, "1/5/a"], false], [[...name, "1/5/a"], null]],
+  locate: [4, [name, ["name", "5/b", 4, 9, false]], [[...name, "wakes"], null], [name, "moving"]],
+  unregister: [5, [[...name, ["1/5/a"]], 3], [[...name, []], ["2/5/a"]], [[...name, []], "perhaps"]],
+  change: [6, [[...name, encodeChange({ _tag: "Join", group: "g" })], 3]],
+  confirm: [7, [name, 4], [name, null]],
+  offer: [8, [offer, [true, 9, 8]], [[...offer, ["b"]], [false, "full", "Refused"]], [
+    [...offer, [], null, attachments],
+    [true, 9, 8]
+  ]],
+  commit: [9, [commit, true]],
+  settle: [10, [copy, [true, 3]], [copy, [true, 3, null, true]], [[...name, "5/a", ...image, [1, 2], attachments], [
+    false,
+    0,
+    "why"
+  ]]],
+  move: [11, [[...name, "b"], [true, 5]], [[...name, "b"], [false, "later", "Busy"]]],
+  home: [12, [[...name, "T", "a"], [true, "b"]], [[...name, "T", "a", "b", "c"], [false, null]]],
+  ended: [13, [["name", "5/a", 3], true]],
+  takeOver: [14, [name, true]],
+  starting: [15, [name, false]],
+  contact: [16, [null, true]],
+  silence: [17, [["b", "c"], [0, 900]]],
+  relaySettle: [18, [["b", ...copy], [true, 3]], [["b", ...copy], null]],
+  keep: [19, [[...name, snapshot], [0, 0]], [[...name, snapshot], [1, 7]], [[...name, snapshot], [3, 0]]],
+  recall: [20, [[...name, 2], [snapshot]]],
+  control: [21, [["cordon", 0], null], [["drain", 500], ["a", 1, 2, 0, [[...name, "why"]], false]]],
+  owed: [22, [[...name, "5/a", 1, 2], true]],
+  resume: [23, [[...name, false], true], [[...name, true], "why"]],
+  patch: [24, [[...name, snapshot, 1, 1, patch], [4, 0]]],
+  settings: [25, [["print"], ["print"]], [[], ["print", [["preset", [], "lan"]]]]],
+  restart: [26, [name, true]],
+  condition: [27, [null, [5, 3, health]], [true, [5, 3, [...health, [[["pause", 1, "why"]], ["warning"]]]]]],
+  mailbox: [28, [name, 2]],
+  testimony: [28, [[...name, "one"], [2, null, []]], [[...name, "one"], [2, "running", [], "why"]]],
+  statuses: [28, [["S", "", "all"], [["name", "passive"]]]],
+  registerAll: [29, [[7, "5/a", [["1/5/a", registration, []], ["2/5/a", alias, []]]], [[0, "5/b", 3, 4], [2]]]],
+  unregisterAll: [30, [["S", [["one", ["1/5/a"]], ["two", []]]], [3, null]]],
+  offerAll: [31, [[offer, [...offer, [], [1, 2]]], [[true, 9, 8, false], [false, "full", "Refused", true]]]],
+  commitAll: [32, [[commit], true]],
+  settleAll: [33, [[[["5/a", 3]], [copy]], [[false, 0]]]],
+  wake: [34, [name, "absent"], [name, "coming"], [name, ["why"]]],
+  claimed: [34, [[...name, "registry"], "coming"], [[...name, "registry"], "absent"]],
+  letsSleep: [34, [["", "", "option"], true]],
+  keepEnds: [35, [["S", [["name", ["1/5/a"]]]], true]],
+  stored: [36, [["S", "after", null, "g", 200], [["name", "T", { a: 1 }, ["g"], ["name"]]]], [[
+    "S",
+    null,
+    null,
+    null,
+    1
+  ], "why"]],
+  patchParts: [37, [[...name, snapshot, 1, 1, [6, patch, patch]], [2, 0]]],
+  record: [38, [[0, "5/b", 7, 2, true], ["5/b", 8, 3, [[8, 1, 0, [3, 1], 2, 0, 0, 9, 0.5]], [[
+    1,
+    3,
+    "Started",
+    5,
+    6,
+    1,
+    "S",
+    "",
+    ["name"],
+    ""
+  ]]]]],
+  recordedMessages: [38, [[1, 5], [["S", "T", "Get", 2, 0, parts, [3, 2]]]]],
+  inspect: [39, [name, ["why", "a", null, 2, [["Get", null], ["Do", "other"]], ["view"]]]],
+  wanted: [40, [["S", "one", "two"], null]],
+  reset: [41, [[...name, true], "restarts"]]
+}
