@@ -46,7 +46,7 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ["ends of one name that are remembered", count("src/protocol/rules/transitions.ts", "MAX_ENDS")],
   [
     "changes, events or moves that wait for a slow reader",
-    `${count("src/services/engine.ts", /Topic\.make<RegistryChange>\((\w+)\)/)}; then it misses the oldest`
+    `${count("src/registry/parts.ts", /Topic\.make<RegistryChange>\((\w+)\)/)}; then it misses the oldest`
   ]
 ]
 
@@ -141,7 +141,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   [
     "what a node records for its page",
     `${count("src/process/recordedCalls.ts", "RECORDED_MINUTES")} min, a point every ` +
-    time("src/services/recorder.ts", "POINT_MS")
+    time("src/inspection/recorder.ts", "POINT_MS")
   ],
   [
     "events that a node keeps for its page",
@@ -150,7 +150,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   [
     "the history of names, for `explain`",
     `${count("src/registry/history.ts", "SIZE")} lines each of timers, other events and changes per node; from ` +
-    `${count("src/services/witnesses.ts", "MAX_ASKED")} nodes, within ${time("src/services/witnesses.ts", "ASK_MS")}`
+    `${count("src/inspection/witnesses.ts", "MAX_ASKED")} nodes, within ${time("src/inspection/witnesses.ts", "ASK_MS")}`
   ]
 ]
 
