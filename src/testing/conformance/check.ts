@@ -1,10 +1,13 @@
 /** Assertions of the cases, and waiting for conditions. */
-import { Cause, Clock, Duration, Effect, Equal, Exit, Ref, type Scope, Stream } from "effect"
+import { Cause, Clock, Duration, Effect, Equal, Exit, type Fiber, Ref, type Scope, Stream } from "effect"
+import type { CallError } from "../../SwormError.ts"
 
 /** The backend has broken the promise of a case. */
 export class ConformanceFailure extends Error {
   override readonly name = "ConformanceFailure"
 }
+
+type Assertion<R = never> = Effect.Effect<void, ConformanceFailure, R>
 
 export const failure = (message: string): Effect.Effect<never, ConformanceFailure> =>
   Effect.suspend(() => Effect.fail(new ConformanceFailure(message)))
@@ -19,11 +22,10 @@ export const show = (value: unknown): string => {
   return text.length > 600 ? `${text.slice(0, 600)}…` : text
 }
 
-export const check = (condition: boolean, message: string): Effect.Effect<void, ConformanceFailure> =>
-  condition ? Effect.void : failure(message)
+export const check = (condition: boolean, message: string): Assertion => condition ? Effect.void : failure(message)
 
 /** Asserts structural equality. */
-export const equal = <A>(actual: A, expected: A, what: string): Effect.Effect<void, ConformanceFailure> =>
+export const equal = <A>(actual: A, expected: A, what: string): Assertion =>
   Equal.equals(actual, expected) ? Effect.void : failure(`${what}: expected ${show(expected)}, got ${show(actual)}`)
 
 /** Asserts that the effect fails with an error that has these properties, for instance `{ _tag: "NameTaken" }`. */
@@ -42,45 +44,53 @@ export const fails = <A, E, R>(
       : failure(`${what}: expected the error ${show(expected)}, got ${show(reason.error)} ${show({ ...error })}`)
   })
 
+/** Asserts that a call fails for this reason. */
+export const callFails = <A, E, R>(
+  call: Effect.Effect<A, E, R>,
+  reason: CallError["reason"],
+  what: string
+): Effect.Effect<E, ConformanceFailure, R> => fails(call, { _tag: "CallError", reason }, what)
+
 const POLL_MIN_MS = 2
 const POLL_MAX_MS = 25
-const LIMIT: Duration.Input = "60 seconds"
+const LIMIT = Duration.seconds(60)
 
-/** Waits until the condition holds. A failure of the effect counts as "not yet", and is reported after the time limit. */
-export const eventually = <E, R>(
-  effect: Effect.Effect<boolean, E, R>,
-  what: string,
-  limit: Duration.Input = LIMIT
-): Effect.Effect<void, ConformanceFailure, R> =>
+/**
+ * Repeats the effect until its value satisfies the predicate. A failure of the effect counts as "not yet". After the
+ * time limit, the last result is reported.
+ */
+export const eventuallyThat = <A, E, R>(
+  effect: Effect.Effect<A, E, R>,
+  predicate: (value: A) => boolean,
+  what: string
+): Assertion<R> =>
   Effect.gen(function* () {
-    const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(Duration.fromInputUnsafe(limit))
+    const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(LIMIT)
     for (let wait = POLL_MIN_MS;; wait = Math.min(POLL_MAX_MS, wait * 1.5)) {
       const exit = yield* Effect.exit(effect)
-      if (exit._tag === "Success" && exit.value) return
+      if (exit._tag === "Success" && predicate(exit.value)) return
       if ((yield* Clock.currentTimeMillis) > deadline) {
-        const last = exit._tag === "Failure" ? `; at last: ${show(exit)}` : ""
-        return yield* failure(`never within ${Duration.format(Duration.fromInputUnsafe(limit))}: ${what}${last}`)
+        return yield* failure(`never within ${Duration.format(LIMIT)}: ${what}; at last: ${show(exit)}`)
       }
       yield* Effect.sleep(wait)
     }
   })
 
-/** Like `eventually`, until the value is the expected one. The failure shows the last value. */
-export const eventuallyEqual = <A, E, R>(
-  effect: Effect.Effect<A, E, R>,
-  expected: A,
-  what: string
-): Effect.Effect<void, ConformanceFailure, R> => {
-  let last: unknown = "nothing"
-  const matches = Effect.map(effect, (value) => {
-    last = value
-    return Equal.equals(value, expected)
-  })
-  return Effect.catch(
-    eventually(matches, what),
-    ({ message }) => failure(`${message}; expected ${show(expected)}, last seen ${show(last)}`)
-  )
-}
+/** Waits until the condition holds. */
+export const eventually = <E, R>(condition: Effect.Effect<boolean, E, R>, what: string): Assertion<R> =>
+  eventuallyThat(condition, (holds) => holds, what)
+
+/** Waits until the value is the expected one. */
+export const eventuallyEqual = <A, E, R>(effect: Effect.Effect<A, E, R>, expected: A, what: string): Assertion<R> =>
+  eventuallyThat(effect, (value) => Equal.equals(value, expected), `${what}; expected ${show(expected)}`)
+
+/** Repeats the effect until it succeeds. */
+export const eventuallySucceeds = <A, E, R>(effect: Effect.Effect<A, E, R>, what: string): Assertion<R> =>
+  eventuallyThat(effect, () => true, what)
+
+/** Forks an effect, which runs up to its first wait before the case continues. */
+export const forkNow = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<Fiber.Fiber<A, E>, never, R> =>
+  Effect.forkChild(effect, { startImmediately: true })
 
 /** Collects the elements of a stream from now on; the result reads them. */
 export const collect = <A>(

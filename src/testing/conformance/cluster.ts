@@ -3,9 +3,9 @@ import { Context, Effect, Exit, Layer, Option, Scope } from "effect"
 import { Handoff } from "../../Handoff.ts"
 import { type Member, Membership } from "../../Membership.ts"
 import { Registry } from "../../Registry.ts"
-import { Supervisor } from "../../Supervisor.ts"
+import { type Child, Supervisor } from "../../Supervisor.ts"
 import type { ProcessRef } from "../../SwormError.ts"
-import { equal, eventually, failure } from "./check.ts"
+import { equal, eventuallyThat, fails, failure, show } from "./check.ts"
 import type { BackendNode, Capability, ConformanceCase, Harness } from "./Harness.ts"
 import {
   Counter,
@@ -155,8 +155,9 @@ const settle = (nodes: ReadonlyArray<TestNode>, fresh: TestNode): Effect.Effect<
   Effect.gen(function* () {
     const ids = nodes.map(({ id }) => id).sort()
     for (const node of nodes) {
-      yield* eventually(
-        Effect.map(aliveIds(node), (alive) => ids.every((id) => alive.includes(id))),
+      yield* eventuallyThat(
+        aliveIds(node),
+        (alive) => ids.every((id) => alive.includes(id)),
         `"${node.id}" sees ${ids.join(", ")} alive and synced`
       )
     }
@@ -166,8 +167,9 @@ const settle = (nodes: ReadonlyArray<TestNode>, fresh: TestNode): Effect.Effect<
       const name = `settled-${fresh.id}`
       yield* fresh.registry.adopt("conformance/settle", name)
       for (const node of nodes) {
-        yield* eventually(
-          Effect.map(node.registry.whereis("conformance/settle", name), Option.isSome),
+        yield* eventuallyThat(
+          node.registry.whereis("conformance/settle", name),
+          Option.isSome,
           `"${node.id}" sees what "${fresh.id}" registered`
         )
       }
@@ -181,29 +183,37 @@ export interface CaseOptions {
   readonly needs?: ReadonlyArray<Capability>
 }
 
+/** The steps of a case, as for `Effect.gen`. */
+export type CaseBody<Stage = TestCluster> = (nodes: Nodes, stage: Stage) => Effect.fn.Return<void, unknown, Scope.Scope>
+
 /** Defines a case on nodes named a, b, c … */
-export type Define = (
+export type Define<Stage = TestCluster> = (
   nodes: number,
   name: string,
-  body: (nodes: Nodes, cluster: TestCluster) => Effect.Effect<void, unknown, Scope.Scope>,
+  body: CaseBody<Stage>,
   options?: CaseOptions
 ) => ConformanceCase
 
 /** The nodes of a case; the requested number exists. */
 export type Nodes = readonly [TestNode, TestNode, TestNode, ...ReadonlyArray<TestNode>]
 
-export const group = (theme: string): Define => (nodes, name, body, options = {}) => ({
-  name,
-  group: theme,
-  slow: options.slow ?? false,
-  needs: options.needs ?? [],
-  effect: (harness) =>
-    Effect.gen(function* () {
-      const cluster = yield* makeCluster(harness)
-      const started: Array<TestNode> = []
-      for (let i = 0; i < nodes; i++) started.push(yield* cluster.start("abcdefgh"[i]!))
-      yield* body(started as unknown as Nodes, cluster)
-    })
+export const describeCase = (
+  group: string,
+  name: string,
+  { needs = [], slow = false }: CaseOptions = {}
+): Omit<ConformanceCase, "effect"> => ({ name, group, slow, needs })
+
+/** Starts the nodes of a case, and runs its steps. */
+export const runCase = (harness: Harness, nodes: number, body: CaseBody): Effect.Effect<void, unknown, Scope.Scope> =>
+  Effect.gen(function* () {
+    const cluster = yield* makeCluster(harness)
+    const started = yield* Effect.forEach([..."abcdefgh"].slice(0, nodes), (id) => cluster.start(id))
+    yield* body(started as unknown as Nodes, cluster)
+  })
+
+export const group = (theme: string): Define => (nodes, name, body, options) => ({
+  ...describeCase(theme, name, options),
+  effect: (harness) => runCase(harness, nodes, body)
 })
 
 // ---- helpers of several files
@@ -218,17 +228,33 @@ export const seenBy = (
   ref: ProcessRef | undefined
 ): Effect.Effect<void, unknown> =>
   Effect.forEach(nodes, (node) =>
-    eventually(
-      Effect.map(whereis(node, name), (found) => found?.node === ref?.node && found?.epoch === ref?.epoch),
+    eventuallyThat(
+      whereis(node, name),
+      (found) => found?.node === ref?.node && found?.epoch === ref?.epoch,
       `"${node.id}" finds ${ref === undefined ? "nobody" : `"${ref.node}" at epoch ${ref.epoch}`} under "${name}"`
     ), { discard: true })
 
+type Named = Pick<ProcessRef, "name">
+
+/** The names of listed processes, in their order. */
+export const namesIn = (listing: Effect.Effect<ReadonlyArray<Named>>): Effect.Effect<ReadonlyArray<string>> =>
+  Effect.map(listing, (all) => all.map(({ name }) => name))
+
 /** The names of Workers that a node knows, sorted. */
-export const names = (node: TestNode): Effect.Effect<ReadonlyArray<string>> =>
-  Effect.map(node.workers.registered, (refs) => refs.map(({ name }) => name))
+export const names = (node: TestNode): Effect.Effect<ReadonlyArray<string>> => namesIn(node.workers.registered)
 
 export const memberNames = (node: TestNode, group: string): Effect.Effect<ReadonlyArray<string>> =>
-  Effect.map(node.workers.members(group), (refs) => refs.map(({ name }) => name))
+  namesIn(node.workers.members(group))
+
+export const metadataOf = (node: TestNode, name: string): Effect.Effect<unknown> =>
+  Effect.map(node.workers.entry(name), (entry) => Option.getOrUndefined(entry)?.metadata)
+
+/** The processes of Workers on a node. */
+export const childrenOf = ({ id, supervisor }: TestNode): Effect.Effect<ReadonlyArray<Child>> =>
+  supervisor.which(Workers.key, id)
+
+export const numbered = (count: number, nameOf = (i: number): string => `p${i}`): ReadonlyArray<string> =>
+  Array.from({ length: count }, (_, i) => nameOf(i))
 
 /** Fails if the ref is not on this node, which the case needs. */
 export const isOn = (ref: ProcessRef, node: TestNode): Effect.Effect<void, unknown> =>
@@ -236,8 +262,16 @@ export const isOn = (ref: ProcessRef, node: TestNode): Effect.Effect<void, unkno
     ? Effect.void
     : failure(`"${ref.name}" runs on "${ref.node}": placement wants it on "${node.id}"`)
 
-export const sameRef = (
-  actual: ProcessRef | undefined,
-  expected: ProcessRef,
-  what: string
-): Effect.Effect<void, unknown> => equal<ProcessRef | undefined>(actual, expected, what)
+/** Asserts that one of the attempts to get a name has succeeded and all others got its ref, which it returns. */
+export const oneWinner = (
+  name: string,
+  exits: ReadonlyArray<Exit.Exit<ProcessRef, unknown>>
+): Effect.Effect<ProcessRef, unknown> =>
+  Effect.gen(function* () {
+    const won = exits.filter(Exit.isSuccess).map(({ value }) => value)
+    yield* equal(won.length, 1, `successful registrations of "${name}" among ${show(exits.slice(0, 4).map(show))}`)
+    for (const exit of exits.filter(Exit.isFailure)) {
+      yield* fails(exit, { _tag: "NameTaken", ref: won[0] }, `the others that registered "${name}"`)
+    }
+    return won[0]!
+  })

@@ -1,7 +1,7 @@
 /** Cases about durable names after the loss of all nodes. */
 import { Effect, Exit, Option } from "effect"
 import { check, equal, eventuallyEqual, fails } from "./check.ts"
-import type { Nodes } from "./cluster.ts"
+import type { CaseBody } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, journals } from "./journals.ts"
 import { groupWithJournals, type JournalStage, PATIENCE_MS } from "./journalStage.ts"
@@ -9,8 +9,8 @@ import { groupWithJournals, type JournalStage, PATIENCE_MS } from "./journalStag
 const define = groupWithJournals("durable names", journals("Durable", { names: "durable" }), { needsStores: true })
 
 /** Reaches one name first by a call, one by its alias, and one by its group. */
-const outlives = (how: "kill" | "stop") => ([a, b]: Nodes, stage: JournalStage): Effect.Effect<void, unknown> =>
-  Effect.gen(function* () {
+const outlives = (how: "kill" | "stop"): CaseBody<JournalStage> =>
+  function* ([a, b], stage) {
     const names = ["called@a", "aliased@b", "member@b"]
     for (const name of names) {
       yield* stage.on(a).register(name, Journal, { title: `title of ${name}` }, { metadata: { about: name } })
@@ -38,7 +38,7 @@ const outlives = (how: "kill" | "stop") => ([a, b]: Nodes, stage: JournalStage):
         "its entry"
       )
     }
-  })
+  }
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
@@ -53,77 +53,74 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "timers of durable names fire after the crash of all nodes, without a call, and commit once",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        // the holds keep both turns from committing before the crash, however late that is
-        yield* stage.hold("waiting", [a, b])
-        const running = yield* stage.hold("running", [a, b])
-        for (const [line, millis] of [["running", 200], ["waiting", 1000]] as const) {
-          yield* stage.register(a, `${line}@a`)
-          yield* stage.call(a, `${line}@a`, (journal) => journal.NoteAfter({ line, millis }))
-          yield* running.reached
-        }
-        const [x, y] = yield* stage.restart("kill")
-        for (const line of ["running", "waiting"]) yield* stage.diary.until("acquired", `${line}@a`, 2)
-        for (const line of ["running", "waiting"]) {
-          yield* stage.awaitLines(x, `${line}@a`, [line])
-          // a second firing would come before that of a later timer
-          yield* stage.call(y, `${line}@a`, (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
-          yield* stage.awaitLines(y, `${line}@a`, [line, "last"])
-        }
-      }),
+    function* ([a, b], stage) {
+      // the holds keep both turns from committing before the crash, however late that is
+      yield* stage.hold("waiting", [a, b])
+      const running = yield* stage.hold("running", [a, b])
+      for (const [line, millis] of [["running", 200], ["waiting", 1000]] as const) {
+        yield* stage.register(a, `${line}@a`)
+        yield* stage.call(a, `${line}@a`, (journal) => journal.NoteAfter({ line, millis }))
+        yield* running.reached
+      }
+      const [x, y] = yield* stage.restart("kill")
+      for (const line of ["running", "waiting"]) yield* stage.diary.until("acquired", `${line}@a`, 2)
+      for (const line of ["running", "waiting"]) {
+        yield* stage.awaitLines(x, `${line}@a`, [line])
+        // a second firing would come before that of a later timer
+        yield* stage.call(y, `${line}@a`, (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
+        yield* stage.awaitLines(y, `${line}@a`, [line, "last"])
+      }
+    },
     { needs: ["kill"] }
   ),
 
   define(
     2,
     "a durable name that has ended stays ended after the crash of all nodes, and its next registration starts afresh",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        const names = ["unregistered@a", "stopped@b"]
-        for (const name of [...names, "kept"]) {
-          yield* stage.register(a, name)
-          yield* stage.on(a).alias(`alias of ${name}`, name)
-          yield* stage.write(a, name, "first")
-          yield* stage.write(a, name, "second")
-        }
-        yield* stage.on(b).unregister("unregistered@a")
-        // a repeated call would find no process, so on an unreliable network the caller is on its node
-        yield* stage.call(stage.cluster.reliable ? a : b, "stopped@b", (journal) => journal.Close())
-        const [x, y] = yield* stage.restart("kill")
-        yield* equal(yield* stage.read(x, "kept"), ["first", "second"], "the name that has not ended")
-        for (const name of names) {
-          yield* fails(stage.read(x, name), { reason: "NotRegistered" }, `a call to "${name}"`)
-          yield* fails(stage.read(y, `alias of ${name}`), { reason: "NotRegistered" }, "a call to its alias")
-          yield* equal(stage.diary.count("acquired", name), 1, "its starts")
-          yield* stage.register(y, name)
-          yield* equal(yield* stage.write(x, name, "second"), 1, "the answer to a key of the last registration")
-        }
-      }),
+    function* ([a, b], stage) {
+      const names = ["unregistered@a", "stopped@b"]
+      for (const name of [...names, "kept"]) {
+        yield* stage.register(a, name)
+        yield* stage.on(a).alias(`alias of ${name}`, name)
+        yield* stage.write(a, name, "first")
+        yield* stage.write(a, name, "second")
+      }
+      yield* stage.on(b).unregister("unregistered@a")
+      // a repeated call would find no process, so on an unreliable network the caller is on its node
+      yield* stage.call(stage.cluster.reliable ? a : b, "stopped@b", (journal) => journal.Close())
+      const [x, y] = yield* stage.restart("kill")
+      yield* equal(yield* stage.read(x, "kept"), ["first", "second"], "the name that has not ended")
+      for (const name of names) {
+        yield* fails(stage.read(x, name), { reason: "NotRegistered" }, `a call to "${name}"`)
+        yield* fails(stage.read(y, `alias of ${name}`), { reason: "NotRegistered" }, "a call to its alias")
+        yield* equal(stage.diary.count("acquired", name), 1, "its starts")
+        yield* stage.register(y, name)
+        yield* equal(yield* stage.write(x, name, "second"), 1, "the answer to a key of the last registration")
+      }
+    },
     { needs: ["kill"] }
   ),
 
   define(
     2,
     "register of a durable name is NameTaken after the crash of all nodes, and ensure finds the process that was there",
-    ([a], stage) =>
-      Effect.gen(function* () {
-        const names = ["registered@a", "found@b", "ensured@a"]
-        for (const name of names) {
-          yield* stage.register(a, name)
-          yield* stage.write(a, name, "first")
-        }
-        const [x, y] = yield* stage.restart("kill")
-        const args = { title: "another" }
-        yield* fails(stage.on(x).register("registered@a", Journal, args), { _tag: "NameTaken" }, "register")
-        yield* stage.on(y).whereisOrRegister("found@b", Journal, args)
-        const ensured = stage.on(y).ensure(Journal, "ensured@a", args, { timeout: PATIENCE_MS })
-        yield* check((yield* stage.cluster.repeat(ensured.Read())).length === 1, "ensure finds the state")
-        for (const name of names) {
-          yield* equal(yield* stage.call(x, name, (journal) => journal.Title()), name, "its args")
-          yield* equal(yield* stage.read(y, name), ["first"], "its state")
-        }
-      }),
+    function* ([a], stage) {
+      const names = ["registered@a", "found@b", "ensured@a"]
+      for (const name of names) {
+        yield* stage.register(a, name)
+        yield* stage.write(a, name, "first")
+      }
+      const [x, y] = yield* stage.restart("kill")
+      const args = { title: "another" }
+      yield* fails(stage.on(x).register("registered@a", Journal, args), { _tag: "NameTaken" }, "register")
+      yield* stage.on(y).whereisOrRegister("found@b", Journal, args)
+      const ensured = stage.on(y).ensure(Journal, "ensured@a", args, { timeout: PATIENCE_MS })
+      yield* check((yield* stage.cluster.repeat(ensured.Read())).length === 1, "ensure finds the state")
+      for (const name of names) {
+        yield* equal(yield* stage.call(x, name, (journal) => journal.Title()), name, "its args")
+        yield* equal(yield* stage.read(y, name), ["first"], "its state")
+      }
+    },
     { needs: ["kill"] }
   )
 ]

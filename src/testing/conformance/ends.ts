@@ -52,23 +52,22 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     define(
       3,
       `the next copy of a process that ${how} starts when the last one has closed, on the same node or on another`,
-      ([a, b, c], stage) =>
-        Effect.gen(function* () {
-          const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Ending, slow)
-          // several names, so that their registrars are on several nodes
-          yield* Effect.forEach([onA, onB, onC, onA, onB, onC], (next, i) =>
-            Effect.gen(function* () {
-              const name = `${how} ${i}`
-              yield* onA.register(name, Probe, { start: 1 }, options)
-              yield* begin(onA, onB, name)
-              yield* stage.diary.until("stopping", name, 1)
-              if (i > 2) yield* registerNext(next, name)
-              const timeout = stage.cluster.reliable ? "20 seconds" : "3 seconds"
-              const last = next.ensure(Probe, name, { start: 2 }, { timeout })
-              yield* equal(yield* ask(stage, last.Get()), 2, `the state of the next "${name}"`)
-              yield* equal(stage.diary.mostOpen(name), 1, `copies of "${name}" open at once: ${stage.diary.of(name)}`)
-            }), { concurrency: "unbounded", discard: true })
-        })
+      function* ([a, b, c], stage) {
+        const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Ending, slow)
+        // several names, so that their registrars are on several nodes
+        yield* Effect.forEach([onA, onB, onC, onA, onB, onC], (next, i) =>
+          Effect.gen(function* () {
+            const name = `${how} ${i}`
+            yield* onA.register(name, Probe, { start: 1 }, options)
+            yield* begin(onA, onB, name)
+            yield* stage.diary.until("stopping", name, 1)
+            if (i > 2) yield* registerNext(next, name)
+            const timeout = stage.cluster.reliable ? "20 seconds" : "3 seconds"
+            const last = next.ensure(Probe, name, { start: 2 }, { timeout })
+            yield* equal(yield* ask(stage, last.Get()), 2, `the state of the next "${name}"`)
+            yield* equal(stage.diary.mostOpen(name), 1, `copies of "${name}" open at once: ${stage.diary.of(name)}`)
+          }), { concurrency: "unbounded", discard: true })
+      }
     )
   )
 ]

@@ -1,6 +1,6 @@
 /** Cases about acquired resources: only one copy of a process has them open at a time. */
 import { Effect } from "effect"
-import { equal, eventually } from "./check.ts"
+import { equal, eventuallySucceeds, eventuallyThat } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { ask, crash, group, Probe, probes } from "./probes.ts"
 
@@ -9,11 +9,10 @@ const define = group("holding")
 const slowly = () => Effect.sleep("50 millis")
 
 export const cases: ReadonlyArray<ConformanceCase> = [
-  define(3, "a process's resource is closed before it is opened elsewhere: after a move, a crash, or a leave", (
-    [a, b, c],
-    stage
-  ) =>
-    Effect.gen(function* () {
+  define(
+    3,
+    "a process's resource is closed before it is opened elsewhere: after a move, a crash, or a leave",
+    function* ([a, b, c], stage) {
       const sworm = probes("Holding", { redistribution: "passive" })
       const acts = { holds: { refuses: () => false }, release: slowly }
       const [onA, , onC] = yield* stage.hostAll([a, b, c], sworm, acts)
@@ -21,30 +20,30 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const probe = onC.client(Probe, name, { timeout: "20 seconds" })
       yield* onA.register(name, Probe, { start: 1 })
       yield* ask(stage, probe.Add({ by: 1 }))
-      yield* eventually(Effect.as(a.handoff.move(sworm.key, name, "b"), true), "it moves")
+      yield* eventuallySucceeds(a.handoff.move(sworm.key, name, "b"), "it moves")
       yield* equal(yield* ask(stage, probe.Where()), "b", "where it is")
       yield* equal(yield* ask(stage, probe.Get()), 2, "its state after the move")
       yield* crash(onC, name)
       yield* equal(yield* ask(stage, probe.Get()), 1, "its state after a crash")
       yield* b.stop
-      yield* eventually(Effect.map(ask(stage, probe.Where()), (node) => node !== "b"), "it has left b")
+      yield* eventuallyThat(ask(stage, probe.Where()), (node) => node !== "b", "it has left b")
       yield* equal(stage.diary.mostOpen(name), 1, `open at once: ${stage.diary.of(name)}`)
-    })),
+    }
+  ),
 
   define(
     3,
     "a process continues on a third node with its state if the target of its move can't open its resource",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const sworm = probes("Refused", { redistribution: "passive" })
-        const [onA, , onC] = yield* stage.hostAll([a, b, c], sworm, { holds: { refuses: (node) => node === "b" } })
-        const name = "one@a"
-        const probe = onC.client(Probe, name, { timeout: "20 seconds" })
-        yield* onA.register(name, Probe, { start: 7 })
-        yield* eventually(Effect.as(a.handoff.move(sworm.key, name, "b"), true), "it moves")
-        yield* equal(yield* ask(stage, probe.Get()), 7, "its state")
-        yield* equal(yield* ask(stage, probe.Where()), "a", "where it is")
-        yield* equal(stage.diary.mostOpen(name), 1, `open at once: ${stage.diary.of(name)}`)
-      })
+    function* ([a, b, c], stage) {
+      const sworm = probes("Refused", { redistribution: "passive" })
+      const [onA, , onC] = yield* stage.hostAll([a, b, c], sworm, { holds: { refuses: (node) => node === "b" } })
+      const name = "one@a"
+      const probe = onC.client(Probe, name, { timeout: "20 seconds" })
+      yield* onA.register(name, Probe, { start: 7 })
+      yield* eventuallySucceeds(a.handoff.move(sworm.key, name, "b"), "it moves")
+      yield* equal(yield* ask(stage, probe.Get()), 7, "its state")
+      yield* equal(yield* ask(stage, probe.Where()), "a", "where it is")
+      yield* equal(stage.diary.mostOpen(name), 1, `open at once: ${stage.diary.of(name)}`)
+    }
   )
 ]

@@ -4,7 +4,7 @@ import { Registry } from "../../Registry.ts"
 import { type Define, group, type TestNode } from "./cluster.ts"
 import type { BackendServices, Harness } from "./Harness.ts"
 
-export interface Hosting<A> {
+export interface Hosting {
   readonly define: Define
   /** The node's client of the sworm. */
   readonly on: <I, Client>(node: TestNode, service: Context.Key<I, Client>) => Client
@@ -20,7 +20,7 @@ export interface Hosting<A> {
 export const groupHosting = <A>(
   theme: string,
   layerFor: (node: string) => Layer.Layer<A, never, BackendServices>
-): Hosting<A> => {
+): Hosting => {
   const define = group(theme)
   // each node has its own registry, which identifies the node of a client
   const built = new WeakMap<Registry, Context.Context<A | BackendServices>>()

@@ -19,123 +19,105 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "an idle durable name is reached by a call, by its alias and by a follower, with its state and keyed answers",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        yield* stage.register(a, "idle@b")
-        yield* stage.on(a).alias("alias", "idle@b")
-        yield* stage.write(a, "idle@b", "first")
-        yield* stage.awaitIdle("idle@b")
-        yield* equal(yield* stage.write(a, "idle@b", "second"), 2, "the answer to a new key")
-        yield* stage.awaitIdle("idle@b")
-        yield* equal(yield* stage.write(b, "alias", "first"), 1, "the answer to a repeated key")
-        yield* stage.awaitIdle("idle@b")
-        const shown = yield* Stream.runHead(stage.on(a).follow(Text, "idle@b", { timeout: PATIENCE_MS }))
-        yield* equal(shown, Option.some(["first", "second"]), "what a follower sees")
-      })
+    function* ([a, b], stage) {
+      yield* stage.register(a, "idle@b")
+      yield* stage.on(a).alias("alias", "idle@b")
+      yield* stage.write(a, "idle@b", "first")
+      yield* stage.awaitIdle("idle@b")
+      yield* equal(yield* stage.write(a, "idle@b", "second"), 2, "the answer to a new key")
+      yield* stage.awaitIdle("idle@b")
+      yield* equal(yield* stage.write(b, "alias", "first"), 1, "the answer to a repeated key")
+      yield* stage.awaitIdle("idle@b")
+      const shown = yield* Stream.runHead(stage.on(a).follow(Text, "idle@b", { timeout: PATIENCE_MS }))
+      yield* equal(shown, Option.some(["first", "second"]), "what a follower sees")
+    }
   ),
 
   define(
     2,
     "idle durable names are reached by casts, in order, and by publish and multicall to their group",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        const names = ["one@a", "two@b"]
-        const allIdle = Effect.forEach(names, (name) => stage.awaitIdle(name))
-        for (const name of names) {
-          yield* stage.register(a, name)
-          yield* stage.call(a, name, (journal) => journal.Join({ group: "all" }))
+    function* ([a, b], stage) {
+      const names = ["one@a", "two@b"]
+      const allIdle = Effect.forEach(names, (name) => stage.awaitIdle(name))
+      for (const name of names) {
+        yield* stage.register(a, name)
+        yield* stage.call(a, name, (journal) => journal.Join({ group: "all" }))
+      }
+      // reading would wake the names, so the case waits for their handlers
+      let handled = 0
+      for (const line of ["cast 2", "published"]) stage.intercept(line, () => Effect.sync(() => void handled++))
+      yield* allIdle
+      for (const name of names) {
+        for (const line of ["cast 1", "cast 2"]) {
+          yield* equal(yield* stage.on(a).cast(Journal, name, "Note", { line }), true, "whether the name exists")
         }
-        // reading would wake the names, so the case waits for their handlers
-        let handled = 0
-        for (const line of ["cast 2", "published"]) stage.intercept(line, () => Effect.sync(() => void handled++))
-        yield* allIdle
-        for (const name of names) {
-          for (const line of ["cast 1", "cast 2"]) {
-            yield* equal(yield* stage.on(a).cast(Journal, name, "Note", { line }), true, "whether the name exists")
-          }
-        }
-        yield* eventuallyEqual(Effect.sync(() => handled), 2, "the casts are handled")
-        yield* allIdle
-        yield* equal(yield* stage.on(b).publish(Journal, "all", "Note", { line: "published" }), 2, "members reached")
-        yield* eventuallyEqual(Effect.sync(() => handled), 4, "the published message is handled")
-        yield* allIdle
-        const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: PATIENCE_MS })
-        yield* equal(
-          results.map(({ exit, ref }) => [ref.name, exit]),
-          names.map((name) => [name, Exit.succeed(["cast 1", "cast 2", "published"])]),
-          "the results of multicall"
-        )
-      }),
+      }
+      yield* eventuallyEqual(Effect.sync(() => handled), 2, "the casts are handled")
+      yield* allIdle
+      yield* equal(yield* stage.on(b).publish(Journal, "all", "Note", { line: "published" }), 2, "members reached")
+      yield* eventuallyEqual(Effect.sync(() => handled), 4, "the published message is handled")
+      yield* allIdle
+      const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: PATIENCE_MS })
+      yield* equal(
+        results.map(({ exit, ref }) => [ref.name, exit]),
+        names.map((name) => [name, Exit.succeed(["cast 1", "cast 2", "published"])]),
+        "the results of multicall"
+      )
+    },
     { needs: ["reliable"] }
   ),
 
-  define(
-    2,
-    "an idle durable name is woken by its timer, whose turn commits once",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        let hasFired = false
-        stage.intercept("due", () => Effect.sync(() => void (hasFired = true)))
-        yield* stage.register(a, "timed@b")
-        const millis = stage.sleepingNames ? FAR_MS : 1000
-        yield* stage.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis }))
-        // on a busy machine the timer may come too near before the name has left memory
-        const fired = eventually(Effect.sync(() => hasFired), "the timer fires")
-        yield* Effect.raceFirst(stage.awaitIdle("timed@b"), fired)
-        yield* fired
-        yield* stage.awaitIdle("timed@b")
-        yield* stage.call(b, "timed@b", (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
-        yield* stage.awaitLines(a, "timed@b", ["due", "last"])
-      }),
-    { slow: true }
-  ),
+  define(2, "an idle durable name is woken by its timer, whose turn commits once", function* ([a, b], stage) {
+    let hasFired = false
+    stage.intercept("due", () => Effect.sync(() => void (hasFired = true)))
+    yield* stage.register(a, "timed@b")
+    const millis = stage.sleepingNames ? FAR_MS : 1000
+    yield* stage.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis }))
+    // on a busy machine the timer may come too near before the name has left memory
+    const fired = eventually(Effect.sync(() => hasFired), "the timer fires")
+    yield* Effect.raceFirst(stage.awaitIdle("timed@b"), fired)
+    yield* fired
+    yield* stage.awaitIdle("timed@b")
+    yield* stage.call(b, "timed@b", (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
+    yield* stage.awaitLines(a, "timed@b", ["due", "last"])
+  }, { slow: true }),
 
-  defineCrowded(
-    3,
-    "an idle durable name starts once when all nodes call it at once",
-    (nodes, stage) =>
-      Effect.gen(function* () {
-        const [a] = nodes
-        yield* stage.register(a, "wanted@b")
-        yield* stage.write(a, "wanted@b", "first")
-        yield* stage.register(a, "other@b")
-        yield* stage.awaitIdle("wanted@b")
-        const calls = nodes.flatMap((node) => [1, 2, 3].map((i) => ({ node, line: `${node.id}${i}` })))
-        const answers = yield* Effect.forEach(calls, ({ line, node }) => stage.write(node, "wanted@b", line), {
-          concurrency: "unbounded"
-        })
-        const lines = yield* stage.read(a, "wanted@b")
-        yield* equal(answers.map((count) => lines[count - 1]), calls.map(({ line }) => line), "the line of each answer")
-        yield* equal(lines.length, 1 + calls.length, "its lines")
-        yield* equal(stage.diary.of("wanted@b"), ["acquired@b", "released@b", "acquired@b"], "its starts and ends")
-      })
-  ),
+  defineCrowded(3, "an idle durable name starts once when all nodes call it at once", function* (nodes, stage) {
+    const [a] = nodes
+    yield* stage.register(a, "wanted@b")
+    yield* stage.write(a, "wanted@b", "first")
+    yield* stage.register(a, "other@b")
+    yield* stage.awaitIdle("wanted@b")
+    const calls = nodes.flatMap((node) => [1, 2, 3].map((i) => ({ node, line: `${node.id}${i}` })))
+    const answers = yield* Effect.forEach(calls, ({ line, node }) => stage.write(node, "wanted@b", line), {
+      concurrency: "unbounded"
+    })
+    const lines = yield* stage.read(a, "wanted@b")
+    yield* equal(answers.map((count) => lines[count - 1]), calls.map(({ line }) => line), "the line of each answer")
+    yield* equal(lines.length, 1 + calls.length, "its lines")
+    yield* equal(stage.diary.of("wanted@b"), ["acquired@b", "released@b", "acquired@b"], "its starts and ends")
+  }),
 
-  define(
-    2,
-    "an idle durable name is taken, and can be changed and unregistered",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        yield* stage.register(a, "idle@b")
-        yield* stage.write(a, "idle@b", "first")
-        yield* stage.awaitIdle("idle@b")
-        yield* fails(stage.register(a, "idle@b"), { _tag: "NameTaken" }, "register")
-        yield* stage.awaitIdle("idle@b")
-        yield* stage.on(a).setMetadata("idle@b", "changed")
-        yield* stage.awaitIdle("idle@b")
-        yield* eventuallyEqual(
-          Effect.andThen(
-            stage.read(b, "idle@b"),
-            Effect.map(stage.on(b).entry("idle@b"), Option.map(({ metadata }) => metadata))
-          ),
-          Option.some("changed"),
-          "its metadata"
-        )
-        yield* stage.awaitIdle("idle@b")
-        yield* stage.on(a).unregister("idle@b")
-        yield* fails(stage.read(a, "idle@b"), { reason: "NotRegistered" }, "a call after unregister")
-        yield* stage.register(b, "idle@b")
-        yield* equal(yield* stage.read(a, "idle@b"), [], "the state of the next registration")
-      })
-  )
+  define(2, "an idle durable name is taken, and can be changed and unregistered", function* ([a, b], stage) {
+    yield* stage.register(a, "idle@b")
+    yield* stage.write(a, "idle@b", "first")
+    yield* stage.awaitIdle("idle@b")
+    yield* fails(stage.register(a, "idle@b"), { _tag: "NameTaken" }, "register")
+    yield* stage.awaitIdle("idle@b")
+    yield* stage.on(a).setMetadata("idle@b", "changed")
+    yield* stage.awaitIdle("idle@b")
+    yield* eventuallyEqual(
+      Effect.andThen(
+        stage.read(b, "idle@b"),
+        Effect.map(stage.on(b).entry("idle@b"), Option.map(({ metadata }) => metadata))
+      ),
+      Option.some("changed"),
+      "its metadata"
+    )
+    yield* stage.awaitIdle("idle@b")
+    yield* stage.on(a).unregister("idle@b")
+    yield* fails(stage.read(a, "idle@b"), { reason: "NotRegistered" }, "a call after unregister")
+    yield* stage.register(b, "idle@b")
+    yield* equal(yield* stage.read(a, "idle@b"), [], "the state of the next registration")
+  })
 ]

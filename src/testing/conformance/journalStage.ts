@@ -1,7 +1,7 @@
 /** Cases whose nodes host a sworm of journals, with shared stores if the case needs them. */
 import { Context, Deferred, Effect, Layer, Option, type Scope } from "effect"
-import { eventually, eventuallyEqual } from "./check.ts"
-import { type CaseOptions, group, type Nodes, type TestCluster, type TestNode } from "./cluster.ts"
+import { eventually, eventuallyEqual, eventuallySucceeds } from "./check.ts"
+import { type Define, describeCase, runCase, type TestCluster, type TestNode } from "./cluster.ts"
 import { type ConformanceCase, type Harness, skipReason } from "./Harness.ts"
 import { Journal, type JournalHooks, type JournalsClient, journalsLayer, type JournalSworm } from "./journals.ts"
 import { Diary } from "./probes.ts"
@@ -110,7 +110,7 @@ export class JournalStage {
 
   move(name: string, to: TestNode): Effect.Effect<void, unknown> {
     const move = to.handoff.move(this.#sworm.key, name, to.id)
-    return this.cluster.reliable ? Effect.asVoid(move) : eventually(Effect.as(move, true), `"${name}" moves`)
+    return this.cluster.reliable ? Effect.asVoid(move) : eventuallySucceeds(move, `"${name}" moves`)
   }
 
   /** Runs an effect in each handler that has appended this line. */
@@ -159,25 +159,15 @@ export class JournalStage {
   }
 }
 
-export type DefineWithJournals = (
-  nodes: number,
-  name: string,
-  body: (nodes: Nodes, stage: JournalStage) => Effect.Effect<void, unknown, Scope.Scope>,
-  options?: CaseOptions
-) => ConformanceCase
-
 /** Like `group` of the cluster, with a sworm of journals on each node. */
 export const groupWithJournals = (
   theme: string,
   sworm: JournalSworm,
   { needsStores = false }: Pick<ConformanceCase, "needsStores"> = {}
-): DefineWithJournals =>
-(nodes, name, body, { needs = [], slow = false } = {}) => {
+): Define<JournalStage> =>
+(nodes, name, body, options) => {
   const one: ConformanceCase = {
-    name,
-    group: theme,
-    slow,
-    needs,
+    ...describeCase(theme, name, options),
     needsStores,
     effect: (harness) =>
       Effect.suspend(() => {
@@ -186,8 +176,8 @@ export const groupWithJournals = (
           return Effect.logWarning(`The case "${name}" is skipped: ${skipReason(one)}`)
         }
         const shared = new Shared()
-        return group(theme)(nodes, name, (all, cluster) => body(all, new JournalStage(harness, sworm, shared, cluster)))
-          .effect(shared.hosting(harness, sworm, needsStores))
+        const hosting = shared.hosting(harness, sworm, needsStores)
+        return runCase(hosting, nodes, (all, cluster) => body(all, new JournalStage(harness, sworm, shared, cluster)))
       })
   }
   return one

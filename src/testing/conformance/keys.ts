@@ -12,57 +12,50 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "calls with one key from all nodes are executed once, and all get the first result or error",
-    (nodes, stage) =>
-      Effect.gen(function* () {
-        const [a, b] = nodes
-        yield* stage.register(a, "keyed@b")
-        const expect = (node: TestNode): Effect.Effect<unknown, unknown> =>
-          Effect.flip(stage.call(node, "keyed@b", (journal) => journal.Expect({ line: "once" })))
-        yield* equal(yield* expect(a), "missing", "the first error")
-        const answers = yield* Effect.forEach([...nodes, ...nodes], (node) => stage.write(node, "keyed@b", "once"), {
-          concurrency: "unbounded"
-        })
-        yield* equal(answers, [1, 1, 1, 1, 1, 1], "the answers")
-        for (const node of nodes) yield* equal(yield* expect(node), "missing", "the error of a repeated key")
-        yield* equal(yield* stage.read(b, "keyed@b"), ["once"], "its lines")
+    function* (nodes, stage) {
+      const [a, b] = nodes
+      yield* stage.register(a, "keyed@b")
+      const expect = (node: TestNode): Effect.Effect<unknown, unknown> =>
+        Effect.flip(stage.call(node, "keyed@b", (journal) => journal.Expect({ line: "once" })))
+      yield* equal(yield* expect(a), "missing", "the first error")
+      const answers = yield* Effect.forEach([...nodes, ...nodes], (node) => stage.write(node, "keyed@b", "once"), {
+        concurrency: "unbounded"
       })
+      yield* equal(answers, [1, 1, 1, 1, 1, 1], "the answers")
+      for (const node of nodes) yield* equal(yield* expect(node), "missing", "the error of a repeated key")
+      yield* equal(yield* stage.read(b, "keyed@b"), ["once"], "its lines")
+    }
   ),
 
-  define(
-    3,
-    "keyed answers move with their process, also when its node leaves",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const name = "moving@a,b"
-        const lines: Array<string> = []
-        yield* stage.register(a, name)
-        for (const change of [stage.move(name, b), stage.move(name, c), c.stop]) {
-          lines.push(`line ${lines.length + 1}`)
-          yield* stage.write(a, name, lines.at(-1)!)
-          yield* change
-          for (const [i, line] of lines.entries()) yield* equal(yield* stage.write(b, name, line), i + 1, `"${line}"`)
-        }
-        yield* equal(yield* stage.read(a, name), lines, "its lines")
-      })
-  ),
+  define(3, "keyed answers move with their process, also when its node leaves", function* ([a, b, c], stage) {
+    const name = "moving@a,b"
+    const lines: Array<string> = []
+    yield* stage.register(a, name)
+    for (const change of [stage.move(name, b), stage.move(name, c), c.stop]) {
+      lines.push(`line ${lines.length + 1}`)
+      yield* stage.write(a, name, lines.at(-1)!)
+      yield* change
+      for (const [i, line] of lines.entries()) yield* equal(yield* stage.write(b, name, line), i + 1, `"${line}"`)
+    }
+    yield* equal(yield* stage.read(a, name), lines, "its lines")
+  }),
 
   define(
     3,
     "keyed answers survive the loss of their node, and a call that was running there commits once",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const name = "lost@c,b"
-        yield* stage.register(a, name)
-        yield* stage.write(a, name, "answered")
-        const hold = yield* stage.hold("running", [c])
-        const running = yield* Effect.forkChild(stage.write(a, name, "running"))
-        yield* hold.reached
-        yield* c.kill
-        yield* equal(yield* Fiber.join(running), 2, "the answer to the running call")
-        yield* equal(yield* stage.write(b, name, "answered"), 1, "the answer from before the loss")
-        yield* equal(yield* stage.write(b, name, "running"), 2, "the answer to its repetition")
-        yield* equal(yield* stage.read(a, name), ["answered", "running"], "its lines")
-      }),
+    function* ([a, b, c], stage) {
+      const name = "lost@c,b"
+      yield* stage.register(a, name)
+      yield* stage.write(a, name, "answered")
+      const hold = yield* stage.hold("running", [c])
+      const running = yield* Effect.forkChild(stage.write(a, name, "running"))
+      yield* hold.reached
+      yield* c.kill
+      yield* equal(yield* Fiber.join(running), 2, "the answer to the running call")
+      yield* equal(yield* stage.write(b, name, "answered"), 1, "the answer from before the loss")
+      yield* equal(yield* stage.write(b, name, "running"), 2, "the answer to its repetition")
+      yield* equal(yield* stage.read(a, name), ["answered", "running"], "its lines")
+    },
     { needs: ["kill"] }
   )
 ]

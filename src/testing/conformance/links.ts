@@ -1,16 +1,16 @@
 /** Cases about links: processes that restart and are given up together, on any nodes. */
 import { Effect } from "effect"
-import { check, equal, eventually, eventuallyEqual, fails } from "./check.ts"
+import { check, equal, eventuallyEqual, eventuallyThat, fails } from "./check.ts"
+import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
-  ask,
+  countOf,
   crash,
   foundOn,
   group,
   holderOf,
   namesOf,
   Probe,
-  probe,
   probes,
   type ProbesClient,
   type Stage
@@ -36,7 +36,7 @@ const linked = (
     yield* on.link({ strategy, names })
     // the link is part of each process's claim: other nodes follow what they see of it
     for (const name of names) yield* foundOn(clients, name, nodeOf(name))
-    for (const name of names) yield* equal(yield* ask(stage, probe(stage, on, name).Get()), 5, `"${name}" at first`)
+    for (const name of names) yield* equal(yield* countOf(stage, on, name), 5, `"${name}" at first`)
   })
 
 /** Names contain their node; clients are those of a, b, c … in order. */
@@ -50,7 +50,7 @@ const startedTimes = (stage: Stage, on: ProbesClient, times: Readonly<Record<str
     for (const [name, count] of Object.entries(times)) yield* stage.diary.until("serves", name, count)
     for (const [name, count] of Object.entries(times)) {
       yield* equal(stage.diary.count("acquired", name), count, `starts of "${name}"`)
-      yield* equal(yield* ask(stage, probe(stage, on, name).Get()), count > 1 ? 0 : 5, `the state of "${name}"`)
+      yield* equal(yield* countOf(stage, on, name), count > 1 ? 0 : 5, `the state of "${name}"`)
     }
   })
 
@@ -61,171 +61,143 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "one_for_all: all processes restart on their nodes when one crashes, once for each crash",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b, c], Linked)
-        const names = ["one@a", "two@b", "three@c"]
-        yield* linked(stage, clients, "one_for_all", names)
-        for (const [round, name] of [...names, "one@a"].entries()) {
-          yield* crash(clientAt(clients, name), name)
-          for (const other of names) yield* stage.diary.until("serves", other, round + 2)
-        }
-        // restarts that cause further ones would show as higher numbers
-        for (const name of names) {
-          yield* equal(stage.diary.count("acquired", name), 5, `starts of "${name}"`)
-          yield* foundOn(clients, name, nodeOf(name))
-          yield* equal(yield* ask(stage, probe(stage, clients[0], name).Get()), 0, `the state of "${name}"`)
-        }
-      })
+    function* ([a, b, c], stage) {
+      const clients = yield* stage.hostAll([a, b, c], Linked)
+      const names = ["one@a", "two@b", "three@c"]
+      yield* linked(stage, clients, "one_for_all", names)
+      for (const [round, name] of [...names, "one@a"].entries()) {
+        yield* crash(clientAt(clients, name), name)
+        for (const other of names) yield* stage.diary.until("serves", other, round + 2)
+      }
+      // restarts that cause further ones would show as higher numbers
+      for (const name of names) {
+        yield* equal(stage.diary.count("acquired", name), 5, `starts of "${name}"`)
+        yield* foundOn(clients, name, nodeOf(name))
+        yield* equal(yield* countOf(stage, clients[0], name), 0, `the state of "${name}"`)
+      }
+    }
   ),
 
   define(
     3,
     "rest_for_one: processes after the crashed one restart, and those before it continue",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b, c], Linked)
-        yield* linked(stage, clients, "rest_for_one", ["first@a", "second@b", "third@c"])
-        yield* crash(clients[1], "second@b")
-        yield* startedTimes(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 2 })
-        const before = yield* epochOf(clients[0], "third@c")
-        yield* crash(clients[2], "third@c")
-        yield* startedTimes(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 3 })
-        // node a knows of the restart: a failure there is now a later one
-        yield* eventually(Effect.map(epochOf(clients[0], "third@c"), (now) => now > before), "a knows of it")
-        yield* crash(clients[0], "first@a")
-        yield* stage.diary.until("serves", "first@a", 2)
-        yield* startedTimes(stage, clients[0], { "first@a": 2, "second@b": 3, "third@c": 4 })
-      })
+    function* ([a, b, c], stage) {
+      const clients = yield* stage.hostAll([a, b, c], Linked)
+      yield* linked(stage, clients, "rest_for_one", ["first@a", "second@b", "third@c"])
+      yield* crash(clients[1], "second@b")
+      yield* startedTimes(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 2 })
+      const before = yield* epochOf(clients[0], "third@c")
+      yield* crash(clients[2], "third@c")
+      yield* startedTimes(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 3 })
+      // node a knows of the restart: a failure there is now a later one
+      yield* eventuallyThat(epochOf(clients[0], "third@c"), (now) => now > before, "a knows of it")
+      yield* crash(clients[0], "first@a")
+      yield* stage.diary.until("serves", "first@a", 2)
+      yield* startedTimes(stage, clients[0], { "first@a": 2, "second@b": 3, "third@c": 4 })
+    }
   ),
 
   define(
     3,
     "the loss of a node counts as a failure: processes linked to its own restart",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b, c], Linked)
-        yield* linked(stage, clients, "rest_for_one", ["before@a", "lost@c,b", "after@b"])
-        yield* linked(stage, clients, "one_for_all", ["all1@a", "all2@c,a"])
-        yield* c.kill
-        yield* foundOn([clients[0], clients[1]], "lost@c,b", "b")
-        yield* startedTimes(stage, clients[0], { "before@a": 1, "lost@c,b": 2, "after@b": 2 })
-        yield* startedTimes(stage, clients[0], { "all1@a": 2, "all2@c,a": 2 })
-      }),
+    function* ([a, b, c], stage) {
+      const clients = yield* stage.hostAll([a, b, c], Linked)
+      yield* linked(stage, clients, "rest_for_one", ["before@a", "lost@c,b", "after@b"])
+      yield* linked(stage, clients, "one_for_all", ["all1@a", "all2@c,a"])
+      yield* c.kill
+      yield* foundOn([clients[0], clients[1]], "lost@c,b", "b")
+      yield* startedTimes(stage, clients[0], { "before@a": 1, "lost@c,b": 2, "after@b": 2 })
+      yield* startedTimes(stage, clients[0], { "all1@a": 2, "all2@c,a": 2 })
+    },
     { needs: ["kill"] }
   ),
 
-  define(
-    2,
-    "a move is no failure: linked processes continue",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b], Linked)
-        yield* linked(stage, clients, "one_for_all", ["stays@a", "moves@b,a"])
-        yield* b.stop
-        yield* foundOn([clients[0]], "moves@b,a", "a")
-        yield* stage.diary.until("serves", "moves@b,a", 2)
-        for (const name of ["stays@a", "moves@b,a"]) {
-          yield* equal(yield* clients[0].client(Probe, name).Get(), 5, `the state of "${name}"`)
-        }
-        yield* equal(stage.diary.count("acquired", "stays@a"), 1, "starts of the one that stays")
-        // they are still linked
-        yield* crash(clients[0], "stays@a")
-        yield* stage.diary.until("serves", "moves@b,a", 3)
-      }),
-    { needs: ["reliable"] }
-  ),
+  define(2, "a move is no failure: linked processes continue", function* ([a, b], stage) {
+    const clients = yield* stage.hostAll([a, b], Linked)
+    yield* linked(stage, clients, "one_for_all", ["stays@a", "moves@b,a"])
+    yield* b.stop
+    yield* foundOn([clients[0]], "moves@b,a", "a")
+    yield* stage.diary.until("serves", "moves@b,a", 2)
+    for (const name of ["stays@a", "moves@b,a"]) {
+      yield* equal(yield* clients[0].client(Probe, name).Get(), 5, `the state of "${name}"`)
+    }
+    yield* equal(stage.diary.count("acquired", "stays@a"), 1, "starts of the one that stays")
+    // they are still linked
+    yield* crash(clients[0], "stays@a")
+    yield* stage.diary.until("serves", "moves@b,a", 3)
+  }, { needs: ["reliable"] }),
 
-  define(
-    2,
-    "restarts because of a link don't count against the restart limit",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b], Linked)
-        const [onA, onB] = clients
-        yield* onA.register("leader@a", Probe, { start: 0 })
-        yield* onA.register("follower@b", Probe, { start: 0 }, { restartLimit: { max: 1, within: "1 minute" } })
-        yield* onA.link({ strategy: "rest_for_one", names: ["leader@a", "follower@b"] })
-        for (let i = 1; i <= 4; i++) {
-          yield* crash(onA, "leader@a")
-          yield* stage.diary.until("serves", "leader@a", i + 1)
-          yield* stage.diary.until("serves", "follower@b", i + 1)
-        }
-        // its own restart budget of one is unused
-        yield* crash(onB, "follower@b")
-        yield* stage.diary.until("serves", "follower@b", 6)
-        yield* crash(onB, "follower@b")
-        yield* foundOn(clients, "follower@b", undefined)
-        yield* equal(yield* ask(stage, probe(stage, onB, "leader@a").Get()), 0, "the leader goes on")
-        yield* equal(stage.diary.count("acquired", "leader@a"), 5, "starts of the leader")
-      })
-  ),
+  define(2, "restarts because of a link don't count against the restart limit", function* ([a, b], stage) {
+    const clients = yield* stage.hostAll([a, b], Linked)
+    const [onA, onB] = clients
+    yield* onA.register("leader@a", Probe, { start: 0 })
+    yield* onA.register("follower@b", Probe, { start: 0 }, { restartLimit: { max: 1, within: "1 minute" } })
+    yield* onA.link({ strategy: "rest_for_one", names: ["leader@a", "follower@b"] })
+    for (let i = 1; i <= 4; i++) {
+      yield* crash(onA, "leader@a")
+      yield* stage.diary.until("serves", "leader@a", i + 1)
+      yield* stage.diary.until("serves", "follower@b", i + 1)
+    }
+    // its own restart budget of one is unused
+    yield* crash(onB, "follower@b")
+    yield* stage.diary.until("serves", "follower@b", 6)
+    yield* crash(onB, "follower@b")
+    yield* foundOn(clients, "follower@b", undefined)
+    yield* equal(yield* countOf(stage, onB, "leader@a"), 0, "the leader goes on")
+    yield* equal(stage.diary.count("acquired", "leader@a"), 5, "starts of the leader")
+  }),
 
-  define(
-    2,
-    "linked processes are given up together, and each can be reset",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b], Linked)
-        const [onA, onB] = clients
-        const strict = { restartLimit: { max: 0, within: "1 minute" } } as const
-        yield* onA.register("one@a", Probe, { start: 1 }, strict)
-        yield* onA.register("two@b", Probe, { start: 2 })
-        yield* onA.register("other@b", Probe, { start: 3 })
-        yield* onA.link({ strategy: "one_for_all", names: ["one@a", "two@b"] })
-        yield* crash(onA, "one@a")
-        for (const client of clients) {
-          yield* eventuallyEqual(
-            Effect.map(client.givenUp, (all) => all.map(({ name }) => name)),
-            ["one@a", "two@b"],
-            "given up"
-          )
-          yield* eventuallyEqual(namesOf(client), ["other@b"], "those that run")
-        }
-        yield* stage.diary.until("released", "two@b", 1)
-        yield* onB.reset("two@b")
-        yield* foundOn(clients, "two@b", "b")
-        for (const client of clients) {
-          yield* eventuallyEqual(
-            Effect.map(client.givenUp, (all) => all.map(({ name }) => name)),
-            ["one@a"],
-            "given up still"
-          )
-        }
-        yield* onB.reset("one@a")
-        yield* foundOn(clients, "one@a", "a")
-        yield* equal(yield* ask(stage, probe(stage, onB, "one@a").Get()), 1, "its state")
-      })
-  ),
+  define(2, "linked processes are given up together, and each can be reset", function* ([a, b], stage) {
+    const clients = yield* stage.hostAll([a, b], Linked)
+    const [onA, onB] = clients
+    const strict = { restartLimit: { max: 0, within: "1 minute" } } as const
+    yield* onA.register("one@a", Probe, { start: 1 }, strict)
+    yield* onA.register("two@b", Probe, { start: 2 })
+    yield* onA.register("other@b", Probe, { start: 3 })
+    yield* onA.link({ strategy: "one_for_all", names: ["one@a", "two@b"] })
+    yield* crash(onA, "one@a")
+    for (const client of clients) {
+      yield* eventuallyEqual(namesIn(client.givenUp), ["one@a", "two@b"], "given up")
+      yield* eventuallyEqual(namesOf(client), ["other@b"], "those that run")
+    }
+    yield* stage.diary.until("released", "two@b", 1)
+    yield* onB.reset("two@b")
+    yield* foundOn(clients, "two@b", "b")
+    for (const client of clients) {
+      yield* eventuallyEqual(namesIn(client.givenUp), ["one@a"], "given up still")
+    }
+    yield* onB.reset("one@a")
+    yield* foundOn(clients, "one@a", "a")
+    yield* equal(yield* countOf(stage, onB, "one@a"), 1, "its state")
+  }),
 
   define(
     2,
     "link fails for an unknown name, a repeated one, or one that is linked already; unlink frees them",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b], Linked)
-        const [onA, onB] = clients
-        yield* linked(stage, clients, "one_for_all", ["one@a", "two@b", "three@b"])
-        const missing = onB.link({ strategy: "one_for_all", names: ["one@a", "nobody"] })
-        yield* fails(missing, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
-        yield* fails(
-          onB.link({ strategy: "one_for_all", names: ["one@a", "one@a"] }),
-          { _tag: "InvalidInput" },
-          "one name twice"
-        )
-        yield* fails(onA.unlink("nobody"), { _tag: "NotRegistered" }, "unlink of nobody")
-        yield* onA.unlink("two@b")
-        yield* crash(onB, "two@b")
-        yield* stage.diary.until("serves", "two@b", 2)
-        // a new link replaces the earlier one
-        yield* onA.link({ strategy: "rest_for_one", names: ["three@b", "one@a"] })
-        yield* crash(onB, "three@b")
-        yield* stage.diary.until("serves", "one@a", 2)
-        yield* crash(onA, "one@a")
-        yield* stage.diary.until("serves", "one@a", 3)
-        yield* equal(stage.diary.count("acquired", "three@b"), 2, "starts of the one before")
-        yield* equal(stage.diary.count("acquired", "two@b"), 2, "starts of the one that was freed")
-        yield* check((yield* holderOf(onA, "two@b")) === "b", "it runs on")
-      })
+    function* ([a, b], stage) {
+      const clients = yield* stage.hostAll([a, b], Linked)
+      const [onA, onB] = clients
+      yield* linked(stage, clients, "one_for_all", ["one@a", "two@b", "three@b"])
+      const missing = onB.link({ strategy: "one_for_all", names: ["one@a", "nobody"] })
+      yield* fails(missing, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
+      yield* fails(
+        onB.link({ strategy: "one_for_all", names: ["one@a", "one@a"] }),
+        { _tag: "InvalidInput" },
+        "one name twice"
+      )
+      yield* fails(onA.unlink("nobody"), { _tag: "NotRegistered" }, "unlink of nobody")
+      yield* onA.unlink("two@b")
+      yield* crash(onB, "two@b")
+      yield* stage.diary.until("serves", "two@b", 2)
+      // a new link replaces the earlier one
+      yield* onA.link({ strategy: "rest_for_one", names: ["three@b", "one@a"] })
+      yield* crash(onB, "three@b")
+      yield* stage.diary.until("serves", "one@a", 2)
+      yield* crash(onA, "one@a")
+      yield* stage.diary.until("serves", "one@a", 3)
+      yield* equal(stage.diary.count("acquired", "three@b"), 2, "starts of the one before")
+      yield* equal(stage.diary.count("acquired", "two@b"), 2, "starts of the one that was freed")
+      yield* check((yield* holderOf(onA, "two@b")) === "b", "it runs on")
+    }
   )
 ]

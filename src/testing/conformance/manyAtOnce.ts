@@ -2,12 +2,13 @@
 import { Effect, Exit } from "effect"
 import type { Outcome } from "../../SwormClient.ts"
 import { equal, eventuallyEqual, fails } from "./check.ts"
+import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { group, namesOf, Probe, probes } from "./probes.ts"
 
 const define = group("manyAtOnce")
 
-const namesUpTo = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `many-${i}`)
+const namesUpTo = (count: number): ReadonlyArray<string> => numbered(count, (i) => `many-${i}`)
 const toRegister = (names: ReadonlyArray<string>) => names.map((name) => ({ name, args: { start: 0 } }))
 
 const valuesOf = <A>(outcomes: ReadonlyArray<Outcome<string, A, unknown>>): ReadonlyArray<A> =>
@@ -17,57 +18,54 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "many names registered at once are found on all nodes, each with its own outcome",
-    (nodes, stage) =>
-      Effect.gen(function* () {
-        const sworm = probes("Many")
-        const clients = yield* stage.hostAll(nodes, sworm, {
-          init: (name) => name === "bad" ? Effect.fail("no") : Effect.void
-        })
-        const [onA] = clients
-        const taken = yield* onA.register("taken", Probe, { start: 0 })
-        const names = namesUpTo(300)
-        const outcomes = yield* onA.registerAll(Probe, toRegister([...names, "taken", "", "bad", names[0]!]))
-        yield* equal(outcomes.map(({ name }) => name), [...names, "taken", "", "bad", names[0]!], "their order")
-        const refs = valuesOf(outcomes)
-        yield* equal(refs.map(({ name }) => name), names, "those that were registered")
-        const [byName, empty, bad, twice] = outcomes.slice(names.length).map(({ exit }) => exit)
-        yield* fails(byName!, { _tag: "NameTaken", ref: taken }, "a name that is taken")
-        yield* fails(empty!, { _tag: "InvalidInput" }, "a name that is none")
-        yield* fails(bad!, { _tag: "StartFailed" }, "one whose init fails")
-        yield* fails(twice!, { _tag: "NameTaken", ref: refs[0] }, "a name given twice")
-        yield* equal(new Set(refs.map(({ node }) => node)).size, nodes.length, "nodes that run some")
-        for (const client of clients) {
-          yield* eventuallyEqual(namesOf(client), [...names, "taken"].sort(), "the names that each node knows")
-        }
+    function* (nodes, stage) {
+      const sworm = probes("Many")
+      const clients = yield* stage.hostAll(nodes, sworm, {
+        init: (name) => name === "bad" ? Effect.fail("no") : Effect.void
       })
+      const [onA] = clients
+      const taken = yield* onA.register("taken", Probe, { start: 0 })
+      const names = namesUpTo(300)
+      const outcomes = yield* onA.registerAll(Probe, toRegister([...names, "taken", "", "bad", names[0]!]))
+      yield* equal(outcomes.map(({ name }) => name), [...names, "taken", "", "bad", names[0]!], "their order")
+      const refs = valuesOf(outcomes)
+      yield* equal(refs.map(({ name }) => name), names, "those that were registered")
+      const [byName, empty, bad, twice] = outcomes.slice(names.length).map(({ exit }) => exit)
+      yield* fails(byName!, { _tag: "NameTaken", ref: taken }, "a name that is taken")
+      yield* fails(empty!, { _tag: "InvalidInput" }, "a name that is none")
+      yield* fails(bad!, { _tag: "StartFailed" }, "one whose init fails")
+      yield* fails(twice!, { _tag: "NameTaken", ref: refs[0] }, "a name given twice")
+      yield* equal(new Set(refs.map(({ node }) => node)).size, nodes.length, "nodes that run some")
+      for (const client of clients) {
+        yield* eventuallyEqual(namesOf(client), [...names, "taken"].sort(), "the names that each node knows")
+      }
+    }
   ),
 
-  define(3, "many names ensured by all nodes at once run once each", (nodes, stage) =>
-    Effect.gen(function* () {
-      const clients = yield* stage.hostAll(nodes, probes("Ensured"))
-      const names = namesUpTo(200)
-      const each = yield* Effect.forEach(clients, (client) => client.ensureAll(Probe, toRegister(names)), {
-        concurrency: "unbounded"
-      })
-      for (const outcomes of each) yield* equal(valuesOf(outcomes), valuesOf(each[0]!), "what each was told")
-      yield* equal(valuesOf(each[0]!).length, names.length, "how many run")
-      for (const name of names) yield* equal(stage.diary.count("serves", name), 1, `copies of "${name}"`)
-    })),
+  define(3, "many names ensured by all nodes at once run once each", function* (nodes, stage) {
+    const clients = yield* stage.hostAll(nodes, probes("Ensured"))
+    const names = namesUpTo(200)
+    const each = yield* Effect.forEach(clients, (client) => client.ensureAll(Probe, toRegister(names)), {
+      concurrency: "unbounded"
+    })
+    for (const outcomes of each) yield* equal(valuesOf(outcomes), valuesOf(each[0]!), "what each was told")
+    yield* equal(valuesOf(each[0]!).length, names.length, "how many run")
+    for (const name of names) yield* equal(stage.diary.count("serves", name), 1, `copies of "${name}"`)
+  }),
 
-  define(3, "many names ended at once are free on all nodes", (nodes, stage) =>
-    Effect.gen(function* () {
-      const clients = yield* stage.hostAll(nodes, probes("Ended"))
-      const [onA, onB = onA] = clients
-      const names = namesUpTo(200)
-      yield* onA.registerAll(Probe, toRegister([...names, "stays"]))
-      const outcomes = yield* onB.unregisterAll([...names, "nobody"])
-      yield* equal(valuesOf(outcomes).length, names.length, "how many were ended")
-      yield* fails(outcomes.at(-1)!.exit, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
-      const again = yield* onB.registerAll(Probe, toRegister(names))
-      yield* equal(again.filter(({ exit }) => Exit.isFailure(exit)), [], "names that are not free")
-      for (const name of names) yield* equal(stage.diary.count("stopped", name), 1, `ends of "${name}"`)
-      for (const client of clients) {
-        yield* eventuallyEqual(namesOf(client), [...names, "stays"].sort(), "the names that each node knows")
-      }
-    }))
+  define(3, "many names ended at once are free on all nodes", function* (nodes, stage) {
+    const clients = yield* stage.hostAll(nodes, probes("Ended"))
+    const [onA, onB = onA] = clients
+    const names = namesUpTo(200)
+    yield* onA.registerAll(Probe, toRegister([...names, "stays"]))
+    const outcomes = yield* onB.unregisterAll([...names, "nobody"])
+    yield* equal(valuesOf(outcomes).length, names.length, "how many were ended")
+    yield* fails(outcomes.at(-1)!.exit, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
+    const again = yield* onB.registerAll(Probe, toRegister(names))
+    yield* equal(again.filter(({ exit }) => Exit.isFailure(exit)), [], "names that are not free")
+    for (const name of names) yield* equal(stage.diary.count("stopped", name), 1, `ends of "${name}"`)
+    for (const client of clients) {
+      yield* eventuallyEqual(namesOf(client), [...names, "stays"].sort(), "the names that each node knows")
+    }
+  })
 ]

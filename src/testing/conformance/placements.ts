@@ -1,13 +1,30 @@
 /** Cases about placements. */
 import { Effect, Option } from "effect"
 import * as Placement from "../../Placement.ts"
-import { check, equal, eventually, eventuallyEqual, fails } from "./check.ts"
+import { check, equal, eventuallyEqual, eventuallySucceeds, eventuallyThat, fails } from "./check.ts"
+import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { ask, foundOn, group, holderOf, namesOf, preferred, Probe, probe, probes, type ProbesClient } from "./probes.ts"
+import {
+  ask,
+  countOf,
+  foundOn,
+  group,
+  holderOf,
+  namesOf,
+  preferred,
+  Probe,
+  probe,
+  probes,
+  type ProbesClient
+} from "./probes.ts"
 
 const define = group("placements")
 
 const register = (client: ProbesClient, name: string) => client.register(name, Probe, { start: 1 })
+
+/** Registers names, alternating between the three nodes, and returns where they run. */
+const homesOf = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>, concurrency: number) =>
+  Effect.forEach(names, (name, i) => Effect.map(register(clients[i % 3]!, name), ({ node }) => node), { concurrency })
 
 /** Registers names one by one, each after all nodes know the earlier ones. */
 const registerInTurn = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>) =>
@@ -17,9 +34,6 @@ const registerInTurn = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArr
       yield* foundOn(clients, name, node)
       return node
     }))
-
-const numbered = (count: number, nameOf = (i: number): string => `p${i}`): ReadonlyArray<string> =>
-  Array.from({ length: count }, (_, i) => nameOf(i))
 
 const tally = (nodes: ReadonlyArray<string>): Record<string, number> => {
   const counts: Record<string, number> = {}
@@ -39,9 +53,7 @@ const Pinned = probes("Pinned", {
   placement: Placement.pin((name) => name.startsWith("pinned-") ? name.slice("pinned-".length) : undefined)
 })
 const Spread = probes("Spread", {
-  placement: Placement.spread({
-    of: (name) => ({ key: name.split("/")[0]!, index: Number(name.split("/")[1]) })
-  })
+  placement: Placement.spread({ of: (name) => ({ key: name.split("/")[0]!, index: Number(name.split("/")[1]) }) })
 })
 const Local = probes("Local", { placement: Placement.preferLocal() })
 const Least = probes("Least", { placement: Placement.leastLoaded })
@@ -55,201 +67,157 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "[P91] processes are spread over the nodes in the same way, whichever node registers them",
-    (nodes, stage) =>
-      Effect.gen(function* () {
-        for (const sworm of [Even, Ring]) {
-          const clients = yield* stage.hostAll([nodes[0], nodes[1], nodes[2]], sworm)
-          const names = numbered(60)
-          const homes = yield* Effect.forEach(
-            names,
-            (name, i) => Effect.map(register(clients[i % 3]!, name), ({ node }) => node),
-            { concurrency: 10 }
-          )
-          const counts = tally(homes)
-          yield* equal(Object.keys(counts).sort(), ["a", "b", "c"], "each node has some")
-          for (const name of names) yield* clients[0].unregister(name)
-          for (const client of clients) yield* eventuallyEqual(namesOf(client), [], "names")
-          for (const [i, name] of names.slice(0, 20).entries()) {
-            yield* equal((yield* register(clients[(i + 1) % 3]!, name)).node, homes[i], `the home of "${name}"`)
-          }
+    function* ([a, b, c], stage) {
+      for (const sworm of [Even, Ring]) {
+        const clients = yield* stage.hostAll([a, b, c], sworm)
+        const names = numbered(60)
+        const homes = yield* homesOf(clients, names, 10)
+        const counts = tally(homes)
+        yield* equal(Object.keys(counts).sort(), ["a", "b", "c"], "each node has some")
+        for (const name of names) yield* clients[0].unregister(name)
+        for (const client of clients) yield* eventuallyEqual(namesOf(client), [], "names")
+        for (const [i, name] of names.slice(0, 20).entries()) {
+          yield* equal((yield* register(clients[(i + 1) % 3]!, name)).node, homes[i], `the home of "${name}"`)
         }
-      })
+      }
+    }
   ),
 
-  define(
-    3,
-    "[D18] [P85] allow, deny and weight 0 keep processes off nodes",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        for (const sworm of [Allowed, Denied, Weighted]) {
-          const clients = yield* stage.hostAll([a, b, c], sworm)
-          const homes = yield* Effect.forEach(
-            numbered(40),
-            (name, i) => Effect.map(register(clients[i % 3]!, name), ({ node }) => node),
-            { concurrency: 10 }
-          )
-          yield* equal(Object.keys(tally(homes)).sort(), ["b", "c"], "the nodes that have some")
-        }
-      })
-  ),
+  define(3, "[D18] [P85] allow, deny and weight 0 keep processes off nodes", function* ([a, b, c], stage) {
+    for (const sworm of [Allowed, Denied, Weighted]) {
+      const clients = yield* stage.hostAll([a, b, c], sworm)
+      const homes = yield* homesOf(clients, numbered(40), 10)
+      yield* equal(Object.keys(tally(homes)).sort(), ["b", "c"], "the nodes that have some")
+    }
+  }),
 
   define(
     3,
     "a process whose last allowed node leaves waits for another, and starts there",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b, c], Pinned)
-        const [onA, onB] = clients
-        yield* onA.register("pinned-c", Probe, { start: 6 }, { metadata: "kept" })
-        yield* register(onA, "free")
-        yield* foundOn(clients, "pinned-c", "c")
-        yield* fails(register(onB, "pinned-d"), { _tag: "Unavailable" }, "one that is pinned to nobody")
-        yield* c.stop
-        for (const client of [onA, onB]) {
-          yield* foundOn([client], "pinned-c", undefined)
-          const { home, status, why } = yield* client.explain("pinned-c")
-          yield* equal([status, home], ["waiting", undefined], `what is told of it: ${why}`)
-          yield* check(why.includes("accepts none"), why)
-        }
-        const again = yield* stage.cluster.start("c")
-        const onC = yield* stage.host(again, Pinned)
-        yield* foundOn([onA, onB, onC], "pinned-c", "c")
-        yield* equal(yield* ask(stage, probe(stage, onA, "pinned-c").Get()), 6, "its state")
-        yield* equal(Option.getOrUndefined(yield* onA.entry("pinned-c"))?.metadata, "kept", "its metadata")
-      })
+    function* ([a, b, c], stage) {
+      const clients = yield* stage.hostAll([a, b, c], Pinned)
+      const [onA, onB] = clients
+      yield* onA.register("pinned-c", Probe, { start: 6 }, { metadata: "kept" })
+      yield* register(onA, "free")
+      yield* foundOn(clients, "pinned-c", "c")
+      yield* fails(register(onB, "pinned-d"), { _tag: "Unavailable" }, "one that is pinned to nobody")
+      yield* c.stop
+      for (const client of [onA, onB]) {
+        yield* foundOn([client], "pinned-c", undefined)
+        const { home, status, why } = yield* client.explain("pinned-c")
+        yield* equal([status, home], ["waiting", undefined], `what is told of it: ${why}`)
+        yield* check(why.includes("accepts none"), why)
+      }
+      const again = yield* stage.cluster.start("c")
+      const onC = yield* stage.host(again, Pinned)
+      yield* foundOn([onA, onB, onC], "pinned-c", "c")
+      yield* equal(yield* countOf(stage, onA, "pinned-c"), 6, "its state")
+      yield* equal(Option.getOrUndefined(yield* onA.entry("pinned-c"))?.metadata, "kept", "its metadata")
+    }
   ),
 
   define(
     3,
     "[D18] spread keeps names of one key on different nodes, and starts again if there are more names",
-    (nodes, stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([nodes[0], nodes[1], nodes[2]], Spread)
-        for (const key of ["doc", "other", "third"]) {
-          const homes = yield* Effect.forEach(
-            numbered(6, (i) => `${key}/${i}`),
-            (name, i) => Effect.map(register(clients[i % 3]!, name), ({ node }) => node)
-          )
-          yield* equal(tally(homes.slice(0, 3)), { a: 1, b: 1, c: 1 }, `the first three of "${key}"`)
-          yield* equal(tally(homes), { a: 2, b: 2, c: 2 }, `all of "${key}"`)
-        }
-      })
+    function* ([a, b, c], stage) {
+      const clients = yield* stage.hostAll([a, b, c], Spread)
+      for (const key of ["doc", "other", "third"]) {
+        const homes = yield* homesOf(clients, numbered(6, (i) => `${key}/${i}`), 1)
+        yield* equal(tally(homes.slice(0, 3)), { a: 1, b: 1, c: 1 }, `the first three of "${key}"`)
+        yield* equal(tally(homes), { a: 2, b: 2, c: 2 }, `all of "${key}"`)
+      }
+    }
   ),
 
   define(
     3,
     "preferLocal starts a process on the registering node, or elsewhere if that doesn't host it",
-    (nodes, stage) =>
-      Effect.gen(function* () {
-        const [a, b, c] = nodes
-        const clients = yield* stage.hostAll([a, b], Local)
-        for (const [client, id] of [[clients[0], "a"], [clients[1], "b"]] as const) {
-          for (const name of numbered(8, (i) => `${id}${i}`)) {
-            yield* equal((yield* register(client, name)).node, id, `where "${name}" runs`)
-          }
+    function* ([a, b, c], stage) {
+      const clients = yield* stage.hostAll([a, b], Local)
+      for (const [client, id] of [[clients[0], "a"], [clients[1], "b"]] as const) {
+        for (const name of numbered(8, (i) => `${id}${i}`)) {
+          yield* equal((yield* register(client, name)).node, id, `where "${name}" runs`)
         }
-        const onC = yield* stage.use(c, Local)
-        yield* eventually(
-          Effect.map(Effect.exit(register(onC, "from c")), (exit) => exit._tag === "Success"),
-          "a node that doesn't host it registers"
-        )
-        const holder = yield* holderOf(onC, "from c")
-        yield* check(holder === "a" || holder === "b", `it runs on ${holder}`)
-      })
-  ),
-
-  define(
-    3,
-    "[D18] leastLoaded is even, and moves the surplus to a node that joins",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const [onA, onB] = yield* stage.hostAll([a, b], Least)
-        yield* registerInTurn([onA, onB], numbered(30))
-        yield* eventuallyEqual(countsOf(onA), { a: 15, b: 15 }, "how many each has")
-        for (const name of numbered(30)) yield* ask(stage, probe(stage, onA, name).Get())
-        const onC = yield* stage.host(c, Least)
-        // a tenth above the average of ten is allowed
-        for (const client of [onA, onB, onC]) {
-          yield* eventually(
-            Effect.map(countsOf(client), (n) => n["a"]! <= 11 && n["b"]! <= 11 && (n["c"] ?? 0) >= 8),
-            "c has its share"
-          )
-          yield* eventuallyEqual(Effect.map(client.registered, (refs) => refs.length), 30, "names")
-        }
-      }),
-    { needs: ["reliable"] }
-  ),
-
-  define(
-    3,
-    "[D18] boundedLoads gives no node more than a quarter above its share",
-    (nodes, stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([nodes[0], nodes[1], nodes[2]], Bounded)
-        const counts: Record<string, number> = {}
-        for (const [i, name] of numbered(36).entries()) {
-          const [node] = yield* registerInTurn(clients, [name])
-          counts[node!] = (counts[node!] ?? 0) + 1
-          const most = Math.max(...Object.values(counts))
-          yield* check(most <= Math.ceil(1.25 * (i + 1) / 3), `${most} of ${i + 1} on one node`)
-        }
-        for (const client of clients) yield* eventuallyEqual(countsOf(client), counts, "how many each has")
-      })
-  ),
-
-  define(
-    3,
-    "[P109] a call reaches its process on any node, from any node",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b, c], Active)
-        for (const name of ["p@a", "p@b", "p@c"]) {
-          yield* register(clients[0], name)
-          for (const client of clients) {
-            yield* equal(
-              yield* ask(stage, probe(stage, client, name).Where()),
-              name.slice(2),
-              `where "${name}" answers`
-            )
-          }
-        }
-      })
-  ),
-
-  define(3, "plan shows what a change would move, and moves nothing", ([a, b, c], stage) =>
-    Effect.gen(function* () {
-      const clients = yield* stage.hostAll([a, b, c], Active)
-      const [onA] = clients
-      const names = ["one@a", "two@b,a", "three@c,b"]
-      const before = yield* Effect.forEach(names, (name) => register(onA, name))
-      for (const { name, node } of before) yield* foundOn(clients, name, node)
-      const plan = (change: Parameters<typeof onA.plan>[0]) => Effect.map(onA.plan(change), Option.getOrThrow)
-      yield* equal((yield* plan({})).moves, [], "without a change")
-      const without = yield* plan({ without: ["b", "c"] })
-      yield* equal(
-        [...without.moves].sort((one, other) => one.name < other.name ? -1 : 1),
-        [{ name: "two@b,a", from: "b", to: "a" }, { name: "three@c,b", from: "c", to: "a" }].sort((one, other) =>
-          one.name < other.name ? -1 : 1
-        ),
-        "with two nodes less"
-      )
-      yield* equal([...without.loads], [["a", 3]], "loads")
-      const other = yield* plan({ placement: Placement.allow(["d"]) })
-      yield* equal([...other.homeless].sort(), [...names].sort(), "under a placement that accepts no node")
-      const more = yield* plan({
-        placement: Placement.labels({ disk: "fast" }),
-        with: [{ id: "d", labels: { disk: "fast" } }]
-      })
-      yield* equal(more.moves.map(({ to }) => to), ["d", "d", "d"], "with a node that alone fits")
-      yield* equal(more.loads.get("d"), 3, "its load")
-      const quorum = yield* plan({ placement: Placement.quorum(4, preferred) })
-      yield* equal(quorum.homeless.length, 3, "without a quorum")
-      for (const { epoch, name, node } of before) {
-        const found = Option.getOrThrow(yield* onA.whereis(name))
-        yield* equal([found.node, found.epoch], [node, epoch], `"${name}" afterwards`)
       }
-      const d = yield* stage.cluster.start("d")
-      const onD = yield* stage.use(d, Active)
-      yield* equal(Option.isNone(yield* onD.plan({})), true, "on a node that doesn't host the sworm")
-    }))
+      const onC = yield* stage.use(c, Local)
+      yield* eventuallySucceeds(register(onC, "from c"), "a node that doesn't host it registers")
+      const holder = yield* holderOf(onC, "from c")
+      yield* check(holder === "a" || holder === "b", `it runs on ${holder}`)
+    }
+  ),
+
+  define(3, "[D18] leastLoaded is even, and moves the surplus to a node that joins", function* ([a, b, c], stage) {
+    const [onA, onB] = yield* stage.hostAll([a, b], Least)
+    yield* registerInTurn([onA, onB], numbered(30))
+    yield* eventuallyEqual(countsOf(onA), { a: 15, b: 15 }, "how many each has")
+    for (const name of numbered(30)) yield* countOf(stage, onA, name)
+    const onC = yield* stage.host(c, Least)
+    // a tenth above the average of ten is allowed
+    for (const client of [onA, onB, onC]) {
+      yield* eventuallyThat(
+        countsOf(client),
+        (n) => n["a"]! <= 11 && n["b"]! <= 11 && (n["c"] ?? 0) >= 8,
+        "c has its share"
+      )
+      yield* eventuallyEqual(Effect.map(client.registered, (refs) => refs.length), 30, "names")
+    }
+  }, { needs: ["reliable"] }),
+
+  define(3, "[D18] boundedLoads gives no node more than a quarter above its share", function* ([a, b, c], stage) {
+    const clients = yield* stage.hostAll([a, b, c], Bounded)
+    const counts: Record<string, number> = {}
+    for (const [i, name] of numbered(36).entries()) {
+      const [node] = yield* registerInTurn(clients, [name])
+      counts[node!] = (counts[node!] ?? 0) + 1
+      const most = Math.max(...Object.values(counts))
+      yield* check(most <= Math.ceil(1.25 * (i + 1) / 3), `${most} of ${i + 1} on one node`)
+    }
+    for (const client of clients) yield* eventuallyEqual(countsOf(client), counts, "how many each has")
+  }),
+
+  define(3, "[P109] a call reaches its process on any node, from any node", function* ([a, b, c], stage) {
+    const clients = yield* stage.hostAll([a, b, c], Active)
+    for (const name of ["p@a", "p@b", "p@c"]) {
+      yield* register(clients[0], name)
+      for (const client of clients) {
+        yield* equal(yield* ask(stage, probe(stage, client, name).Where()), name.slice(2), `where "${name}" answers`)
+      }
+    }
+  }),
+
+  define(3, "plan shows what a change would move, and moves nothing", function* ([a, b, c], stage) {
+    const clients = yield* stage.hostAll([a, b, c], Active)
+    const [onA] = clients
+    const names = ["one@a", "two@b,a", "three@c,b"]
+    const before = yield* Effect.forEach(names, (name) => register(onA, name))
+    for (const { name, node } of before) yield* foundOn(clients, name, node)
+    const plan = (change: Parameters<typeof onA.plan>[0]) => Effect.map(onA.plan(change), Option.getOrThrow)
+    yield* equal((yield* plan({})).moves, [], "without a change")
+    const without = yield* plan({ without: ["b", "c"] })
+    yield* equal(
+      [...without.moves].sort((one, other) => one.name < other.name ? -1 : 1),
+      [{ name: "two@b,a", from: "b", to: "a" }, { name: "three@c,b", from: "c", to: "a" }].sort((one, other) =>
+        one.name < other.name ? -1 : 1
+      ),
+      "with two nodes less"
+    )
+    yield* equal([...without.loads], [["a", 3]], "loads")
+    const other = yield* plan({ placement: Placement.allow(["d"]) })
+    yield* equal([...other.homeless].sort(), [...names].sort(), "under a placement that accepts no node")
+    const more = yield* plan({
+      placement: Placement.labels({ disk: "fast" }),
+      with: [{ id: "d", labels: { disk: "fast" } }]
+    })
+    yield* equal(more.moves.map(({ to }) => to), ["d", "d", "d"], "with a node that alone fits")
+    yield* equal(more.loads.get("d"), 3, "its load")
+    const quorum = yield* plan({ placement: Placement.quorum(4, preferred) })
+    yield* equal(quorum.homeless.length, 3, "without a quorum")
+    for (const { epoch, name, node } of before) {
+      const found = Option.getOrThrow(yield* onA.whereis(name))
+      yield* equal([found.node, found.epoch], [node, epoch], `"${name}" afterwards`)
+    }
+    const d = yield* stage.cluster.start("d")
+    const onD = yield* stage.use(d, Active)
+    yield* equal(Option.isNone(yield* onD.plan({})), true, "on a node that doesn't host the sworm")
+  })
 ]

@@ -8,9 +8,9 @@ import type { Registry } from "../../Registry.ts"
 import type { Supervisor } from "../../Supervisor.ts"
 import * as Sworm from "../../Sworm.ts"
 import type { SwormClient } from "../../SwormClient.ts"
-import { eventually, failure } from "./check.ts"
-import { type CaseOptions, group as clusterGroup, type Nodes, type TestCluster, type TestNode } from "./cluster.ts"
-import type { BackendNode, ConformanceCase, Harness } from "./Harness.ts"
+import { eventually, eventuallyThat, failure } from "./check.ts"
+import { type Define, describeCase, namesIn, runCase, type TestCluster, type TestNode } from "./cluster.ts"
+import type { BackendNode, BackendServices, Harness } from "./Harness.ts"
 
 /**
  * Places a name `x@c,a` on c if that hosts the sworm, otherwise on a, and other names by rendezvous hashing. So a case
@@ -226,8 +226,9 @@ export interface Stage {
 /** Waits until every client's node knows this many hosts. */
 export const knowHosts = (clients: ReadonlyArray<ProbesClient>, count: number): Effect.Effect<void, unknown> =>
   Effect.forEach(clients, (client) =>
-    eventually(
-      Effect.map(client.explain("whatever"), ({ candidates }) => candidates.length === count),
+    eventuallyThat(
+      client.explain("whatever"),
+      ({ candidates }) => candidates.length === count,
       `each knows of ${count} hosts`
     ), { discard: true })
 
@@ -240,20 +241,15 @@ const makeStage = (started: ReadonlyMap<string, StartedNode>, cluster: TestClust
   const diary = new Diary()
   const build = <A>(
     node: TestNode,
-    make: (services: BackendNode["services"]) => Layer.Layer<A, never, never>
+    layer: Layer.Layer<A, never, BackendServices>
   ): Effect.Effect<Context.Context<A>> => {
     const { backend, scope } = started.get(node.id)!
-    return Layer.buildWithScope(Layer.fresh(make(backend.services)), scope)
+    return Layer.buildWithScope(Layer.fresh(Layer.provide(layer, Layer.succeedContext(backend.services))), scope)
   }
-  const host: Stage["host"] = (node, sworm, acts = {}) =>
-    Effect.map(
-      build(node, (services) =>
-        sworm.layer.pipe(
-          Layer.provide(implementation(sworm, node.id, diary, acts)),
-          Layer.provide(Layer.succeedContext(services))
-        )),
-      (context) => Context.get(context, sworm)
-    )
+  const host: Stage["host"] = (node, sworm, acts = {}) => {
+    const layer = Layer.provide(sworm.layer, implementation(sworm, node.id, diary, acts))
+    return Effect.map(build(node, layer), Context.get(sworm))
+  }
   return {
     cluster,
     diary,
@@ -264,48 +260,26 @@ const makeStage = (started: ReadonlyMap<string, StartedNode>, cluster: TestClust
         yield* knowHosts(clients, nodes.length)
         return clients as never
       }),
-    use: (node, sworm) =>
-      Effect.map(
-        build(node, (services) => sworm.layerClient.pipe(Layer.provide(Layer.succeedContext(services)))),
-        (context) => Context.get(context, sworm)
-      ),
-    run: (node, layer) =>
-      Effect.asVoid(build(node, (services) =>
-        layer.pipe(
-          Layer.provide(Layer.orDie(Node.layer({ id: node.id }))),
-          Layer.provide(Layer.succeedContext(services))
-        )))
+    use: (node, sworm) => Effect.map(build(node, sworm.layerClient), Context.get(sworm)),
+    run: (node, layer) => Effect.asVoid(build(node, Layer.provide(layer, Layer.orDie(Node.layer({ id: node.id })))))
   }
 }
-
-export type DefineWithProbes = (
-  nodes: number,
-  name: string,
-  body: (nodes: Nodes, stage: Stage) => Effect.Effect<void, unknown, Scope.Scope>,
-  options?: CaseOptions
-) => ConformanceCase
 
 /** Like `group` of the cluster, with a stage for the case. */
-export const group = (theme: string): DefineWithProbes => (nodes, name, body, options) => {
-  const started = new Map<string, StartedNode>()
-  const one = (of: ReadonlyMap<string, StartedNode>) =>
-    clusterGroup(theme)(nodes, name, (all, cluster) => body(all, makeStage(of, cluster)), options)
-  return {
-    ...one(started),
-    // a case may run on several harnesses at once, each with its own nodes
-    effect: (harness) =>
-      Effect.suspend(() => {
-        const of = new Map<string, StartedNode>()
-        const start: Harness["start"] = (options) =>
-          Effect.gen(function* () {
-            const backend = yield* harness.start(options)
-            of.set(options.id, { backend, scope: yield* Effect.scope })
-            return backend
-          })
-        return one(of).effect({ ...harness, start })
+export const group = (theme: string): Define<Stage> => (nodes, name, body, options) => ({
+  ...describeCase(theme, name, options),
+  // a case may run on several harnesses at once, each with its own nodes
+  effect: (harness) =>
+    Effect.suspend(() => {
+      const started = new Map<string, StartedNode>()
+      const start: Harness["start"] = Effect.fnUntraced(function* (options) {
+        const backend = yield* harness.start(options)
+        started.set(options.id, { backend, scope: yield* Effect.scope })
+        return backend
       })
-  }
-}
+      return runCase({ ...harness, start }, nodes, (all, cluster) => body(all, makeStage(started, cluster)))
+    })
+})
 
 // ---- helpers
 
@@ -317,8 +291,7 @@ export const crash = (client: ProbesClient, name: string): Effect.Effect<void, u
   )
 
 /** The names that a node knows, sorted. */
-export const namesOf = (client: ProbesClient): Effect.Effect<ReadonlyArray<string>> =>
-  Effect.map(client.registered, (refs) => refs.map(({ name }) => name))
+export const namesOf = (client: ProbesClient): Effect.Effect<ReadonlyArray<string>> => namesIn(client.registered)
 
 /** The holder of a name, as a client's node knows it. */
 export const holderOf = (client: ProbesClient, name: string): Effect.Effect<string | undefined> =>
@@ -331,8 +304,9 @@ export const foundOn = (
   node: string | undefined
 ): Effect.Effect<void, unknown> =>
   Effect.forEach(clients, (client) =>
-    eventually(
-      Effect.map(holderOf(client, name), (holder) => holder === node),
+    eventuallyThat(
+      holderOf(client, name),
+      (holder) => holder === node,
       `each finds "${name}" on ${node ?? "no node"}`
     ), { discard: true })
 
@@ -343,3 +317,7 @@ export const ask = <A, E, R>(stage: Stage, effect: Effect.Effect<A, E, R>): Effe
 /** A client of one process. Its calls time out early enough to be repeated on an unreliable network. */
 export const probe = (stage: Stage, client: ProbesClient, name: string) =>
   client.client(Probe, name, { timeout: stage.cluster.reliable ? "20 seconds" : "1 second" })
+
+/** The count of a probe, asked from a client's node. */
+export const countOf = (stage: Stage, client: ProbesClient, name: string): Effect.Effect<number, unknown> =>
+  ask(stage, probe(stage, client, name).Get())

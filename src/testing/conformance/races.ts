@@ -1,8 +1,8 @@
 /** Cases about concurrent registrations of the same names. */
 import { Array as Arr, Effect, Exit } from "effect"
 import type { ProcessRef } from "../../SwormError.ts"
-import { equal, eventuallyEqual, fails, show } from "./check.ts"
-import { group, names, sameRef, type TestCluster, type TestNode } from "./cluster.ts"
+import { equal, eventuallyEqual } from "./check.ts"
+import { type CaseBody, childrenOf, group, names, numbered, oneWinner, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter } from "./sworms.ts"
 
@@ -31,20 +31,9 @@ const race = (
     return outcomes
   })
 
-/** Asserts one success, and that all others got its ref. */
-const oneWinner = (name: string, exits: ReadonlyArray<Exit.Exit<ProcessRef, unknown>>): Effect.Effect<void, unknown> =>
-  Effect.gen(function* () {
-    const won = exits.flatMap((exit) => exit._tag === "Success" ? [exit.value] : [])
-    yield* equal(won.length, 1, `successful registrations of "${name}" among ${show(exits.map(show).slice(0, 4))}`)
-    for (const exit of exits) {
-      if (exit._tag === "Success") continue
-      yield* fails(exit, { _tag: "NameTaken", ref: won[0] }, `the others that registered "${name}"`)
-    }
-  })
-
-const raceCase = (nodes: ReadonlyArray<TestNode>, cluster: TestCluster, count: number, racers: number) =>
-  Effect.gen(function* () {
-    const all = Array.from({ length: count }, (_, i) => `raced-${i}`)
+const raceCase = (count: number, racers: number): CaseBody =>
+  function* (nodes, cluster) {
+    const all = numbered(count, (i) => `raced-${i}`)
     const outcomes = yield* race(nodes, all, racers)
     for (const [name, exits] of outcomes) {
       yield* equal(exits.length, racers, `answers for "${name}"`)
@@ -54,70 +43,51 @@ const raceCase = (nodes: ReadonlyArray<TestNode>, cluster: TestCluster, count: n
     for (const node of cluster.nodes()) {
       yield* eventuallyEqual(names(node), sorted, `"${node.id}" knows each name once`)
     }
-    const counts = yield* Effect.forEach(
-      nodes,
-      ({ id, supervisor }) =>
-        Effect.map(supervisor.which("conformance/Workers", id), (children) => {
-          return children.filter(({ ref }) => ref.node === id).length
-        })
-    )
-    yield* equal(counts.reduce((a, b) => a + b, 0), count, "processes that run")
-  })
+    const running = yield* Effect.forEach(nodes, (node) =>
+      Effect.map(childrenOf(node), (children) => children.filter(({ ref }) => ref.node === node.id)))
+    yield* equal(running.flat().length, count, "processes that run")
+  }
 
 export const cases: ReadonlyArray<ConformanceCase> = [
-  define(
-    3,
-    "[P3] [P7] concurrent whereisOrRegister calls from all nodes return one ref",
-    (nodes) =>
-      Effect.gen(function* () {
-        const refs = yield* Effect.forEach(
-          Array.from({ length: 60 }, (_, i) => nodes[i % 3]!),
-          ({ workers }) => workers.whereisOrRegister("shared", Counter, { start: 0 }),
-          { concurrency: "unbounded" }
-        )
-        for (const ref of refs) {
-          yield* sameRef(ref, refs[0]!, "the refs")
-        }
-      })
-  ),
+  define(3, "[P3] [P7] concurrent whereisOrRegister calls from all nodes return one ref", function* (nodes) {
+    const refs = yield* Effect.forEach(
+      Array.from({ length: 60 }, (_, i) => nodes[i % 3]!),
+      ({ workers }) => workers.whereisOrRegister("shared", Counter, { start: 0 }),
+      { concurrency: "unbounded" }
+    )
+    for (const ref of refs) {
+      yield* equal(ref, refs[0]!, "the refs")
+    }
+  }),
 
-  define(
-    3,
-    "[P10] one of 100 concurrent registrations of a name succeeds, and 99 fail with its ref",
-    (nodes, cluster) => raceCase(nodes, cluster, 1, 100)
-  ),
+  define(3, "[P10] one of 100 concurrent registrations of a name succeeds, and 99 fail with its ref", raceCase(1, 100)),
 
-  define(
-    3,
-    "[P15] one of 20 concurrent registrations succeeds for each of 200 names",
-    (nodes, cluster) => raceCase(nodes, cluster, 200, 20)
-  ),
+  define(3, "[P15] one of 20 concurrent registrations succeeds for each of 200 names", raceCase(200, 20)),
 
   define(
     3,
     "[P15] one of 100 concurrent registrations succeeds for each of 200 names",
-    (nodes, cluster) => raceCase(nodes, cluster, 200, 100),
+    raceCase(200, 100),
     { slow: true }
   ),
 
   define(
     3,
     "[P41] [P45] all nodes agree in the end on names that all register and unregister at once",
-    (nodes) =>
-      Effect.gen(function* () {
-        yield* Effect.forEach(Array.from({ length: 90 }, (_, i) => i), (i) => {
-          const { workers } = nodes[i % 3]!
-          const name = `busy-${i % 10}`
-          return Effect.andThen(
-            Effect.exit(workers.register(name, Counter, { start: 0 })),
-            Effect.exit(workers.unregister(name))
-          )
-        }, { concurrency: "unbounded", discard: true })
-        for (let i = 0; i < 10; i++) yield* Effect.exit(nodes[2].workers.unregister(`busy-${i}`))
-        // a node that doesn't know yet that a name is free would return its last holder
-        for (const node of nodes) yield* eventuallyEqual(names(node), [], `names on ${node.id}`)
-        yield* nodes[1].workers.whereisOrRegister("busy-0", Counter, { start: 0 })
-        for (const node of nodes) yield* eventuallyEqual(names(node), ["busy-0"], `names on ${node.id}`)
-      })
+    function* (nodes) {
+      yield* Effect.forEach(Array.from({ length: 90 }, (_, i) => i), (i) => {
+        const { workers } = nodes[i % 3]!
+        const name = `busy-${i % 10}`
+        return Effect.andThen(
+          Effect.exit(workers.register(name, Counter, { start: 0 })),
+          Effect.exit(workers.unregister(name))
+        )
+      }, { concurrency: "unbounded", discard: true })
+      for (let i = 0; i < 10; i++) yield* Effect.exit(nodes[2].workers.unregister(`busy-${i}`))
+      // a node that doesn't know yet that a name is free would return its last holder
+      for (const node of nodes) yield* eventuallyEqual(names(node), [], `names on ${node.id}`)
+      yield* nodes[1].workers.whereisOrRegister("busy-0", Counter, { start: 0 })
+      for (const node of nodes) yield* eventuallyEqual(names(node), ["busy-0"], `names on ${node.id}`)
+    }
   )
 ]

@@ -1,8 +1,9 @@
 /** Cases about passive processes, which release their resources while nobody needs them. */
 import { Deferred, Effect, Fiber } from "effect"
-import { check, equal, eventually, eventuallyEqual } from "./check.ts"
+import { check, equal, eventuallyEqual, eventuallyThat, forkNow } from "./check.ts"
+import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { ask, crash, foundOn, group, Probe, probe, probes, type ProbesClient } from "./probes.ts"
+import { ask, countOf, crash, foundOn, group, Probe, probe, probes, type ProbesClient } from "./probes.ts"
 
 const define = group("residency")
 
@@ -14,169 +15,141 @@ const statusOn = (client: ProbesClient, node: string, name: string) =>
   Effect.map(client.which(node), (all) => all.find(({ ref }) => ref.name === name)?.status)
 
 const becomesPassive = (client: ProbesClient, node: string, name: string) =>
-  eventually(Effect.map(statusOn(client, node, name), (status) => status === "passive"), `"${name}" is passive`)
+  eventuallyThat(statusOn(client, node, name), (status) => status === "passive", `"${name}" is passive`)
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "an idle process releases its resources and keeps name and state; a call wakes it, which init can see",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        const clients = yield* stage.hostAll([a, b], Idle)
-        for (const [i, name] of ["idle@a", "idle@b"].entries()) {
-          const home = clients[i]!
-          const ref = yield* clients[0].register(name, Probe, { start: 1 })
-          yield* home.join("sleepers", name)
-          yield* home.client(Probe, name).Add({ by: 10 })
-          for (let round = 1; round <= 3; round++) {
-            yield* becomesPassive(home, ref.node, name)
-            yield* stage.diary.until("released", name, round)
-            for (const client of clients) yield* foundOn([client], name, ref.node)
-            // woken from its own node and from another
-            const other = clients[(i + round) % 2]!
-            yield* equal(yield* ask(stage, probe(stage, other, name).Get()), 11, "its state")
-            yield* check(stage.diary.count("acquired", name) > round, "it was started again")
-          }
-          // it may have become passive before the first call
-          const [first, ...later] = stage.diary.details("acquired", name)
-          yield* equal(first, "", "what init was told at first")
-          yield* check(later.every((told) => told.startsWith("handoff")) && later.includes("handoff 11"), "and later")
-          yield* check(stage.diary.details("stopping", name).every((reason) => reason === "Idle"), "why it stopped")
-          yield* equal((yield* home.whereis(name))._tag, "Some", "its name")
-          yield* equal(yield* home.client(Probe, name).Epoch(), ref.epoch, "its epoch")
+    function* ([a, b], stage) {
+      const clients = yield* stage.hostAll([a, b], Idle)
+      for (const [i, name] of ["idle@a", "idle@b"].entries()) {
+        const home = clients[i]!
+        const ref = yield* clients[0].register(name, Probe, { start: 1 })
+        yield* home.join("sleepers", name)
+        yield* home.client(Probe, name).Add({ by: 10 })
+        for (let round = 1; round <= 3; round++) {
+          yield* becomesPassive(home, ref.node, name)
+          yield* stage.diary.until("released", name, round)
+          for (const client of clients) yield* foundOn([client], name, ref.node)
+          // woken from its own node and from another
+          const other = clients[(i + round) % 2]!
+          yield* equal(yield* countOf(stage, other, name), 11, "its state")
+          yield* check(stage.diary.count("acquired", name) > round, "it was started again")
         }
-        yield* eventuallyEqual(Effect.map(clients[1].members("sleepers"), (refs) => refs.length), 2, "the group")
-      })
+        // it may have become passive before the first call
+        const [first, ...later] = stage.diary.details("acquired", name)
+        yield* equal(first, "", "what init was told at first")
+        yield* check(later.every((told) => told.startsWith("handoff")) && later.includes("handoff 11"), "and later")
+        yield* check(stage.diary.details("stopping", name).every((reason) => reason === "Idle"), "why it stopped")
+        yield* equal((yield* home.whereis(name))._tag, "Some", "its name")
+        yield* equal(yield* home.client(Probe, name).Epoch(), ref.epoch, "its epoch")
+      }
+      yield* eventuallyEqual(Effect.map(clients[1].members("sleepers"), (refs) => refs.length), 2, "the group")
+    }
   ),
 
-  define(1, "[P108] the idle timeout of a registration overrides the sworm's", ([a], stage) =>
-    Effect.gen(function* () {
-      const [lasting] = yield* stage.hostAll([a], Lasting)
-      const [idle] = yield* stage.hostAll([a], Idle)
-      yield* lasting.register("brief", Probe, { start: 0 }, { idleTimeout: "50 millis" })
-      yield* idle.register("long", Probe, { start: 0 }, { idleTimeout: "1 hour" })
-      yield* idle.register("short", Probe, { start: 0 })
-      yield* becomesPassive(lasting, "a", "brief")
-      yield* becomesPassive(idle, "a", "short")
-      yield* equal(yield* statusOn(idle, "a", "long"), "running", "the one with an hour")
-    })),
+  define(1, "[P108] the idle timeout of a registration overrides the sworm's", function* ([a], stage) {
+    const [lasting] = yield* stage.hostAll([a], Lasting)
+    const [idle] = yield* stage.hostAll([a], Idle)
+    yield* lasting.register("brief", Probe, { start: 0 }, { idleTimeout: "50 millis" })
+    yield* idle.register("long", Probe, { start: 0 }, { idleTimeout: "1 hour" })
+    yield* idle.register("short", Probe, { start: 0 })
+    yield* becomesPassive(lasting, "a", "brief")
+    yield* becomesPassive(idle, "a", "short")
+    yield* equal(yield* statusOn(idle, "a", "long"), "running", "the one with an hour")
+  }),
 
-  define(1, "a busy process is not idle, however long its work takes", ([a], stage) =>
-    Effect.gen(function* () {
-      const gate = yield* Deferred.make<void>()
-      const [client] = yield* stage.hostAll([a], Idle, { gate })
-      yield* client.register("working", Probe, { start: 2 })
-      yield* client.register("idle", Probe, { start: 2 })
-      const working = yield* Effect.forkChild(client.client(Probe, "working", { timeout: "30 seconds" }).Wait(), {
-        startImmediately: true
-      })
-      // another process that became idle at the same time is passive by now
-      yield* becomesPassive(client, "a", "idle")
-      yield* client.client(Probe, "idle").Add({ by: 1 })
-      yield* becomesPassive(client, "a", "idle")
-      yield* equal(yield* statusOn(client, "a", "working"), "running", "the one at work")
-      yield* Deferred.succeed(gate, undefined)
-      yield* Fiber.join(working)
-      yield* becomesPassive(client, "a", "working")
-    })),
+  define(1, "a busy process is not idle, however long its work takes", function* ([a], stage) {
+    const gate = yield* Deferred.make<void>()
+    const [client] = yield* stage.hostAll([a], Idle, { gate })
+    yield* client.register("working", Probe, { start: 2 })
+    yield* client.register("idle", Probe, { start: 2 })
+    const working = yield* forkNow(client.client(Probe, "working", { timeout: "30 seconds" }).Wait())
+    // another process that became idle at the same time is passive by now
+    yield* becomesPassive(client, "a", "idle")
+    yield* client.client(Probe, "idle").Add({ by: 1 })
+    yield* becomesPassive(client, "a", "idle")
+    yield* equal(yield* statusOn(client, "a", "working"), "running", "the one at work")
+    yield* Deferred.succeed(gate, undefined)
+    yield* Fiber.join(working)
+    yield* becomesPassive(client, "a", "working")
+  }),
 
-  define(
-    1,
-    "the resources of a passive process are released before init acquires them again",
-    ([a], stage) =>
-      Effect.gen(function* () {
-        const opened = yield* Deferred.make<void>()
-        const release = () => Deferred.await(opened)
-        const [client] = yield* stage.hostAll([a], Idle, { release })
-        yield* client.register("slow", Probe, { start: 4 }, { shutdownTimeout: "infinite" })
-        yield* stage.diary.until("stopped", "slow", 1)
-        const call = yield* Effect.forkChild(client.client(Probe, "slow", { timeout: "30 seconds" }).Get(), {
-          startImmediately: true
-        })
-        yield* equal(stage.diary.count("acquired", "slow"), 1, "starts before the release")
-        yield* Deferred.succeed(opened, undefined)
-        yield* equal(yield* Fiber.join(call), 4, "its state")
-        const [, ...rest] = stage.diary.of("slow").filter((line) => !line.startsWith("stop"))
-        yield* equal(rest.slice(0, 3), ["serves@a", "released@a", "acquired@a"], "the order")
-      })
-  ),
+  define(1, "the resources of a passive process are released before init acquires them again", function* ([a], stage) {
+    const opened = yield* Deferred.make<void>()
+    const release = () => Deferred.await(opened)
+    const [client] = yield* stage.hostAll([a], Idle, { release })
+    yield* client.register("slow", Probe, { start: 4 }, { shutdownTimeout: "infinite" })
+    yield* stage.diary.until("stopped", "slow", 1)
+    const call = yield* forkNow(client.client(Probe, "slow", { timeout: "30 seconds" }).Get())
+    yield* equal(stage.diary.count("acquired", "slow"), 1, "starts before the release")
+    yield* Deferred.succeed(opened, undefined)
+    yield* equal(yield* Fiber.join(call), 4, "its state")
+    const [, ...rest] = stage.diary.of("slow").filter((line) => !line.startsWith("stop"))
+    yield* equal(rest.slice(0, 3), ["serves@a", "released@a", "acquired@a"], "the order")
+  }),
 
-  define(
-    3,
-    "a passive process moves with its state, and stays passive",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Idle)
-        yield* onA.register("moved@c,b", Probe, { start: 1 })
-        yield* onC.client(Probe, "moved@c,b").Add({ by: 20 })
-        yield* becomesPassive(onC, "c", "moved@c,b")
-        yield* c.stop
-        yield* foundOn([onA, onB], "moved@c,b", "b")
-        yield* equal(yield* ask(stage, probe(stage, onA, "moved@c,b").Get()), 21, "its state")
-        yield* equal(yield* ask(stage, probe(stage, onA, "moved@c,b").Where()), "b", "where it is")
-        yield* becomesPassive(onB, "b", "moved@c,b")
-      }),
-    { needs: ["reliable"] }
-  ),
+  define(3, "a passive process moves with its state, and stays passive", function* ([a, b, c], stage) {
+    const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Idle)
+    yield* onA.register("moved@c,b", Probe, { start: 1 })
+    yield* onC.client(Probe, "moved@c,b").Add({ by: 20 })
+    yield* becomesPassive(onC, "c", "moved@c,b")
+    yield* c.stop
+    yield* foundOn([onA, onB], "moved@c,b", "b")
+    yield* equal(yield* countOf(stage, onA, "moved@c,b"), 21, "its state")
+    yield* equal(yield* ask(stage, probe(stage, onA, "moved@c,b").Where()), "b", "where it is")
+    yield* becomesPassive(onB, "b", "moved@c,b")
+  }, { needs: ["reliable"] }),
 
-  define(
-    3,
-    "a passive process whose node is killed runs again elsewhere, from its args",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Idle)
-        yield* onA.register("lost@c,b", Probe, { start: 1 })
-        yield* onC.client(Probe, "lost@c,b").Add({ by: 20 })
-        yield* becomesPassive(onC, "c", "lost@c,b")
-        yield* foundOn([onA, onB], "lost@c,b", "c")
-        yield* c.kill
-        yield* foundOn([onA, onB], "lost@c,b", "b")
-        yield* equal(yield* ask(stage, probe(stage, onA, "lost@c,b").Get()), 1, "its state")
-      }),
-    { needs: ["kill"] }
-  ),
+  define(3, "a passive process whose node is killed runs again elsewhere, from its args", function* ([a, b, c], stage) {
+    const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Idle)
+    yield* onA.register("lost@c,b", Probe, { start: 1 })
+    yield* onC.client(Probe, "lost@c,b").Add({ by: 20 })
+    yield* becomesPassive(onC, "c", "lost@c,b")
+    yield* foundOn([onA, onB], "lost@c,b", "c")
+    yield* c.kill
+    yield* foundOn([onA, onB], "lost@c,b", "b")
+    yield* equal(yield* countOf(stage, onA, "lost@c,b"), 1, "its state")
+  }, { needs: ["kill"] }),
 
-  define(
-    1,
-    "a process whose init fails when it wakes restarts with its state",
-    ([a], stage) =>
-      Effect.gen(function* () {
-        let failures = 0
-        const init = () => Effect.suspend(() => failures-- > 0 ? Effect.die("not now") : Effect.void)
-        const [client] = yield* stage.hostAll([a], Idle, { init })
-        yield* client.register("waking", Probe, { start: 3 })
-        yield* client.client(Probe, "waking").Add({ by: 1 })
-        yield* becomesPassive(client, "a", "waking")
-        const before = stage.diary.count("acquired", "waking")
-        failures = 2
-        yield* equal(yield* client.client(Probe, "waking").Get(), 4, "its state")
-        yield* equal(stage.diary.count("acquired", "waking"), before + 3, "starts")
-        // after a crash, in contrast, it starts from its args
-        yield* crash(client, "waking")
-        yield* eventually(Effect.map(client.client(Probe, "waking").Get(), (n) => n === 3), "it is back")
-      })
-  ),
+  define(1, "a process whose init fails when it wakes restarts with its state", function* ([a], stage) {
+    let failures = 0
+    const init = () => Effect.suspend(() => failures-- > 0 ? Effect.die("not now") : Effect.void)
+    const [client] = yield* stage.hostAll([a], Idle, { init })
+    yield* client.register("waking", Probe, { start: 3 })
+    yield* client.client(Probe, "waking").Add({ by: 1 })
+    yield* becomesPassive(client, "a", "waking")
+    const before = stage.diary.count("acquired", "waking")
+    failures = 2
+    yield* equal(yield* client.client(Probe, "waking").Get(), 4, "its state")
+    yield* equal(stage.diary.count("acquired", "waking"), before + 3, "starts")
+    // after a crash, in contrast, it starts from its args
+    yield* crash(client, "waking")
+    yield* eventuallyThat(client.client(Probe, "waking").Get(), (n) => n === 3, "it is back")
+  }),
 
   define(
     2,
     "the least recently used processes beyond maxResident become passive, and wake when they are called",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        const [onA, onB] = yield* stage.hostAll([a, b], Few)
-        const names = Array.from({ length: 6 }, (_, i) => `p${i}@b`)
-        for (const name of names) {
-          yield* onA.register(name, Probe, { start: 0 })
-          yield* onB.client(Probe, name).Add({ by: 7 })
-        }
-        const passive = Effect.map(onB.which("b"), (all) =>
-          all.filter(({ status }) => status === "passive").map(({ ref }) => ref.name))
-        yield* eventuallyEqual(passive, names.slice(0, 3), "those used first are passive")
-        yield* equal(yield* onB.client(Probe, "p0@b").Get(), 7, "the state of one that is woken")
-        yield* eventuallyEqual(passive, ["p1@b", "p2@b", "p3@b"], "another makes room for it")
-        for (const name of names) {
-          yield* foundOn([onA, onB], name, "b")
-        }
-        yield* equal((yield* onA.registered).length, 6, "names")
-      })
+    function* ([a, b], stage) {
+      const [onA, onB] = yield* stage.hostAll([a, b], Few)
+      const names = numbered(6, (i) => `p${i}@b`)
+      for (const name of names) {
+        yield* onA.register(name, Probe, { start: 0 })
+        yield* onB.client(Probe, name).Add({ by: 7 })
+      }
+      const passive = Effect.map(
+        onB.which("b"),
+        (all) => all.filter(({ status }) => status === "passive").map(({ ref }) => ref.name)
+      )
+      yield* eventuallyEqual(passive, names.slice(0, 3), "those used first are passive")
+      yield* equal(yield* onB.client(Probe, "p0@b").Get(), 7, "the state of one that is woken")
+      yield* eventuallyEqual(passive, ["p1@b", "p2@b", "p3@b"], "another makes room for it")
+      for (const name of names) {
+        yield* foundOn([onA, onB], name, "b")
+      }
+      yield* equal((yield* onA.registered).length, 6, "names")
+    }
   )
 ]

@@ -1,14 +1,23 @@
 /** Cases with many concurrent operations: races for names, restarts, changes from all nodes, and random sequences. */
 import { Effect, Exit, Fiber } from "effect"
 import { seededRandom } from "../../protocol/rules/random.ts"
-import { check, equal, eventually, eventuallyEqual, fails, show } from "./check.ts"
-import { aliveIds, group, memberNames, names, type TestCluster, type TestNode, whereis } from "./cluster.ts"
+import { callFails, check, equal, eventually, eventuallyEqual, fails, forkNow, show } from "./check.ts"
+import {
+  aliveIds,
+  childrenOf,
+  group,
+  memberNames,
+  names,
+  numbered,
+  oneWinner,
+  type TestCluster,
+  type TestNode,
+  whereis
+} from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { Counter, Permanent, Temporary } from "./sworms.ts"
+import { Counter, Permanent, Temporary, Workers } from "./sworms.ts"
 
 const define = group("storms")
-
-const WORKERS = "conformance/Workers"
 
 /** The errors with which an operation may fail. */
 const documented = new Set([
@@ -54,7 +63,7 @@ const agree = (cluster: TestCluster): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
     const nodes = cluster.nodes()
     const running = (node: TestNode) =>
-      Effect.map(node.supervisor.which(WORKERS, node.id), (children) => children.map(({ ref }) => ref.name).sort())
+      Effect.map(childrenOf(node), (children) => children.map(({ ref }) => ref.name).sort())
     const isSettled = Effect.gen(function* () {
       const views = yield* Effect.forEach(nodes, (node) => known(node, nodes))
       if (new Set(views.map((view) => JSON.stringify(view))).size > 1) return false
@@ -117,7 +126,7 @@ const operation = (
     [3, "Increment", counter.Increment({ by: 1 })],
     [1, "Crash", counter.Crash()],
     [1, "StopNormally", counter.StopNormally()],
-    [2, "move", node.handoff.move(WORKERS, name, pick(cluster.nodes()).id)],
+    [2, "move", node.handoff.move(Workers.key, name, pick(cluster.nodes()).id)],
     [1, "owner", workers.whereis(name, "owner")]
   ]
   let at = random() * operations.reduce((sum, [weight]) => sum + weight, 0)
@@ -149,84 +158,61 @@ const upheaval = (walk: Walk): Effect.Effect<void, unknown> => {
 }
 
 export const cases: ReadonlyArray<ConformanceCase> = [
-  define(
-    5,
-    "[P15] one of 10 concurrent registrations succeeds for each of 200 names on five nodes",
-    (nodes) =>
-      Effect.gen(function* () {
-        const raced = Array.from({ length: 200 }, (_, i) => `raced-${i}`)
-        const all = yield* Effect.forEach(raced, (name) =>
-          Effect.forEach(
-            Array.from({ length: 10 }, (_, i) => nodes[i % 5]!),
-            ({ workers }) => Effect.exit(workers.register(name, Counter, { start: 0 })),
-            { concurrency: "unbounded" }
-          ), { concurrency: "unbounded" })
-        for (const [i, exits] of all.entries()) {
-          const won = exits.flatMap((exit) => exit._tag === "Success" ? [exit.value] : [])
-          yield* equal(won.length, 1, `successful registrations of "${raced[i]}"`)
-          for (const exit of exits) {
-            if (exit._tag === "Failure") yield* fails(exit, { _tag: "NameTaken", ref: won[0] }, "the others")
-          }
-        }
-        for (const node of nodes) yield* eventuallyEqual(names(node), [...raced].sort(), `names on ${node.id}`)
-      })
-  ),
+  define(5, "[P15] one of 10 concurrent registrations succeeds for each of 200 names on five nodes", function* (nodes) {
+    const raced = numbered(200, (i) => `raced-${i}`)
+    const all = yield* Effect.forEach(raced, (name) =>
+      Effect.forEach(
+        Array.from({ length: 10 }, (_, i) => nodes[i % 5]!),
+        ({ workers }) => Effect.exit(workers.register(name, Counter, { start: 0 })),
+        { concurrency: "unbounded" }
+      ), { concurrency: "unbounded" })
+    for (const [i, exits] of all.entries()) yield* oneWinner(raced[i]!, exits)
+    for (const node of nodes) yield* eventuallyEqual(names(node), [...raced].sort(), `names on ${node.id}`)
+  }),
 
-  define(
-    2,
-    "[P36] a name can be registered again after each of 100 crashes that ended it",
-    ([a, b]) =>
-      Effect.gen(function* () {
-        let epoch = 0
-        for (let i = 0; i < 100; i++) {
-          const node = i % 2 === 0 ? a : b
-          // the caller may learn of the crash before the registry: until then the name is taken
-          yield* eventually(
-            Effect.map(endsWell("register", node.workers.register("again@b", Temporary, { start: i })), (exit) => {
-              if (exit._tag === "Failure") return false
-              const isAbove = exit.value.epoch > epoch
-              epoch = exit.value.epoch
-              return isAbove
-            }),
-            `registration ${i}, above epoch ${epoch}`
-          )
-          yield* fails(node.workers.client(Temporary, "again@b").Crash(), { reason: "Crashed" }, "a crash")
-        }
-      }),
-    { needs: ["reliable"] }
-  ),
+  define(2, "[P36] a name can be registered again after each of 100 crashes that ended it", function* ([a, b]) {
+    let epoch = 0
+    for (let i = 0; i < 100; i++) {
+      const node = i % 2 === 0 ? a : b
+      // the caller may learn of the crash before the registry: until then the name is taken
+      yield* eventually(
+        Effect.map(endsWell("register", node.workers.register("again@b", Temporary, { start: i })), (exit) => {
+          if (exit._tag === "Failure") return false
+          const isAbove = exit.value.epoch > epoch
+          epoch = exit.value.epoch
+          return isAbove
+        }),
+        `registration ${i}, above epoch ${epoch}`
+      )
+      yield* fails(node.workers.client(Temporary, "again@b").Crash(), { reason: "Crashed" }, "a crash")
+    }
+  }, { needs: ["reliable"] }),
 
-  define(2, "[P36] a process keeps its name on every node while it crashes and restarts 100 times", ([
-    a,
-    b
-  ]) =>
-    Effect.gen(function* () {
-      const options = { restartLimit: { max: 1000, within: "1 minute" } } as const
-      const ref = yield* a.workers.register("restless@b", Permanent, { start: 1 }, options)
-      const crashes = Effect.forEach(Array.from({ length: 100 }), () =>
-        fails(
-          a.workers.client(Permanent, "restless@b").Crash(),
-          { _tag: "CallError", reason: "Crashed" },
-          "a crash"
-        ), { discard: true })
-      const crashing = yield* Effect.forkChild(crashes, { startImmediately: true })
-      while (crashing.pollUnsafe() === undefined) {
-        for (const node of [a, b]) {
-          yield* fails(node.workers.register("restless@b", Permanent, { start: 2 }), { _tag: "NameTaken" }, node.id)
-          yield* equal((yield* whereis(node, "restless@b"))?.node, "b", `whereis on ${node.id}`)
-        }
+  define(2, "[P36] a process keeps its name on every node while it crashes and restarts 100 times", function* ([a, b]) {
+    const options = { restartLimit: { max: 1000, within: "1 minute" } } as const
+    const ref = yield* a.workers.register("restless@b", Permanent, { start: 1 }, options)
+    const crashes = Effect.forEach(
+      Array.from({ length: 100 }),
+      () => callFails(a.workers.client(Permanent, "restless@b").Crash(), "Crashed", "a crash"),
+      { discard: true }
+    )
+    const crashing = yield* forkNow(crashes)
+    while (crashing.pollUnsafe() === undefined) {
+      for (const node of [a, b]) {
+        yield* fails(node.workers.register("restless@b", Permanent, { start: 2 }), { _tag: "NameTaken" }, node.id)
+        yield* equal((yield* whereis(node, "restless@b"))?.node, "b", `whereis on ${node.id}`)
       }
-      yield* Fiber.join(crashing)
-      const client = b.workers.client(Permanent, "restless@b")
-      yield* equal(yield* client.Get(), 1, "its state, from its args")
-      yield* check((yield* client.Epoch()) >= ref.epoch + 100, "each restart has an epoch of its own")
-    }), { needs: ["reliable"] }),
+    }
+    yield* Fiber.join(crashing)
+    const client = b.workers.client(Permanent, "restless@b")
+    yield* equal(yield* client.Get(), 1, "its state, from its args")
+    yield* check((yield* client.Epoch()) >= ref.epoch + 100, "each restart has an epoch of its own")
+  }, { needs: ["reliable"] }),
 
-  define(4, "[P45] [P120] four nodes that register, unregister and group the same names at once agree in the end", (
-    nodes,
-    cluster
-  ) =>
-    Effect.gen(function* () {
+  define(
+    4,
+    "[P45] [P120] four nodes that register, unregister and group the same names at once agree in the end",
+    function* (nodes, cluster) {
       yield* Effect.forEach(Array.from({ length: 240 }, (_, i) => i), (i) => {
         const { workers } = nodes[i % 4]!
         const name = `h-${i % 8}`
@@ -248,37 +234,33 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           "members are registered"
         )
       }
-    })),
+    }
+  ),
 
   ...[1, 2].map((seed) =>
     define(
       3,
       `[P46] [P47] [P119] random operations with seed ${seed} all end, and then all nodes agree`,
-      (_, cluster) =>
-        Effect.gen(function* () {
-          const random = seededRandom(seed)
-          const pick = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
-          const walk: Walk = { cluster, random, pick, started: 0 }
-          for (let round = 0; round < 8; round++) {
-            const some = Array.from({ length: 20 }, () => doOne(walk))
-            const doing = yield* Effect.forkChild(Effect.all(some, { concurrency: 5, discard: true }), {
-              startImmediately: true
-            })
-            if (round % 2 === 1) yield* upheaval(walk)
-            yield* Fiber.join(doing)
-          }
-          yield* agree(cluster)
-        }),
+      function* (_, cluster) {
+        const random = seededRandom(seed)
+        const pick = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
+        const walk: Walk = { cluster, random, pick, started: 0 }
+        for (let round = 0; round < 8; round++) {
+          const some = Array.from({ length: 20 }, () => doOne(walk))
+          const doing = yield* forkNow(Effect.all(some, { concurrency: 5, discard: true }))
+          if (round % 2 === 1) yield* upheaval(walk)
+          yield* Fiber.join(doing)
+        }
+        yield* agree(cluster)
+      },
       { needs: ["kill"] }
     )
   ),
 
-  define(3, "[D4] every request to a node that dies meanwhile ends, with a result or a documented error", ([
-    a,
-    b,
-    c
-  ]) =>
-    Effect.gen(function* () {
+  define(
+    3,
+    "[D4] every request to a node that dies meanwhile ends, with a result or a documented error",
+    function* ([a, b, c]) {
       const held = ["held-0@c", "held-1@c", "held-2@c", "held-3@c", "held-4@c"] as const
       for (const name of held) {
         yield* a.workers.register(name, Counter, { start: 0 })
@@ -305,8 +287,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           ["alias", workers.alias(`alias-${id}`, aliased)],
           ["renew", workers.renew(name)],
           ["unregister", workers.unregister(ended)],
-          ["move there", handoff.move(WORKERS, name, "c")],
-          ["move from there", handoff.move(WORKERS, moved, id)],
+          ["move there", handoff.move(Workers.key, name, "c")],
+          ["move from there", handoff.move(Workers.key, moved, id)],
           ["putMeta", workers.putMeta("key", 1)],
           ["explain", workers.explain(name)]
         ]
@@ -315,10 +297,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         concurrency: "unbounded",
         discard: true
       })
-      const before = yield* Effect.forkChild(askAll, { startImmediately: true })
+      const before = yield* forkNow(askAll)
       yield* c.kill
-      const after = yield* Effect.forkChild(askAll, { startImmediately: true })
+      const after = yield* forkNow(askAll)
       yield* Fiber.join(before)
       yield* Fiber.join(after)
-    }), { needs: ["kill"] })
+    },
+    { needs: ["kill"] }
+  )
 ]

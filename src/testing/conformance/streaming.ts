@@ -1,7 +1,7 @@
 /** Cases about streams: complete and in order, as fast as their reader, and ended by either side. */
 import { Deferred, Effect, Fiber, Option, Stream } from "effect"
-import { check, equal, eventually, eventuallyEqual, fails } from "./check.ts"
-import type { TestNode } from "./cluster.ts"
+import { callFails, check, equal, eventually, eventuallyEqual, fails, forkNow } from "./check.ts"
+import type { CaseBody, TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { groupHosting } from "./hosting.ts"
 import { Produced, Source, Sources, sourcesLayer } from "./sources.ts"
@@ -13,25 +13,21 @@ const patient = { timeout: "15 seconds" } as const
 const sourceOn = (node: TestNode, name: string) => on(node, Sources).client(Source, name, patient)
 
 /** Reads each source from its own node and from the other one. */
-const each = (
-  [a, b]: ReadonlyArray<TestNode>,
-  body: (reader: TestNode, name: string) => Effect.Effect<void, unknown>
-): Effect.Effect<void, unknown> =>
-  Effect.gen(function* () {
-    for (const home of [a!, b!]) {
+const eachReader = (body: (reader: TestNode, name: string) => Effect.fn.Return<void, unknown>): CaseBody =>
+  function* ([a, b]) {
+    for (const home of [a, b]) {
       const name = `source@${home.id}`
-      yield* on(a!, Sources).register(name, Source, {})
-      for (const reader of [a!, b!]) yield* body(reader, name)
+      yield* on(a, Sources).register(name, Source, {})
+      for (const reader of [a, b]) yield* body(reader, name)
     }
-  })
+  }
 
 /** Reads a stream, and stores the elements for the case. */
 const reading = <A, E>(stream: Stream.Stream<A, E>) =>
   Effect.gen(function* () {
     const read: Array<A> = []
-    const fiber = yield* Effect.forkChild(
-      Effect.exit(Stream.runForEach(stream, (one) => Effect.sync(() => void read.push(one)))),
-      { startImmediately: true }
+    const fiber = yield* forkNow(
+      Effect.exit(Stream.runForEach(stream, (one) => Effect.sync(() => void read.push(one))))
     )
     return { read, fiber }
   })
@@ -40,206 +36,165 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a stream arrives completely and in order, from a process on this node and on another",
-    (nodes) =>
-      each(nodes, (reader, name) =>
-        Effect.gen(function* () {
-          for (const to of [1, 10, 20_000]) {
-            const read = yield* Stream.runCollect(sourceOn(reader, name).Count({ to }))
-            yield* equal(read.length, to, `elements of "${name}" on ${reader.id}`)
-            yield* check(read.every((one, i) => one === i + 1), "their order")
-          }
-          const many = Array.from(
-            { length: 10 },
-            (_, i) => Stream.runCollect(sourceOn(reader, name).Count({ to: i * 100 }))
-          )
-          const read = yield* Effect.all(many.slice(1), { concurrency: "unbounded" })
-          yield* equal(read.map(({ length }) => length), Array.from({ length: 9 }, (_, i) => (i + 1) * 100), "at once")
-        }))
+    eachReader(function* (reader, name) {
+      for (const to of [1, 10, 20_000]) {
+        const read = yield* Stream.runCollect(sourceOn(reader, name).Count({ to }))
+        yield* equal(read.length, to, `elements of "${name}" on ${reader.id}`)
+        yield* check(read.every((one, i) => one === i + 1), "their order")
+      }
+      const many = Array.from(
+        { length: 10 },
+        (_, i) => Stream.runCollect(sourceOn(reader, name).Count({ to: i * 100 }))
+      )
+      const read = yield* Effect.all(many.slice(1), { concurrency: "unbounded" })
+      yield* equal(read.map(({ length }) => length), Array.from({ length: 9 }, (_, i) => (i + 1) * 100), "at once")
+    })
   ),
 
   define(
     2,
     "a slow reader slows its stream down, and gets all of it",
-    (nodes) =>
-      each(nodes, (reader, name) =>
-        Effect.gen(function* () {
-          const count = 1500
-          const goOn = yield* Deferred.make<void>()
-          const source = sourceOn(reader, name)
-          const before = (yield* source.Tally()).produced
-          const read: Array<string> = []
-          const slow = Stream.runForEach(source.Pages({ count, size: 8192 }), (page) => {
-            read.push(page)
-            return read.length === 1 ? Deferred.await(goOn) : Effect.void
-          })
-          const fiber = yield* Effect.forkChild(slow, { startImmediately: true })
-          yield* eventually(Effect.sync(() => read.length === 1), "the first page")
-          // time for further elements if the stream were not slowed down: each of these calls is a round trip
-          for (let i = 0; i < 200; i++) yield* source.Tally()
-          const produced = (yield* source.Tally()).produced - before
-          yield* check(produced < count / 3, `${produced} of ${count} pages were made for a reader that has taken one`)
-          yield* Deferred.succeed(goOn, undefined)
-          yield* Fiber.join(fiber)
-          yield* equal(read.length, count, "pages at last")
-          yield* check(read.every((page, i) => page.startsWith(`${i}.`)), "their order")
-        })),
+    eachReader(function* (reader, name) {
+      const count = 1500
+      const goOn = yield* Deferred.make<void>()
+      const source = sourceOn(reader, name)
+      const before = (yield* source.Tally()).produced
+      const read: Array<string> = []
+      const slow = Stream.runForEach(source.Pages({ count, size: 8192 }), (page) => {
+        read.push(page)
+        return read.length === 1 ? Deferred.await(goOn) : Effect.void
+      })
+      const fiber = yield* forkNow(slow)
+      yield* eventually(Effect.sync(() => read.length === 1), "the first page")
+      // time for further elements if the stream were not slowed down: each of these calls is a round trip
+      for (let i = 0; i < 200; i++) yield* source.Tally()
+      const produced = (yield* source.Tally()).produced - before
+      yield* check(produced < count / 3, `${produced} of ${count} pages were made for a reader that has taken one`)
+      yield* Deferred.succeed(goOn, undefined)
+      yield* Fiber.join(fiber)
+      yield* equal(read.length, count, "pages at last")
+      yield* check(read.every((page, i) => page.startsWith(`${i}.`)), "their order")
+    }),
     { needs: ["reliable"] }
   ),
 
   define(
     2,
     "a reader that stops early, or is interrupted, ends the stream at its process",
-    (nodes) =>
-      each(nodes, (reader, name) =>
-        Effect.gen(function* () {
-          const source = sourceOn(reader, name)
-          const { ended } = yield* source.Tally()
-          const some = yield* Stream.runCollect(Stream.take(source.Pages({ count: 1_000_000, size: 100 }), 3))
-          yield* equal(some.length, 3, "pages that were taken")
-          yield* eventuallyEqual(
-            Effect.map(source.Tally(), (tally) => tally.ended),
-            ended + 1,
-            "ended by a reader's stop"
-          )
-          const { fiber, read } = yield* reading(source.Hang())
-          yield* eventually(Effect.sync(() => read.length === 1), "the only element")
-          yield* Fiber.interrupt(fiber)
-          yield* eventuallyEqual(
-            Effect.map(source.Tally(), (tally) => tally.ended),
-            ended + 2,
-            "ended by an interruption"
-          )
-          yield* equal((yield* Stream.runCollect(source.Count({ to: 5 }))).length, 5, "it goes on")
-        })),
+    eachReader(function* (reader, name) {
+      const source = sourceOn(reader, name)
+      const ended = Effect.map(source.Tally(), (tally) => tally.ended)
+      const before = yield* ended
+      const some = yield* Stream.runCollect(Stream.take(source.Pages({ count: 1_000_000, size: 100 }), 3))
+      yield* equal(some.length, 3, "pages that were taken")
+      yield* eventuallyEqual(ended, before + 1, "ended by a reader's stop")
+      const { fiber, read } = yield* reading(source.Hang())
+      yield* eventually(Effect.sync(() => read.length === 1), "the only element")
+      yield* Fiber.interrupt(fiber)
+      yield* eventuallyEqual(ended, before + 2, "ended by an interruption")
+      yield* equal((yield* Stream.runCollect(source.Count({ to: 5 }))).length, 5, "it goes on")
+    }),
     { needs: ["reliable"] }
   ),
 
   define(
     2,
     "a stream fails with its declared error, after all elements before that",
-    (nodes) =>
-      each(nodes, (reader, name) =>
-        Effect.gen(function* () {
-          const { fiber, read } = yield* reading(sourceOn(reader, name).Refuse({ after: 300 }))
-          const exit = yield* Fiber.join(fiber)
-          yield* fails(exit, { _tag: "Refused", code: 300 }, `"${name}" on ${reader.id}`)
-          yield* equal(read.length, 300, "elements before it")
-        }))
+    eachReader(function* (reader, name) {
+      const { fiber, read } = yield* reading(sourceOn(reader, name).Refuse({ after: 300 }))
+      const exit = yield* Fiber.join(fiber)
+      yield* fails(exit, { _tag: "Refused", code: 300 }, `"${name}" on ${reader.id}`)
+      yield* equal(read.length, 300, "elements before it")
+    })
   ),
 
   define(
     2,
     "a stream that dies is Crashed for its reader, and its process continues",
-    (nodes) =>
-      each(nodes, (reader, name) =>
-        Effect.gen(function* () {
-          const source = sourceOn(reader, name)
-          const { produced } = yield* source.Tally()
-          const { fiber, read } = yield* reading(source.Break({ after: 20 }))
-          yield* fails(yield* Fiber.join(fiber), { _tag: "CallError", reason: "Crashed" }, `"${name}" on ${reader.id}`)
-          yield* equal(read.length, 20, "elements before it")
-          yield* equal((yield* source.Tally()).produced, produced + 20, "the state of the process, kept")
-        })),
+    eachReader(function* (reader, name) {
+      const source = sourceOn(reader, name)
+      const { produced } = yield* source.Tally()
+      const { fiber, read } = yield* reading(source.Break({ after: 20 }))
+      yield* callFails(yield* Fiber.join(fiber), "Crashed", `"${name}" on ${reader.id}`)
+      yield* equal(read.length, 20, "elements before it")
+      yield* equal((yield* source.Tally()).produced, produced + 20, "the state of the process, kept")
+    }),
     { needs: ["reliable"] }
   ),
 
-  define(
-    2,
-    "a reader gets a typed error if the process is unregistered, stops or crashes",
-    ([a, b]) =>
-      Effect.gen(function* () {
-        for (const home of ["a", "b"]) {
-          const name = `ending@${home}`
-          for (const reader of [a, b]) {
-            for (const end of ["unregister", "Stop", "Crash"] as const) {
-              const { unregister, whereisOrRegister } = on(reader, Sources)
-              yield* whereisOrRegister(name, Source, {})
-              const source = sourceOn(reader, name)
-              const { fiber, read } = yield* reading(source.Hang())
-              yield* eventually(Effect.sync(() => read.length === 1), "the first element")
-              const ending: Effect.Effect<void, unknown> = end === "unregister" ? unregister(name) : source[end]()
-              yield* Effect.exit(ending)
-              const exit = yield* Fiber.join(fiber)
-              yield* fails(exit, { _tag: "CallError", reason: "Stopped" }, `${end} of "${name}", read on ${reader.id}`)
-              yield* Effect.ignore(unregister(name))
-              // another node's copy of the registry may be outdated
-              for (const node of [a, b]) {
-                yield* eventuallyEqual(on(node, Sources).whereis(name), Option.none(), `"${name}" on ${node.id}`)
-              }
-            }
+  define(2, "a reader gets a typed error if the process is unregistered, stops or crashes", function* ([a, b]) {
+    for (const home of ["a", "b"]) {
+      const name = `ending@${home}`
+      for (const reader of [a, b]) {
+        for (const end of ["unregister", "Stop", "Crash"] as const) {
+          const { unregister, whereisOrRegister } = on(reader, Sources)
+          yield* whereisOrRegister(name, Source, {})
+          const source = sourceOn(reader, name)
+          const { fiber, read } = yield* reading(source.Hang())
+          yield* eventually(Effect.sync(() => read.length === 1), "the first element")
+          const ending: Effect.Effect<void, unknown> = end === "unregister" ? unregister(name) : source[end]()
+          yield* Effect.exit(ending)
+          const exit = yield* Fiber.join(fiber)
+          yield* callFails(exit, "Stopped", `${end} of "${name}", read on ${reader.id}`)
+          yield* Effect.ignore(unregister(name))
+          // another node's copy of the registry may be outdated
+          for (const node of [a, b]) {
+            yield* eventuallyEqual(on(node, Sources).whereis(name), Option.none(), `"${name}" on ${node.id}`)
           }
         }
-      }),
-    { needs: ["reliable"] }
-  ),
+      }
+    }
+  }, { needs: ["reliable"] }),
 
-  define(
-    2,
-    "a follower sees the latest state on any node, and stays with a process that moves",
-    ([a, b]) =>
-      Effect.gen(function* () {
-        yield* on(a, Sources).register("followed@a", Source, {})
-        const followers = yield* Effect.forEach([a, b], (node) =>
-          reading(on(node, Sources).follow(Produced, "followed@a")))
-        const allSee = (produced: number): Effect.Effect<void, unknown> =>
-          eventually(
-            Effect.sync(() =>
-              followers.every(({ read }) => read.at(-1)?.produced === produced)
-            ),
-            `all see ${produced}`
-          )
-        yield* allSee(0)
-        for (const [at, to] of [b, a, b].entries()) {
-          yield* Stream.runDrain(sourceOn(b, "followed@a").Count({ to: 1000 }))
-          yield* allSee((at + 1) * 1000)
-          yield* a.handoff.move(Sources.key, "followed@a", to.id)
-        }
-        for (const { fiber, read } of followers) {
-          yield* check(
-            read.every(({ produced }, i) => i === 0 || produced > read[i - 1]!.produced),
-            "it never went back"
-          )
-          yield* Fiber.interrupt(fiber)
-        }
-      })
-  ),
+  define(2, "a follower sees the latest state on any node, and stays with a process that moves", function* ([a, b]) {
+    yield* on(a, Sources).register("followed@a", Source, {})
+    const followers = yield* Effect.forEach([a, b], (node) => reading(on(node, Sources).follow(Produced, "followed@a")))
+    const allSee = (produced: number): Effect.Effect<void, unknown> =>
+      eventually(
+        Effect.sync(() => followers.every(({ read }) => read.at(-1)?.produced === produced)),
+        `all see ${produced}`
+      )
+    yield* allSee(0)
+    for (const [at, to] of [b, a, b].entries()) {
+      yield* Stream.runDrain(sourceOn(b, "followed@a").Count({ to: 1000 }))
+      yield* allSee((at + 1) * 1000)
+      yield* a.handoff.move(Sources.key, "followed@a", to.id)
+    }
+    for (const { fiber, read } of followers) {
+      yield* check(read.every(({ produced }, i) => i === 0 || produced > read[i - 1]!.produced), "it never went back")
+      yield* Fiber.interrupt(fiber)
+    }
+  }),
 
   define(
     2,
     "a stream of an unknown name, or with an invalid payload, fails like a call",
-    (nodes) =>
-      each(nodes, (reader, name) =>
-        Effect.gen(function* () {
-          const nobody = Stream.runDrain(sourceOn(reader, "nobody").Count({ to: 1 }))
-          yield* fails(nobody, { _tag: "CallError", reason: "NotRegistered", name: "nobody" }, "of nobody")
-          const unfit = Stream.runDrain(sourceOn(reader, name).Count({ to: 0.5 }))
-          yield* fails(unfit, { _tag: "CallError", reason: "Encoding" }, "what does not fit")
-          const ensured = on(reader, Sources).ensure(Source, `ensured-${reader.id}-${name}`, {}, patient)
-          yield* equal((yield* Stream.runCollect(ensured.Count({ to: 3 }))).length, 3, "of one that it starts")
-        }))
+    eachReader(function* (reader, name) {
+      const nobody = Stream.runDrain(sourceOn(reader, "nobody").Count({ to: 1 }))
+      yield* fails(nobody, { _tag: "CallError", reason: "NotRegistered", name: "nobody" }, "of nobody")
+      const unfit = Stream.runDrain(sourceOn(reader, name).Count({ to: 0.5 }))
+      yield* callFails(unfit, "Encoding", "what does not fit")
+      const ensured = on(reader, Sources).ensure(Source, `ensured-${reader.id}-${name}`, {}, patient)
+      yield* equal((yield* Stream.runCollect(ensured.Count({ to: 3 }))).length, 3, "of one that it starts")
+    })
   ),
 
   define(
     3,
     "[D4] a reader gets a typed error if the process's node dies, and the stream ends if the reader's node dies",
-    ([a, b, c]) =>
-      Effect.gen(function* () {
-        yield* on(a, Sources).register("lost@c", Source, {})
-        yield* on(a, Sources).register("kept@a", Source, {})
-        const lost = yield* reading(sourceOn(b, "lost@c").Hang())
-        const kept = yield* reading(sourceOn(c, "kept@a").Hang())
-        yield* eventually(Effect.sync(() => lost.read.length + kept.read.length === 2), "both are read")
-        yield* c.kill
-        yield* eventually(Effect.sync(() => lost.fiber.pollUnsafe() !== undefined), "the reader is told")
-        yield* fails(
-          yield* Fiber.join(lost.fiber),
-          { _tag: "CallError", reason: "OutcomeUnknown" },
-          "the stream of a lost node"
-        )
-        const ended = Effect.map(sourceOn(a, "kept@a").Tally(), (tally) => tally.ended)
-        yield* eventuallyEqual(ended, 1, "the stream that nobody reads any more")
-        yield* Fiber.interrupt(kept.fiber)
-      }),
+    function* ([a, b, c]) {
+      yield* on(a, Sources).register("lost@c", Source, {})
+      yield* on(a, Sources).register("kept@a", Source, {})
+      const lost = yield* reading(sourceOn(b, "lost@c").Hang())
+      const kept = yield* reading(sourceOn(c, "kept@a").Hang())
+      yield* eventually(Effect.sync(() => lost.read.length + kept.read.length === 2), "both are read")
+      yield* c.kill
+      yield* eventually(Effect.sync(() => lost.fiber.pollUnsafe() !== undefined), "the reader is told")
+      yield* callFails(yield* Fiber.join(lost.fiber), "OutcomeUnknown", "the stream of a lost node")
+      const ended = Effect.map(sourceOn(a, "kept@a").Tally(), (tally) => tally.ended)
+      yield* eventuallyEqual(ended, 1, "the stream that nobody reads any more")
+      yield* Fiber.interrupt(kept.fiber)
+    },
     { needs: ["kill", "reliable"] }
   )
 ]

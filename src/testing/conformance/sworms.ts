@@ -172,10 +172,7 @@ const journal = Workers.toLayer(Journal, {
   }
 })
 
-const echo = Workers.toLayer(Echo, {
-  init: () => Effect.void,
-  handlers: { Say: ({ text }) => Effect.succeed(text) }
-})
+const echo = Workers.toLayer(Echo, { init: () => Effect.void, handlers: { Say: ({ text }) => Effect.succeed(text) } })
 
 const starter = Workers.toLayer(Starter, {
   init: ({ args: { init, text }, name }) =>

@@ -1,6 +1,6 @@
 /** Cases about timers of `"eachCall"` processes: a timer fires at least once, and its turn commits once. */
 import { Effect } from "effect"
-import { equal, eventually } from "./check.ts"
+import { equal, eventually, eventuallyThat } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { journals } from "./journals.ts"
@@ -12,58 +12,55 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "a chain of timers skips and repeats no turn across moves and the loss of a node",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const name = "counting@a,b"
-        const countsOn = (node: TestNode): Effect.Effect<void, unknown> =>
-          Effect.gen(function* () {
-            const before = (yield* stage.read(node, name)).length
-            yield* eventually(Effect.map(stage.read(node, name), ({ length }) => length > before + 1), "it counts on")
-            const lines = yield* stage.read(node, name)
-            yield* equal(lines, lines.map((_, step) => `${step}`), "its steps")
-          })
-        yield* stage.register(a, name)
-        yield* stage.call(a, name, (journal) => journal.Count({ step: 0 }))
-        for (const node of [b, c]) {
-          yield* stage.move(name, node)
-          yield* countsOn(node)
-        }
-        yield* c.kill
-        yield* countsOn(b)
-      }),
+    function* ([a, b, c], stage) {
+      const name = "counting@a,b"
+      const countsOn = (node: TestNode): Effect.Effect<void, unknown> =>
+        Effect.gen(function* () {
+          const before = (yield* stage.read(node, name)).length
+          yield* eventuallyThat(stage.read(node, name), ({ length }) => length > before + 1, "it counts on")
+          const lines = yield* stage.read(node, name)
+          yield* equal(lines, lines.map((_, step) => `${step}`), "its steps")
+        })
+      yield* stage.register(a, name)
+      yield* stage.call(a, name, (journal) => journal.Count({ step: 0 }))
+      for (const node of [b, c]) {
+        yield* stage.move(name, node)
+        yield* countsOn(node)
+      }
+      yield* c.kill
+      yield* countsOn(b)
+    },
     { needs: ["kill"] }
   ),
 
   define(
     3,
     "a timer whose node is lost during its turn fires again, and one that has committed does not",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const name = "lost@c,b"
-        const noteAfter = (node: TestNode, line: string): Effect.Effect<void, unknown> =>
-          stage.call(node, name, (journal) => journal.NoteAfter({ line, millis: 50 }))
-        const hold = yield* stage.hold("running", [c])
-        yield* stage.register(a, name)
-        yield* noteAfter(c, "committed")
-        yield* stage.awaitLines(a, name, ["committed"])
-        yield* noteAfter(c, "running")
-        yield* hold.reached
-        yield* c.kill
-        yield* stage.awaitLines(a, name, ["committed", "running"])
-        // a second firing would come before that of a later timer
-        yield* noteAfter(b, "last")
-        yield* stage.awaitLines(b, name, ["committed", "running", "last"])
-      }),
+    function* ([a, b, c], stage) {
+      const name = "lost@c,b"
+      const noteAfter = (node: TestNode, line: string): Effect.Effect<void, unknown> =>
+        stage.call(node, name, (journal) => journal.NoteAfter({ line, millis: 50 }))
+      const hold = yield* stage.hold("running", [c])
+      yield* stage.register(a, name)
+      yield* noteAfter(c, "committed")
+      yield* stage.awaitLines(a, name, ["committed"])
+      yield* noteAfter(c, "running")
+      yield* hold.reached
+      yield* c.kill
+      yield* stage.awaitLines(a, name, ["committed", "running"])
+      // a second firing would come before that of a later timer
+      yield* noteAfter(b, "last")
+      yield* stage.awaitLines(b, name, ["committed", "running", "last"])
+    },
     { needs: ["kill"] }
   ),
 
-  define(2, "a timer whose handler dies commits nothing, and fires again", ([a], stage) =>
-    Effect.gen(function* () {
-      let firings = 0
-      stage.intercept("due", () => ++firings === 1 ? Effect.die(new Error("crash on purpose")) : Effect.void)
-      yield* stage.register(a, "dying@b")
-      yield* stage.call(a, "dying@b", (journal) => journal.NoteAfter({ line: "due", millis: 20 }))
-      yield* eventually(Effect.sync(() => firings === 2), "it fires again")
-      yield* equal(yield* stage.read(a, "dying@b"), ["due"], "its lines")
-    }))
+  define(2, "a timer whose handler dies commits nothing, and fires again", function* ([a], stage) {
+    let firings = 0
+    stage.intercept("due", () => ++firings === 1 ? Effect.die(new Error("crash on purpose")) : Effect.void)
+    yield* stage.register(a, "dying@b")
+    yield* stage.call(a, "dying@b", (journal) => journal.NoteAfter({ line: "due", millis: 20 }))
+    yield* eventually(Effect.sync(() => firings === 2), "it fires again")
+    yield* equal(yield* stage.read(a, "dying@b"), ["due"], "its lines")
+  })
 ]

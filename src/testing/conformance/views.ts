@@ -37,48 +37,42 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "followers stay with a process across a move and the loss of its node, and see only what is committed",
-    ([a, b, c], stage) =>
-      Effect.gen(function* () {
-        const name = "followed@a,b"
-        yield* stage.register(a, name)
-        yield* stage.write(a, name, "first")
-        const followers = [yield* follow(stage, a, name), yield* follow(stage, b, name)]
-        yield* allSee(followers, ["first"])
-        yield* stage.move(name, c)
-        yield* stage.write(b, name, "moved")
-        yield* allSee(followers, ["first", "moved"])
-        // the caller is lost with the process, so nobody repeats its call
-        const hold = yield* stage.hold("uncommitted", [c])
-        yield* Effect.forkScoped(stage.write(c, name, "uncommitted"))
-        yield* hold.reached
-        // the pause lets a faulty backend show the change; the result does not depend on it
-        yield* Effect.sleep("100 millis")
-        yield* c.kill
-        yield* stage.write(b, name, "taken over")
-        yield* allSee(followers, ["first", "moved", "taken over"])
-      }),
+    function* ([a, b, c], stage) {
+      const name = "followed@a,b"
+      yield* stage.register(a, name)
+      yield* stage.write(a, name, "first")
+      const followers = [yield* follow(stage, a, name), yield* follow(stage, b, name)]
+      yield* allSee(followers, ["first"])
+      yield* stage.move(name, c)
+      yield* stage.write(b, name, "moved")
+      yield* allSee(followers, ["first", "moved"])
+      // the caller is lost with the process, so nobody repeats its call
+      const hold = yield* stage.hold("uncommitted", [c])
+      yield* Effect.forkScoped(stage.write(c, name, "uncommitted"))
+      yield* hold.reached
+      // the pause lets a faulty backend show the change; the result does not depend on it
+      yield* Effect.sleep("100 millis")
+      yield* c.kill
+      yield* stage.write(b, name, "taken over")
+      yield* allSee(followers, ["first", "moved", "taken over"])
+    },
     { needs: ["kill"] }
   ),
 
   define(
     2,
     "followers get Stopped after the last value of a process that ends, and later ones NotRegistered",
-    ([a, b], stage) =>
-      Effect.gen(function* () {
-        yield* stage.register(a, "ending@b")
-        const followers = [yield* follow(stage, a, "ending@b"), yield* follow(stage, b, "ending@b")]
-        yield* allSee(followers, [])
-        yield* stage.write(a, "ending@b", "last")
-        yield* stage.on(a).unregister("ending@b")
-        for (const { fiber } of followers) {
-          yield* fails(Effect.timeout(Fiber.join(fiber), PATIENCE_MS), { reason: "Stopped" }, "the end of a follower")
-        }
-        if (stage.cluster.reliable) yield* allSee(followers, ["last"])
-        yield* fails(
-          Fiber.join((yield* follow(stage, a, "ending@b")).fiber),
-          { reason: "NotRegistered" },
-          "a later one"
-        )
-      })
+    function* ([a, b], stage) {
+      yield* stage.register(a, "ending@b")
+      const followers = [yield* follow(stage, a, "ending@b"), yield* follow(stage, b, "ending@b")]
+      yield* allSee(followers, [])
+      yield* stage.write(a, "ending@b", "last")
+      yield* stage.on(a).unregister("ending@b")
+      for (const { fiber } of followers) {
+        yield* fails(Effect.timeout(Fiber.join(fiber), PATIENCE_MS), { reason: "Stopped" }, "the end of a follower")
+      }
+      if (stage.cluster.reliable) yield* allSee(followers, ["last"])
+      yield* fails(Fiber.join((yield* follow(stage, a, "ending@b")).fiber), { reason: "NotRegistered" }, "a later one")
+    }
   )
 ]

@@ -1,7 +1,7 @@
 /** Cases about watches, monitors and change events: who gets them, and whether any is missed. */
 import { Deferred, Effect, Option, Scope, Stream } from "effect"
 import type { MonitorEvent, WatchEvent } from "../../Registry.ts"
-import { equal, eventually, eventuallyEqual, fails, show } from "./check.ts"
+import { equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
 import { group, names, seenBy, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Limited, Temporary } from "./sworms.ts"
@@ -79,283 +79,246 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "[P32] [P44] [P116] a watch reports what exists, then every registration, change and end, on every node",
-    (nodes) =>
-      Effect.gen(function* () {
-        const [a, b, c] = nodes
-        const first = yield* a.workers.register("first@a", Counter, { start: 0 })
-        yield* seenBy(nodes, "first@a", first)
-        const watches = yield* Effect.forEach(nodes, ({ workers }) => collect(workers.watch("everything")))
-        const expected = ["Present first@a"]
-        const told = (event: string) =>
-          Effect.gen(function* () {
-            expected.push(event)
-            for (const [i, watch] of watches.entries()) {
-              yield* eventuallyEqual(briefly(watch), [...expected], `what was told on ${nodes[i]!.id}`)
-            }
-          })
-        yield* a.workers.register("next@b", Counter, { start: 0 })
-        yield* told("Registered next@b")
-        yield* c.workers.join("group", "next@b")
-        yield* told("Updated next@b")
-        yield* a.workers.leave("group", "next@b")
-        yield* told("Updated next@b")
-        yield* a.workers.leave("group", "next@b")
-        yield* a.workers.setMetadata("next@b", "new")
-        yield* told("Updated next@b")
-        yield* b.workers.alias("more", "next@b")
-        yield* told("Updated next@b")
-        yield* c.workers.unregister("first@a")
-        yield* told("Unregistered first@a Unregistered")
-        for (const watch of watches) {
-          const joined = watch.find((event) => event._tag === "Updated")
-          yield* equal(joined?._tag === "Updated" ? joined.entry.groups : [], ["group"], "what the update says")
-          yield* equal(joined?._tag === "Updated" ? joined.before.groups : ["?"], [], "and what was before")
+    function* (nodes) {
+      const [a, b, c] = nodes
+      const first = yield* a.workers.register("first@a", Counter, { start: 0 })
+      yield* seenBy(nodes, "first@a", first)
+      const watches = yield* Effect.forEach(nodes, ({ workers }) => collect(workers.watch("everything")))
+      const expected = ["Present first@a"]
+      const told = Effect.fnUntraced(function* (event: string) {
+        expected.push(event)
+        for (const [i, watch] of watches.entries()) {
+          yield* eventuallyEqual(briefly(watch), [...expected], `what was told on ${nodes[i]!.id}`)
         }
       })
-  ),
-
-  define(2, "[P44] every watcher learns why a name has ended", ([a, b]) =>
-    Effect.gen(function* () {
-      const watches = yield* Effect.forEach([a, b], ({ workers }) => collect(workers.watch("everything")))
-      yield* a.workers.register("unregistered@b", Counter, { start: 0 })
-      yield* a.workers.register("stopped@b", Counter, { start: 0 })
-      yield* a.workers.register("crashed@b", Temporary, { start: 0 })
-      yield* a.workers.register("limited@b", Limited, { start: 0 })
-      yield* a.workers.register("leased@b", Counter, { start: 0 }, { lease: "3 seconds" })
-      yield* Effect.scoped(b.workers.adopt("by hand"))
-      yield* a.workers.unregister("unregistered@b")
-      yield* a.workers.client(Counter, "stopped@b").StopNormally()
-      yield* fails(a.workers.client(Temporary, "crashed@b").Crash(), { reason: "Crashed" }, "a crash")
-      for (let i = 0; i < 3; i++) {
-        yield* fails(a.workers.client(Limited, "limited@b").Crash(), { reason: "Crashed" }, "a crash")
-      }
-      const ends = [
-        "Unregistered by hand Unregistered",
-        "Unregistered crashed@b Crashed",
-        "Unregistered leased@b LeaseExpired",
-        "Unregistered limited@b GivenUp",
-        "Unregistered stopped@b Ended",
-        "Unregistered unregistered@b Unregistered"
-      ]
+      yield* a.workers.register("next@b", Counter, { start: 0 })
+      yield* told("Registered next@b")
+      yield* c.workers.join("group", "next@b")
+      yield* told("Updated next@b")
+      yield* a.workers.leave("group", "next@b")
+      yield* told("Updated next@b")
+      yield* a.workers.leave("group", "next@b")
+      yield* a.workers.setMetadata("next@b", "new")
+      yield* told("Updated next@b")
+      yield* b.workers.alias("more", "next@b")
+      yield* told("Updated next@b")
+      yield* c.workers.unregister("first@a")
+      yield* told("Unregistered first@a Unregistered")
       for (const watch of watches) {
-        const ended = Effect.map(briefly(watch), (all) => all.filter((event) => event.startsWith("Unreg")).sort())
-        // a name that was added and removed before its update was sent causes no events on the other node
-        const expected = watch === watches[1] ? ends : ends.slice(1)
-        yield* eventuallyEqual(
-          Effect.map(ended, (all) => all.filter((event) => expected.includes(event))),
-          expected,
-          "why"
-        )
+        const joined = watch.find((event) => event._tag === "Updated")
+        yield* equal(joined?._tag === "Updated" ? joined.entry.groups : [], ["group"], "what the update says")
+        yield* equal(joined?._tag === "Updated" ? joined.before.groups : ["?"], [], "and what was before")
       }
-    }), { needs: ["reliable"] }),
-
-  define(3, "[P62] [P44] a watch of a name or a prefix reports nothing else", (nodes) =>
-    Effect.gen(function* () {
-      const [a, b] = nodes
-      yield* a.workers.register("here/1@b", Counter, { start: 0 })
-      yield* eventuallyEqual(names(b), ["here/1@b"], "b knows it")
-      const byName = yield* collect(b.workers.watch({ name: "here/2@b" }))
-      const byPrefix = yield* collect(b.workers.watch({ prefix: "here/" }))
-      const settled = yield* collect(b.settled.watch("everything"))
-      for (const name of ["here/2@b", "there/1@b", "here/3@a"]) {
-        yield* nodes[2].workers.register(name, Counter, { start: 0 })
-        yield* eventually(Effect.map(whereis(b, name), (ref) => ref !== undefined), `b knows "${name}"`)
-      }
-      yield* a.workers.unregister("here/1@b")
-      yield* a.workers.unregister("here/2@b")
-      yield* eventuallyEqual(
-        briefly(byPrefix),
-        [
-          "Present here/1@b",
-          "Registered here/2@b",
-          "Registered here/3@a",
-          "Unregistered here/1@b Unregistered",
-          "Unregistered here/2@b Unregistered"
-        ],
-        "by prefix"
-      )
-      yield* eventuallyEqual(
-        briefly(byName),
-        ["Present ", "Registered here/2@b", "Unregistered here/2@b Unregistered"],
-        "by name"
-      )
-      yield* equal(yield* briefly(settled), ["Present "], "of another sworm")
-    })),
-
-  define(
-    3,
-    "[P44] a watch that starts during changes misses none and reports none twice",
-    (nodes) =>
-      Effect.gen(function* () {
-        const churn = Effect.forEach(Array.from({ length: 120 }, (_, i) => i), (i) => {
-          const { workers } = nodes[i % 3]!
-          const name = `churn-${i % 40}`
-          const isEnd = i >= 40 && i % 40 >= 30
-          const change = isEnd ? workers.unregister(name) : workers.register(name, Counter, { start: 0 })
-          return Effect.exit(change as Effect.Effect<unknown, unknown>)
-        }, { concurrency: 8, discard: true })
-        const changing = yield* Effect.forkChild(churn, { startImmediately: true })
-        const watches: Array<readonly [TestNode, ReadonlyArray<WatchEvent>]> = []
-        for (let i = 0; i < 9; i++) {
-          const node = nodes[i % 3]!
-          watches.push([node, yield* collect(node.workers.watch({ prefix: "churn-" }))])
-        }
-        yield* eventually(Effect.sync(() => changing.pollUnsafe() !== undefined), "the changes are over")
-        for (const [node, told] of watches) {
-          const agrees = Effect.map(names(node), (known) => show(replay(told).names) === show(known))
-          yield* eventually(agrees, `a watch on ${node.id} leads to what is there`)
-          yield* equal(replay(told).wrong, "", "what it told that can't be")
-        }
-      })
+    }
   ),
+
+  define(2, "[P44] every watcher learns why a name has ended", function* ([a, b]) {
+    const watches = yield* Effect.forEach([a, b], ({ workers }) => collect(workers.watch("everything")))
+    yield* a.workers.register("unregistered@b", Counter, { start: 0 })
+    yield* a.workers.register("stopped@b", Counter, { start: 0 })
+    yield* a.workers.register("crashed@b", Temporary, { start: 0 })
+    yield* a.workers.register("limited@b", Limited, { start: 0 })
+    yield* a.workers.register("leased@b", Counter, { start: 0 }, { lease: "3 seconds" })
+    yield* Effect.scoped(b.workers.adopt("by hand"))
+    yield* a.workers.unregister("unregistered@b")
+    yield* a.workers.client(Counter, "stopped@b").StopNormally()
+    yield* fails(a.workers.client(Temporary, "crashed@b").Crash(), { reason: "Crashed" }, "a crash")
+    for (let i = 0; i < 3; i++) {
+      yield* fails(a.workers.client(Limited, "limited@b").Crash(), { reason: "Crashed" }, "a crash")
+    }
+    const ends = [
+      "Unregistered by hand Unregistered",
+      "Unregistered crashed@b Crashed",
+      "Unregistered leased@b LeaseExpired",
+      "Unregistered limited@b GivenUp",
+      "Unregistered stopped@b Ended",
+      "Unregistered unregistered@b Unregistered"
+    ]
+    for (const watch of watches) {
+      const ended = Effect.map(briefly(watch), (all) => all.filter((event) => event.startsWith("Unreg")).sort())
+      // a name that was added and removed before its update was sent causes no events on the other node
+      const expected = watch === watches[1] ? ends : ends.slice(1)
+      yield* eventuallyEqual(
+        Effect.map(ended, (all) => all.filter((event) => expected.includes(event))),
+        expected,
+        "why"
+      )
+    }
+  }, { needs: ["reliable"] }),
+
+  define(3, "[P62] [P44] a watch of a name or a prefix reports nothing else", function* (nodes) {
+    const [a, b] = nodes
+    yield* a.workers.register("here/1@b", Counter, { start: 0 })
+    yield* eventuallyEqual(names(b), ["here/1@b"], "b knows it")
+    const byName = yield* collect(b.workers.watch({ name: "here/2@b" }))
+    const byPrefix = yield* collect(b.workers.watch({ prefix: "here/" }))
+    const settled = yield* collect(b.settled.watch("everything"))
+    for (const name of ["here/2@b", "there/1@b", "here/3@a"]) {
+      yield* nodes[2].workers.register(name, Counter, { start: 0 })
+      yield* eventuallyThat(whereis(b, name), (ref) => ref !== undefined, `b knows "${name}"`)
+    }
+    yield* a.workers.unregister("here/1@b")
+    yield* a.workers.unregister("here/2@b")
+    yield* eventuallyEqual(
+      briefly(byPrefix),
+      [
+        "Present here/1@b",
+        "Registered here/2@b",
+        "Registered here/3@a",
+        "Unregistered here/1@b Unregistered",
+        "Unregistered here/2@b Unregistered"
+      ],
+      "by prefix"
+    )
+    yield* eventuallyEqual(
+      briefly(byName),
+      ["Present ", "Registered here/2@b", "Unregistered here/2@b Unregistered"],
+      "by name"
+    )
+    yield* equal(yield* briefly(settled), ["Present "], "of another sworm")
+  }),
+
+  define(3, "[P44] a watch that starts during changes misses none and reports none twice", function* (nodes) {
+    const churn = Effect.forEach(Array.from({ length: 120 }, (_, i) => i), (i) => {
+      const { workers } = nodes[i % 3]!
+      const name = `churn-${i % 40}`
+      const isEnd = i >= 40 && i % 40 >= 30
+      const change = isEnd ? workers.unregister(name) : workers.register(name, Counter, { start: 0 })
+      return Effect.exit(change as Effect.Effect<unknown, unknown>)
+    }, { concurrency: 8, discard: true })
+    const changing = yield* forkNow(churn)
+    const watches: Array<readonly [TestNode, ReadonlyArray<WatchEvent>]> = []
+    for (let i = 0; i < 9; i++) {
+      const node = nodes[i % 3]!
+      watches.push([node, yield* collect(node.workers.watch({ prefix: "churn-" }))])
+    }
+    yield* eventually(Effect.sync(() => changing.pollUnsafe() !== undefined), "the changes are over")
+    for (const [node, told] of watches) {
+      const agrees = Effect.map(names(node), (known) => show(replay(told).names) === show(known))
+      yield* eventually(agrees, `a watch on ${node.id} leads to what is there`)
+      yield* equal(replay(told).wrong, "", "what it told that can't be")
+    }
+  }),
 
   define(
     2,
     "[P44] a slow reader of a watch gets the latest state of each name, at most once per name",
-    ([a, b]) =>
-      Effect.gen(function* () {
-        yield* a.workers.register("busy@b", Counter, { start: 0 }, { metadata: -1 })
-        yield* eventually(Effect.map(whereis(b, "busy@b"), (ref) => ref !== undefined), "b knows it")
-        const told: Array<WatchEvent> = []
-        const goOn = yield* Deferred.make<void>()
-        yield* Effect.forkScoped(Stream.runForEach(b.workers.watch("everything"), (event) => {
-          told.push(event)
-          return told.length === 1 ? Deferred.await(goOn) : Effect.void
-        }))
-        yield* eventually(Effect.sync(() => told.length === 1), "the first element")
-        for (let i = 0; i < 100; i++) yield* b.workers.updateMetadata("busy@b", () => i)
-        for (let i = 0; i < 5; i++) {
-          yield* b.workers.register("fleeting@b", Counter, { start: 0 })
-          yield* b.workers.unregister("fleeting@b")
-        }
-        yield* b.workers.register("new@b", Counter, { start: 0 })
-        yield* Deferred.succeed(goOn, undefined)
-        const after = Effect.map(briefly(told), (all) => all.slice(1).sort())
-        yield* eventuallyEqual(after, ["Registered new@b", "Updated busy@b"], "what the slow reader was told")
-        const update = told.find((event) => event._tag === "Updated")
-        yield* equal<unknown>(update?._tag === "Updated" ? update.entry.metadata : undefined, 99, "the latest")
-        yield* equal<unknown>(
-          update?._tag === "Updated" ? update.before.metadata : undefined,
-          -1,
-          "since what was told"
-        )
-      })
-  ),
-
-  define(
-    2,
-    "[P1] [P44] a monitor on any node reports up, crash and end, with the reason",
-    (nodes) =>
-      Effect.gen(function* () {
-        const [a] = nodes
-        const two = nodes.slice(0, 2)
-        const monitors = yield* monitorAll(two, "seen@b")
-        const expected = ["Down NotRegistered for good"]
-        const then = (...steps: ReadonlyArray<string>) =>
-          Effect.suspend(() => {
-            expected.push(...steps)
-            return allTold(monitors, [...expected])
-          })
-        yield* then()
-        yield* a.workers.register("seen@b", Counter, { start: 0 })
-        yield* then("Up b")
-        yield* fails(a.workers.client(Counter, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
-        yield* then("Down Crashed", "Up b")
-        yield* a.workers.join("group", "seen@b")
-        yield* a.workers.setMetadata("seen@b", 1)
-        yield* a.workers.unregister("seen@b")
-        yield* then("Down Unregistered for good")
-        const late = yield* monitorAll(two, "seen@b")
-        yield* allTold(late, ["Down Unregistered for good"])
-        yield* a.workers.register("seen@b", Counter, { start: 0 })
-        yield* then("Up b")
-        yield* a.workers.client(Counter, "seen@b").StopNormally()
-        yield* then("Down Ended for good")
-        yield* a.workers.register("seen@b", Temporary, { start: 0 })
-        yield* then("Up b")
-        yield* fails(a.workers.client(Temporary, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
-        yield* then("Down Crashed for good")
-        yield* a.workers.register("seen@b", Counter, { start: 0 }, { lease: "3 seconds" })
-        yield* then("Up b", "Down LeaseExpired for good")
-        yield* a.workers.register("seen@b", Limited, { start: 0 }, { restartLimit: { max: 0, within: "1 minute" } })
-        yield* then("Up b")
-        yield* fails(a.workers.client(Limited, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
-        yield* then("Down GivenUp for good")
-      }),
-    { needs: ["reliable"] }
-  ),
-
-  define(2, "[P44] a monitor on any node reports moves", ([a, b]) =>
-    Effect.gen(function* () {
-      // Settled doesn't redistribute: only the case moves its processes
-      yield* a.settled.register("sent@b", Counter, { start: 0 })
-      yield* eventually(Effect.map(b.settled.whereis("sent@b"), Option.isSome), "b knows it")
-      const monitors = yield* Effect.forEach([a, b], ({ settled }) => collect(settled.monitor("sent@b")))
-      const expected = ["Up b"]
-      for (const [by, from, to] of [[a, "b", "a"], [a, "a", "b"], [b, "b", "a"]] as const) {
-        yield* by.handoff.move("conformance/Settled", "sent@b", to)
-        expected.push(`Moved ${from} ${to} with state`)
-        yield* allTold(monitors, [...expected])
+    function* ([a, b]) {
+      yield* a.workers.register("busy@b", Counter, { start: 0 }, { metadata: -1 })
+      yield* eventuallyThat(whereis(b, "busy@b"), (ref) => ref !== undefined, "b knows it")
+      const told: Array<WatchEvent> = []
+      const goOn = yield* Deferred.make<void>()
+      yield* Effect.forkScoped(Stream.runForEach(b.workers.watch("everything"), (event) => {
+        told.push(event)
+        return told.length === 1 ? Deferred.await(goOn) : Effect.void
+      }))
+      yield* eventually(Effect.sync(() => told.length === 1), "the first element")
+      for (let i = 0; i < 100; i++) yield* b.workers.updateMetadata("busy@b", () => i)
+      for (let i = 0; i < 5; i++) {
+        yield* b.workers.register("fleeting@b", Counter, { start: 0 })
+        yield* b.workers.unregister("fleeting@b")
       }
-      yield* a.settled.unregister("sent@b")
-      yield* allTold(monitors, [...expected, "Down Unregistered for good"])
-    }), { needs: ["reliable"] }),
+      yield* b.workers.register("new@b", Counter, { start: 0 })
+      yield* Deferred.succeed(goOn, undefined)
+      const after = Effect.map(briefly(told), (all) => all.slice(1).sort())
+      yield* eventuallyEqual(after, ["Registered new@b", "Updated busy@b"], "what the slow reader was told")
+      const update = told.find((event) => event._tag === "Updated")
+      yield* equal<unknown>(update?._tag === "Updated" ? update.entry.metadata : undefined, 99, "the latest")
+      yield* equal<unknown>(update?._tag === "Updated" ? update.before.metadata : undefined, -1, "since what was told")
+    }
+  ),
+
+  define(2, "[P1] [P44] a monitor on any node reports up, crash and end, with the reason", function* (nodes) {
+    const [a] = nodes
+    const two = nodes.slice(0, 2)
+    const monitors = yield* monitorAll(two, "seen@b")
+    const expected = ["Down NotRegistered for good"]
+    const then = (...steps: ReadonlyArray<string>) =>
+      Effect.suspend(() => {
+        expected.push(...steps)
+        return allTold(monitors, [...expected])
+      })
+    yield* then()
+    yield* a.workers.register("seen@b", Counter, { start: 0 })
+    yield* then("Up b")
+    yield* fails(a.workers.client(Counter, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
+    yield* then("Down Crashed", "Up b")
+    yield* a.workers.join("group", "seen@b")
+    yield* a.workers.setMetadata("seen@b", 1)
+    yield* a.workers.unregister("seen@b")
+    yield* then("Down Unregistered for good")
+    const late = yield* monitorAll(two, "seen@b")
+    yield* allTold(late, ["Down Unregistered for good"])
+    yield* a.workers.register("seen@b", Counter, { start: 0 })
+    yield* then("Up b")
+    yield* a.workers.client(Counter, "seen@b").StopNormally()
+    yield* then("Down Ended for good")
+    yield* a.workers.register("seen@b", Temporary, { start: 0 })
+    yield* then("Up b")
+    yield* fails(a.workers.client(Temporary, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
+    yield* then("Down Crashed for good")
+    yield* a.workers.register("seen@b", Counter, { start: 0 }, { lease: "3 seconds" })
+    yield* then("Up b", "Down LeaseExpired for good")
+    yield* a.workers.register("seen@b", Limited, { start: 0 }, { restartLimit: { max: 0, within: "1 minute" } })
+    yield* then("Up b")
+    yield* fails(a.workers.client(Limited, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
+    yield* then("Down GivenUp for good")
+  }, { needs: ["reliable"] }),
+
+  define(2, "[P44] a monitor on any node reports moves", function* ([a, b]) {
+    // Settled doesn't redistribute: only the case moves its processes
+    yield* a.settled.register("sent@b", Counter, { start: 0 })
+    yield* eventuallyThat(b.settled.whereis("sent@b"), Option.isSome, "b knows it")
+    const monitors = yield* Effect.forEach([a, b], ({ settled }) => collect(settled.monitor("sent@b")))
+    const expected = ["Up b"]
+    for (const [by, from, to] of [[a, "b", "a"], [a, "a", "b"], [b, "b", "a"]] as const) {
+      yield* by.handoff.move("conformance/Settled", "sent@b", to)
+      expected.push(`Moved ${from} ${to} with state`)
+      yield* allTold(monitors, [...expected])
+    }
+    yield* a.settled.unregister("sent@b")
+    yield* allTold(monitors, [...expected, "Down Unregistered for good"])
+  }, { needs: ["reliable"] }),
 
   define(
     3,
     "[P31] [P44] a monitor reports that the node was lost, and that the process runs again",
-    ([a, b, c]) =>
-      Effect.gen(function* () {
-        const ref = yield* a.workers.register("lost@c", Counter, { start: 0 })
-        yield* seenBy([a, b], "lost@c", ref)
-        const monitors = yield* monitorAll([a, b], "lost@c")
-        yield* c.kill
-        for (const told of monitors) {
-          // the process may be stopped again on its next node: on a busy machine a node can lose its lease
-          const steps = Effect.sync(() =>
-            told.slice(0, 3).map(step).map((one) => one.replace(/^Up [ab]$/, "Up elsewhere"))
-          )
-          yield* eventuallyEqual(steps, ["Up c", "Down NodeLost", "Up elsewhere"], "what was told of the process")
-        }
-      }),
+    function* ([a, b, c]) {
+      const ref = yield* a.workers.register("lost@c", Counter, { start: 0 })
+      yield* seenBy([a, b], "lost@c", ref)
+      const monitors = yield* monitorAll([a, b], "lost@c")
+      yield* c.kill
+      for (const told of monitors) {
+        // the process may be stopped again on its next node: on a busy machine a node can lose its lease
+        const steps = Effect.sync(() =>
+          told.slice(0, 3).map(step).map((one) => one.replace(/^Up [ab]$/, "Up elsewhere"))
+        )
+        yield* eventuallyEqual(steps, ["Up c", "Down NodeLost", "Up elsewhere"], "what was told of the process")
+      }
+    },
     { needs: ["kill"] }
   ),
 
-  define(
-    2,
-    "[P31] a monitor reports that an adopted name is gone when its node leaves",
-    ([a, b]) =>
-      Effect.gen(function* () {
-        // ended by the node's leave, not by the scope
-        const adopted = yield* Scope.provide(b.workers.adopt("by hand"), yield* Scope.make())
-        yield* seenBy([a], "by hand", adopted)
-        const [told] = yield* monitorAll([a], "by hand")
-        const seen = yield* collect(a.workers.watch("everything"))
-        yield* b.stop
-        yield* seenBy([a], "by hand", undefined)
-        yield* eventually(Effect.sync(() => told!.map(step).at(-1)?.endsWith("for good") ?? false), "a final end")
-        yield* eventually(Effect.sync(() => seen.at(-1)?._tag === "Unregistered"), "the watch tells it")
-        yield* a.workers.register("by hand", Counter, { start: 0 })
-      })
-  ),
+  define(2, "[P31] a monitor reports that an adopted name is gone when its node leaves", function* ([a, b]) {
+    // ended by the node's leave, not by the scope
+    const adopted = yield* Scope.provide(b.workers.adopt("by hand"), yield* Scope.make())
+    yield* seenBy([a], "by hand", adopted)
+    const [told] = yield* monitorAll([a], "by hand")
+    const seen = yield* collect(a.workers.watch("everything"))
+    yield* b.stop
+    yield* seenBy([a], "by hand", undefined)
+    yield* eventually(Effect.sync(() => told!.map(step).at(-1)?.endsWith("for good") ?? false), "a final end")
+    yield* eventually(Effect.sync(() => seen.at(-1)?._tag === "Unregistered"), "the watch tells it")
+    yield* a.workers.register("by hand", Counter, { start: 0 })
+  }),
 
-  define(
-    3,
-    "a monitor reports that an adopted name is gone for good when its node is killed",
-    ([a, b, c]) =>
-      Effect.gen(function* () {
-        const adopted = yield* Scope.provide(c.workers.adopt("by hand"), yield* Scope.make())
-        yield* seenBy([a, b], "by hand", adopted)
-        const monitors = yield* monitorAll([a, b], "by hand")
-        yield* c.kill
-        for (const told of monitors) {
-          yield* eventuallyEqual(
-            Effect.sync(() => told.map(step).at(-1)),
-            "Down OwnerGone for good",
-            "of the adopted one"
-          )
-        }
-      }),
-    { needs: ["kill"] }
-  )
+  define(3, "a monitor reports that an adopted name is gone for good when its node is killed", function* ([a, b, c]) {
+    const adopted = yield* Scope.provide(c.workers.adopt("by hand"), yield* Scope.make())
+    yield* seenBy([a, b], "by hand", adopted)
+    const monitors = yield* monitorAll([a, b], "by hand")
+    yield* c.kill
+    for (const told of monitors) {
+      yield* eventuallyEqual(Effect.sync(() => told.map(step).at(-1)), "Down OwnerGone for good", "of the adopted one")
+    }
+  }, { needs: ["kill"] })
 ]
