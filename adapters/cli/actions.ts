@@ -4,41 +4,37 @@ import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
 import type { DrainProgress } from "../../src/Handoff.ts"
 import { Code, CommandError, post, streamLines } from "./request.ts"
-import { common, named, type Output, report, swormOf, withTarget } from "./options.ts"
+import { common, named, type Output, reporting, swormOf, withTarget } from "./options.ts"
 import { good } from "./output.ts"
 import { stdout } from "./writing.ts"
 
 const done = (what: string): Output => ({ json: { done: true }, text: good(what) })
 
-export const move = Command.make("move", { ...common, ...named, node: Argument.String("node") }, (given) =>
-  report(
-    given,
-    Effect.gen(function* () {
-      const sworm = yield* swormOf(given.sworm, given.name)
-      yield* post("/move", { sworm, name: given.name, node: given.node })
-      return done(`"${given.name}" runs on "${given.node}" now`)
-    })
-  )).pipe(Command.withDescription("Moves a process with its state to a node"))
+export const move = Command.make(
+  "move",
+  { ...common, ...named, node: Argument.String("node") },
+  reporting(function* ({ name, node, sworm }) {
+    yield* post("/move", { sworm: yield* swormOf(sworm, name), name, node })
+    return done(`"${name}" runs on "${node}" now`)
+  })
+).pipe(Command.withDescription("Moves a process with its state to a node"))
 
-export const end = Command.make("end", { ...common, ...named }, (given) =>
-  report(
-    given,
-    Effect.gen(function* () {
-      const sworm = yield* swormOf(given.sworm, given.name)
-      yield* post("/end", { sworm, name: given.name })
-      return done(`"${given.name}" has ended, and its name is free`)
+const makeAction = <Name extends string>(action: Name, description: string, what: string) =>
+  Command.make(
+    action,
+    { ...common, ...named },
+    reporting(function* ({ name, sworm }) {
+      yield* post(`/${action}`, { sworm: yield* swormOf(sworm, name), name })
+      return done(`"${name}" ${what}`)
     })
-  )).pipe(Command.withDescription("Ends a process for good, and frees its name"))
+  ).pipe(Command.withDescription(description))
 
-export const restart = Command.make("restart", { ...common, ...named }, (given) =>
-  report(
-    given,
-    Effect.gen(function* () {
-      const sworm = yield* swormOf(given.sworm, given.name)
-      yield* post("/restart", { sworm, name: given.name })
-      return done(`"${given.name}" is restarted, as after a crash`)
-    })
-  )).pipe(Command.withDescription("Restarts a process as if it had crashed"))
+export const end = makeAction("end", "Ends a process for good, and frees its name", "has ended, and its name is free")
+export const restart = makeAction(
+  "restart",
+  "Restarts a process as if it had crashed",
+  "is restarted, as after a crash"
+)
 
 const payload = Argument.String("json").pipe(
   Argument.withDescription("The message's payload as JSON, if it has one"),
@@ -48,24 +44,20 @@ const payload = Argument.String("json").pipe(
 export const call = Command.make(
   "call",
   { ...common, ...named, message: Argument.String("message"), payload },
-  (given) =>
-    report(
-      given,
-      Effect.gen(function* () {
-        const sworm = yield* swormOf(given.sworm, given.name)
-        const payload = yield* Effect.try({
-          try: () => Option.isNone(given.payload) ? undefined : JSON.parse(given.payload.value) as unknown,
-          catch: () => new CommandError({ code: Code.usage, message: `That is no JSON; write for example '{"by":1}'` })
-        })
-        const { answer } = yield* post<{ readonly answer: unknown }>("/call", {
-          sworm,
-          name: given.name,
-          message: given.message,
-          payload
-        })
-        return { json: answer, text: JSON.stringify(answer, null, 2) }
-      })
-    )
+  reporting(function* (given) {
+    const sworm = yield* swormOf(given.sworm, given.name)
+    const payload = yield* Effect.try({
+      try: () => Option.isNone(given.payload) ? undefined : JSON.parse(given.payload.value) as unknown,
+      catch: () => new CommandError({ code: Code.usage, message: `That is no JSON; write for example '{"by":1}'` })
+    })
+    const { answer } = yield* post<{ readonly answer: unknown }>("/call", {
+      sworm,
+      name: given.name,
+      message: given.message,
+      payload
+    })
+    return { json: answer, text: JSON.stringify(answer, null, 2) }
+  })
 ).pipe(Command.withDescription("Calls a process, and shows its reply"))
 
 const node = Argument.String("node").pipe(
@@ -74,11 +66,14 @@ const node = Argument.String("node").pipe(
 )
 
 const makeCordon = (name: "cordon" | "uncordon", description: string, what: string) =>
-  Command.make(name, { ...common, node }, (given) =>
-    report(
-      given,
-      Effect.as(post(`/${name}`, { node: Option.getOrUndefined(given.node) }), done(what))
-    )).pipe(Command.withDescription(description))
+  Command.make(
+    name,
+    { ...common, node },
+    reporting(function* ({ node }) {
+      yield* post(`/${name}`, { node: Option.getOrUndefined(node) })
+      return done(what)
+    })
+  ).pipe(Command.withDescription(description))
 
 const seconds = Flag.Finite("seconds").pipe(
   Flag.withDescription("Time limit; processes that are left then stay"),

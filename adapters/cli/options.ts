@@ -43,8 +43,13 @@ const print = ({ json }: CommonOptions, output: Output) =>
     output.isBad === true ? Effect.fail(new CommandError({ code: Code.refused, message: "" })) : Effect.void
   )
 
-export const report = (given: CommonOptions, output: Effect.Effect<Output, CommandError, Target>) =>
-  withTarget(given)(Effect.flatMap(output, (one) => print(given, one)))
+/** The steps of a command, which may send requests to the node. */
+export type Steps = Effect.fn.Return<Output, CommandError, Target>
+
+/** Makes the handler of a command that prints one output. */
+export const reporting =
+  <Given extends CommonOptions>(steps: (given: Given) => Steps) => (given: Given): Effect.Effect<void, CommandError> =>
+    withTarget(given)(Effect.flatMap(Effect.gen(() => steps(given)), (output) => print(given, output)))
 
 // ---- names
 

@@ -12,7 +12,7 @@ import type { Finding } from "../observe/doctor.ts"
 import type { ObservedEvent } from "../observe/events.ts"
 import type { MembersResponse, NamesResponse, StoredResponse, SwormsResponse } from "../observe/responses.ts"
 import { get, streamWithReconnect } from "./request.ts"
-import { common, named, ofSworm, report, swormOf, withTarget } from "./options.ts"
+import { common, named, ofSworm, reporting, swormOf, withTarget } from "./options.ts"
 import { bad, faint, good, table } from "./output.ts"
 import { CLEAR, loads, type LoadSample } from "./top.ts"
 import { whileRead } from "./writing.ts"
@@ -35,57 +35,56 @@ const memberRows = (members: ReadonlyArray<Member>) =>
 export const members = Command.make(
   "members",
   common,
-  (given) =>
-    report(
-      given,
-      Effect.map(get<MembersResponse>("/members"), ({ members }) => ({ json: members, text: memberRows(members) }))
-    )
+  reporting(function* () {
+    const { members } = yield* get<MembersResponse>("/members")
+    return { json: members, text: memberRows(members) }
+  })
 ).pipe(Command.withDescription("Lists the nodes of the cluster"))
 
-export const status = Command.make("status", common, (given) =>
-  report(
-    given,
-    Effect.gen(function* () {
-      const { differences, members, replaced = [], self } = yield* get<MembersResponse>("/members")
-      const sworms = yield* get<SwormsResponse>("/sworms")
-      const { ok, why } = yield* get<{ readonly ok: boolean; readonly why: string }>("/ready")
-      const found = yield* get<ReadonlyArray<Finding>>("/doctor")
-      const missing = members.filter(({ id, status }) =>
-        (status === "dead" && !replaced.includes(id)) || status === "suspect"
+export const status = Command.make(
+  "status",
+  common,
+  reporting(function* () {
+    const { differences, members, replaced = [], self } = yield* get<MembersResponse>("/members")
+    const sworms = yield* get<SwormsResponse>("/sworms")
+    const { ok, why } = yield* get<{ readonly ok: boolean; readonly why: string }>("/ready")
+    const found = yield* get<ReadonlyArray<Finding>>("/doctor")
+    const missing = members.filter(({ id, status }) =>
+      (status === "dead" && !replaced.includes(id)) || status === "suspect"
+    )
+    const problems = [
+      ...ok ? [] : [`"${self}" is not ready: ${why}`],
+      ...missing.map(({ id, status }) => `"${id}" is ${status}`),
+      ...found.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
+        .map(({ advice, text }) => `${text}. What to do: ${advice}`),
+      ...differences.filter(({ matters }) => matters).map(({ advice, follows, nodes, of, option }) =>
+        `${[...of, option].join(" ")} differs on ${nodes.join(", ")}: ${follows}. ${advice}`
       )
-      const problems = [
-        ...ok ? [] : [`"${self}" is not ready: ${why}`],
-        ...missing.map(({ id, status }) => `"${id}" is ${status}`),
-        ...found.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
-          .map(({ advice, text }) => `${text}. What to do: ${advice}`),
-        ...differences.filter(({ matters }) => matters).map(({ advice, follows, nodes, of, option }) =>
-          `${[...of, option].join(" ")} differs on ${nodes.join(", ")}: ${follows}. ${advice}`
-        )
-      ]
-      const here = members.filter(({ status }) => status === "alive").length
-      const names = sworms.reduce((sum, one) => sum + one.names, 0)
-      return {
-        json: { self, ready: ok, nodes: here, names, sworms, problems },
-        text: [
-          `${count(here, "node")}, ${count(names, "name")} in ${count(sworms.length, "sworm")}`,
-          ...problems.length === 0 ? [good("All is well")] : problems.map((problem) => bad(asLine(problem)))
-        ].join("\n"),
-        isBad: problems.length > 0
-      }
-    })
-  )).pipe(Command.withDescription("Shows whether the cluster is well, and its problems; with any, the exit code is 1"))
+    ]
+    const here = members.filter(({ status }) => status === "alive").length
+    const names = sworms.reduce((sum, one) => sum + one.names, 0)
+    return {
+      json: { self, ready: ok, nodes: here, names, sworms, problems },
+      text: [
+        `${count(here, "node")}, ${count(names, "name")} in ${count(sworms.length, "sworm")}`,
+        ...problems.length === 0 ? [good("All is well")] : problems.map((problem) => bad(asLine(problem)))
+      ].join("\n"),
+      isBad: problems.length > 0
+    }
+  })
+).pipe(Command.withDescription("Shows whether the cluster is well, and its problems; with any, the exit code is 1"))
 
-export const doctor = Command.make("doctor", common, (given) =>
-  report(
-    given,
-    Effect.map(get<ReadonlyArray<Finding>>("/doctor"), (found) => ({
-      json: found,
-      text: found.map(({ advice, isWell, text }) =>
-        isWell ? good(`ok  ${asLine(text)}`) : bad(`!!  ${asLine(text)}`) + (advice ? `\n    ${asLine(advice)}` : "")
-      ).join("\n"),
-      isBad: found.some(({ isWell }) => !isWell)
-    }))
-  )).pipe(Command.withDescription("Finds problems, and says what to do about them"))
+export const doctor = Command.make(
+  "doctor",
+  common,
+  reporting(function* () {
+    const found = yield* get<ReadonlyArray<Finding>>("/doctor")
+    const lines = found.map(({ advice, isWell, text }) =>
+      isWell ? good(`ok  ${asLine(text)}`) : bad(`!!  ${asLine(text)}`) + (advice ? `\n    ${asLine(advice)}` : "")
+    )
+    return { json: found, text: lines.join("\n"), isBad: found.some(({ isWell }) => !isWell) }
+  })
+).pipe(Command.withDescription("Finds problems, and says what to do about them"))
 
 const once = Flag.Boolean("once").pipe(Flag.withDefault(false), Flag.withDescription("Prints once, and ends"))
 const TOP_EVERY = "2 seconds"
@@ -119,29 +118,18 @@ const nameRows = ({ names, next }: NamesResponse) =>
 const from = Flag.Int("from").pipe(Flag.withDefault(0))
 const limit = Flag.Int("limit").pipe(Flag.withDefault(100))
 
-export const ls = Command.make("ls", {
-  ...common,
-  sworm: Argument.String("sworm").pipe(Argument.optional),
-  from,
-  limit
-}, (
-  given
-) =>
-  report(
-    given,
-    Option.match(given.sworm, {
-      onNone: () =>
-        Effect.map(get<SwormsResponse>("/sworms"), (sworms) => ({
-          json: sworms,
-          text: table(["SWORM", "NAMES"], sworms.map(({ names, sworm }) => [sworm, names]))
-        })),
-      onSome: (sworm) =>
-        Effect.map(get<NamesResponse>("/names", { sworm, from: given.from, limit: given.limit }), (page) => ({
-          json: page,
-          text: nameRows(page)
-        }))
-    })
-  )).pipe(Command.withDescription("Lists the sworms, or the names of one"))
+export const ls = Command.make(
+  "ls",
+  { ...common, sworm: Argument.String("sworm").pipe(Argument.optional), from, limit },
+  reporting(function* ({ from, limit, sworm }) {
+    if (Option.isNone(sworm)) {
+      const sworms = yield* get<SwormsResponse>("/sworms")
+      return { json: sworms, text: table(["SWORM", "NAMES"], sworms.map(({ names, sworm }) => [sworm, names])) }
+    }
+    const page = yield* get<NamesResponse>("/names", { sworm: sworm.value, from, limit })
+    return { json: page, text: nameRows(page) }
+  })
+).pipe(Command.withDescription("Lists the sworms, or the names of one"))
 
 const ASLEEP = "asleep"
 
@@ -169,81 +157,77 @@ const findAsleep = Effect.fnUntraced(function* (sworm: string, prefix: string, l
 export const find = Command.make(
   "find",
   { ...common, text: Argument.String("text"), sworm: ofSworm, limit },
-  (given) =>
-    report(
-      given,
-      Effect.gen(function* () {
-        const all = yield* get<SwormsResponse>("/sworms")
-        const sworms = Option.match(given.sworm, {
-          onNone: () => all,
-          onSome: (sworm) => [all.find((one) => one.sworm === sworm) ?? { sworm, isStored: undefined }]
+  reporting(function* (given) {
+    const all = yield* get<SwormsResponse>("/sworms")
+    const sworms = Option.match(given.sworm, {
+      onNone: () => all,
+      onSome: (sworm) => [all.find((one) => one.sworm === sworm) ?? { sworm, isStored: undefined }]
+    })
+    const names: Array<FoundName> = []
+    for (const { isStored, sworm } of sworms) {
+      let from: number | undefined = 0
+      while (from !== undefined && names.length < given.limit) {
+        const page: NamesResponse = yield* get<NamesResponse>("/names", {
+          sworm,
+          text: given.text,
+          from,
+          limit: given.limit - names.length
         })
-        const names: Array<FoundName> = []
-        for (const { isStored, sworm } of sworms) {
-          let from: number | undefined = 0
-          while (from !== undefined && names.length < given.limit) {
-            const page: NamesResponse = yield* get<NamesResponse>("/names", {
-              sworm,
-              text: given.text,
-              from,
-              limit: given.limit - names.length
-            })
-            for (const one of page.names) names.push({ ...one, sworm })
-            from = page.next
-          }
-          if (isStored) names.push(...yield* findAsleep(sworm, given.text, given.limit - names.length))
-        }
-        return {
-          json: names,
-          text: table(
-            ["NAME", "SWORM", "TYPE", "NODE"],
-            names.map((one) => [one.name, one.sworm, one.type, one.node ?? ASLEEP])
-          ),
-          isBad: names.length === 0
-        }
-      })
-    )
+        for (const one of page.names) names.push({ ...one, sworm })
+        from = page.next
+      }
+      if (isStored) names.push(...yield* findAsleep(sworm, given.text, given.limit - names.length))
+    }
+    return {
+      json: names,
+      text: table(
+        ["NAME", "SWORM", "TYPE", "NODE"],
+        names.map((one) => [one.name, one.sworm, one.type, one.node ?? ASLEEP])
+      ),
+      isBad: names.length === 0
+    }
+  })
 ).pipe(Command.withDescription("Finds names that contain a text; those that are asleep, if they begin with it"))
 
 const isoOf = (ms: number): string => new Date(ms).toISOString()
 
-export const explain = Command.make("explain", { ...common, ...named }, (given) =>
-  report(
-    given,
-    Effect.gen(function* () {
-      const sworm = yield* swormOf(given.sworm, given.name)
-      const found = yield* get<Explanation & Partial<Details>>("/why", { sworm, name: given.name })
-      const { aliveSince, aliases, groups, history, holder, keptBy, metadata, pendingMove, status, timers, why } = found
-      const lines = [
-        ["status", status],
-        ["node", holder?.node],
-        ["why", why],
-        ["epoch", holder?.epoch],
-        ["state since", aliveSince === undefined ? undefined : isoOf(aliveSince)],
-        ["kept by", keptBy.join(", ") || undefined],
-        ["moves to", pendingMove],
-        ["type", found.type],
-        ["waiting", found.waiting],
-        ["aliases", aliases?.join(", ") || undefined],
-        ["groups", groups?.join(", ") || undefined],
-        ["metadata", metadata === undefined ? undefined : JSON.stringify(metadata)],
-        ...(timers ?? []).map(({ atMs, everyMs, id, message }) =>
-          [
-            "timer",
-            `"${ownId({ id })}": ${message} ${everyMs === undefined ? "" : `every ${everyMs} ms, next `}${isoOf(atMs)}`
-          ] as const
-        )
-      ] as const
-      const events = history.map(({ atMs, what }) => [isoOf(atMs), what])
-      return {
-        json: { sworm, ...found },
-        text: [
-          table([sworm, given.name], lines.filter(([, value]) => value !== undefined)),
-          ...events.length === 0 ? [] : ["", table(["WHEN", "WHAT HAPPENED"], events)]
-        ].join("\n")
-      }
-    })
-  )).pipe(Command.withDescription("Shows where a name runs, why there, and its history"))
+export const explain = Command.make(
+  "explain",
+  { ...common, ...named },
+  reporting(function* (given) {
+    const sworm = yield* swormOf(given.sworm, given.name)
+    const found = yield* get<Explanation & Partial<Details>>("/why", { sworm, name: given.name })
+    const { aliveSince, aliases, groups, history, holder, keptBy, metadata, pendingMove, status, timers, why } = found
+    const lines = [
+      ["status", status],
+      ["node", holder?.node],
+      ["why", why],
+      ["epoch", holder?.epoch],
+      ["state since", aliveSince === undefined ? undefined : isoOf(aliveSince)],
+      ["kept by", keptBy.join(", ") || undefined],
+      ["moves to", pendingMove],
+      ["type", found.type],
+      ["waiting", found.waiting],
+      ["aliases", aliases?.join(", ") || undefined],
+      ["groups", groups?.join(", ") || undefined],
+      ["metadata", metadata === undefined ? undefined : JSON.stringify(metadata)],
+      ...(timers ?? []).map(({ atMs, everyMs, id, message }) =>
+        [
+          "timer",
+          `"${ownId({ id })}": ${message} ${everyMs === undefined ? "" : `every ${everyMs} ms, next `}${isoOf(atMs)}`
+        ] as const
+      )
+    ] as const
+    const events = history.map(({ atMs, what }) => [isoOf(atMs), what])
+    return {
+      json: { sworm, ...found },
+      text: [
+        table([sworm, given.name], lines.filter(([, value]) => value !== undefined)),
+        ...events.length === 0 ? [] : ["", table(["WHEN", "WHAT HAPPENED"], events)]
+      ].join("\n")
+    }
+  })
+).pipe(Command.withDescription("Shows where a name runs, why there, and its history"))
 
 // ---- what happens
 

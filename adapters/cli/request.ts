@@ -84,11 +84,12 @@ const errorOf = (text: string): string => {
   }
 }
 
-const parse = (text: string): Effect.Effect<unknown, CommandError> =>
-  Effect.try({
-    try: () => JSON.parse(text) as unknown,
-    catch: () => new CommandError({ code: Code.refused, message: "The response is not from a node: check --url" })
-  })
+const readJson = <A>(response: Response): Effect.Effect<A, CommandError> =>
+  Effect.flatMap(Effect.promise(() => response.text()), (text) =>
+    Effect.try({
+      try: () => JSON.parse(text) as A,
+      catch: () => new CommandError({ code: Code.refused, message: "The response is not from a node: check --url" })
+    }))
 
 /** Sends a GET request. The node may run another release, so fields of the result may be missing. */
 export const get = <A>(path: string, parameters: Readonly<Record<string, string | number | undefined>> = {}) => {
@@ -96,19 +97,11 @@ export const get = <A>(path: string, parameters: Readonly<Record<string, string 
     value === undefined ? [] : [[key, String(value)]]
   )
   const query = String(new URLSearchParams(given))
-  return send(query === "" ? path : `${path}?${query}`).pipe(
-    Effect.flatMap((response) => Effect.promise(() => response.text())),
-    Effect.flatMap(parse),
-    Effect.map((answer) => answer as A)
-  )
+  return Effect.flatMap(send(query === "" ? path : `${path}?${query}`), readJson<A>)
 }
 
 export const post = <A>(path: string, body: unknown): Effect.Effect<A, CommandError, Target> =>
-  send(path, body).pipe(
-    Effect.flatMap((response) => Effect.promise(() => response.text())),
-    Effect.flatMap(parse),
-    Effect.map((answer) => answer as A)
-  )
+  Effect.flatMap(send(path, body), readJson<A>)
 
 /** Streams the lines of a response. */
 export const streamLines = (path: string, body?: unknown): Stream.Stream<string, CommandError, Target> =>

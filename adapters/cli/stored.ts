@@ -1,11 +1,11 @@
 /** Implements `sworm stored`, which lists and counts durable names. */
-import { Effect, Option } from "effect"
+import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import type { StoredResponse } from "../observe/responses.ts"
 import { NOT_JSON, parseFilter, passes } from "../observe/storedFilter.ts"
-import { common, type Output, report } from "./options.ts"
+import { common, type CommonOptions, reporting, type Steps } from "./options.ts"
 import { faint, table } from "./output.ts"
-import { Code, CommandError, get, type Target } from "./request.ts"
+import { Code, CommandError, get } from "./request.ts"
 
 /** The most names that a node returns at once. */
 const PAGE = 200
@@ -13,7 +13,7 @@ const PAGE = 200
 const optional = (name: string, description: string) =>
   Flag.String(name).pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
 
-interface StoredOptions {
+interface StoredOptions extends CommonOptions {
   readonly sworm: string
   readonly prefix: string | undefined
   readonly group: string | undefined
@@ -25,7 +25,7 @@ interface StoredOptions {
 }
 
 /** Nodes of earlier releases ignore the filter and `count`, and return all names: so both are applied here, too. */
-const list = Effect.fnUntraced(function* (given: StoredOptions): Effect.fn.Return<Output, CommandError, Target> {
+function* list(given: StoredOptions): Steps {
   const { count: isCount, group, metadata, prefix, sworm, type } = given
   const filter = parseFilter(type, metadata)
   if (filter === undefined) return yield* new CommandError({ code: Code.usage, message: `--metadata: ${NOT_JSON}` })
@@ -48,7 +48,7 @@ const list = Effect.fnUntraced(function* (given: StoredOptions): Effect.fn.Retur
   const rows = names.map(({ isAsleep, name, type }) => [name, type, isAsleep ? "asleep" : "in memory"])
   const more = next === undefined ? "" : `\n${faint("There are more: continue with --after and the last name")}`
   return { json: { names, next }, text: table(["NAME", "TYPE", "IS"], rows) + more }
-})
+}
 
 export const stored = Command.make("stored", {
   ...common,
@@ -60,6 +60,6 @@ export const stored = Command.make("stored", {
   after: optional("after", "Only names after this one"),
   count: Flag.Boolean("count").pipe(Flag.withDescription("Prints their number instead"), Flag.withDefault(false)),
   limit: Flag.Int("limit").pipe(Flag.withDefault(100))
-}, (given) => report(given, list(given))).pipe(
+}, reporting(list)).pipe(
   Command.withDescription("Lists or counts the durable names of a sworm, also those that are asleep; it wakes none")
 )
