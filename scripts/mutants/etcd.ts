@@ -80,8 +80,8 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/store/commits.ts",
-      "return Effect.andThen(Effect.flatMap(backOffMs(times), Effect.sleep), attempt(times + 1))\n        })",
-      "return Effect.flatMap(backOffMs(times), Effect.sleep)\n        })"
+      "this.#parts.onTrouble(read.failure)\n",
+      "this.#parts.onTrouble(read.failure)\n        return yield* backOff(times)\n"
     ),
     test: ["test/store/commits.test.ts", "aren't refused because of the mirror alone while etcd is unavailable"]
   }

@@ -40,45 +40,39 @@ export class Admission {
    * Completes when no other run answers. The store keeps the member key of a lost run until its lease ends, so the key
    * alone is no sign of life.
    */
-  readonly awaited: Effect.Effect<void, StoreError> = Effect.suspend(() =>
-    Effect.flatMap(this.#find, (other) => {
-      const isNew = this.#other === undefined && other !== undefined
-      this.#other = other
-      if (other === undefined) return Effect.void
-      const warned = isNew ? this.#warn : Effect.void
-      return Effect.andThen(Effect.andThen(warned, Effect.sleep(LOOK_AGAIN_MS)), this.awaited)
-    })
-  )
-
-  get #warn(): Effect.Effect<void> {
-    return warn(
-      `This node stays outside its cluster: ${this.outside}. It joins once the other has stopped. ` +
-        "Stop one of the two, and give each an id of its own"
-    )
-  }
+  readonly awaited: Effect.Effect<void, StoreError> = Effect.gen({ self: this }, function* () {
+    while (true) {
+      const before = this.#other
+      this.#other = yield* this.#find
+      if (this.#other === undefined) return
+      if (before === undefined) {
+        yield* warn(
+          `This node stays outside its cluster: ${this.outside}. It joins once the other has stopped. ` +
+            "Stop one of the two, and give each an id of its own"
+        )
+      }
+      yield* Effect.sleep(LOOK_AGAIN_MS)
+    }
+  })
 
   /** Returns the address of another run that is alive. */
-  readonly #find: Effect.Effect<string | undefined, StoreError> = Effect.suspend(() => {
+  readonly #find: Effect.Effect<string | undefined, StoreError> = Effect.gen({ self: this }, function* () {
     const { layout, self, store } = this.#parts
-    return Effect.flatMap(listAll(store, layout.members), ({ kvs }) => {
-      const addresses = kvs.flatMap(({ key, value }) => {
-        const place = layout.parse(key)
-        if (place?._tag !== "Member" || place.section === self || nodeOf(place.section) !== nodeOf(self)) return []
-        const address = decodeMember(place.section, value)?.address ?? ""
-        return address === "" ? [] : [address]
-      })
-      return Effect.map(Effect.filter(addresses, (address) => this.#isAlive(address)), ([first]) => first)
+    const addresses = (yield* listAll(store, layout.members)).kvs.flatMap(({ key, value }) => {
+      const place = layout.parse(key)
+      if (place?._tag !== "Member" || place.section === self || nodeOf(place.section) !== nodeOf(self)) return []
+      const address = decodeMember(place.section, value)?.address ?? ""
+      return address === "" ? [] : [address]
     })
+    return (yield* Effect.filter(addresses, (address) => this.#isAlive(address)))[0]
   })
 
   /** A run with this node's id is alive if it refuses the connection for that reason. */
   #isAlive(address: string): Effect.Effect<boolean> {
     const { self, transport } = this.#parts
     return transport.connect(address).pipe(
-      Effect.matchEffect({
-        onSuccess: () => Effect.succeed(false),
-        onFailure: ({ detail, reason }) => Effect.succeed(reason === "Handshake" && isSameId(detail, nodeOf(self)))
-      }),
+      Effect.as(false),
+      Effect.catch(({ detail, reason }) => Effect.succeed(reason === "Handshake" && isSameId(detail, nodeOf(self)))),
       Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed(false) })
     )
   }

@@ -8,7 +8,7 @@
  * (`admits`, `changed`).
  */
 import { Effect, Exit } from "effect"
-import { type Claim, compareClaims, type Held, type NameEntry } from "../protocol/rules/claims.ts"
+import { type Claim, compareClaims, type NameEntry } from "../protocol/rules/claims.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
@@ -68,17 +68,16 @@ export class StoreAuthority implements Authority {
 
   unlessAway<A, E>(operation: string, effect: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
     const { leaseClock, ttlSeconds } = this.#parts
-    const away: Effect.Effect<never, Unavailable> = Effect.suspend(() => {
-      const { renewals } = leaseClock
-      const detail = `this node has had no lease in ${this.#parts.store} for ${ttlSeconds} seconds; its log says why`
-      return Effect.andThen(
-        Effect.sleep(ttlSeconds * 1000),
-        Effect.suspend(() =>
-          leaseClock.renewals > renewals ? lost : Effect.fail(new Unavailable({ operation, detail }))
-        )
-      )
+    const lost = Effect.gen({ self: this }, function* () {
+      while (true) {
+        yield* leaseClock.over
+        const { renewals } = leaseClock
+        yield* Effect.sleep(ttlSeconds * 1000)
+        if (leaseClock.renewals > renewals) continue
+        const detail = `this node has had no lease in ${this.store} for ${ttlSeconds} seconds; its log says why`
+        return yield* new Unavailable({ operation, detail })
+      }
     })
-    const lost = Effect.andThen(leaseClock.over, away)
     return Effect.raceFirst(effect, lost)
   }
 
@@ -210,35 +209,19 @@ export class StoreAuthority implements Authority {
       return this.#parts.declines(name, left, Math.max(record.epoch, left.epoch + 1))
     }
     // without a claim nobody knows what to start: the registration has ended
-    const isOver = record.isNew || !this.#isClaimed(name)
+    const isOver = record.isNew || this.#parts.sections.claimsOf(name).length === 0
     this.#parts.commits.add({
       requests: [[name, isOver ? { _tag: "Free" } : { _tag: "Pass", to: "", epoch: record.epoch }]],
       writes: [],
-      isWanted: () => this.#isMine(name) && this.#isUnused(name),
-      onDone: () => {},
-      onRefused: () => {}
+      isWanted: () => this.#isMine(name) && this.#isUnused(name)
     })
   }
 
   /** The claim that a node has released to this one, if it is the first of the name. */
   #releasedToThis(name: string): Claim | undefined {
-    const { replica } = this.#parts.sections
-    let top: Held | undefined
-    for (const section of replica.sections()) {
-      const claim = (replica.get(section, name) as NameEntry | undefined)?.claim
-      if (claim === undefined) continue
-      const held = { section, claim }
-      if (top === undefined || compareClaims(held, top) < 0) top = held
-    }
-    return top?.claim.mode === "released" && top.claim.successor === replica.own ? top.claim : undefined
-  }
-
-  #isClaimed(name: string): boolean {
-    const { replica } = this.#parts.sections
-    for (const section of replica.sections()) {
-      if ((replica.get(section, name) as NameEntry | undefined)?.claim !== undefined) return true
-    }
-    return false
+    const [top] = this.#parts.sections.claimsOf(name).sort(compareClaims)
+    const isReleased = top?.claim.mode === "released" && top.claim.successor === this.#parts.sections.replica.own
+    return isReleased ? top.claim : undefined
   }
 
   /** A process has started and has a claim, which tells from now on whether the name is in use. */

@@ -8,7 +8,8 @@
  */
 import { Effect, Latch } from "effect"
 import type { SectionId } from "../protocol/rules/ids.ts"
-import { backOffMs } from "../util/backOff.ts"
+import { backOff } from "../util/backOff.ts"
+import { inGroups } from "../util/slices.ts"
 import type { Compare, KeyValue, SharedStore, Step, StoreError } from "./sharedStore.ts"
 import { decodeName, type Layout, type NameRecord } from "./layout.ts"
 import type { Mirror } from "./mirror.ts"
@@ -28,9 +29,9 @@ export interface StoreChange {
    * The change is written. `epochs`: the names that this node owns by it, and what the store had of them before. `deleted`:
    * names whose records it has deleted.
    */
-  readonly onDone: (epochs: ReadonlyMap<string, OwnedName>, deleted: ReadonlyArray<string>) => void
+  readonly onDone?: (epochs: ReadonlyMap<string, OwnedName>, deleted: ReadonlyArray<string>) => void
   /** The change is not written, because another node owns the name. */
-  readonly onRefused: (name: string, by: NameRecord) => void
+  readonly onRefused?: (name: string, by: NameRecord) => void
 }
 
 export interface OwnedName {
@@ -211,13 +212,9 @@ export class Commits {
    */
   #writeAliases({ isWanted, requests }: StoreChange): Effect.Effect<void> {
     const [first, ...aliases] = requests
-    const parts = Array.from(
-      { length: Math.ceil(aliases.length / PART) },
-      (_, at) => aliases.slice(at * PART, (at + 1) * PART)
-    )
+    const parts = inGroups(aliases, PART)
     if (first?.[1]._tag === "Hold") parts.unshift([first])
-    const silent = { writes: [], isWanted, onDone: () => {}, onRefused: () => {} }
-    return Effect.forEach(parts, (part) => this.#writeAlone({ ...silent, requests: part }), { discard: true })
+    return Effect.forEach(parts, (requests) => this.#writeAlone({ requests, writes: [], isWanted }), { discard: true })
   }
 
   /** Writes changes whose keys were just read. Those that conflict with the store are refused. */
@@ -225,7 +222,7 @@ export class Commits {
     const prepared: Array<PreparedChange> = []
     for (const change of batch) {
       const one = this.#prepare(change)
-      if ("refusedBy" in one) change.onRefused(one.name, one.refusedBy)
+      if ("refusedBy" in one) change.onRefused?.(one.name, one.refusedBy)
       else prepared.push(one)
     }
     if (prepared.length === 0) return Effect.void
@@ -238,26 +235,18 @@ export class Commits {
 
   /** Writes one change. It is repeated until it is written, or refused by what the store contains. */
   #writeAlone(change: StoreChange, looks = 0): Effect.Effect<void> {
-    const attempt = (times: number): Effect.Effect<void> =>
-      Effect.suspend(() => {
-        if (change.isWanted?.() === false) return Effect.void
+    return Effect.gen({ self: this }, function* () {
+      for (let times = looks; change.isWanted?.() !== false; times++) {
         const one = this.#prepare(change)
         // reading again doesn't help a change without names
         const isLast = times >= MAX_ATTEMPTS || change.requests.length === 0
-        if ("refusedBy" in one && (times > 0 || isLast)) {
-          return Effect.sync(() => change.onRefused(one.name, one.refusedBy))
-        }
-        const done = "refusedBy" in one ? Effect.succeed(false) : this.#commit([one])
-        return Effect.flatMap(done, (isDone) => {
-          if (isDone) return Effect.void
-          if (isLast) {
-            const [name] = change.requests[0] ?? [""]
-            return Effect.sync(() => change.onRefused(name, { _tag: "Held", holder: "", epoch: 0, isNew: false }))
-          }
-          return Effect.andThen(this.#refresh([change]), attempt(times + 1))
-        })
-      })
-    return attempt(looks)
+        if ("refusedBy" in one && (times > 0 || isLast)) return change.onRefused?.(one.name, one.refusedBy)
+        if (!("refusedBy" in one) && (yield* this.#commit([one]))) return
+        const [name] = change.requests[0] ?? [""]
+        if (isLast) return change.onRefused?.(name, { _tag: "Held", holder: "", epoch: 0, isNew: false })
+        yield* this.#refresh([change])
+      }
+    })
   }
 
   #prepare(change: StoreChange): PreparedChange | { readonly refusedBy: NameRecord; readonly name: string } {
@@ -279,49 +268,33 @@ export class Commits {
   /** Returns `false` if a condition was not met. While the store is unreachable it tries again, until the session ends. */
   #commit(prepared: ReadonlyArray<PreparedChange>): Effect.Effect<boolean> {
     const { store, layout, mirror, onLost, onTrouble, self, memberKey } = this.#parts
-    const attempt = (times: number): Effect.Effect<boolean> =>
-      Effect.suspend(() => {
+    const member = layout.member(self)
+    const then = lastOfEachKey(prepared.flatMap(({ then }) => then))
+    const lose = Effect.andThen(Effect.sync(onLost), Effect.never)
+    return Effect.gen({ self: this }, function* () {
+      for (let times = 0;; yield* backOff(times++)) {
         const own = memberKey()
-        if (own === undefined) return Effect.never
-        const member = layout.member(self)
-        const then = lastOfEachKey(prepared.flatMap(({ then }) => then))
-        const response = store.txn({
-          when: [{ key: member, createRevision: own.revision }, ...prepared.flatMap(({ when }) => when)],
-          then,
-          otherwise: [{ range: { key: member } }]
-        })
-        return Effect.matchEffect(response, {
-          onFailure: (error) => {
-            onTrouble(error)
-            if (error.reason === "LeaseNotFound") {
-              onLost()
-              return Effect.never
-            }
-            // the store never accepts this transaction; if it has a single change, that is refused
-            if (error.reason === "TooLarge" || error.reason === "Invalid") return Effect.succeed(false)
-            return Effect.andThen(
-              Effect.flatMap(backOffMs(times), Effect.sleep),
-              attempt(times + 1)
-            )
-          },
-          onSuccess: (result) => {
-            this.answered++
-            mirror.observe(result.revision)
-            if (!result.succeeded) {
-              if (result.results[0]?.kvs?.[0]?.createRevision === own.revision) return Effect.succeed(false)
-              onLost()
-              return Effect.never
-            }
-            return Effect.sync(() => {
-              if (prepared.some(({ then }) => then.length > 0)) mirror.wrote(result.revision)
-              const read = readBy(then, result.results)
-              for (const one of prepared) this.#done(one, result.revision, read)
-              return true
-            })
-          }
-        })
-      })
-    return attempt(0)
+        if (own === undefined) return yield* Effect.never
+        const when = [{ key: member, createRevision: own.revision }, ...prepared.flatMap(({ when }) => when)]
+        const response = yield* Effect.result(store.txn({ when, then, otherwise: [{ range: { key: member } }] }))
+        if (response._tag === "Failure") {
+          const error = response.failure
+          onTrouble(error)
+          if (error.reason === "LeaseNotFound") return yield* lose
+          // the store never accepts this transaction; if it has a single change, that is refused
+          if (error.reason === "TooLarge" || error.reason === "Invalid") return false
+          continue
+        }
+        const { results, revision, succeeded } = response.success
+        this.answered++
+        mirror.observe(revision)
+        if (!succeeded) return results[0]?.kvs?.[0]?.createRevision === own.revision ? false : yield* lose
+        if (prepared.some(({ then }) => then.length > 0)) mirror.wrote(revision)
+        const read = readBy(then, results)
+        for (const one of prepared) this.#done(one, revision, read)
+        return true
+      }
+    })
   }
 
   #done({ records, change }: PreparedChange, revision: number, read: ReadonlyMap<string, Uint8Array>): void {
@@ -335,7 +308,7 @@ export class Commits {
         epochs.set(name, { epoch: record.epoch, before, state })
       }
     }
-    change.onDone(epochs, deleted)
+    change.onDone?.(epochs, deleted)
   }
 
   /**
@@ -344,15 +317,14 @@ export class Commits {
    */
   #refresh(changes: ReadonlyArray<StoreChange>): Effect.Effect<void> {
     const names = [...new Set(changes.flatMap(({ requests }) => requests.map(([name]) => name)))]
-    const attempt = (times: number): Effect.Effect<void> =>
-      Effect.suspend(() => {
-        if (this.#parts.memberKey() === undefined) return Effect.never
-        return Effect.catch(this.#refreshNames(names), (error) => {
-          this.#parts.onTrouble(error)
-          return Effect.andThen(Effect.flatMap(backOffMs(times), Effect.sleep), attempt(times + 1))
-        })
-      })
-    return attempt(0)
+    return Effect.gen({ self: this }, function* () {
+      for (let times = 0;; yield* backOff(times++)) {
+        if (this.#parts.memberKey() === undefined) return yield* Effect.never
+        const read = yield* Effect.result(this.#refreshNames(names))
+        if (read._tag === "Success") return
+        this.#parts.onTrouble(read.failure)
+      }
+    })
   }
 
   #refreshNames(names: ReadonlyArray<string>): Effect.Effect<void, StoreError> {
@@ -383,19 +355,12 @@ export class Commits {
   /** Reads keys, each with the revision at which it was read. */
   #read(keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Read>, StoreError> {
     const { store, mirror } = this.#parts
-    const parts = Array.from(
-      { length: Math.ceil(keys.length / MAX_OPERATIONS) },
-      (_, at) => keys.slice(at * MAX_OPERATIONS, (at + 1) * MAX_OPERATIONS)
-    )
-    const read = Effect.forEach(
-      parts,
-      (part) =>
-        Effect.map(store.txn({ then: part.map((key) => ({ range: { key } })) }), ({ results, revision }) => {
-          mirror.observe(revision)
-          return results.map(({ kvs = [] }) => ({ kvs, revision }))
-        })
-    )
-    return Effect.map(read, (all) => all.flat())
+    const readPart = (part: ReadonlyArray<string>) =>
+      Effect.map(store.txn({ then: part.map((key) => ({ range: { key } })) }), ({ results, revision }) => {
+        mirror.observe(revision)
+        return results.map(({ kvs = [] }) => ({ kvs, revision }))
+      })
+    return Effect.map(Effect.forEach(inGroups(keys, MAX_OPERATIONS), readPart), (all) => all.flat())
   }
 }
 

@@ -100,30 +100,19 @@ export class StoreMembers implements Contract {
     this.#parts.onAnnounced()
   }
 
-  readonly self = (): MemberRecord => {
-    return this.#self
-  }
+  readonly self = (): MemberRecord => this.#self
 
   // ---- all members
 
-  readonly view = (): View => {
-    return this.#views.current
-  }
+  readonly view = (): View => this.#views.current
 
-  readonly previous = (): ReadonlyArray<View> => {
-    return this.#views.previous
-  }
+  readonly previous = (): ReadonlyArray<View> => this.#views.previous
 
-  readonly member = (id: string): MemberRecord | undefined => {
-    return this.#all.get(id)
-  }
+  readonly member = (id: string): MemberRecord | undefined => this.#all.get(id)
 
-  readonly everyone = (): ReadonlyArray<MemberRecord> => {
-    return [...this.#all.values()]
-  }
+  readonly everyone = (): ReadonlyArray<MemberRecord> => [...this.#all.values()]
 
   /** Whether the key of a member is gone. The member has stopped its processes before. */
-  readonly isGone = (section: SectionId): boolean => {
-    return this.#isInformed && section !== sectionId(this.#self.id, this.#self.boot) && !this.#present.has(section)
-  }
+  readonly isGone = (section: SectionId): boolean =>
+    this.#isInformed && section !== sectionId(this.#self.id, this.#self.boot) && !this.#present.has(section)
 }

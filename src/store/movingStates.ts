@@ -29,6 +29,8 @@ interface KeptForMove {
   readonly hasAnswers: boolean
 }
 
+const notKept = (reason: NotKept["reason"], detail: string): NotKept => ({ _tag: "NotKept", reason, detail })
+
 export class MovingStates {
   readonly #parts: MovingStatesParts
   readonly #pending: PendingChanges
@@ -50,7 +52,7 @@ export class MovingStates {
     const value = encodeState(epoch, state)
     if (value.byteLength > maxKeptBytes) {
       const detail = `its state takes ${value.byteLength} bytes in ${store}, more than maxKeptBytes (${maxKeptBytes})`
-      return Effect.fail({ _tag: "NotKept", reason: "StateTooLarge", detail })
+      return Effect.fail(notKept("StateTooLarge", detail))
     }
     // a state without its answers is better than none
     const hasAnswers = answers !== undefined && value.byteLength + answers.byteLength < maxKeptBytes
@@ -59,33 +61,22 @@ export class MovingStates {
       ...hasAnswers ? [{ put: layout.answers(key), value: encodeState(epoch, answers) }] : []
     ]
     this.#keeping.set(key, { state: value, hasAnswers })
-    const refused: NotKept = {
-      _tag: "NotKept",
-      reason: "StateTooLarge",
-      detail: `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
-    }
-    const kept = this.#pending.send<void, NotKept>(
-      { _tag: "NotKept", reason: "Unreachable", detail: leaseLost(store) },
-      (done) => {
-        let isWanted = true
-        commits.add({
-          requests: [],
-          writes,
-          isWanted: () => isWanted,
-          onDone: () => done(Exit.void),
-          onRefused: () => done(Exit.fail(refused))
-        })
-        return () => void (isWanted = false)
-      }
-    )
+    const kept = this.#pending.send<void, NotKept>(notKept("Unreachable", leaseLost(store)), (done) => {
+      let isWanted = true
+      const detail = `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
+      commits.add({
+        requests: [],
+        writes,
+        isWanted: () => isWanted,
+        onDone: () => done(Exit.void),
+        onRefused: () => done(Exit.fail(notKept("StateTooLarge", detail)))
+      })
+      return () => void (isWanted = false)
+    })
     return whileAnswered(kept, {
       answered: () => commits.answered,
       limitMs: KEEP_TIMEOUT_MS,
-      orElse: (ms): NotKept => ({
-        _tag: "NotKept",
-        reason: "Unreachable",
-        detail: `${store} did not store its state within ${ms} ms`
-      })
+      orElse: (ms) => notKept("Unreachable", `${store} did not store its state within ${ms} ms`)
     })
   }
 
@@ -102,9 +93,7 @@ export class MovingStates {
       writes: [
         { deleteRange: { key } },
         ...kept.hasAnswers ? [{ deleteRange: { key: layout.answers(moved) } }] : []
-      ],
-      onDone: () => {},
-      onRefused: () => {}
+      ]
     })
   }
 

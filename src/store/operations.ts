@@ -24,8 +24,6 @@ export const keyOf = (operation: Step): string => {
 export const weightOf = (operation: Step): number => "put" in operation ? operation.value.length : 0
 
 /** Keeps the last step for each key, since a transaction may write a key only once. */
-export const lastOfEachKey = (operations: ReadonlyArray<Step>): ReadonlyArray<Step> => {
-  const all = new Map<string, Step>()
-  for (const operation of operations) all.set(keyOf(operation), operation)
-  return [...all.values()]
-}
+export const lastOfEachKey = (
+  operations: ReadonlyArray<Step>
+): ReadonlyArray<Step> => [...new Map(operations.map((operation) => [keyOf(operation), operation])).values()]

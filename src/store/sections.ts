@@ -6,7 +6,7 @@
  * refused: the entry returns to what was accepted last, and the process stops.
  */
 import { Effect } from "effect"
-import { type Claim, type NameEntry, supersedes } from "../protocol/rules/claims.ts"
+import { type Claim, type Held, type NameEntry, supersedes } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Replica } from "../protocol/rules/replica.ts"
@@ -200,20 +200,13 @@ export class StoreSections implements Contract {
   flush(): void {}
 
   stored(version: number, operation: string): Effect.Effect<void, Unavailable> {
-    return Effect.andThen(
-      this.#await(
-        operation,
-        () => this.#isSettled(version),
-        `${this.#parts.store} has not stored the change`,
-        () => this.#parts.commits.answered
-      ),
-      Effect.suspend(() =>
-        this.wasRefused(version)
-          ? Effect.fail(
-            new Unavailable({ operation, detail: "another node has the name, or this node has lost its lease" })
-          )
-          : Effect.void
-      )
+    const { commits, store } = this.#parts
+    const isSettled = (): boolean => this.#isSettled(version)
+    const settled = this.#await(operation, isSettled, `${store} has not stored the change`, () => commits.answered)
+    const detail = "another node has the name, or this node has lost its lease"
+    return Effect.flatMap(
+      settled,
+      () => this.wasRefused(version) ? Effect.fail(new Unavailable({ operation, detail })) : Effect.void
     )
   }
 
@@ -337,12 +330,17 @@ export class StoreSections implements Contract {
     const record = this.#parts.mirror.names.get(key)?.record
     if (claim === undefined || claim.mode === "prepared" || record?._tag !== "Held" || record.isNew) return undefined
     const held = { section: this.replica.own, claim }
-    for (const section of this.replica.sections()) {
-      const other = (this.replica.get(section, key) as NameEntry | undefined)?.claim
-      if (section === held.section || other === undefined || other.mode === "prepared") continue
-      if (supersedes({ section, claim: other }, held)) return undefined
-    }
-    return claim
+    const isLater = (other: Held): boolean =>
+      other.section !== held.section && other.claim.mode !== "prepared" && supersedes(other, held)
+    return this.claimsOf(key).some(isLater) ? undefined : claim
+  }
+
+  /** The claims that all sections have of a name. */
+  claimsOf(key: string): Array<Held> {
+    return [...this.replica.sections()].flatMap((section) => {
+      const claim = (this.replica.get(section, key) as NameEntry | undefined)?.claim
+      return claim === undefined ? [] : [{ section, claim }]
+    })
   }
 
   // ---- state of the whole cluster
@@ -360,9 +358,7 @@ export class StoreSections implements Contract {
     commits.add({
       requests: [],
       writes: [{ deleteRange: { prefix: layout.entries(section) } }, { deleteRange: { key: layout.version(section) } }],
-      when: [{ key: layout.member(section), createRevision: 0 }],
-      onDone: () => {},
-      onRefused: () => {}
+      when: [{ key: layout.member(section), createRevision: 0 }]
     })
   }
 

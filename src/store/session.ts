@@ -13,7 +13,7 @@
 import { Cause, Deferred, Effect, Latch, Stream } from "effect"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { warn } from "../util/log.ts"
-import { backOffMs } from "../util/backOff.ts"
+import { backOff } from "../util/backOff.ts"
 import type { Commits, MemberKey } from "./commits.ts"
 import { encodeMember, type Layout } from "./layout.ts"
 import { listAll } from "./listing.ts"
@@ -81,28 +81,21 @@ export class StoreSession {
   }
 
   /** Runs one session after the other, until the node leaves. */
-  readonly drive: Effect.Effect<void> = Effect.suspend(() => {
-    const next = (times: number): Effect.Effect<void> =>
-      Effect.suspend(() => {
-        if (this.#hasLeft || this.#parts.members.self().status === "left") return Effect.void
-        const again = Effect.andThen(Effect.flatMap(backOffMs(times), Effect.sleep), next(times + 1))
-        return Effect.matchCauseEffect(this.#runOne, {
-          // the last session may have been long, so the back-off begins again
-          onSuccess: () => Effect.andThen(Effect.flatMap(backOffMs(0), Effect.sleep), next(0)),
-          onFailure: (cause) => {
-            const failure = cause.reasons.find(Cause.isFailReason)
-            if (failure !== undefined) this.#parts.onTrouble(failure.error)
-            if (Cause.hasInterruptsOnly(cause)) return Effect.interrupt
-            return failure === undefined
-              ? Effect.andThen(
-                warn(`Lost contact with ${this.#parts.store.name} for an unexpected reason; connecting again`, cause),
-                again
-              )
-              : again
-          }
-        })
-      })
-    return next(0)
+  readonly drive: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
+    const { members, onTrouble, store } = this.#parts
+    for (let failures = 0; !this.#hasLeft && members.self().status !== "left";) {
+      const exit = yield* Effect.exit(this.#runOne)
+      if (exit._tag === "Success") {
+        // the last session may have been long, so the back-off begins again
+        yield* backOff(failures = 0)
+        continue
+      }
+      const failure = exit.cause.reasons.find(Cause.isFailReason)
+      if (failure !== undefined) onTrouble(failure.error)
+      else if (Cause.hasInterruptsOnly(exit.cause)) return yield* Effect.interrupt
+      else yield* warn(`Lost contact with ${store.name} for an unexpected reason; connecting again`, exit.cause)
+      yield* backOff(failures++)
+    }
   })
 
   /**
@@ -186,7 +179,7 @@ export class StoreSession {
         onFailure: (error) => {
           if (error.reason === "LeaseNotFound") return Effect.fail(error)
           onTrouble(error)
-          return Effect.flatMap(backOffMs(1), Effect.sleep)
+          return backOff(1)
         }
       })
     })
@@ -194,34 +187,21 @@ export class StoreSession {
   }
 
   /** Applies the changes of other nodes. If events were lost, the whole store is read again. */
-  readonly #watch: Effect.Effect<never> = Effect.suspend(() => {
+  readonly #watch: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const { store, layout, mirror, onTrouble } = this.#parts
-    const keys = layout.watched
-    const follow: Effect.Effect<never, StoreError> = Effect.suspend(() => {
-      mirror.stalled.closeUnsafe()
-      const told = store.watch(keys, { from: mirror.delivered + 1 })
-      const following = Stream.runForEach(told, (batch) => Effect.sync(() => mirror.apply(batch)))
-      return Effect.raceFirst(following, mirror.stalled.await).pipe(
-        Effect.andThen(Effect.flatMap(backOffMs(0), Effect.sleep)),
-        Effect.andThen(follow)
-      )
-    })
-    const again = (times: number): Effect.Effect<never> =>
-      Effect.flatMap(backOffMs(times), Effect.sleep).pipe(
-        Effect.andThen(listAll(store, keys)),
-        Effect.flatMap((all) => {
-          mirror.reset(all)
-          return follow
-        }),
-        Effect.catch((error) => {
-          onTrouble(error)
-          return again(times + 1)
-        })
-      )
-    return Effect.catch(follow, (error) => {
-      onTrouble(error)
-      return again(0)
-    })
+    const follow = Effect.forever(
+      Effect.suspend(() => {
+        mirror.stalled.closeUnsafe()
+        const told = store.watch(layout.watched, { from: mirror.delivered + 1 })
+        const following = Stream.runForEach(told, (batch) => Effect.sync(() => mirror.apply(batch)))
+        return Effect.andThen(Effect.raceFirst(following, mirror.stalled.await), backOff(0))
+      }),
+      { disableYield: true }
+    )
+    const readAgain = Effect.map(listAll(store, layout.watched), (all) => mirror.reset(all))
+    for (let times = 0;; yield* backOff(times++)) {
+      onTrouble(yield* Effect.flip(times === 0 ? follow : Effect.andThen(readAgain, follow)))
+    }
   })
 
   /** Writes announcements into the member key, which stays the same key under the same lease. */

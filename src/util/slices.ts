@@ -88,3 +88,7 @@ export class Review<A> {
     this.#fork(Effect.ensuring(withBreaks(goOnOrAgain), Effect.sync(() => void (this.#isUnderWay = false))))
   }
 }
+
+/** Splits items into groups of a size. Effect's `chunksOf` takes quadratic time. */
+export const inGroups = <A>(items: ReadonlyArray<A>, size: number): Array<ReadonlyArray<A>> =>
+  Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size))

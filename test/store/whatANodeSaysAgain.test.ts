@@ -239,11 +239,11 @@ describe("a name that has come to this node", () => {
         assert.isFalse(first.change.isWanted?.())
         const second = ends === "at once" ? undefined : yield* take
         mirror.learn(KEY, held(SELF, true), 12)
-        first.change.onDone(new Map(), [])
+        first.change.onDone!(new Map(), [])
         if (second === undefined) return assert.lengthOf(commits.clear(), 1)
         assert.lengthOf(commits.clear(), 0)
-        first.change.onRefused(KEY, held(OTHER))
-        second.change.onDone(new Map(), [])
+        first.change.onRefused!(KEY, held(OTHER))
+        second.change.onDone!(new Map(), [])
         yield* Fiber.join(second.taken)
         busy.add(KEY)
         names.sweep()
@@ -268,7 +268,7 @@ describe("a name that has come to this node", () => {
       const taken = yield* Effect.forkChild(names.acquire("Bells", "bell", 1), { startImmediately: true })
       const [change] = commits.clear()
       mirror.learn(KEY, held(SELF, true), 12)
-      change?.onDone(new Map(), [])
+      change?.onDone?.(new Map(), [])
       yield* Fiber.join(taken)
       busy.add(KEY)
       names.sweep()
@@ -289,10 +289,10 @@ describe("a claim that is refused because another node has the name", () => {
       sections.write(KEY, value)
       return commits.clear()[0]
     }
-    change(mine)?.onDone(new Map(), [])
+    change(mine)?.onDone?.(new Map(), [])
     const kvs = listing({ record: held(OTHER), others })
     mirror.reset({ kvs, count: kvs.length, revision: 9 })
-    change(wanted)?.onRefused(KEY, held(OTHER))
+    change(wanted)?.onRefused?.(KEY, held(OTHER))
     return replica.get(SELF, KEY) as NameEntry | undefined
   }
   const above = entry(claim(15, ["r1"]))
