@@ -223,13 +223,7 @@ export const Service = <Self>() =>
       const provided = Context.add(context, tag, made) as Context.Context<never>
       const compiled = compileType(type, defaults, implementation, provided)
       const views = [...type.views.values()].map((view) => viewMessage(type.name, view))
-      yield* Effect.forEach(
-        [...compiled.messages.values(), ...views],
-        (message) => warnOfDeclaration(message, provided),
-        {
-          discard: true
-        }
-      )
+      for (const message of [...compiled.messages.values(), ...views]) yield* warnOfDeclaration(message, provided)
       types.set(type.name, compiled)
     }
     yield* Effect.forEach(unusedOptions(id, defaults, [...types.values()]), (text) => warn(text), { discard: true })

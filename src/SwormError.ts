@@ -35,12 +35,8 @@ export class NameTaken extends NameTakenBase {
 const StartFailedBase: ErrorClass<
   StartFailed,
   "StartFailed",
-  { readonly name: typeof Schema.String; readonly node: typeof Schema.String; readonly detail: typeof Schema.String }
-> = TaggedError<StartFailed>()("StartFailed", {
-  name: Schema.String,
-  node: Schema.String,
-  detail: Schema.String
-})
+  { readonly name: Schema.String; readonly node: Schema.String; readonly detail: Schema.String }
+> = TaggedError<StartFailed>()("StartFailed", { name: Schema.String, node: Schema.String, detail: Schema.String })
 
 /** The process did not start: its `init` failed, died or took longer than `startTimeout`; or its args do not decode. */
 export class StartFailed extends StartFailedBase {
@@ -52,7 +48,7 @@ export class StartFailed extends StartFailedBase {
 const InvalidInputBase: ErrorClass<
   InvalidInput,
   "InvalidInput",
-  { readonly what: typeof Schema.String; readonly detail: typeof Schema.String }
+  { readonly what: Schema.String; readonly detail: Schema.String }
 > = TaggedError<InvalidInput>()("InvalidInput", { what: Schema.String, detail: Schema.String })
 
 /** A name, args, group or option that is not acceptable; nothing was done. */
@@ -65,7 +61,7 @@ export class InvalidInput extends InvalidInputBase {
 const NotRegisteredBase: ErrorClass<
   NotRegistered,
   "NotRegistered",
-  { readonly sworm: typeof Schema.String; readonly name: typeof Schema.String }
+  { readonly sworm: Schema.String; readonly name: Schema.String }
 > = TaggedError<NotRegistered>()("NotRegistered", { sworm: Schema.String, name: Schema.String })
 
 /** No process has the name. */
@@ -78,7 +74,7 @@ export class NotRegistered extends NotRegisteredBase {
 const UnregisteredBase: ErrorClass<
   Unregistered,
   "Unregistered",
-  { readonly sworm: typeof Schema.String; readonly name: typeof Schema.String }
+  { readonly sworm: Schema.String; readonly name: Schema.String }
 > = TaggedError<Unregistered>()("Unregistered", { sworm: Schema.String, name: Schema.String })
 
 /** The registration was made and ended again (by `unregister`, or by its process) before `register` could answer. */
@@ -103,10 +99,10 @@ const TooManyProcessesBase: ErrorClass<
   TooManyProcesses,
   "TooManyProcesses",
   {
-    readonly sworm: typeof Schema.String
-    readonly node: typeof Schema.String
-    readonly max: typeof Schema.Number
-    readonly isOutOfMemory: Schema.optionalKey<typeof Schema.Boolean>
+    readonly sworm: Schema.String
+    readonly node: Schema.String
+    readonly max: Schema.Number
+    readonly isOutOfMemory: Schema.optionalKey<Schema.Boolean>
   }
 > = TaggedError<TooManyProcesses>()("TooManyProcesses", {
   sworm: Schema.String,
@@ -132,7 +128,7 @@ export class TooManyProcesses extends TooManyProcessesBase {
 const UnavailableBase: ErrorClass<
   Unavailable,
   "Unavailable",
-  { readonly operation: typeof Schema.String; readonly detail: typeof Schema.String }
+  { readonly operation: Schema.String; readonly detail: Schema.String }
 > = TaggedError<Unavailable>()("Unavailable", { operation: Schema.String, detail: Schema.String })
 
 /**
@@ -183,16 +179,8 @@ export const CallFailure: Schema.Literals<typeof callFailures> = Schema.Literals
 const CallErrorBase: ErrorClass<
   CallError,
   "CallError",
-  {
-    readonly name: typeof Schema.String
-    readonly reason: typeof CallFailure
-    readonly detail: typeof Schema.String
-  }
-> = TaggedError<CallError>()("CallError", {
-  name: Schema.String,
-  reason: CallFailure,
-  detail: Schema.String
-})
+  { readonly name: Schema.String; readonly reason: typeof CallFailure; readonly detail: Schema.String }
+> = TaggedError<CallError>()("CallError", { name: Schema.String, reason: CallFailure, detail: Schema.String })
 
 /** Messages of errors without a more exact detail. */
 const meanings: Readonly<Record<CallFailure, string>> = {
@@ -302,11 +290,7 @@ export const TransportFailure: Schema.Literals<
 const TransportErrorBase: ErrorClass<
   TransportError,
   "TransportError",
-  {
-    readonly reason: typeof TransportFailure
-    readonly address: typeof Schema.String
-    readonly detail: typeof Schema.String
-  }
+  { readonly reason: typeof TransportFailure; readonly address: Schema.String; readonly detail: Schema.String }
 > = TaggedError<TransportError>()("TransportError", {
   reason: TransportFailure,
   address: Schema.String,
@@ -359,10 +343,10 @@ const HandoffErrorBase: ErrorClass<
   HandoffError,
   "HandoffError",
   {
-    readonly name: typeof Schema.String
-    readonly node: typeof Schema.String
+    readonly name: Schema.String
+    readonly node: Schema.String
     readonly reason: typeof HandoffFailure
-    readonly detail: typeof Schema.String
+    readonly detail: Schema.String
   }
 > = TaggedError<HandoffError>()("HandoffError", {
   name: Schema.String,
@@ -413,7 +397,7 @@ export const decodeRegisterError = (data: unknown): RegisterError => {
 const SnapshotStoreErrorBase: ErrorClass<
   SnapshotStoreError,
   "SnapshotStoreError",
-  { readonly detail: typeof Schema.String; readonly isDamaged: Schema.optionalKey<typeof Schema.Boolean> }
+  { readonly detail: Schema.String; readonly isDamaged: Schema.optionalKey<Schema.Boolean> }
 > = TaggedError<SnapshotStoreError>()("SnapshotStoreError", {
   detail: Schema.String,
   isDamaged: Schema.optionalKey(Schema.Boolean)
@@ -432,7 +416,7 @@ export class SnapshotStoreError extends SnapshotStoreErrorBase {
 const FencedStoreErrorBase: ErrorClass<
   FencedStoreError,
   "FencedStoreError",
-  { readonly detail: typeof Schema.String }
+  { readonly detail: Schema.String }
 > = TaggedError<FencedStoreError>()("FencedStoreError", { detail: Schema.String })
 
 /** A process's own storage could not be read or written. */
@@ -451,7 +435,7 @@ const Token: Schema.Codec<{ readonly epoch: number; readonly node: string; reado
 const StaleTokenBase: ErrorClass<
   StaleToken,
   "StaleToken",
-  { readonly name: typeof Schema.String; readonly token: typeof Token; readonly newer: typeof Token }
+  { readonly name: Schema.String; readonly token: typeof Token; readonly newer: typeof Token }
 > = TaggedError<StaleToken>()("StaleToken", { name: Schema.String, token: Token, newer: Token })
 
 /** A later copy of the process has written already: this one has lost its name, and is ended soon. Nothing was written. */

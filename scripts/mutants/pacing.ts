@@ -107,8 +107,8 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     rule: "durable names",
     edits: edit(
       "src/durable/waking.ts",
-      "stored === undefined\n            ? Effect.undefined",
-      'stored === undefined || access.decode(stored) === "undecodable"\n            ? Effect.undefined'
+      "return stored === undefined ? undefined",
+      'return stored === undefined || access.decode(stored) === "undecodable" ? undefined'
     ),
     test: ["test/services/durable/unreadable.test.ts", "whose record does not decode is reported and kept"]
   }

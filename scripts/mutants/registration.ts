@@ -76,8 +76,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H14",
     edits: edit(
       registrar,
-      "      const { section, version } = made\n",
-      "      const { section, version } = made\n      if (version > 0) return Exit.succeed(made)\n"
+      "      if (made === AGAIN) return again\n",
+      "      if (made === AGAIN) return again\n      if (made.version > 0) return Exit.succeed(made)\n"
     ),
     test: ["test/services/registration/lateRegistrations.test.ts", "[H14]"]
   },
@@ -180,8 +180,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, R2",
     edits: edit(
       registrar,
-      "Effect.flatMapEager(this.#catchUp(registration.name, nodeOf(caller), seen), serve)",
-      "Effect.flatMapEager(this.#catchUp(registration.name, nodeOf(caller), []), serve)"
+      "this.#catchUp(request)",
+      "this.#catchUp({ ...request, seen: [] })"
     ),
     test: ["test/services/registration/onceOnly.test.ts", "[R1]"]
   },

@@ -15,21 +15,20 @@
  */
 import { Effect, Exit, Stream, type Tracer } from "effect"
 import { msgpack } from "../protocol/wire/codec.ts"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
 import { numbersFrom } from "../protocol/rules/numbering.ts"
 import { Channel } from "../protocol/wire/wire.ts"
 import { CallError, type CallFailure, StoreUnavailable } from "../SwormError.ts"
+import type { RoutingParts } from "./parts.ts"
 import { asRepeatable } from "./repeatable.ts"
 import type { Callee } from "../Dispatch.ts"
-import type { Transport } from "../Transport.ts"
 import { CALL, CANCEL, type Reply, STREAM, SUCCESS } from "../protocol/wire/callFrames.ts"
-import type { Location, Locator } from "./locator.ts"
+import type { Location } from "./locator.ts"
 import { type After, Alarms } from "../util/alarms.ts"
 import { Forwarding } from "./forwarding.ts"
 import type { Message } from "../hosted/hosted.ts"
 import { onExitOfBegun } from "../util/effectInternals.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { LocalProcesses } from "../process/localProcesses.ts"
 import { PendingCalls } from "./pendingCalls.ts"
 import { type Detours, LocalCall, type OutgoingCall, timedOut } from "./localCall.ts"
 import type { Mailbox } from "../process/mailbox.ts"
@@ -50,16 +49,9 @@ const LOOK_MS_MAX = 400
 const QUICK_LOOKS = 3
 const BY_HAND = "the name is adopted, and has no process that answers calls"
 
-export interface CallerParts {
-  readonly node: { readonly id: string; readonly section: SectionId }
-  readonly transport: Transport
-  readonly processes: LocalProcesses
-  readonly directory: Locator
-  readonly nowMs: () => number
+export interface CallerParts extends RoutingParts {
   /** When this node has started, in ms since 1970. */
   readonly startedMs: number
-  /** Runs a function after a delay, while the node lives. */
-  readonly after: After
 }
 
 /** State of a call after earlier attempts. */
@@ -300,13 +292,9 @@ export class Caller {
         const leftMs = deadline - nowMs()
         const local = new LocalCall(this.#detours, here, leftMs, message, payload, from, chain, span, headers).begin()
         // its own error would name the time that was left
-        return yield* Effect.catch(
-          local,
-          (error) =>
-            error instanceof CallError && error.reason === "Timeout" && error.name === here.name
-              ? timedOut(name, call.timeoutMs)
-              : Effect.fail(error)
-        )
+        const isTimeout = (error: unknown): boolean =>
+          error instanceof CallError && error.reason === "Timeout" && error.name === here.name
+        return yield* Effect.catchIf(local, isTimeout, () => timedOut(name, call.timeoutMs))
       }
       if (at !== "moving" && sentTo !== undefined && at?.continuity !== sentTo.continuity) {
         // the process that may have executed the call is gone, together with its responses
@@ -328,20 +316,14 @@ export class Caller {
         continue
       }
       tried = true
-      const reply = isHere
-        ? yield* this.#awaitReply(seq, node.id, deadline, () => {
-          const { tag, type } = message
-          const { headers } = call
-          const forwarded = { caller: node.section, seq, type, tag, payload: encoded, deadlineMs: deadline, headers }
-          this.#receiver().delivery.deliver(here!, forwarded)
-          return true
-        })
-        : yield* this.#awaitReply(
-          seq,
-          nodeOf(at.section),
-          deadline,
-          () => this.#sendCall(seq, call, encoded, deadline, at)
-        )
+      const transmit = (): boolean => {
+        if (!isHere) return this.#sendCall(seq, call, encoded, deadline, at)
+        const { headers, message: { tag, type } } = call
+        const forwarded = { caller: node.section, seq, type, tag, payload: encoded, deadlineMs: deadline, headers }
+        this.#receiver().delivery.deliver(here!, forwarded)
+        return true
+      }
+      const reply = yield* this.#awaitReply(seq, nodeOf(at.section), deadline, transmit)
       const isCertain = reply._tag === "Answer" || (reply._tag === "Refused" && sentTo === undefined)
       if (isCertain) return yield* this.#readAnswer(seq, name, message, reply)
       if (this.#mayHaveRun(seq, reply)) sentTo ??= at

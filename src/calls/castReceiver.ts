@@ -8,30 +8,22 @@ import { msgpack } from "../protocol/wire/codec.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { asCount, asText, Channel, optional } from "../protocol/wire/wire.ts"
 import { CallError } from "../SwormError.ts"
-import type { Transport } from "../Transport.ts"
 import { CAST, type Forwarded, isNumbered, MAX_HOPS, type Numbered } from "../protocol/wire/callFrames.ts"
+import { errorOf } from "../util/done.ts"
 import { CastsToWake } from "./castsToWake.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
 import { decodeHeaders } from "../util/decodeHeaders.ts"
 import { laterFields } from "./headers.ts"
-import type { Locator } from "./locator.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { LocalProcesses } from "../process/localProcesses.ts"
 import { isOpen } from "../process/status.ts"
 import { decodeSpan } from "../process/tracing.ts"
 import { isUntaken } from "../process/untaken.ts"
+import type { RoutingParts } from "./parts.ts"
 
 /** Interval at which idle senders are dropped. */
 const SWEEP_MS = 15_000
 
-export interface CastReceiverParts {
-  readonly node: { readonly id: string; readonly section: SectionId }
-  readonly transport: Transport
-  readonly processes: LocalProcesses
-  readonly directory: Locator
-  readonly nowMs: () => number
-  /** Runs a function after a delay, while the node lives. */
-  readonly after: (millis: number, run: () => void) => void
+export interface CastReceiverParts extends RoutingParts {
   readonly drops: DroppedCasts
   /** Runs an effect in the background, while the node lives. */
   readonly fork: (effect: Effect.Effect<void>) => void
@@ -141,9 +133,7 @@ export class CastReceiver {
    * holder: the surviving copy after a conflict, or the source of a cancelled move.
    */
   answered(process: LocalProcess, tag: string, exit: Exit.Exit<unknown, unknown>, forward: () => Forwarded): void {
-    if (exit._tag === "Success") return
-    const reason = exit.cause.reasons[0]
-    const error = reason?._tag === "Fail" ? reason.error : undefined
+    const error = errorOf(exit)
     if (!(error instanceof CallError) || error.name !== process.name) return
     const drop = (why: string): void => this.#parts.drops.add(process.sworm, process.name, tag, why)
     if (error.reason === "MailboxFull") return drop(`${error.detail}. Send less at a time, or raise mailboxCapacity`)

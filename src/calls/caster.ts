@@ -2,18 +2,18 @@
 import { Effect, type Exit, type Tracer } from "effect"
 import type { Headers } from "effect/http"
 import { type CastNumber, CastNumbers } from "../protocol/rules/casts.ts"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
 import type { CallError } from "../SwormError.ts"
 import { type Forwarded, MAX_HOPS, type Numbered } from "../protocol/wire/callFrames.ts"
 import type { Caller } from "./caller.ts"
 import type { CastReceiver } from "./castReceiver.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
-import type { Location, Locator } from "./locator.ts"
+import type { Location } from "./locator.ts"
 import type { Message } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { LocalProcesses } from "../process/localProcesses.ts"
 import { NO_CHAIN } from "../process/envelope.ts"
 import { isOpen } from "../process/status.ts"
+import type { RoutingParts } from "./parts.ts"
 
 const SENT = Effect.succeed(true)
 const UNSENT = Effect.succeed(false)
@@ -28,11 +28,7 @@ interface OutgoingCast {
   readonly headers: Headers.Headers | undefined
 }
 
-export interface CasterParts {
-  readonly node: { readonly id: string; readonly section: SectionId }
-  readonly processes: LocalProcesses
-  readonly directory: Locator
-  readonly nowMs: () => number
+export interface CasterParts extends RoutingParts {
   readonly drops: DroppedCasts
   readonly caller: Pick<Caller, "awaitChange" | "encode">
   /** Receives this node's own numbered casts, if their process is here. */

@@ -77,6 +77,13 @@ const NO_OPTIONS: RegisterOptions = {}
 
 type Methods = Record<string, Method>
 
+type Register<E> = (
+  key: unknown,
+  type: Process.Any,
+  args: unknown,
+  options?: RegisterOptions
+) => Effect.Effect<ProcessRef, E>
+
 const framesOfValues = new WeakMap<object, Following["frames"]>()
 
 /** Returns what `follow` has returned as encoded frames, which a server can pass on. */
@@ -142,30 +149,15 @@ export const makeClient = (parts: ClientParts): Erased => {
     }
   }
 
-  const register = (
-    key: unknown,
-    type: Process.Any,
-    args: unknown,
-    options?: RegisterOptions
-  ): Effect.Effect<ProcessRef, RegisterError> =>
+  const register: Register<RegisterError> = (key, type, args, options) =>
     options === undefined
       ? immediate(registerPlain, key, type, args)
       : checked(() => supervisor.start(requestOf(key, type, args, options)))
 
-  const registerOrFind = (
-    key: unknown,
-    type: Process.Any,
-    args: unknown,
-    options?: RegisterOptions
-  ): Effect.Effect<ProcessRef, EnsureError> =>
+  const registerOrFind: Register<EnsureError> = (key, type, args, options) =>
     Effect.catchTag(register(key, type, args, options), "NameTaken", ({ ref }) => Effect.succeed(ref))
 
-  const whereisOrRegister = (
-    key: unknown,
-    type: Process.Any,
-    args: unknown,
-    options?: RegisterOptions
-  ): Effect.Effect<ProcessRef, EnsureError> =>
+  const whereisOrRegister: Register<EnsureError> = (key, type, args, options) =>
     Effect.flatMap(
       checked(() => registry.whereis(sworm, nameOf(key))),
       (found) => Option.isSome(found) ? Effect.succeed(found.value) : registerOrFind(key, type, args, options)
@@ -202,11 +194,8 @@ export const makeClient = (parts: ClientParts): Erased => {
   }
 
   const follow = (view: AnyView, key: unknown, options: FollowOptions = {}): Stream.Stream<unknown, CallError> => {
-    const { frames, values } = dispatch.follow(
-      calleeOf(sworm, nameOf(key), options),
-      view,
-      delayOf(options.atMost ?? 0)
-    )
+    const callee = calleeOf(sworm, nameOf(key), options)
+    const { frames, values } = dispatch.follow(callee, view, delayOf(options.atMost ?? 0))
     framesOfValues.set(values, frames)
     return values
   }

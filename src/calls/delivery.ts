@@ -13,7 +13,6 @@ import { msgpack } from "../protocol/wire/codec.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { Channel } from "../protocol/wire/wire.ts"
 import type { CallFailure } from "../SwormError.ts"
-import type { Transport } from "../Transport.ts"
 import {
   CALL_ERROR,
   type Forwarded,
@@ -38,7 +37,6 @@ import { type ForkStream, OutboundStreams } from "./streams.ts"
 import { type OnceStored, UnstoredAnswers } from "./unstoredAnswers.ts"
 
 export interface DeliveryParts extends Omit<CastReceiverParts, "hand"> {
-  readonly transport: Transport
   readonly forkStream: ForkStream
   /** Logs a warning, rate-limited by kind. */
   readonly warn: (kind: string, text: string) => void

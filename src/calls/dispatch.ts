@@ -2,8 +2,9 @@
 import { Clock, type Context, Effect, Exit, Fiber, type Scope, Stream, type Tracer } from "effect"
 import { type Callee, DEFAULT_TIMEOUT_MS, type Dispatch, type EnsuredCallee } from "../Dispatch.ts"
 import type { CallTable, MovedCall } from "../protocol/rules/calls.ts"
+import type { RoutingParts } from "./parts.ts"
 import type { OnceStored } from "./unstoredAnswers.ts"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
 import { Channel } from "../protocol/wire/wire.ts"
 import { CallError } from "../SwormError.ts"
 import type { Peer, Transport } from "../Transport.ts"
@@ -58,191 +59,188 @@ const TEND_MS = 250
 const TIDY_MS = 10 * 60_000
 
 /** Creates the routing over a transport. */
-export const make: (
-  node: { readonly id: string; readonly section: SectionId },
+export const make = Effect.fnUntraced(function* (
+  node: RoutingParts["node"],
   transport: Transport,
   processes: LocalProcesses,
   directory: Locator,
-  isAlone?: () => boolean,
-  onDropped?: OnDropped
-) => Effect.Effect<LocalDispatch, never, Scope.Scope> = Effect.fnUntraced(
-  function* (node, transport, processes, directory, isAlone = () => false, onDropped = () => {}) {
-    const clock = yield* Clock.Clock
-    const nowMs = steadyMs(clock)
-    const context = yield* Effect.context<never>()
-    const after = yield* afterInScope
-    const parts = { node, transport, processes, directory, nowMs, after }
-    const caller: Caller = new Caller({ ...parts, startedMs: clock.currentTimeMillisUnsafe() }, () => receiver)
-    const fork = Effect.runForkWith(context)
-    const scope = yield* Effect.scope
-    const inScope = (effect: Effect.Effect<void>): void =>
-      void fork(Effect.forkIn(effect, scope, { startImmediately: true }))
-    const warn = rareWarnings(nowMs, inScope)
-    const drops = new DroppedCasts(inScope, onDropped)
-    const receiver: Receiver = new Receiver({
-      ...parts,
-      drops,
-      fork: inScope,
-      caller,
-      later: (run) => void fork(Effect.andThen(Effect.yieldNow, Effect.sync(run))),
-      forkStream: fork,
-      warn,
-      refuse: makeRefuse(nowMs, inScope)
-    })
-    const { delivery } = receiver
-    const caster = new Caster({ ...parts, caller, drops, receiver: delivery.casts })
+  isAlone: () => boolean = () => false,
+  onDropped: OnDropped = () => {}
+): Effect.fn.Return<LocalDispatch, never, Scope.Scope> {
+  const clock = yield* Clock.Clock
+  const nowMs = steadyMs(clock)
+  const context = yield* Effect.context<never>()
+  const after = yield* afterInScope
+  const parts = { node, transport, processes, directory, nowMs, after }
+  const caller: Caller = new Caller({ ...parts, startedMs: clock.currentTimeMillisUnsafe() }, () => receiver)
+  const fork = Effect.runForkWith(context)
+  const scope = yield* Effect.scope
+  const inScope = (effect: Effect.Effect<void>): void =>
+    void fork(Effect.forkIn(effect, scope, { startImmediately: true }))
+  const warn = rareWarnings(nowMs, inScope)
+  const drops = new DroppedCasts(inScope, onDropped)
+  const receiver: Receiver = new Receiver({
+    ...parts,
+    drops,
+    fork: inScope,
+    caller,
+    later: (run) => void fork(Effect.andThen(Effect.yieldNow, Effect.sync(run))),
+    forkStream: fork,
+    warn,
+    refuse: makeRefuse(nowMs, inScope)
+  })
+  const { delivery } = receiver
+  const caster = new Caster({ ...parts, caller, drops, receiver: delivery.casts })
 
-    const views = new FollowedViews({
-      nowMs,
-      fork,
-      open: (callee, message, everyMs) =>
-        Effect.suspend(() => {
-          const here = processes.answering(callee.sworm, callee.name)
-          return caller.call(callee, here, message, everyMs, undefined, NO_CHAIN)
-        })
-    })
-
-    const endReceive = transport.receive(Channel.call, receiver.take)
-    // calls are repeated at once, and streams continue if there is a new connection soon
-    const lost = new Map<string, Peer>()
-    const loseStreams = (id: string): void => {
-      lost.delete(id)
-      caller.streams.lose(id)
-      delivery.streams.lose((section) => nodeOf(section) === id)
-    }
-    let wake = (): void => {}
-    const endEvents = transport.subscribe({
-      up: ({ boot, id }) => {
-        wake()
-        if ((lost.get(id)?.boot ?? boot) !== boot) loseStreams(id)
-        lost.delete(id)
-      },
-      down: (peer) => {
-        caller.lose(peer.id, { _tag: "Lost" })
-        if (caller.streams.size + delivery.streams.size === 0) return
-        lost.set(peer.id, peer)
-        after(RECONNECT_MS, () => {
-          if (lost.get(peer.id) === peer) loseStreams(peer.id)
-        })
-      },
-      unreachable: (id) => {
-        caller.lose(id, { _tag: "NotHere" })
-        loseStreams(id)
-      }
-    })
-    yield* Effect.addFinalizer(() =>
-      Effect.sync(() => {
-        endReceive()
-        endEvents()
-        caller.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
-        views.close()
-        // a stream that waits for a slow reader does not notice that its process has closed
-        delivery.streams.lose(() => true)
-        caller.streams.loseAll()
+  const views = new FollowedViews({
+    nowMs,
+    fork,
+    open: (callee, message, everyMs) =>
+      Effect.suspend(() => {
+        const here = processes.answering(callee.sworm, callee.name)
+        return caller.call(callee, here, message, everyMs, undefined, NO_CHAIN)
       })
-    )
-    wake = yield* ticking({
-      everyMs: TEND_MS,
-      tick: () => {
-        caller.resend()
-        delivery.streams.resend()
-        receiver.expire(nowMs())
-        caster.expire(nowMs())
-      },
-      // without other nodes nothing can be in flight
-      isIdle: isAlone,
-      restMs: () => TIDY_MS
-    })
+  })
 
-    const tracesHere = yield* TracesLocalCalls
-    /** Whether to trace a message. Local ones are faster than their spans would be. */
-    const needsSpan = (fiber: Fiber.Fiber<unknown, unknown>, here: LocalProcess | undefined): boolean =>
-      (here === undefined || tracesHere) && isTraced(fiber)
-
-    /** Caches the last context: consecutive calls mostly have the same. */
-    let known: { readonly context: Context.Context<never>; readonly process: Mailbox | undefined } | undefined
-    const processOf = (fiber: Fiber.Fiber<unknown, unknown>): Mailbox | undefined => {
-      if (known?.context !== fiber.context) known = { context: fiber.context, process: fiber.getRef(CurrentProcess) }
-      return known.process
-    }
-
-    /** Begins a call within the calling fiber: if that belongs to a handler, its process waits for the answer. */
-    const begin = (to: Callee, message: Message, input: unknown) => {
-      const { name, sworm } = to
-      let payload: unknown
-      try {
-        payload = message.make(input)
-      } catch (error) {
-        return Exit.fail(unfit(name, message, input, error))
-      }
-      const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
-      const fiber = Fiber.getCurrent()!
-      const process = processOf(fiber)
-      const chain = process?.chainOn(fiber)
-      const from = chain === undefined ? undefined : process
-      const here = processes.answering(sworm, name)
-      if (needsSpan(fiber, here)) {
-        const made = calling(
-          callee,
-          message,
-          (span) =>
-            caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
-        )
-        return from === undefined ? made : from.calling(made)
-      }
-      return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN) : from.calling(
-        Effect.suspend(() => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!))
-      )
-    }
-    const direct = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({
-      call: (callee, message, input) => immediate(call, callee, message, input),
-      cast: (sworm, name, message, input) =>
-        Effect.try({ try: () => message.make(input), catch: (error) => unfit(name, message, input, error) }).pipe(
-          Effect.flatMap((payload) => {
-            const headers = currentHeaders(message)
-            const cast = (span?: Tracer.AnySpan) =>
-              caster.cast(sworm, name, message, payload, DEFAULT_TIMEOUT_MS, span, headers)
-            const here = processes.answering(sworm, name)
-            return needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
-          })
-        )
-    })
-    const isHere = (sworm: string, name: string): boolean => processes.answering(sworm, name) !== undefined
-    const localMessages = yield* LocalMessages
-    const observing = makeObserving()
-    const { call, cast } = sendingAs(localMessages, direct(observing.of(begin)), { isHere, warn })
-    // observes `ensure` as one call, not its attempts
-    const { call: attempt } = sendingAs(localMessages, direct(begin), { isHere, warn })
-    const beginEnsured = observing.of((callee: EnsuredCallee, message, input) => {
-      const first = begun(attempt(callee, message, input))
-      if (isDone(first)) return first
-      const again = (timeoutMs: number) => attempt({ ...callee, timeoutMs }, message, input)
-      return ensured({ ...callee, first, again, nowMs })
-    })
-
-    return {
-      call,
-      ensure: (callee, message, input) => immediate(beginEnsured, callee, message, input),
-      cast,
-      stream: (callee, message, input) =>
-        Stream.unwrap(Effect.tap(
-          call(callee, message, input) as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>,
-          Effect.map(OnStreamAdmitted, (onAdmitted) => onAdmitted?.())
-        )),
-      follow: (callee, view, everyMs) => views.follow(callee, view, everyMs),
-      observe: observing.set,
-      adopt: (process, forwarded) => delivery.adopt(process, forwarded),
-      calls: delivery.calls,
-      absorb: delivery.absorb,
-      casts: delivery.casts,
-      underWay: () => ({
-        calls: caller.waiting + delivery.running + delivery.calls.size,
-        casts: caster.size + delivery.casts.size,
-        streams: caller.streams.size + delivery.streams.size
-      })
-    }
+  const endReceive = transport.receive(Channel.call, receiver.take)
+  // calls are repeated at once, and streams continue if there is a new connection soon
+  const lost = new Map<string, Peer>()
+  const loseStreams = (id: string): void => {
+    lost.delete(id)
+    caller.streams.lose(id)
+    delivery.streams.lose((section) => nodeOf(section) === id)
   }
-)
+  let wake = (): void => {}
+  const endEvents = transport.subscribe({
+    up: ({ boot, id }) => {
+      wake()
+      if ((lost.get(id)?.boot ?? boot) !== boot) loseStreams(id)
+      lost.delete(id)
+    },
+    down: (peer) => {
+      caller.lose(peer.id, { _tag: "Lost" })
+      if (caller.streams.size + delivery.streams.size === 0) return
+      lost.set(peer.id, peer)
+      after(RECONNECT_MS, () => {
+        if (lost.get(peer.id) === peer) loseStreams(peer.id)
+      })
+    },
+    unreachable: (id) => {
+      caller.lose(id, { _tag: "NotHere" })
+      loseStreams(id)
+    }
+  })
+  yield* Effect.addFinalizer(() =>
+    Effect.sync(() => {
+      endReceive()
+      endEvents()
+      caller.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
+      views.close()
+      // a stream that waits for a slow reader does not notice that its process has closed
+      delivery.streams.lose(() => true)
+      caller.streams.loseAll()
+    })
+  )
+  wake = yield* ticking({
+    everyMs: TEND_MS,
+    tick: () => {
+      caller.resend()
+      delivery.streams.resend()
+      receiver.expire(nowMs())
+      caster.expire(nowMs())
+    },
+    // without other nodes nothing can be in flight
+    isIdle: isAlone,
+    restMs: () => TIDY_MS
+  })
+
+  const tracesHere = yield* TracesLocalCalls
+  /** Whether to trace a message. Local ones are faster than their spans would be. */
+  const needsSpan = (fiber: Fiber.Fiber<unknown, unknown>, here: LocalProcess | undefined): boolean =>
+    (here === undefined || tracesHere) && isTraced(fiber)
+
+  /** Caches the last context: consecutive calls mostly have the same. */
+  let known: { readonly context: Context.Context<never>; readonly process: Mailbox | undefined } | undefined
+  const processOf = (fiber: Fiber.Fiber<unknown, unknown>): Mailbox | undefined => {
+    if (known?.context !== fiber.context) known = { context: fiber.context, process: fiber.getRef(CurrentProcess) }
+    return known.process
+  }
+
+  /** Begins a call within the calling fiber: if that belongs to a handler, its process waits for the answer. */
+  const begin = (to: Callee, message: Message, input: unknown) => {
+    const { name, sworm } = to
+    let payload: unknown
+    try {
+      payload = message.make(input)
+    } catch (error) {
+      return Exit.fail(unfit(name, message, input, error))
+    }
+    const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
+    const fiber = Fiber.getCurrent()!
+    const process = processOf(fiber)
+    const chain = process?.chainOn(fiber)
+    const from = chain === undefined ? undefined : process
+    const here = processes.answering(sworm, name)
+    if (needsSpan(fiber, here)) {
+      const made = calling(
+        callee,
+        message,
+        (span) => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
+      )
+      return from === undefined ? made : from.calling(made)
+    }
+    return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN) : from.calling(
+      Effect.suspend(() => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!))
+    )
+  }
+  const direct = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({
+    call: (callee, message, input) => immediate(call, callee, message, input),
+    cast: (sworm, name, message, input) =>
+      Effect.try({ try: () => message.make(input), catch: (error) => unfit(name, message, input, error) }).pipe(
+        Effect.flatMap((payload) => {
+          const headers = currentHeaders(message)
+          const cast = (span?: Tracer.AnySpan) =>
+            caster.cast(sworm, name, message, payload, DEFAULT_TIMEOUT_MS, span, headers)
+          const here = processes.answering(sworm, name)
+          return needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
+        })
+      )
+  })
+  const isHere = (sworm: string, name: string): boolean => processes.answering(sworm, name) !== undefined
+  const localMessages = yield* LocalMessages
+  const observing = makeObserving()
+  const { call, cast } = sendingAs(localMessages, direct(observing.of(begin)), { isHere, warn })
+  // observes `ensure` as one call, not its attempts
+  const { call: attempt } = sendingAs(localMessages, direct(begin), { isHere, warn })
+  const beginEnsured = observing.of((callee: EnsuredCallee, message, input) => {
+    const first = begun(attempt(callee, message, input))
+    if (isDone(first)) return first
+    const again = (timeoutMs: number) => attempt({ ...callee, timeoutMs }, message, input)
+    return ensured({ ...callee, first, again, nowMs })
+  })
+
+  return {
+    call,
+    ensure: (callee, message, input) => immediate(beginEnsured, callee, message, input),
+    cast,
+    stream: (callee, message, input) =>
+      Stream.unwrap(Effect.tap(
+        call(callee, message, input) as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>,
+        Effect.map(OnStreamAdmitted, (onAdmitted) => onAdmitted?.())
+      )),
+    follow: (callee, view, everyMs) => views.follow(callee, view, everyMs),
+    observe: observing.set,
+    adopt: (process, forwarded) => delivery.adopt(process, forwarded),
+    calls: delivery.calls,
+    absorb: delivery.absorb,
+    casts: delivery.casts,
+    underWay: () => ({
+      calls: caller.waiting + delivery.running + delivery.calls.size,
+      casts: caster.size + delivery.casts.size,
+      streams: caller.streams.size + delivery.streams.size
+    })
+  }
+})
 
 /** The error of a payload that its schema does not accept. */
 const unfit = (name: string, message: Message, input: unknown, error: unknown): CallError =>

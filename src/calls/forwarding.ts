@@ -3,23 +3,18 @@
  * and follows the process from there (PROTOCOL H21).
  */
 import { Exit } from "effect"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
 import { CALL, type Forwarded, type Reply } from "../protocol/wire/callFrames.ts"
 import { laterFields } from "./headers.ts"
-import type { Locator } from "./locator.ts"
 import type { Message } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { LocalProcesses } from "../process/localProcesses.ts"
 import { callError, type Envelope, NO_CHAIN } from "../process/envelope.ts"
 import { isOpen } from "../process/status.ts"
+import type { RoutingParts } from "./parts.ts"
 import type { PendingCalls } from "./pendingCalls.ts"
 import type { InboundStreams } from "./streams.ts"
 
-export interface ForwardingParts {
-  readonly node: { readonly section: SectionId }
-  readonly processes: LocalProcesses
-  readonly directory: Locator
-  readonly nowMs: () => number
+export interface ForwardingParts extends RoutingParts {
   readonly pending: PendingCalls
   readonly streams: InboundStreams
   /** Delivers the call if its process has come back here. */

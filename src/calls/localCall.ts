@@ -10,6 +10,7 @@ import type { Envelope } from "../process/envelope.ts"
 import type { Mailbox } from "../process/mailbox.ts"
 import type { Timing } from "../process/timings.ts"
 import { isUntaken } from "../process/untaken.ts"
+import { errorOf } from "../util/done.ts"
 
 /** A call, as its caller makes it. */
 export interface OutgoingCall {
@@ -46,8 +47,7 @@ export const timedOut = (name: string, millis: number, why?: string): Effect.Eff
 
 /** Whether the call ended because its copy was superseded by another. */
 const isSuperseded = (exit: Exit.Exit<unknown, unknown>): boolean => {
-  const reason = exit._tag === "Failure" ? exit.cause.reasons[0] : undefined
-  const error = reason?._tag === "Fail" ? reason.error : undefined
+  const error = errorOf(exit)
   return isUntaken(error) && error.detail === "Superseded"
 }
 

@@ -6,7 +6,7 @@ import { Effect, Metric } from "effect"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { nodeOf, type SectionId, sectionId } from "../protocol/rules/ids.ts"
 import { asArray, asCount, asText, asTexts, Channel } from "../protocol/wire/wire.ts"
-import type { Peer, Transport } from "../Transport.ts"
+import type { Peer } from "../Transport.ts"
 import {
   CALL,
   CALL_ERROR,
@@ -24,34 +24,18 @@ import {
 } from "../protocol/wire/callFrames.ts"
 import { refusesCall } from "../protocol/rules/visitors.ts"
 import type { Refuse } from "../transport/refusing.ts"
-import type { Locator } from "./locator.ts"
-import { CallDelivery } from "./delivery.ts"
+import { CallDelivery, type DeliveryParts } from "./delivery.ts"
 import { decodeHeaders } from "../util/decodeHeaders.ts"
-import type { DroppedCasts } from "./droppedCasts.ts"
 import { Inbox } from "./inbox.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { LocalProcesses } from "../process/localProcesses.ts"
 import { isOpen } from "../process/status.ts"
 import type { EncodedResponse } from "./responses.ts"
-import type { ForkStream, InboundStreams } from "./streams.ts"
+import type { InboundStreams } from "./streams.ts"
 import { decodeSpan } from "../process/tracing.ts"
 
-export interface ReceiverParts {
-  readonly node: { readonly id: string; readonly section: SectionId }
-  readonly transport: Transport
-  readonly processes: LocalProcesses
-  readonly directory: Locator
-  readonly nowMs: () => number
-  /** Runs a function after a delay, while the node lives. */
-  readonly after: (millis: number, run: () => void) => void
+export interface ReceiverParts extends Omit<DeliveryParts, "transmit"> {
   /** Runs a function after everything that is due now. */
   readonly later: (run: () => void) => void
-  /** Runs an effect in the background, while the node lives. */
-  readonly fork: (effect: Effect.Effect<void>) => void
-  readonly forkStream: ForkStream
-  readonly drops: DroppedCasts
-  /** Logs a warning, rate-limited by kind. */
-  readonly warn: (kind: string, text: string) => void
   /** Logs that a visitor has sent a frame that it may not send. */
   readonly refuse: Refuse
   readonly caller: AnswerTaker

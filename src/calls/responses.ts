@@ -14,6 +14,7 @@ import {
 import { CallError, type CallFailure, Forbidden, KeyReused, Overloaded } from "../SwormError.ts"
 import type { Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
+import { errorOf } from "../util/done.ts"
 
 export type EncodedResponse = readonly [kind: number, value: unknown]
 
@@ -35,10 +36,9 @@ export const encodeExit = (name: string, message: Message, exit: Exit.Exit<unkno
     const encoded = message.success.encode(exit.value)
     return encoded._tag === "Success" ? [SUCCESS, encoded.value] : [CALL_ERROR, ["Encoding", describe(encoded)]]
   }
-  const reason = exit.cause.reasons[0]
   // a defect in a stream: those of handlers have become failures of the process
-  if (reason?._tag === "Die") return [CALL_ERROR, ["Crashed", describe(exit)]]
-  const error = reason?._tag === "Fail" ? reason.error : undefined
+  if (exit.cause.reasons[0]?._tag === "Die") return [CALL_ERROR, ["Crashed", describe(exit)]]
+  const error = errorOf(exit)
   if (error instanceof Overloaded && error.name === name) return refusal(error.detail)
   if (error instanceof KeyReused && error.name === name) return [CALL_ERROR, [error.reason, error.detail, KEY_REUSED]]
   if (error instanceof CallError && (error.name === name || error.name === "")) {

@@ -7,6 +7,7 @@
  */
 import { Effect, Exit } from "effect"
 import type { NameStore } from "../NameStore.ts"
+import type { Host } from "../placement/hosts.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { claimToStore, type DurableName, endedIn, type WriteOutcome } from "../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
@@ -74,11 +75,16 @@ export class DurableNames {
     return this.#sworms.size > 0 && this.#sworms.has(sworm)
   }
 
+  /** The hosts of a sworm that keep its names in a store. */
+  keepers(sworm: string): ReadonlyArray<Host> {
+    const { hosts, parts: { directory } } = this.#core
+    return hosts.of(sworm).filter(({ section }) => directory.storeOf(sworm, section) !== undefined)
+  }
+
   /** Whether this node is the one host that works through all stored names of a sworm. */
   isKeeper(sworm: string): boolean {
-    const { directory, node, sections } = this.#core.parts
-    const hosts = this.#core.hosts.of(sworm).filter(({ section }) => directory.storeOf(sworm, section) !== undefined)
-    return sections.synced && rendezvous(hash32(sworm), hosts)?.id === node.id
+    const { node, sections } = this.#core.parts
+    return sections.synced && rendezvous(hash32(sworm), this.keepers(sworm))?.id === node.id
   }
 
   /** The store, for operations on many names. Only where `hasStore`. */
@@ -90,35 +96,27 @@ export class DurableNames {
   claimed(sworm: string, name: string, claim: Claim | undefined): void {
     if (claim?.mode !== "live" || !this.keeps(sworm)) return
     const { node, processes, wallMs } = this.#core.parts
-    this.#writer!.put(sworm, name, {
-      holder: node.section,
-      atMs: wallMs(),
-      claim: claimToStore(claim, wallMs(), processes.get(sworm, name)?.snapshots?.dueMs),
-      ended: NONE,
-      endedEpoch: 0
-    })
+    const stored = claimToStore(claim, wallMs(), processes.get(sworm, name)?.snapshots?.dueMs)
+    this.#writer!.put(sworm, name, { holder: node.section, atMs: wallMs(), claim: stored, ended: NONE, endedEpoch: 0 })
   }
 
   /** Writes the end of registrations, as a tombstone lists them. */
   ended(sworm: string, name: string, registrations: ReadonlyArray<string>, epoch: number): void {
     if (!this.keeps(sworm) || registrations.length === 0) return
     const { node, wallMs } = this.#core.parts
-    this.#writer!.put(sworm, name, {
-      holder: node.section,
-      atMs: wallMs(),
-      claim: undefined,
-      ended: endedIn(registrations),
-      endedEpoch: epoch
-    })
+    const ended = endedIn(registrations)
+    this.#writer!.put(sworm, name, { holder: node.section, atMs: wallMs(), claim: undefined, ended, endedEpoch: epoch })
   }
 
   /** Waits until what this node has written of a name is durable. */
   settled(sworm: string, name: string, operation: string): Effect.Effect<WriteOutcome, Unavailable> {
+    return Effect.mapErrorEager(this.#settled(sworm, name), (detail) => new Unavailable({ operation, detail }))
+  }
+
+  #settled(sworm: string, name: string): Effect.Effect<WriteOutcome, string> {
     if (this.#writer === undefined || this.#writer.size === 0) return Exit.succeed("written")
-    return Effect.timeoutOrElse(this.#writer.settled(sworm, name), {
-      duration: SETTLE_MS,
-      orElse: () => Effect.fail(new Unavailable({ operation, detail: this.#why }))
-    })
+    const orElse = () => Effect.fail(this.#access?.trouble ?? "the store of names has not answered yet")
+    return Effect.timeoutOrElse(this.#writer.settled(sworm, name), { duration: SETTLE_MS, orElse })
   }
 
   /** Writes what is left when the node ends. */
@@ -128,19 +126,8 @@ export class DurableNames {
       : Effect.timeoutOrElse(this.#writer.close, { duration: SETTLE_MS, orElse: () => Effect.void })
   )
 
-  get #why(): string {
-    return this.#access?.trouble ?? "the store of names has not answered yet"
-  }
-
   /** Reads the record of a name. What this node has written before is in it. */
   read(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
-    const read = this.#reader!.read(sworm, name)
-    return this.#writer!.size === 0 ? read : Effect.andThen(
-      Effect.timeoutOrElse(this.#writer!.settled(sworm, name), {
-        duration: SETTLE_MS,
-        orElse: () => Effect.fail(this.#why)
-      }),
-      read
-    )
+    return Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.read(sworm, name))
   }
 }

@@ -73,13 +73,11 @@ export class LeavingMemory {
       if (sinceMs <= latestMs && this.#mayLeave(process)) leaving.push(process)
     }
     if (leaving.length === 0) return Effect.void
-    return Effect.flatMap(
-      allLetSleep(this.#core),
-      (canAll) =>
-        canAll === true
-          ? Effect.forEach(leaving, (process) => this.#leave(process), { concurrency: "unbounded", discard: true })
-          : Effect.void
-    )
+    const leave = Effect.forEach(leaving, (process) => this.#leave(process), {
+      concurrency: "unbounded",
+      discard: true
+    })
+    return Effect.flatMap(allLetSleep(this.#core), (canAll) => canAll === true ? leave : Effect.void)
   }
 
   #mayLeave(process: LocalProcess): boolean {

@@ -87,19 +87,15 @@ export class Listing {
       let after: string | undefined
       while (true) {
         const untilMs = nowMs() + RETRY_FOR_MS
-        const page = yield* Effect.retry(
-          Effect.suspend(() =>
-            Effect.mapError(this.#inStore(sworm, { after, group }), (why) => unavailable(sworm, why))
-          ),
-          { schedule: RETRIES, while: () => nowMs() < untilMs }
-        )
+        const read = Effect.suspend(() => this.#inStore(sworm, { after, group }))
+        const page = yield* Effect.retry(read, { schedule: RETRIES, while: () => nowMs() < untilMs })
         if (page.length === 0) break
         for (const { name } of page) if (this.#laterGroups(sworm, name)?.includes(group) !== false) names.add(name)
         after = page.at(-1)!.name
       }
       for (const name of directory.claimedIn(sworm, group)) names.add(name)
       return [...names]
-    })
+    }).pipe(Effect.mapError((why) => unavailable(sworm, why)))
   }
 
   /** The groups of a name, where the registry is ahead of the store. On gossip a claim without a holder may be behind. */
@@ -132,11 +128,8 @@ export class Listing {
     const cursor = new RegistryCursor(directory, sworm, query, window)
     const claimed = (name: string): Listed | "adopted" | undefined => {
       const claim = directory.firstClaim(sworm, name)
-      return claim === undefined
-        ? undefined
-        : claim.mode === "adopted"
-        ? "adopted"
-        : listedOf(name, claim, claim.groups)
+      if (claim === undefined) return undefined
+      return claim.mode === "adopted" ? "adopted" : listedOf(name, claim, claim.groups)
     }
     return Effect.fnUntraced(function* (this: Listing, after: string | undefined) {
       yield* warming.awaited

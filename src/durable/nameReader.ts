@@ -1,6 +1,8 @@
 /** Reads records of durable names: those that are asked for at the same time are read together. */
 import { Deferred, Effect, Exit } from "effect"
+import type { StoredName } from "../NameStore.ts"
 import type { DurableName } from "../protocol/rules/durableNames.ts"
+import { inGroups } from "../util/slices.ts"
 import type { StoreAccess } from "./storeAccess.ts"
 
 const MAX_BATCH = 1000
@@ -33,28 +35,19 @@ export class NameReader {
   readonly #readAll = Effect.suspend(() => {
     const asked = this.#asked
     this.#asked = new Map()
-    return Effect.forEach(asked, ([sworm, names]) => {
-      const all = [...names]
-      const batches = Array.from(
-        { length: Math.ceil(all.length / MAX_BATCH) },
-        (_, at) => all.slice(at * MAX_BATCH, (at + 1) * MAX_BATCH)
-      )
-      return Effect.forEach(batches, (batch) => this.#readBatch(sworm, batch), { discard: true })
-    }, { concurrency: "unbounded", discard: true })
+    const readAll = ([sworm, names]: readonly [string, Map<string, RecordAnswer>]) =>
+      Effect.forEach(inGroups([...names], MAX_BATCH), (batch) => this.#readBatch(sworm, batch), { discard: true })
+    return Effect.forEach(asked, readAll, { concurrency: "unbounded", discard: true })
   })
 
   #readBatch(sworm: string, batch: ReadonlyArray<readonly [string, RecordAnswer]>): Effect.Effect<void> {
     const read = this.#access.use("read names", (store) => store.read(sworm, batch.map(([name]) => name)))
+    const decoded = (stored: StoredName | undefined) =>
+      stored === undefined ? Exit.succeed(undefined) : this.#access.decodeFound(stored)
     return Effect.map(Effect.exit(read), (exit) => {
       for (const [at, [, answer]] of batch.entries()) {
-        const answered = exit._tag === "Failure" ? Exit.failCause(exit.cause) : this.#decoded(exit.value[at])
-        Deferred.doneUnsafe(answer, answered)
+        Deferred.doneUnsafe(answer, exit._tag === "Failure" ? Exit.failCause(exit.cause) : decoded(exit.value[at]))
       }
     })
-  }
-
-  #decoded(stored: Parameters<StoreAccess["decode"]>[0] | undefined): Exit.Exit<DurableName | undefined, string> {
-    if (stored === undefined) return Exit.succeed(undefined)
-    return this.#access.decodeFound(stored)
   }
 }

@@ -130,21 +130,15 @@ export class NameWriter {
   /** Returns the names that it could not write. If they can't even be read, the store is away, and halves are no use. */
   #write(batch: ReadonlyArray<UnwrittenName>): Effect.Effect<ReadonlyArray<UnwrittenName>> {
     if (batch.length === 0) return Exit.succeed(batch)
-    const half = batch.length >> 1
-    const inHalves = Effect.suspend(() =>
-      Effect.zipWith(
-        this.#write(batch.slice(0, half)),
-        Effect.suspend(() => this.#write(batch.slice(half))),
-        (a, b) => [...a, ...b]
-      )
-    )
-    return Effect.matchEffect(this.#read(batch), {
-      onFailure: () => Exit.succeed(batch),
-      onSuccess: (before) =>
-        Effect.matchCauseEffect(this.#attempt(batch, before), {
-          onFailure: () => half === 0 ? Exit.succeed(batch) : inHalves,
-          onSuccess: (conflicts) => this.#write(conflicts)
-        })
+    return Effect.gen({ self: this }, function* () {
+      const before = yield* Effect.option(this.#read(batch))
+      if (before._tag === "None") return batch
+      const conflicts = yield* Effect.exit(this.#attempt(batch, before.value))
+      if (conflicts._tag === "Success") return yield* this.#write(conflicts.value)
+      const half = batch.length >> 1
+      return half === 0
+        ? batch
+        : [...yield* this.#write(batch.slice(0, half)), ...yield* this.#write(batch.slice(half))]
     })
   }
 

@@ -101,10 +101,7 @@ export class NamesInStore implements Registry.StoredNames {
 
   readonly declare = (sworm: string): Effect.Effect<void> => Effect.sync(() => this.#waking.declare(sworm))
 
-  readonly page = (
-    sworm: string,
-    query?: Registry.StoredQuery
-  ): ReturnType<Registry.StoredNames["page"]> => Effect.suspend(() => this.#listing.page(sworm, query))
+  readonly page: Registry.StoredNames["page"] = (sworm, query) => Effect.suspend(() => this.#listing.page(sworm, query))
 
   readonly all: Registry.StoredNames["all"] = (sworm, query) => Stream.suspend(() => this.#listing.all(sworm, query))
 

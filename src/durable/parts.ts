@@ -16,10 +16,5 @@ export interface DurableParts {
 export const makeDurable = (core: Core, store: NameStore | undefined): DurableParts => {
   const durable = new DurableNames(core, store)
   const waking = new Waking(core, durable)
-  return {
-    durable,
-    waking,
-    storedEnds: new StoredEnds(core, durable),
-    leavingMemory: new LeavingMemory(core, durable)
-  }
+  return { durable, waking, storedEnds: new StoredEnds(core, durable), leavingMemory: new LeavingMemory(core, durable) }
 }

@@ -5,10 +5,11 @@
 import { Effect } from "effect"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
-import { ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS } from "../node/attempts.ts"
+import { CHANGE_TIMEOUT_MS, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { Method } from "../requests/table.ts"
 import { Unavailable } from "../SwormError.ts"
+import { inGroups } from "../util/slices.ts"
 import type { DurableNames } from "./durableNames.ts"
 
 /** A name with the registrations that have ended. */
@@ -32,17 +33,9 @@ export class StoredEnds {
 
   /** Waits until the ends are durable, if the names of the sworm are. */
   kept(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> | undefined {
-    const { directory } = this.#core.parts
     if (this.#durable.keeps(sworm)) return this.#keep(sworm, ended)
-    const hosts = (): ReadonlyArray<string> =>
-      this.#core.hosts.of(sworm).filter(({ section }) => directory.storeOf(sworm, section) !== undefined)
-        .map(({ id }) => id)
-    if (hosts().length === 0) return undefined
-    const batches = Array.from(
-      { length: Math.ceil(ended.length / MAX_NAMES) },
-      (_, at) => ended.slice(at * MAX_NAMES, (at + 1) * MAX_NAMES)
-    )
-    return Effect.forEach(batches, (batch) => this.#ask(sworm, batch, hosts), { discard: true })
+    if (this.#durable.keepers(sworm).length === 0) return undefined
+    return Effect.forEach(inGroups(ended, MAX_NAMES), (batch) => this.#ask(sworm, batch), { discard: true })
   }
 
   /**
@@ -84,37 +77,24 @@ export class StoredEnds {
   #keep(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
     return Effect.suspend(() => {
       for (const [name, registrations] of ended) this.#durable.ended(sworm, name, registrations, 0)
-      return Effect.forEach(
-        ended,
-        ([name]) => this.#durable.settled(sworm, name, `unregister "${name}"`),
-        { concurrency: "unbounded", discard: true }
-      )
+      const settled = ended.map(([name]) => this.#durable.settled(sworm, name, `unregister "${name}"`))
+      return Effect.all(settled, { concurrency: "unbounded", discard: true })
     })
   }
 
   /** Asks one host after the other, for a limited time. */
-  #ask(
-    sworm: string,
-    ended: ReadonlyArray<EndedName>,
-    hosts: () => ReadonlyArray<string>
-  ): Effect.Effect<void, Unavailable> {
-    const { requests } = this.#core.parts
-    const attempt = (tries: number): Effect.Effect<void> => {
-      const all = hosts()
-      const host = all[tries % Math.max(1, all.length)]
-      const asked = host === undefined
-        ? Effect.succeed(false)
-        : Effect.orElseSucceed(requests.ask(host, Method.keepEnds, { sworm, ended }, ASK_TIMEOUT_MS), () => false)
-      return Effect.flatMap(
-        asked,
-        (isKept) => isKept ? Effect.void : Effect.andThen(Effect.sleep(RETRY_MS), attempt(tries + 1))
-      )
-    }
+  #ask(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
+    const asked = Effect.gen({ self: this }, function* () {
+      for (let tries = 0;; tries++) {
+        const hosts = this.#durable.keepers(sworm)
+        const host = hosts[tries % Math.max(1, hosts.length)]
+        if (host !== undefined && (yield* tryAsk(this.#core, host.id, Method.keepEnds, { sworm, ended }))) return
+        yield* Effect.sleep(RETRY_MS)
+      }
+    })
     const operation = ended.length === 1 ? `unregister "${ended[0]![0]}"` : `unregister ${ended.length} names`
     const detail = "they have ended, but no node could store that: they may come back when all nodes restart"
-    return Effect.timeoutOrElse(Effect.suspend(() => attempt(0)), {
-      duration: CHANGE_TIMEOUT_MS,
-      orElse: () => Effect.fail(new Unavailable({ operation, detail }))
-    })
+    const orElse = () => Effect.fail(new Unavailable({ operation, detail }))
+    return Effect.timeoutOrElse(asked, { duration: CHANGE_TIMEOUT_MS, orElse })
   }
 }

@@ -19,7 +19,6 @@ import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import type { Host } from "../placement/hosts.ts"
 import type { Authority } from "../backend/backend.ts"
 import { sectionOf } from "../backend/views.ts"
 import { Method } from "../requests/table.ts"
@@ -80,9 +79,8 @@ export class Waking {
   /** Looks up a name that no node knows, and wakes it if it exists. */
   wake(sworm: string, name: string): Effect.Effect<Woken> {
     return Effect.suspend(() => {
-      const { directory, node, requests } = this.#core.parts
-      const hosts = this.#core.hosts.of(sworm).filter(({ section }) => directory.storeOf(sworm, section) !== undefined)
-      const home: Host | undefined = rendezvous(hash32(name), hosts)
+      const { node, requests } = this.#core.parts
+      const home = rendezvous(hash32(name), this.#durable.keepers(sworm))
       const woken = home === undefined
         ? this.#declared.has(sworm) ? troubled(`no node that hosts "${sworm}" is there`) : absent
         : home.id === node.id
@@ -130,17 +128,12 @@ export class Waking {
 
   /** Reads the record of a name or an alias. */
   #find(sworm: string, name: string): Effect.Effect<Sleeping | undefined, string> {
-    return Effect.flatMap(this.#durable.read(sworm, name), (record) => {
-      const found = this.#living(sworm, name, record)
-      if (found !== undefined) return Effect.succeed(found)
-      const { access } = this.#durable
-      return Effect.flatMap(
-        access.use("read names", (store) => store.withAlias(sworm, name)),
-        (stored) =>
-          stored === undefined
-            ? Effect.undefined
-            : Effect.map(access.decodeFound(stored), (decoded) => this.#living(sworm, stored.name, decoded))
-      )
+    const { access } = this.#durable
+    return Effect.gen({ self: this }, function* () {
+      const found = this.#living(sworm, name, yield* this.#durable.read(sworm, name))
+      if (found !== undefined) return found
+      const stored = yield* access.use("read names", (store) => store.withAlias(sworm, name))
+      return stored === undefined ? undefined : this.#living(sworm, stored.name, yield* access.decodeFound(stored))
     })
   }
 
@@ -211,9 +204,7 @@ export class Waking {
       this.restore(sworm, found)
       // a strict backend has to count the name as registered before anyone ends it
       const { authority, sections: { replica } } = this.#core.parts
-      return authority === undefined
-        ? Exit.succeed("woken")
-        : Effect.as(authority.accepted(replica.version(replica.own)), "woken")
+      return Effect.as(authority?.accepted(replica.version(replica.own)) ?? Effect.void, "woken")
     })
   }
 }

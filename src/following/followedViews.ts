@@ -18,6 +18,7 @@ import type { Callee, Following } from "../Dispatch.ts"
 import type { Message } from "../hosted/hosted.ts"
 import { CallError, Forbidden } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
+import { errorOf } from "../util/done.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { openStream } from "../util/openStream.ts"
 import type { AnyView } from "../View.ts"
@@ -208,13 +209,11 @@ class FollowedView {
   #decode(value: Schema.Json): Exit.Exit<unknown, CallError> {
     if (this.#decoded?.from === value) return this.#decoded.exit
     const decoded = codecOf(this.view).decode(value)
-    const exit = decoded._tag === "Success" ? Exit.succeed(decoded.value) : this.#failed("Encoding", describe(decoded))
+    const exit = decoded._tag === "Success"
+      ? Exit.succeed(decoded.value)
+      : Exit.fail(new CallError({ name: this.callee.name, reason: "Encoding", detail: describe(decoded) }))
     this.#decoded = { from: value, exit }
     return exit
-  }
-
-  #failed(reason: CallError["reason"], detail: string): Exit.Exit<never, CallError> {
-    return Exit.fail(new CallError({ name: this.callee.name, reason, detail }))
   }
 
   readonly #run: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
@@ -223,8 +222,7 @@ class FollowedView {
     let failures = 0
     while (true) {
       const opened = this.#parts.open(callee, message, this.#everyMs) as Effect.Effect<
-        Stream.Stream<ViewFrame, unknown>,
-        unknown
+        Stream.Stream<ViewFrame, unknown>
       >
       const take = (frame: ViewFrame): Effect.Effect<void> =>
         Effect.sync(() => {
@@ -263,8 +261,7 @@ class FollowedView {
 
   #errorOf(exit: Exit.Exit<unknown, unknown>): CallError {
     const { name } = this.callee
-    const reason = exit._tag === "Failure" ? exit.cause.reasons[0] : undefined
-    const error = reason?._tag === "Fail" ? reason.error : undefined
+    const error = errorOf(exit)
     if (!(error instanceof CallError)) return new CallError({ name, reason: "Crashed", detail: describe(exit) })
     if (error.reason !== "UnknownMessage" || error instanceof Forbidden || !isUnknownView(error.detail)) return error
     const { name: view, type } = this.view

@@ -1,5 +1,5 @@
 /** Codecs of the values of views, compiled at their first use. */
-import { Exit, SchemaAST } from "effect"
+import { Exit, Function, SchemaAST } from "effect"
 import type { PlainCodec } from "../hosted/hosted.ts"
 import type { StateView } from "../Process.ts"
 import { textOf } from "../protocol/wire/failures.ts"
@@ -11,16 +11,10 @@ export interface ViewCodec extends PlainCodec {
   readonly isJson: boolean
 }
 
-const codecs = new WeakMap<StateView, ViewCodec>()
-
-export const codecOf = (view: StateView): ViewCodec => {
-  const known = codecs.get(view)
-  if (known !== undefined) return known
+export const codecOf: (view: StateView) => ViewCodec = Function.memoize((view) => {
   const codec = plainCodec(view.schema, prefix(view))
-  const made = { ...codec, isJson: !isOpen(SchemaAST.toEncoded(codec.schema)) }
-  codecs.set(view, made)
-  return made
-}
+  return { ...codec, isJson: !isOpen(SchemaAST.toEncoded(codec.schema)) }
+})
 
 /** Encodes what a view shows of a state. */
 export const encodeView = (view: StateView, state: unknown): Exit.Exit<unknown, unknown> => {

@@ -1,5 +1,5 @@
 /** Draining: a cordoned node that stays a member hands off all its processes, and reports its progress. */
-import { Deferred, Effect, Exit } from "effect"
+import { Deferred, Effect } from "effect"
 import type { DrainProgress, Stay } from "../Handoff.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
@@ -139,15 +139,9 @@ export class Draining {
   #move(drain: Drain, some: ReadonlyArray<LocalProcess>): Effect.Effect<void> {
     const targetOf = (process: LocalProcess): string | undefined =>
       this.#goesOn() ? this.#target(drain, process) : undefined
-    return moveGrouped(this.#core, this.#mover, some, targetOf, (process, _, exit) => {
-      if (exit._tag === "Success") {
-        drain.moved++
-        return Exit.void
-      }
-      return Effect.catch(
-        Effect.asVoid(exit),
-        ({ detail }) => Effect.sync(() => void drain.failures.set(process, detail))
-      )
+    return moveGrouped(this.#core, this.#mover, some, targetOf, {
+      moved: () => void drain.moved++,
+      failed: (process, _, { detail }) => Effect.sync(() => void drain.failures.set(process, detail))
     })
   }
 }

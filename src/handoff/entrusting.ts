@@ -25,23 +25,15 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
   const { dispatch, node } = core.parts
   const { name, snapshots, sworm, type } = process
   const keepAt = (section: SectionId, snapshot: Snapshot): Effect.Effect<boolean> => {
-    return Effect.match(
-      sender.send(section, {
-        whole: () => ({ sworm, name, snapshot }),
-        changes: undefined,
-        bytes: snapshot.state.byteLength
-      }),
-      {
-        onFailure: () => false,
-        onSuccess: ({ outcome }) => outcome === "kept"
-      }
-    )
+    const sending = { whole: () => ({ sworm, name, snapshot }), changes: undefined, bytes: snapshot.state.byteLength }
+    const isKept = Effect.map(sender.send(section, sending), ({ outcome }) => outcome === "kept")
+    return Effect.orElseSucceed(isKept, () => false)
   }
-  const keep = Effect.suspend((): Effect.Effect<boolean> => {
+  const keep = Effect.gen(function* () {
     const claim = core.names.entry(sworm, name)?.claim
     const image = capture(process)
     const encoded = encodeState(process.type, image)
-    if (!process.isFrozen || claim?.mode !== "live" || encoded._tag === "Failure") return Effect.succeed(false)
+    if (!process.isFrozen || claim?.mode !== "live" || encoded._tag === "Failure") return false
     // above the epoch of the claim, and so above any snapshot of it
     const epoch = core.names.nextEpoch(sworm, name)
     const after = snapshots?.ancestry.after ?? []
@@ -65,23 +57,15 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
       .sort((a, b) => score(hash, b.hash) - score(hash, a.hash))
     const wanted = Math.max(1, snapshots?.plan.replicas ?? 1)
     const nodes: Array<string> = []
-    const kept = Effect.forEach(
-      others,
-      ({ section }) =>
-        nodes.length >= wanted
-          ? Effect.void
-          : Effect.map(keepAt(section, snapshot), (isKept) => void (isKept && nodes.push(section))),
-      { discard: true }
-    )
-    return Effect.map(kept, () => {
-      const now = core.names.entry(sworm, name)?.claim
-      if (nodes.length === 0 || now?.mode !== "live") return false
-      // without snapshots of its type, nothing else would mark this one as superseded later
-      const spent = snapshots === undefined ? [claimId(epoch, node.section)] : after
-      const change = { _tag: "Kept", replicas: { epoch, seq: 1, nodes, after: spent } } as const
-      core.names.apply(sworm, name, { _tag: "Change", change })
-      return true
-    })
+    for (const { section } of others) {
+      if (nodes.length < wanted && (yield* keepAt(section, snapshot))) nodes.push(section)
+    }
+    if (nodes.length === 0 || core.names.entry(sworm, name)?.claim?.mode !== "live") return false
+    // without snapshots of its type, nothing else would mark this one as superseded later
+    const spent = snapshots === undefined ? [claimId(epoch, node.section)] : after
+    const change = { _tag: "Kept", replicas: { epoch, seq: 1, nodes, after: spent } } as const
+    core.names.apply(sworm, name, { _tag: "Change", change })
+    return true
   })
   return Effect.andThen(process.freeze(), keep)
 }
@@ -113,10 +97,9 @@ export const partWith = (
       undecodable,
       (process) => Effect.map(entrust(core, sender, process), (isKept) => void (isKept && rest.delete(process))),
       { concurrency: CONCURRENCY, discard: true }
-    ).pipe(
-      Effect.timeoutOrElse({ duration: core.parts.options.handoffTimeoutMs, orElse: () => Effect.void })
     )
-    return Effect.andThen(entrusted, Effect.suspend(() => reportLosses(core, [...rest])))
+    const inTime = Effect.timeoutOption(entrusted, core.parts.options.handoffTimeoutMs)
+    return Effect.flatMap(inTime, () => reportLosses(core, [...rest]))
   })
 
 /** Maximum number of states that are checked when the last node ends. */

@@ -1,9 +1,10 @@
 /** Batches of moves: processes of one type that go to the same node. */
-import { Effect, type Exit } from "effect"
+import { Effect, Exit } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { HandoffError, ProcessRef } from "../SwormError.ts"
+import type { HandoffError } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
-import { inBatches, inGroups, inTurn, type MovePace, paceOf } from "./pacing.ts"
+import { inGroups } from "../util/slices.ts"
+import { inBatches, inTurn, type MovePace, paceOf } from "./pacing.ts"
 import { goesAtOnce, isLarge } from "./packing.ts"
 import type { Mover } from "./source.ts"
 
@@ -14,6 +15,11 @@ export const GROUP = 32
 const LARGE_MOVES = 4
 
 type TargetOf = (process: LocalProcess) => string | undefined
+
+interface MoveListener {
+  readonly moved: () => void
+  readonly failed: (process: LocalProcess, to: string, error: HandoffError) => Effect.Effect<void>
+}
 
 /** Calls `move` with all processes: in batches, and alone with those that are large or would delay the others. */
 export const inGroupsOf = (
@@ -40,13 +46,13 @@ export const inGroupsOf = (
   ], { concurrency: pace.concurrency < GROUP ? 1 : "unbounded", discard: true })
 }
 
-/** Moves each process to its `targetOf`, if there is one, and calls `ended` with the outcome. */
+/** Moves each process to its `targetOf`, if there is one, and reports the outcome. */
 export const moveGrouped = (
   core: Core,
   mover: Mover,
   some: ReadonlyArray<LocalProcess>,
   targetOf: TargetOf,
-  ended: (process: LocalProcess, to: string, exit: Exit.Exit<ProcessRef, HandoffError>) => Effect.Effect<void>
+  { failed, moved }: MoveListener
 ): Effect.Effect<void> =>
   Effect.suspend(() => {
     const groups = new Map<string, { readonly to: string; readonly processes: Array<LocalProcess> }>()
@@ -62,9 +68,13 @@ export const moveGrouped = (
       const section = core.hosts.at(process.sworm, to)?.section
       if (section !== undefined) arrived.push(core.hosts.expect(process.sworm, section))
     }
+    const endedAt = (to: string) => (process: LocalProcess, exit: Exit.Exit<unknown, HandoffError>) =>
+      exit._tag === "Success"
+        ? Exit.succeed(moved())
+        : Effect.catch(Effect.asVoid(exit), (error) => failed(process, to, error))
     const moving = Effect.forEach(
       groups.values(),
-      ({ processes, to }) => mover.moveAll(processes, to, (process, exit) => ended(process, to, exit)),
+      ({ processes, to }) => mover.moveAll(processes, to, endedAt(to)),
       { concurrency: "unbounded", discard: true }
     )
     return Effect.ensuring(moving, Effect.sync(() => arrived.forEach((note) => note())))

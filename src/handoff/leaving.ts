@@ -106,14 +106,11 @@ export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next 
     }).pipe(
       Effect.ensuring(Effect.sync(() => sworm !== undefined && givenAway.delete(sworm))),
       Effect.timeoutOrElse({ duration: options.shutdownTimeoutMs, orElse: () => Effect.void }),
-      Effect.andThen(Effect.suspend(() => {
+      Effect.andThen(Effect.suspend((): Effect.Effect<unknown> => {
         const left = rest()
         // processes without a time limit for closing are not waited for beyond the time that the node has
         const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
-        const close = Effect.timeoutOrElse(closed, {
-          duration: options.standstillMs,
-          orElse: () => Effect.void
-        })
+        const close = Effect.timeoutOption(closed, options.standstillMs)
         const lost = left.filter((process) => !core.staying.has(process))
         if (othersOf(core).length > 0) reportStaying(core, left)
         if (lost.length === 0) return close

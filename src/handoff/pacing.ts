@@ -1,6 +1,7 @@
 /** Concurrency limits for moves. */
-import { Deferred, Effect } from "effect"
+import { Deferred, Effect, Option } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
+import { inGroups } from "../util/slices.ts"
 
 /** A concurrency limit, which rises by `late.concurrency` after `late.afterMs`. */
 export interface MovePace {
@@ -17,9 +18,6 @@ export interface Moving {
   /** Output: processes for which a retry is useless, with the reason. */
   readonly hopeless?: Map<LocalProcess, string>
 }
-
-export const inGroups = <A>(items: ReadonlyArray<A>, size: number): ReadonlyArray<ReadonlyArray<A>> =>
-  Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size))
 
 /**
  * Splits items into batches, each to one node, so that a batch is one request. What is left over, less than a batch for
@@ -72,10 +70,7 @@ export const inTurn = <A>(
     }
     if (late === undefined) return workers(concurrency)
     const done = Deferred.makeUnsafe<void>()
-    const isLate = Effect.raceFirst(
-      Effect.as(Effect.sleep(late.afterMs), true),
-      Effect.as(Deferred.await(done), false)
-    )
+    const isLate = Effect.map(Effect.timeoutOption(Deferred.await(done), late.afterMs), Option.isNone)
     return Effect.all([
       Effect.ensuring(workers(concurrency), Deferred.succeed(done, undefined)),
       Effect.flatMap(isLate, (isLate) => isLate ? workers(late.concurrency) : Effect.void)

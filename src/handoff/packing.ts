@@ -76,7 +76,8 @@ export class Packer {
         return Effect.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
       }
       if (first !== undefined && stillHolds(first, process)) return this.#encode(process, target, first)
-      return Effect.flatMap(this.#ask(process), (answer) => this.#encode(process, target, answer))
+      const answered = asked(process)?.(process) ?? Effect.sync(() => usualAnswer(process))
+      return Effect.flatMap(answered, (answer) => this.#encode(process, target, answer))
     })
   }
 
@@ -129,11 +130,6 @@ export class Packer {
       return Exit.fail(failed(process, target, "StateTooLarge", detail))
     }
     return Exit.succeed({ withState: true, state: encoded.value })
-  }
-
-  #ask(process: LocalProcess): Effect.Effect<HandoffAnswer<unknown>> {
-    const ask = asked(process)
-    return ask === undefined ? Effect.sync(() => usualAnswer(process)) : ask(process)
   }
 }
 

@@ -3,7 +3,7 @@
  * the cluster, and is repeated until everything has moved. Processes of sworms that have lost their quorum are stopped in
  * place (`stopping.ts`).
  */
-import { Effect, Exit, Latch, type Scope } from "effect"
+import { Effect, Latch, type Scope } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { debug, warn } from "../util/log.ts"
 import type { HandoffFailure } from "../SwormError.ts"
@@ -14,8 +14,8 @@ import type { Hosted } from "../hosted/hosted.ts"
 import { GROUP, inGroupsOf, moveGrouped } from "./grouping.ts"
 import type { Mover } from "./source.ts"
 import { minorityOf, SETTLE_MS } from "./stopping.ts"
-import { inGroups, type Moving } from "./pacing.ts"
-import { inSlices } from "../util/slices.ts"
+import type { Moving } from "./pacing.ts"
+import { inGroups, inSlices } from "../util/slices.ts"
 import { type GiveAway, givingAway } from "./leaving.ts"
 
 /** Delay before a process with a second copy is looked at again. */
@@ -93,16 +93,13 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget): Re
       return to === undefined || isFull(process, to) ? undefined : to
     }
     const moveSome = (some: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-      moveGrouped(core, mover, some, targetOf, (process, to, exit) => {
-        if (exit._tag === "Success") {
-          moved++
-          return Exit.void
-        }
-        return Effect.catch(Effect.asVoid(exit), ({ detail, message, reason }) => {
+      moveGrouped(core, mover, some, targetOf, {
+        moved: () => void moved++,
+        failed: (process, to, { detail, message, reason }) => {
           const isItsOwn = neverMoves.includes(reason) && !mover.refusals.by(process).includes(to)
           if (isItsOwn) hopeless?.set(process, detail)
           return debug(message)
-        })
+        }
       })
     const move = (some: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
       mayGo === undefined ? moveSome(some) : Effect.flatMap(mayGo, (may) => may ? moveSome(some) : Effect.void)
@@ -154,13 +151,11 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget): Re
   const awaitRoom = (): void => {
     if (isAwaitingRoom) return
     isAwaitingRoom = true
-    core.parts.fork(Effect.andThen(
-      Effect.sleep(RETRY_MAX_MS),
-      Effect.sync(() => {
-        isAwaitingRoom = false
-        wanted.openUnsafe()
-      })
-    ))
+    const wake = Effect.sync(() => {
+      isAwaitingRoom = false
+      wanted.openUnsafe()
+    })
+    core.parts.fork(Effect.delay(wake, RETRY_MAX_MS))
   }
 
   /** For placements by load: the number of a sworm's processes above this node's share. */

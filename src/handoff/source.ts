@@ -133,17 +133,14 @@ export class Mover {
         return isFree
       })
       if (free.length === 0) return Exit.succeed(move.outcomes)
-      const steps = Effect.suspend(() =>
-        Effect.flatMap(restore(this.#freeze(move, free)), (offers) => {
-          const prepared = Effect.onExit(restore(this.#offer(move, offers)), (exit) =>
-            Effect.sync(() => {
-              // whatever the reason why the target has no copy
-              const prepared = exit._tag === "Success" ? exit.value : []
-              for (const offer of offers) if (!prepared.includes(offer)) this.#resume(offer)
-            }))
-          return Effect.flatMap(prepared, (prepared) => this.#handOver(move, prepared))
-        })
-      )
+      const steps = Effect.gen({ self: this }, function* () {
+        const offers = yield* restore(this.#freeze(move, free))
+        const offered = yield* Effect.exit(restore(this.#offer(move, offers)))
+        // whatever the reason why the target has no copy
+        const prepared = offered._tag === "Success" ? offered.value : []
+        for (const offer of offers) if (!prepared.includes(offer)) this.#resume(offer)
+        yield* this.#handOver(move, yield* offered)
+      })
       return doing(isTraced, "move", free.length === 1 ? free[0]! : { names: free.length }, () => steps).pipe(
         Effect.ensuring(Effect.sync(() => {
           for (const { name, sworm } of free) operations.end(sworm, name)
@@ -319,21 +316,19 @@ export class Mover {
     })
   }
 
-  #commit(move: MoveInProgress, released: ReadonlyArray<Released>): Effect.Effect<void> {
-    return Effect.map(this.#requests.commit(move.target, move.section, released), () => {
-      for (const one of released) this.#over(move, one)
-    })
-  }
-
-  #over(
-    { outcomes, sinceMs, target }: MoveInProgress,
-    { epoch, packed: { state, withState }, process }: MoveOffer
-  ): void {
+  #commit(
+    { outcomes, section, sinceMs, target }: MoveInProgress,
+    released: ReadonlyArray<Released>
+  ): Effect.Effect<void> {
     const { parts: { authority, node, nowMs }, reports } = this.#core
-    const { name, sworm } = process
-    authority?.forget(sworm, name)
-    const bytes = withState ? weigh(state) : 0
-    reports.departed({ sworm, name, from: node.id, to: target, epoch, withState, tookMs: nowMs() - sinceMs, bytes })
-    outcomes.set(process, Exit.succeed({ sworm, name, node: target, epoch }))
+    return Effect.map(this.#requests.commit(target, section, released), () => {
+      for (const { epoch, packed: { state, withState }, process } of released) {
+        const { name, sworm } = process
+        authority?.forget(sworm, name)
+        const bytes = withState ? weigh(state) : 0
+        reports.departed({ sworm, name, from: node.id, to: target, epoch, withState, tookMs: nowMs() - sinceMs, bytes })
+        outcomes.set(process, Exit.succeed({ sworm, name, node: target, epoch }))
+      }
+    })
   }
 }

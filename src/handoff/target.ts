@@ -10,7 +10,7 @@
  *   (`GoLive` of `protocol/rules/decide.ts`).
  * - The source has withdrawn the offer: the copy closes (`Close`).
  */
-import { type Cause, Effect, Exit } from "effect"
+import { Effect, Exit } from "effect"
 import { hasOtherCopy, latestEpoch } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
@@ -35,7 +35,10 @@ const LITTLE_MEMORY = "that node has little memory left"
 const whyFull = ({ isOutOfMemory, max }: TooManyProcesses): string =>
   isOutOfMemory === true ? LITTLE_MEMORY : `it has no room: it runs ${max}`
 
-const refused = (reason: HandoffFailure, detail: string): Prepared => ({ ok: false, detail, reason })
+const refusal = (reason: HandoffFailure, detail: string): Prepared => ({ ok: false, detail, reason })
+
+const refuse = (reason: HandoffFailure, detail: string): Effect.Effect<Prepared> =>
+  Exit.succeed(refusal(reason, detail))
 
 const NEWER = "that node knows a newer claim of the name"
 
@@ -57,10 +60,9 @@ export class MoveTarget {
     const offered = all.map((one) =>
       one instanceof BadFrame ? Exit.die(one) : attempted(() => this.#offered(from, one, true))
     )
-    const refusal = (cause: Cause.Cause<never>): Prepared => refused("Refused", describe(Exit.failCause(cause)))
     return Effect.map(outcomes(offered), (exits) =>
       exits.map((exit, at) => {
-        const prepared = exit._tag === "Success" ? exit.value : refusal(exit.cause)
+        const prepared = exit._tag === "Success" ? exit.value : refusal("Refused", describe(exit))
         return { ...prepared, isSlow: !isDone(offered[at]!) }
       }))
   }
@@ -74,7 +76,7 @@ export class MoveTarget {
     // only the first offer of a batch has the floors, and the others need them even if that one is rejected
     if (isShared) applyFloors(this.#core.parts, handled.floors)
     return this.#core.operations.run(sworm, name, () => this.#prepare(`${from.boot}/${from.id}`, offered, handled)) ??
-      Exit.succeed(refused("Busy", "another change of it is under way there"))
+      refuse("Busy", "another change of it is under way there")
   }
 
   #prepare(source: SectionId, offered: Offered, handled: HandledTable): Effect.Effect<Prepared> {
@@ -83,30 +85,23 @@ export class MoveTarget {
     const { answered, attachments: encoded, claim, epoch, name, state, sworm, tried, withState } = offered
     const { spec } = claim
     const view = directory.view(sworm, name)
-    if (members.self().status !== "alive") return Exit.succeed(refused("Refused", "that node is leaving"))
-    if (spec === undefined) return Exit.succeed(refused("NotRunning", "it was adopted, so it can't move"))
+    if (members.self().status !== "alive") return refuse("Refused", "that node is leaving")
+    if (spec === undefined) return refuse("NotRunning", "it was adopted, so it can't move")
     if (core.placing.isClosedTo(sworm, name, spec.type)) {
-      return Exit.succeed(refused("Refused", "that node is cordoned: uncordon it first"))
+      return refuse("Refused", "that node is cordoned: uncordon it first")
     }
     const mine = core.names.entry(sworm, name)?.claim
     const heir = view.claims.find(({ section }) => section === mine?.successor)
     if (mine?.mode === "released" && heir?.claim.mode === "prepared" && !members.isGone(heir.section)) {
-      const detail = "that node has just given it away, and its next holder does not serve yet"
-      return Exit.succeed(refused("Busy", detail))
+      return refuse("Busy", "that node has just given it away, and its next holder does not serve yet")
     }
-    if (view.highestEpoch >= epoch || processes.get(sworm, name) !== undefined) {
-      return Exit.succeed(refused("Refused", NEWER))
-    }
+    if (view.highestEpoch >= epoch || processes.get(sworm, name) !== undefined) return refuse("Refused", NEWER)
     // a decoded state takes more memory than an encoded one
-    if (core.parts.memory.isFull(withState ? 2 * weigh(state) : 0)) {
-      return Exit.succeed(refused("Refused", LITTLE_MEMORY))
-    }
+    if (core.parts.memory.isFull(withState ? 2 * weigh(state) : 0)) return refuse("Refused", LITTLE_MEMORY)
     const type = processes.hosted(sworm)?.types.get(spec.type)
     const attachments = encoded === undefined ? undefined : decodeAttachments(type, encoded, momentOf(core.parts))
     const decoded = withState && type !== undefined ? decodeImage(type, state, attachments) : undefined
-    if (decoded?._tag === "Failure") {
-      return Exit.succeed(refused("Encoding", `its state does not decode there: ${describe(decoded)}`))
-    }
+    if (decoded?._tag === "Failure") return refuse("Encoding", `its state does not decode there: ${describe(decoded)}`)
     const handoff = decoded?.value
     const isForked = hasOtherCopy(view, [source, core.parts.node.section])
     const prepared = (process: LocalProcess): Prepared => {
@@ -130,13 +125,12 @@ export class MoveTarget {
     const started = core.launcher.startNow(sworm, name, spec, epoch, handoff, late)
     if (isDone(started)) return Exit.succeed(prepared(started.value))
     return Effect.matchEffect(started, {
-      onFailure: (error) =>
-        Exit.succeed(refused("Refused", error._tag === "TooManyProcesses" ? whyFull(error) : error.message)),
+      onFailure: (error) => refuse("Refused", error._tag === "TooManyProcesses" ? whyFull(error) : error.message),
       // another node may have claimed the name while the process started
       onSuccess: (process) =>
         directory.view(sworm, name).highestEpoch < epoch
           ? Exit.succeed(prepared(process))
-          : Effect.as(core.launcher.abandon(process), refused("Refused", NEWER))
+          : Effect.andThen(core.launcher.abandon(process), refuse("Refused", NEWER))
     })
   }
 

@@ -93,13 +93,8 @@ export class TargetRequests {
       : Effect.flatMap(this.#core.accepted(first.version), (is) => is ? ask : Effect.void)
     const deadlineMs = nowMs() + options.handoffTimeoutMs
     const again = (): boolean => !members.isGone(section) && nowMs() < deadlineMs
-    return Effect.matchEffect(commit, {
-      onFailure: () =>
-        again()
-          ? Effect.ignore(Effect.retry(commit, { while: () => Effect.as(Effect.sleep(RETRY_MS), again()) }))
-          : Effect.void,
-      onSuccess: () => Effect.void
-    })
+    const retried = Effect.retry(commit, { while: () => Effect.as(Effect.sleep(RETRY_MS), again()) })
+    return Effect.catch(commit, () => again() ? Effect.ignore(retried) : Effect.void)
   }
 
   #ask<Body, Reply>(

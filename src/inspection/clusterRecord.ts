@@ -140,12 +140,11 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
   })
 
   const askForNews = ({ id }: MemberRecord, withNodes: boolean): Effect.Effect<void> => {
-    let record = kept.get(id)
-    if (record === undefined) kept.set(id, record = new KeptRecord(id))
-    const known = record
-    return Effect.match(requests.ask(id, Method.record, { ...known.known, withNodes }, ASK_MS), {
-      onFailure: () => void (known.isSilent = true),
-      onSuccess: (news) => known.take(news, recorder.slot)
+    const record = kept.get(id) ?? new KeptRecord(id)
+    kept.set(id, record)
+    return Effect.match(requests.ask(id, Method.record, { ...record.known, withNodes }, ASK_MS), {
+      onFailure: () => void (record.isSilent = true),
+      onSuccess: (news) => record.take(news, recorder.slot)
     })
   }
   const own = (): NodeRecord => ({

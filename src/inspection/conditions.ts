@@ -4,6 +4,7 @@
  */
 import { Duration, Effect } from "effect"
 import { sectionOf } from "../backend/views.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 import { Method } from "../requests/table.ts"
 import { usage } from "../util/environment.ts"
 import { type NodeTimes, nodeTimesOf, receivedTimes } from "./callTimes.ts"
@@ -104,36 +105,28 @@ export const makeConditions = (core: Core): ConditionRequests => {
     (withProblems) =>
       Effect.sync(() => ({ wallMs: wallMs(), version: versionOfOwn(), condition: own(core, withProblems) }))
   )
-  const ask = (member: ReturnType<typeof members.self>, withProblems: boolean): Effect.Effect<Condition | SilentNode> =>
-    Effect.suspend((): Effect.Effect<Condition | SilentNode> => {
+  const ask = Effect.fnUntraced(
+    function* (member: MemberRecord, withProblems: boolean): Effect.fn.Return<Condition | SilentNode> {
       const { id } = member
       if (id === node.id) {
-        return Effect.succeed({
-          node: id,
-          answeredInMs: 0,
-          clockAheadMs: 0,
-          newsBehind: 0,
-          ...own(core, withProblems)
-        })
+        return { node: id, answeredInMs: 0, clockAheadMs: 0, newsBehind: 0, ...own(core, withProblems) }
       }
       const beganMs = nowMs()
-      return Effect.match(requests.ask(id, Method.condition, withProblems, TIMEOUT_MS), {
-        onFailure: ({ detail }) => ({ node: id, error: detail, isEarlier: false }),
-        onSuccess: (reply) => {
-          if (reply === undefined) return { node: id, error: "it runs an earlier release", isEarlier: true }
-          const { condition, version, wallMs: theirMs } = reply
-          const answeredInMs = nowMs() - beganMs
-          return {
-            node: id,
-            answeredInMs,
-            clockAheadMs: Math.round(theirMs - (wallMs() - answeredInMs / 2)),
-            newsBehind: Math.max(0, version - replica.version(sectionOf(member))),
-            ...condition,
-            times: condition.times && receivedTimes(condition.times)
-          }
-        }
-      })
-    })
+      const reply = yield* Effect.result(requests.ask(id, Method.condition, withProblems, TIMEOUT_MS))
+      if (reply._tag === "Failure") return { node: id, error: reply.failure.detail, isEarlier: false }
+      if (reply.success === undefined) return { node: id, error: "it runs an earlier release", isEarlier: true }
+      const { condition, version, wallMs: theirMs } = reply.success
+      const answeredInMs = nowMs() - beganMs
+      return {
+        node: id,
+        answeredInMs,
+        clockAheadMs: Math.round(theirMs - (wallMs() - answeredInMs / 2)),
+        newsBehind: Math.max(0, version - replica.version(sectionOf(member))),
+        ...condition,
+        times: condition.times && receivedTimes(condition.times)
+      }
+    }
+  )
   const askAll = (withProblems: boolean): Effect.Effect<Conditions> => {
     const all = Effect.suspend(() => {
       const here = members.everyone().filter(({ status }) => status !== "dead" && status !== "left")

@@ -51,31 +51,22 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
   const { core, witnesses } = engine
   const { directory, node, requests } = core.parts
   requests.answer(Method.inspect, ({ name, sworm }) => Effect.sync(() => inspect(engine, sworm, name)))
-  return (sworm, asked) =>
-    Effect.suspend(() => {
-      const slot = directory.resolve(sworm, asked)
-      const ref = directory.ref(sworm, asked)
-      if (slot?.top === undefined || ref === undefined) return Effect.succeed(undefined)
-      const { groups, metadata, names, type } = entryOf(slot, slot.top)
-      const timers = extrasOf(slot.top.claim).timers.map(({ atMs, everyMs, id, tag }) => ({
-        id,
-        message: tag,
-        atMs,
-        everyMs
-      }))
-      const inspected = ref.node === node.id
-        ? Effect.sync(() => inspect(engine, sworm, slot.name))
-        : inspectAt(core, ref.node, sworm, slot.name)
-      return Effect.flatMap(inspected, (found): Effect.Effect<Details> => {
-        const details = { type, aliases: names.slice(1), groups, metadata, timers }
-        if (found !== undefined) {
-          const { mailbox, views, waiting } = found
-          return Effect.succeed({ ...details, waiting, mailbox, views })
-        }
-        return Effect.map(
-          witnesses.waiting(sworm, slot.name, ref.node),
-          (waiting) => ({ ...details, waiting, mailbox: undefined, views: undefined })
-        )
-      })
-    })
+  return Effect.fnUntraced(function* (sworm, asked) {
+    const slot = directory.resolve(sworm, asked)
+    const ref = directory.ref(sworm, asked)
+    if (slot?.top === undefined || ref === undefined) return undefined
+    const { groups, metadata, names, type } = entryOf(slot, slot.top)
+    const timers = extrasOf(slot.top.claim).timers.map(({ atMs, everyMs, id, tag }) => ({
+      id,
+      message: tag,
+      atMs,
+      everyMs
+    }))
+    const found = ref.node === node.id
+      ? inspect(engine, sworm, slot.name)
+      : yield* inspectAt(core, ref.node, sworm, slot.name)
+    const waiting = found?.waiting ?? (yield* witnesses.waiting(sworm, slot.name, ref.node))
+    const aliases = names.slice(1)
+    return { type, aliases, groups, metadata, timers, waiting, mailbox: found?.mailbox, views: found?.views }
+  })
 }

@@ -29,39 +29,32 @@ const statusOf = ({ parts: { directory } }: Core, top: Held | undefined, isClaim
 }
 
 /** Combines this node's view of a name with what the holder and others report: status and history. */
-export const explain = (engine: InspectedParts, sworm: string, name: string): Effect.Effect<Explanation> =>
-  Effect.suspend(() => {
-    const { core: { parts: { directory } }, witnesses } = engine
+export const explain = Effect.fnUntraced(
+  function* (engine: InspectedParts, sworm: string, name: string): Effect.fn.Return<Explanation> {
+    const { core: { hosts, parts: { directory } }, witnesses } = engine
     const slot = directory.resolve(sworm, name)
     // an unknown name needs no requests to other nodes
     if (slot === undefined) {
-      return Effect.map(inStore(engine, sworm, name), (asleep) => {
-        const explanation = { ...known(engine, sworm, name), history: [] }
-        if (asleep === undefined) return explanation
-        // every readable record has a type
-        const why = asleep.type === undefined
-          ? UNREADABLE_RECORD
-          : whyTypeIsMissing(engine.core.hosts, sworm, asleep.type)
-        return why === undefined
-          ? { ...explanation, status: "passive", why: ASLEEP }
-          : { ...explanation, status: "waiting", why }
-      })
+      const asleep = yield* inStore(engine, sworm, name)
+      const explanation = { ...known(engine, sworm, name), history: [] }
+      if (asleep === undefined) return explanation
+      // every readable record has a type
+      const why = asleep.type === undefined ? UNREADABLE_RECORD : whyTypeIsMissing(hosts, sworm, asleep.type)
+      return { ...explanation, status: why === undefined ? "passive" : "waiting", why: why ?? ASLEEP }
     }
     const holder = directory.ref(sworm, name)?.node
-    const asked = Effect.all([witnesses.ask(sworm, slot.name, holder), reasonElsewhere(engine, sworm, slot.name)], {
-      concurrency: "unbounded"
-    })
-    return Effect.map(asked, ([{ accounts, holdUp, status }, reason]) => {
-      const explanation = { ...known(engine, sworm, name), ...reason }
-      const isPassive = explanation.status === "running" && explanation.holder?.node === holder && status === "passive"
-      return {
-        ...explanation,
-        status: isPassive ? "passive" : explanation.status,
-        why: holdUp ?? explanation.why,
-        history: historyOf(accounts, slot.top?.claim)
-      }
-    })
-  })
+    const asked = [witnesses.ask(sworm, slot.name, holder), reasonElsewhere(engine, sworm, slot.name)] as const
+    const [{ accounts, holdUp, status }, reason] = yield* Effect.all(asked, { concurrency: "unbounded" })
+    const explanation = { ...known(engine, sworm, name), ...reason }
+    const isPassive = explanation.status === "running" && explanation.holder?.node === holder && status === "passive"
+    return {
+      ...explanation,
+      status: isPassive ? "passive" : explanation.status,
+      why: holdUp ?? explanation.why,
+      history: historyOf(accounts, slot.top?.claim)
+    }
+  }
+)
 
 /**
  * Only nodes that host a sworm know its placement, and so the reason for the place of a name. Only the home of a name that

@@ -93,33 +93,20 @@ export interface InspectedMembership {
 export const lookInside = (membership: object): Inside | undefined =>
   (membership as Partial<InspectedMembership>)[inside]
 
-type ClusterRequests = Pick<Inside, keyof ConditionRequests | "record" | "details" | "outside" | "restart">
-
-export const insideOf = (engine: InspectedParts): Inside =>
-  insideWith(engine, {
-    outside: () => engine.core.parts.members.outside?.(),
-    ...makeConditions(engine.core),
-    record: makeClusterRecord(engine.core, engine.recorder),
-    details: makeDetails(engine),
-    restart: makeRestart(engine)
-  })
-
-const insideWith = (
-  { core, readiness }: InspectedParts,
-  asking: ClusterRequests
-): Inside => {
-  const { ended, parts: { directory, dispatch, memory, processes, timings } } = core
+export const insideOf = (engine: InspectedParts): Inside => {
+  const { core, readiness, recorder } = engine
+  const { ended, parts: { directory, dispatch, members, memory, processes, timings } } = core
   return {
-    ...asking,
+    outside: () => members.outside?.(),
+    ...makeConditions(core),
+    record: makeClusterRecord(core, recorder),
+    details: makeDetails(engine),
+    restart: makeRestart(engine),
     memoryFull: () => memory.fullness(),
     isReady: () => readiness.isReady,
     ended: () => ended,
     sworms: () => directory.sworms(),
-    names: (sworm) => {
-      let sum = 0
-      for (const [section, names] of directory.counts(sworm)) if (!directory.isGone(section)) sum += names
-      return sum
-    },
+    names: (sworm) => directory.count(sworm),
     isStored: (sworm) => directory.isStored(sworm),
     isDurable: (sworm) => core.parts.authority !== undefined || directory.isStored(sworm),
     loads: () => {

@@ -4,7 +4,6 @@
  */
 import { Effect, Latch } from "effect"
 import type { Core } from "../node/core.ts"
-import type { LoggedEvent } from "../node/eventLog.ts"
 import { RECORDED_MINUTES, type RecordedMessage } from "../process/recordedCalls.ts"
 import { usage } from "../util/environment.ts"
 import type { SparseLatencies } from "../util/latencies.ts"
@@ -114,10 +113,6 @@ export class Recorder {
   since(slot: number): ReadonlyArray<Point> {
     this.#look()
     return this.#points.filter((point) => point.slot > slot)
-  }
-
-  events(version: number, withNodes: boolean): ReadonlyArray<LoggedEvent> {
-    return this.#core.reports.log.since(version, withNodes)
   }
 
   messages(minutes: number): ReadonlyArray<RecordedMessage> {

@@ -97,52 +97,34 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
   )
 
   return {
-    waiting: (sworm, name, of) =>
-      of === node.id
-        ? Effect.sync(() => testify(sworm, name).waiting)
-        : Effect.flatMap(others, (present) =>
-          present.some(({ id }) =>
-              id === of
-            )
-            ? questioned(of, Method.mailbox, { sworm, name }, undefined)
-            : Effect.succeed(undefined)),
-    ask: (sworm, name, holder) =>
-      Effect.flatMap(others, (present) => {
-        const few = present.toSorted((a, b) => Number(b.id === holder) - Number(a.id === holder) || a.boot - b.boot)
-          .slice(0, MAX_ASKED)
-        const asked = Effect.forEach(
-          few,
-          ({ id }) => questioned(id, Method.testimony, { sworm, name }, SILENT),
-          { concurrency: "unbounded" }
-        )
-        return Effect.map(asked, (answers) => {
-          const own = testify(sworm, name)
-          const theirs = answers[few.findIndex(({ id }) => id === holder)]
-          return {
-            status: holder === node.id ? own.status : theirs?.status,
-            holdUp: holder === node.id ? own.holdUp : theirs?.holdUp,
-            accounts: [own, ...answers].flatMap(({ accounts }) => accounts)
-          }
-        })
-      }),
-    correct: (sworm, children) =>
-      Effect.flatMap(others, (present) => {
-        const nodes = new Set(children.map(({ ref }) => ref.node))
-        const holders = present.filter(({ id }) => nodes.has(id))
-        if (holders.length === 0) return Effect.succeed(children)
-        const asked = Effect.forEach(
-          holders,
-          ({ id }) =>
-            Effect.map(questioned(id, Method.statuses, { sworm }, []), (idle) => [id, new Map(idle)] as const),
-          { concurrency: MAX_ASKED }
-        )
-        return Effect.map(asked, (answers) => {
-          const byNode = new Map(answers)
-          return children.map((child) => {
-            const status = byNode.get(child.ref.node)?.get(child.ref.name)
-            return status === undefined || child.status !== "running" ? child : { ...child, status }
-          })
-        })
+    waiting: Effect.fnUntraced(function* (sworm, name, of) {
+      if (of === node.id) return testify(sworm, name).waiting
+      const isPresent = (yield* others).some(({ id }) => id === of)
+      return isPresent ? yield* questioned(of, Method.mailbox, { sworm, name }, undefined) : undefined
+    }),
+    ask: Effect.fnUntraced(function* (sworm, name, holder) {
+      const few = (yield* others).toSorted((a, b) =>
+        Number(b.id === holder) - Number(a.id === holder) || a.boot - b.boot
+      )
+        .slice(0, MAX_ASKED)
+      const asked = few.map(({ id }) => questioned(id, Method.testimony, { sworm, name }, SILENT))
+      const answers = yield* Effect.all(asked, { concurrency: "unbounded" })
+      const own = testify(sworm, name)
+      const ofHolder = holder === node.id ? own : answers[few.findIndex(({ id }) => id === holder)]
+      const accounts = [own, ...answers].flatMap(({ accounts }) => accounts)
+      return { status: ofHolder?.status, holdUp: ofHolder?.holdUp, accounts }
+    }),
+    correct: Effect.fnUntraced(function* (sworm, children) {
+      const nodes = new Set(children.map(({ ref }) => ref.node))
+      const holders = (yield* others).filter(({ id }) => nodes.has(id))
+      if (holders.length === 0) return children
+      const idleAt = ({ id }: MemberRecord) =>
+        Effect.map(questioned(id, Method.statuses, { sworm }, []), (idle) => [id, new Map(idle)] as const)
+      const byNode = new Map(yield* Effect.forEach(holders, idleAt, { concurrency: MAX_ASKED }))
+      return children.map((child) => {
+        const status = byNode.get(child.ref.node)?.get(child.ref.name)
+        return status === undefined || child.status !== "running" ? child : { ...child, status }
       })
+    })
   }
 }

@@ -6,6 +6,7 @@ import { Effect, Exit, Random } from "effect"
 import { notPlain } from "../protocol/wire/plain.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import type { RequestKind } from "../requests/table.ts"
 import { attempted, isDone } from "../util/done.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
 import type { Core } from "./core.ts"
@@ -20,6 +21,15 @@ export const ASK_TIMEOUT_MS = 3000
 
 /** Total time for which a change is retried. */
 export const CHANGE_TIMEOUT_MS = 10_000
+
+/** Sends a request that runs no user code; `undefined` if it is not answered. */
+export const tryAsk = <Body, Reply>(
+  { parts }: Core,
+  node: string,
+  kind: RequestKind<Body, Reply>,
+  body: NoInfer<Body>
+): Effect.Effect<Reply | undefined> =>
+  Effect.orElseSucceed(parts.requests.ask(node, kind, body, ASK_TIMEOUT_MS), () => undefined)
 
 const JITTER_MS = 40
 const SOON_STEP_MS = 20
@@ -42,53 +52,35 @@ export const retrying = <A, E>(
   timeoutMs: number,
   attempt: () => Effect.Effect<A | typeof AGAIN, E>,
   hasLimit: () => boolean = () => false,
-  why?: () => string | undefined
+  why: () => string | undefined = () => undefined
 ): Effect.Effect<A, E | Unavailable> => {
   const first = attempted(attempt)
   if (isDone(first) && first.value !== AGAIN) return first as Exit.Success<A>
-  if (!hasLimit()) return retryingFrom(first, core, operation, timeoutMs, 0, attempt, why)
-  const { nowMs } = core.parts
+  const { members, nowMs } = core.parts
+  const unavailable = (detail: string) => Effect.fail(new Unavailable({ operation, detail }))
+  const retryAfter = (begun: typeof first, spentMs: number): Effect.Effect<A, E | Unavailable> =>
+    Effect.gen(function* () {
+      for (let wait = 10, next = begun;; wait = Math.min(wait * 2, 500), next = attempt()) {
+        const result = yield* next
+        if (result !== AGAIN) return result
+        // retrying cannot succeed: the other members ignore a node that has left
+        if (members.self().status === "left") return yield* unavailable("this node has left the cluster")
+        yield* Effect.sleep(wait + (yield* Random.nextIntBetween(0, JITTER_MS)))
+      }
+    }).pipe(Effect.timeoutOrElse({
+      duration: Math.max(0, timeoutMs - spentMs),
+      orElse: () => unavailable(why() ?? `the nodes did not agree on it within ${timeoutMs} ms`)
+    }))
+  if (!hasLimit()) return retryAfter(first, 0)
   const sinceMs = nowMs()
   return Effect.flatMap(
     first,
-    (result) =>
-      result !== AGAIN
-        ? Exit.succeed(result)
-        : retryingFrom(again, core, operation, timeoutMs, nowMs() - sinceMs, attempt, why)
+    (result) => result !== AGAIN ? Exit.succeed(result) : retryAfter(again, nowMs() - sinceMs)
   )
 }
 
-const retryingFrom = <A, E>(
-  first: Effect.Effect<A | typeof AGAIN, E>,
-  { parts: { members } }: Core,
-  operation: string,
-  timeoutMs: number,
-  spentMs: number,
-  attempt: () => Effect.Effect<A | typeof AGAIN, E>,
-  why: () => string | undefined = () => undefined
-): Effect.Effect<A, E | Unavailable> => {
-  const loop = Effect.gen(function* () {
-    for (let wait = 10, next = first;; wait = Math.min(wait * 2, 500), next = attempt()) {
-      const result = yield* next
-      if (result !== AGAIN) return result
-      // retrying cannot succeed: the other members ignore a node that has left
-      if (members.self().status === "left") {
-        return yield* Effect.fail(new Unavailable({ operation, detail: "this node has left the cluster" }))
-      }
-      yield* Effect.sleep(wait + (yield* Random.nextIntBetween(0, JITTER_MS)))
-    }
-  })
-  return loop.pipe(Effect.timeoutOrElse({
-    duration: Math.max(0, timeoutMs - spentMs),
-    orElse: () => {
-      const detail = why() ?? `the nodes did not agree on it within ${timeoutMs} ms`
-      return Effect.fail(new Unavailable({ operation, detail }))
-    }
-  }))
-}
-
 /** Position of a write: the section, and its version there. */
-interface WritePosition {
+export interface WritePosition {
   readonly section: SectionId
   readonly version: number
 }
@@ -113,36 +105,23 @@ export const retryingUntilKept = <A extends WritePosition, E>(
   return retrying(core, operation, timeoutMs, made, () => true, why)
 }
 
-/** Waits until a write is replicated; `AGAIN` if that fails and the writer is dead or suspected. */
+/**
+ * Waits until a second node has a write: another one if it was made here, else this one. Returns `AGAIN` if that fails and
+ * the writer is dead or suspected.
+ */
 export const keptUnlessLost = <A extends WritePosition>(
-  core: Core,
+  { parts: { members, node, sections } }: Core,
   written: A,
   operation: string
 ): Effect.Effect<A | typeof AGAIN, Unavailable> => {
-  const stored = kept(core, written, operation)
-  return isDone(stored) ? Exit.succeed(written) : unlessLost(core, written, stored)
+  const { section, version } = written
+  const stored = section === node.section
+    ? sections.stored(version, operation)
+    : sections.have(section, version, operation)
+  if (isDone(stored)) return Exit.succeed(written)
+  const isAway = (): boolean => members.isGone(section) || members.member(nodeOf(section))?.status === "suspect"
+  return Effect.catchIf(Effect.as(stored, written), isAway, () => again)
 }
-
-const unlessLost = <A extends WritePosition>(
-  { parts: { members } }: Core,
-  written: A,
-  stored: Effect.Effect<void, Unavailable>
-): Effect.Effect<A | typeof AGAIN, Unavailable> => {
-  const isAway = (): boolean =>
-    members.isGone(written.section) || members.member(nodeOf(written.section))?.status === "suspect"
-  return Effect.matchEffect(stored, {
-    onFailure: (error): Effect.Effect<typeof AGAIN, Unavailable> => isAway() ? again : Effect.fail(error),
-    onSuccess: () => Effect.succeed(written)
-  })
-}
-
-/** Waits until a second node has the write: another one if it was made here, else this one. */
-const kept = (
-  { parts: { node, sections } }: Core,
-  { section, version }: WritePosition,
-  operation: string
-): Effect.Effect<void, Unavailable> =>
-  section === node.section ? sections.stored(version, operation) : sections.have(section, version, operation)
 
 /** Metadata is replicated to every node, so it must be plain data of limited size. */
 export const checkMetadata = (name: string, metadata: unknown, maxBytes: number): InvalidInput | undefined => {

@@ -114,9 +114,7 @@ export class Closings {
   /** The node where a copy of the name still closes. */
   at(sworm: string, name: string): string | undefined {
     const { directory } = this.#parts
-    const closing = directory.closing.of(sworm, name)
-    if (closing.size === 0) return undefined
-    for (const section of closing.keys()) {
+    for (const section of directory.closing.of(sworm, name).keys()) {
       if (!directory.isGone(section)) return nodeOf(section)
     }
     return undefined

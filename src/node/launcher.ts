@@ -122,7 +122,8 @@ export class Launcher {
     if (ended !== undefined) {
       // the registration has ended, and the reconciler has not closed the process yet
       this.#remove(ended)
-      return Effect.andThen(ended.close("Unregistered"), this.#startLater(sworm, name, spec, epoch, handoff, late))
+      const start = () => this.startNow(sworm, name, spec, epoch, handoff, late)
+      return Effect.flatMap(ended.close("Unregistered"), start)
     }
     const full = this.fullFor(hosted, name)
     if (full !== undefined) return Exit.fail(full)
@@ -133,18 +134,10 @@ export class Launcher {
     const begun = late === undefined ? process.startNow(handoff) : process.startLate(late)
     if (!isDone(begun)) {
       this.slow.add(hostedType)
-      return this.#finish(process, Effect.andThen(begun, this.#startedLater(process, handoff)))
+      return this.#finish(process, Effect.flatMap(begun, () => this.#started(process, handoff)))
     }
     const started = this.#started(process, handoff)
     return isDone(started) ? started : this.#finish(process, started)
-  }
-
-  #startLater(...start: Parameters<Launcher["startNow"]>): ReturnType<Launcher["startNow"]> {
-    return Effect.suspend(() => this.startNow(...start))
-  }
-
-  #startedLater(process: LocalProcess, handoff: GivenState | undefined): Effect.Effect<LocalProcess, StartFailed> {
-    return Effect.suspend(() => this.#started(process, handoff))
   }
 
   /** Removes the process if its start, which has begun, fails. */

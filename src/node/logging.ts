@@ -1,5 +1,6 @@
 /** Words for the supervisor events that an operator should look into: in the log, and in the history of a process. */
 import type { SupervisorEvent } from "../Supervisor.ts"
+import type { ProcessRef } from "../SwormError.ts"
 
 export interface LogLine {
   /** Rate limit: one line of each kind every few seconds. */
@@ -9,39 +10,35 @@ export interface LogLine {
 
 /** Returns the log line of an event, if it has one. `store`: name of the external store, if there is one. */
 export const lineOf = (event: SupervisorEvent, store = ""): LogLine | undefined => {
+  const about = ({ name, sworm }: ProcessRef, text: string, prefix = ""): LogLine => ({
+    kind: `${event._tag} ${sworm}`,
+    text: `${prefix}"${name}" of "${sworm}" ${text}`
+  })
   switch (event._tag) {
     case "GivenUp": {
-      const { detail, pauseMs, ref: { name, sworm } } = event
+      const { detail, pauseMs, ref } = event
       const text = pauseMs === undefined
         ? `crashed too often, and was given up: ${detail}. Its name is free; reset starts it again`
         : `crashed too often, and pauses for ${pauseMs / 1000} s: ${detail}. It keeps its name, state and timers`
-      return { kind: `${event._tag} ${sworm}`, text: `"${name}" of "${sworm}" ${text}` }
+      return about(ref, text)
     }
-    case "TimerFailed": {
-      const { detail, ref: { name, sworm }, timer } = event
-      return { kind: `${event._tag} ${sworm}`, text: `Timer "${timer}" of "${name}" of "${sworm}" ${detail}` }
-    }
-    case "TimerDropped": {
-      const { detail, ref: { name, sworm }, timer } = event
-      return {
-        kind: `${event._tag} ${sworm}`,
-        text: `Timer "${timer}" of "${name}" of "${sworm}" is dropped: ${detail}`
-      }
-    }
+    case "TimerFailed":
+      return about(event.ref, event.detail, `Timer "${event.timer}" of `)
+    case "TimerDropped":
+      return about(event.ref, `is dropped: ${event.detail}`, `Timer "${event.timer}" of `)
     case "Crashed":
+      // the cause is logged with the line
+      return about(event.ref, "crashed")
     case "StateDropped":
+      return about(event.ref, `has dropped a state: ${event.detail}`)
     case "StateUnreachable":
-    case "StateLost": {
-      const { name, sworm } = event.ref
-      return { kind: `${event._tag} ${sworm}`, text: `"${name}" of "${sworm}" ${saying[event._tag](event.detail)}` }
-    }
+      return about(event.ref, `can't reach its state: ${event.detail}`)
+    case "StateLost":
+      return about(event.ref, `has lost its state: ${event.detail}`)
     case "Stopped": {
-      const { detail, ref: { name, sworm } } = event
-      if (detail === undefined) return undefined
-      const text =
-        `"${name}" of "${sworm}" was adopted here, and has lost its name while others could not reach this node: ` +
-        `${detail}. Close its scope, and adopt it under another name`
-      return { kind: `${event._tag} ${sworm}`, text }
+      if (event.detail === undefined) return undefined
+      const lost = "was adopted here, and has lost its name while others could not reach this node"
+      return about(event.ref, `${lost}: ${event.detail}. Close its scope, and adopt it under another name`)
     }
     case "StartFailed":
       return { kind: `${event._tag} ${event.sworm}`, text: `${event.detail}. Trying again` }
@@ -52,14 +49,6 @@ export const lineOf = (event: SupervisorEvent, store = ""): LogLine | undefined 
     default:
       return undefined
   }
-}
-
-const saying = {
-  // the cause is logged with the line
-  Crashed: () => "crashed",
-  StateLost: (detail: string) => `has lost its state: ${detail}`,
-  StateUnreachable: (detail: string) => `can't reach its state: ${detail}`,
-  StateDropped: (detail: string) => `has dropped a state: ${detail}`
 }
 
 /** Returns the line of an event in the history of its process. Changes of its holder have lines of their own. */

@@ -2,8 +2,8 @@
  * Locks names: one operation at a time (a start, a move, a merge) on each name of this node. The reconciler skips locked
  * names.
  */
-import { type Effect, Exit } from "effect"
-import { isOver } from "../util/done.ts"
+import type { Effect } from "effect"
+import { attempted, isOver } from "../util/done.ts"
 import { onExitOfBegun } from "../util/effectInternals.ts"
 import { keyOf } from "../util/keyOf.ts"
 
@@ -41,21 +41,9 @@ export class Operations {
 
   /**
    * Runs an operation under the lock, the first part synchronously; `undefined` if the name is locked. The caller must
-   * run the returned effect. `of` is passed to `begin`.
+   * run the returned effect.
    */
-  run<A, E>(sworm: string, name: string, begin: () => Effect.Effect<A, E>): Effect.Effect<A, E> | undefined
-  run<A, E, T>(
-    sworm: string,
-    name: string,
-    begin: (of: T) => Effect.Effect<A, E>,
-    of: T
-  ): Effect.Effect<A, E> | undefined
-  run<A, E, T>(
-    sworm: string,
-    name: string,
-    begin: (of: T) => Effect.Effect<A, E>,
-    of?: T
-  ): Effect.Effect<A, E> | undefined {
+  run<A, E>(sworm: string, name: string, begin: () => Effect.Effect<A, E>): Effect.Effect<A, E> | undefined {
     if (this.isUnderWay(sworm, name)) return undefined
     // an operation may start another, on another name
     const isNested = this.#nameAtHand !== undefined
@@ -64,19 +52,12 @@ export class Operations {
       this.#nameAtHand = name
       this.#swormAtHand = sworm
     }
-    let operation: Effect.Effect<A, E>
-    try {
-      operation = begin(of as T)
-    } catch (defect) {
-      operation = Exit.die(defect)
-    }
+    const operation = attempted(begin)
     if (!isNested) this.#nameAtHand = undefined
-    if (!isOver(operation)) return this.#goesOn(sworm, name, operation)
-    this.end(sworm, name)
-    return operation
-  }
-
-  #goesOn<A, E>(sworm: string, name: string, operation: Effect.Effect<A, E>): Effect.Effect<A, E> {
+    if (isOver(operation)) {
+      this.end(sworm, name)
+      return operation
+    }
     this.#underWay.add(keyOf(sworm, name))
     return onExitOfBegun(operation, () => this.end(sworm, name))
   }

@@ -35,7 +35,7 @@ export class Placing {
     if (open === all) return all
     const isAccepted = hosted.placement.isSticky === true
       ? open.some((one) => this.mayHave(hosted, name, one))
-      : this.#pick(hosted, name, open) !== undefined
+      : this.pick(hosted, name, open) !== undefined
     return isAccepted ? open : all
   }
 
@@ -54,7 +54,7 @@ export class Placing {
   home(hosted: Hosted, name: string, type: string, without: ReadonlyArray<string> = NOBODY): Candidate | undefined {
     if (!this.#mayPlace(hosted, type)) return undefined
     const choice = besides(this.#choice(hosted, name, type), without)
-    if (hosted.placement.isSticky !== true) return this.#pick(hosted, name, choice)
+    if (hosted.placement.isSticky !== true) return this.pick(hosted, name, choice)
     return rendezvous(hash32(name), choice.filter((one) => this.mayHave(hosted, name, one)))
   }
 
@@ -102,18 +102,13 @@ export class Placing {
     caller: string
   ): Candidate | undefined {
     const { random } = this.#parts
-    const first = this.#pick(hosted, name, choice, { caller, random, full: undefined })
+    const first = this.pick(hosted, name, choice, { caller, random, full: undefined })
     if (first === undefined || hasRoom(choice, first.id)) return first
     const pick = (among: ReadonlyArray<Host>): Candidate | undefined => {
       const full = choice.filter((one) => !among.includes(one) && this.mayHave(hosted, name, one))
-      return this.#pick(hosted, name, among, { caller, random, full })
+      return this.pick(hosted, name, among, { caller, random, full })
     }
     return pick(choice.filter((one) => one.hasRoom)) ?? pick(choice.filter((one) => !one.isFull)) ?? first
-  }
-
-  /** Applies the placement to the given hosts only. */
-  next(hosted: Hosted, name: string, among: ReadonlyArray<Candidate>): Candidate | undefined {
-    return this.#pick(hosted, name, among)
   }
 
   #mayPlace(hosted: Hosted, type: string): boolean {
@@ -121,7 +116,8 @@ export class Placing {
     return quorum.mayStart(hosted) && hosts.of(hosted.id, type).length >= (hosted.placement.quorum ?? 0)
   }
 
-  #pick(
+  /** Applies the placement to the given hosts only. */
+  pick(
     { placement }: Hosted,
     name: string,
     candidates: ReadonlyArray<Candidate>,

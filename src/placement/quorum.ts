@@ -198,11 +198,11 @@ export class Quorum {
 
   // ---- periodic requests
 
-  readonly #round = Effect.suspend(() => {
+  readonly #round = Effect.gen({ self: this }, function* () {
     const { members, nowMs, requests, self } = this.#parts
     this.#forget()
     const asking = this.#withQuorum()
-    if (asking.length === 0) return Effect.void
+    if (asking.length === 0) return
     const others = members.view().present.filter(({ id }) => id !== self).map(({ id }) => id)
     // requested again before the certainty expires
     const dead = this.#notStopped(this.#stopWithinMs)
@@ -210,27 +210,21 @@ export class Quorum {
     for (const id of others) this.#parts.fork(this.#requestContact(id))
     /** By answering member: for how long it has not heard from each dead one. */
     const silences = new Map<string, ReadonlyArray<number>>([[self, dead.map(({ id }) => this.#confirmSilence(id))]])
-    if (dead.length === 0) return Effect.void
+    if (dead.length === 0) return
     const ids = dead.map(({ id }) => id)
-    return Effect.andThen(
-      Effect.forEach(others, (id) =>
-        Effect.ignore(Effect.map(
-          requests.ask(id, Method.silence, ids, this.#stopWithinMs / 2),
-          (ages) => void silences.set(id, ages)
-        )), { concurrency: "unbounded", discard: true }),
-      Effect.sync(() => {
-        dead.forEach(({ section }, at) => {
-          const silent = new Set<string>()
-          for (const [id, ages] of silences) if ((ages[at] ?? 0) >= this.#stopWithinMs * MARGIN) silent.add(id)
-          // one group must suffice for every sworm on this node that uses quorums
-          if (!asking.every((hosted) => this.#suffices(hosted, silent))) return
-          const wasCertain = (this.#stopped.get(section) ?? 0) > nowMs()
-          this.#stopped.set(section, askedMs + BARRED * this.#stopWithinMs / MARGIN)
-          this.#awaited.delete(section)
-          if (!wasCertain) this.#parts.changed.emit()
-        })
-      })
-    )
+    const ask = (id: string) =>
+      Effect.map(requests.ask(id, Method.silence, ids, this.#stopWithinMs / 2), (ages) => silences.set(id, ages))
+    yield* Effect.forEach(others, (id) => Effect.ignore(ask(id)), { concurrency: "unbounded", discard: true })
+    for (const [at, { section }] of dead.entries()) {
+      const silent = new Set<string>()
+      for (const [id, ages] of silences) if ((ages[at] ?? 0) >= this.#stopWithinMs * MARGIN) silent.add(id)
+      // one group must suffice for every sworm on this node that uses quorums
+      if (!asking.every((hosted) => this.#suffices(hosted, silent))) continue
+      const wasCertain = (this.#stopped.get(section) ?? 0) > nowMs()
+      this.#stopped.set(section, askedMs + BARRED * this.#stopWithinMs / MARGIN)
+      this.#awaited.delete(section)
+      if (!wasCertain) this.#parts.changed.emit()
+    }
   })
 
   /** Runs beside the next round: a frame may be lost, but hardly four in a row. */

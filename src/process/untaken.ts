@@ -4,6 +4,7 @@
  */
 import { Exit } from "effect"
 import { CallError, type CallFailure } from "../SwormError.ts"
+import { errorOf } from "../util/done.ts"
 
 const untaken = new WeakSet<object>()
 
@@ -31,9 +32,4 @@ export const exitForCaller = (exit: Exit.Exit<unknown, unknown>): Exit.Exit<unkn
   if (!isUntaken(error)) return failure === reasons[0] ? exit : Exit.fail(error)
   const { detail, name, reason } = error
   return Exit.fail(new CallError({ name, reason, detail }))
-}
-
-const errorOf = (exit: Exit.Exit<unknown, unknown>): unknown => {
-  const reason = exit._tag === "Failure" ? exit.cause.reasons[0] : undefined
-  return reason?._tag === "Fail" ? reason.error : undefined
 }

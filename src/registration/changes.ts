@@ -5,9 +5,17 @@
 import { Effect } from "effect"
 import type { Location } from "../calls/locator.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
 import { type InvalidInput, NotOwner, NotRegistered, type Unavailable } from "../SwormError.ts"
-import { AGAIN, again, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, checkMetadata, retryingUntilKept } from "../node/attempts.ts"
+import {
+  AGAIN,
+  again,
+  CHANGE_TIMEOUT_MS,
+  checkMetadata,
+  retryingUntilKept,
+  tryAsk,
+  type WritePosition
+} from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { Method } from "../requests/table.ts"
 import type { Leases } from "./leases.ts"
@@ -42,12 +50,8 @@ export class Changes {
   }
 
   /** Like `change`, and returns the position of the changed claim: its section, and the version there. */
-  changed(
-    sworm: string,
-    name: string,
-    change: Change
-  ): Effect.Effect<{ readonly section: SectionId; readonly version: number }, NotRegistered | Unavailable> {
-    const { node, requests } = this.#core.parts
+  changed(sworm: string, name: string, change: Change): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
+    const { node } = this.#core.parts
     const operation = `change "${name}" (${change._tag})`
     const attempt = Effect.gen({ self: this }, function* () {
       const at = yield* this.#holderOf(sworm, name)
@@ -56,10 +60,7 @@ export class Changes {
         const version = yield* this.#change(sworm, at.name, change)
         return version === AGAIN ? AGAIN : { section: node.section, version }
       }
-      const version = yield* Effect.orElseSucceed(
-        requests.ask(nodeOf(at.section), Method.change, { sworm, name: at.name, change }, ASK_TIMEOUT_MS),
-        () => undefined
-      )
+      const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, { sworm, name: at.name, change })
       return version === undefined ? AGAIN : { section: at.section, version }
     })
     return retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt)

@@ -56,11 +56,6 @@ export class Leases {
     return this.#leases.size
   }
 
-  /** Called after a time without leases, in which nothing was checked: that was no suspension. */
-  resume(): void {
-    this.#lookedAtMs = this.#nowMs()
-  }
-
   isRenewed(sworm: string, name: string): boolean {
     const lease = this.#leases.get(keyOf(sworm, name))
     return lease !== undefined && lease.endsAtMs > this.#nowMs()
@@ -95,7 +90,8 @@ export class Leases {
         for (const { name, sworm } of [...this.expired()]) parts.fork(expire(sworm, name))
       },
       isIdle: () => this.size === 0 && parts.members.everyone().length <= 1,
-      onResume: () => this.resume()
+      // a time without leases, in which nothing was checked, was no suspension
+      onResume: () => void (this.#lookedAtMs = this.#nowMs())
     })
   }
 }

@@ -7,7 +7,7 @@ import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Lookup } from "../Registry.ts"
 import type { Location } from "../calls/locator.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
-import { AGAIN, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying } from "../node/attempts.ts"
+import { AGAIN, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import { registrarOf } from "./registrarOf.ts"
@@ -72,15 +72,11 @@ export class Lookups {
     name: string,
     active: View["active"]
   ): Effect.Effect<Location | "moving" | undefined> {
-    const { node, requests } = this.#core.parts
-    const registrar = registrarOf(this.#core.parts.members, name, active)
-    if (registrar === undefined || registrar === node.id) return Effect.succeed(undefined)
-    const { directory, isVisitor } = this.#core.parts
-    const canWake = !isVisitor && directory.isStored(sworm)
-    return Effect.orElseSucceed(
-      requests.ask(registrar, Method.locate, { sworm, name, canWake }, ASK_TIMEOUT_MS),
-      () => "moving" as const
-    )
+    const { directory, isVisitor, members, node, requests } = this.#core.parts
+    const registrar = registrarOf(members, name, active)
+    if (registrar === undefined || registrar === node.id) return Effect.undefined
+    const body = { sworm, name, canWake: !isVisitor && directory.isStored(sworm) }
+    return Effect.orElseSucceed(requests.ask(registrar, Method.locate, body, ASK_TIMEOUT_MS), () => "moving" as const)
   }
 
   /** Wakes a durable name for an asker that can't do so itself. */
@@ -94,32 +90,21 @@ export class Lookups {
 
   /** Finds the process with a name, and confirms with its node that it runs there. */
   lookup(sworm: string, name: string): Effect.Effect<Lookup, Unavailable> {
-    const { node, requests } = this.#core.parts
+    const { directory, node } = this.#core.parts
     const attempt = Effect.gen({ self: this }, function* () {
-      const at = this.#core.parts.directory.find(sworm, name) ?? (yield* this.locate(sworm, name))
+      const at = directory.find(sworm, name) ?? (yield* this.locate(sworm, name))
       if (at === "moving") return AGAIN
       if (at === undefined) return Option.none<ProcessRef>()
-      const epoch = at.section === node.section ? this.#confirmed(sworm, at.name) : yield* Effect.orElseSucceed(
-        requests.ask(nodeOf(at.section), Method.confirm, { sworm, name: at.name }, ASK_TIMEOUT_MS),
-        () => undefined
-      )
+      const epoch = at.section === node.section
+        ? this.#confirmed(sworm, at.name)
+        : yield* tryAsk(this.#core, nodeOf(at.section), Method.confirm, { sworm, name: at.name })
       // the process has just left that node: the registry is about to change
       if (epoch === undefined) return AGAIN
       return Option.some({ sworm, name: at.name, node: nodeOf(at.section), epoch })
     })
-    return Effect.map(
-      retrying(
-        this.#core,
-        `look up "${name}"`,
-        CHANGE_TIMEOUT_MS,
-        () => attempt,
-        undefined,
-        () =>
-          this.#waking.trouble(sworm, name) ??
-            whyNameHasNoHost(this.#core.hosts, this.#core.parts.directory, sworm, name)
-      ),
-      (ref) => ({ ref, guarantee: "owner" as const })
-    )
+    const why = () => this.#waking.trouble(sworm, name) ?? whyNameHasNoHost(this.#core.hosts, directory, sworm, name)
+    const found = retrying(this.#core, `look up "${name}"`, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
+    return Effect.map(found, (ref) => ({ ref, guarantee: "owner" as const }))
   }
 
   /** The epoch at which this node holds a name. */

@@ -7,7 +7,7 @@
 import { Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { NameTaken, type ProcessRef, Unavailable } from "../SwormError.ts"
-import { AGAIN, again, ASK_TIMEOUT_MS, soon } from "../node/attempts.ts"
+import { AGAIN, again, ASK_TIMEOUT_MS, soon, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { known } from "./knownOutcome.ts"
 import { sectionOf } from "../backend/views.ts"
@@ -96,27 +96,21 @@ export class LostAnswers {
    * copies of the first one.
    */
   #madeAt(section: SectionId): Effect.Effect<Registered | undefined> {
-    const { members, requests } = this.#core.parts
     const { name, sworm } = this.#registration
-    if (members.isGone(section)) return Effect.undefined
-    return Effect.match(
-      requests.ask(nodeOf(section), Method.reserved, { sworm, name, reg: this.#reg }, ASK_TIMEOUT_MS),
-      {
-        onFailure: () => undefined,
-        onSuccess: (reply) => {
-          if (reply === false) return undefined
-          this.#silent?.delete(section)
-          if (reply === null) return undefined
-          const { isSame, ...made } = reply
-          return isSame ? made : undefined
-        }
-      }
-    )
+    if (this.#core.parts.members.isGone(section)) return Effect.undefined
+    const asked = tryAsk(this.#core, nodeOf(section), Method.reserved, { sworm, name, reg: this.#reg })
+    return Effect.map(asked, (reply) => {
+      if (reply === undefined || reply === false) return undefined
+      this.#silent?.delete(section)
+      if (reply === null) return undefined
+      const { isSame, ...made } = reply
+      return isSame ? made : undefined
+    })
   }
 
   /** Whether the process that had the name before the first request still runs: then no other was started. */
   #stoodBefore({ epoch, node: at }: ProcessRef): Effect.Effect<boolean> {
-    const { directory, members, node, requests } = this.#core.parts
+    const { directory, members, node } = this.#core.parts
     const { name, sworm } = this.#registration
     const top = directory.slot(sworm, name)?.top
     if (top === undefined || top.claim.continuity !== this.#continuity || top.claim.epoch !== epoch) {
@@ -124,9 +118,6 @@ export class LostAnswers {
     }
     if (nodeOf(top.section) !== at || members.isGone(top.section)) return Effect.succeed(false)
     if (top.section === node.section) return Effect.succeed(true)
-    return Effect.match(requests.ask(at, Method.confirm, { sworm, name }, ASK_TIMEOUT_MS), {
-      onFailure: () => false,
-      onSuccess: (reply) => reply === epoch
-    })
+    return Effect.map(tryAsk(this.#core, at, Method.confirm, { sworm, name }), (reply) => reply === epoch)
   }
 }

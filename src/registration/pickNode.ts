@@ -54,9 +54,9 @@ export class Targets {
   /** The reason why no node can start the name now. */
   whyNowhere(sworm: string, type: string | undefined): string {
     const hosts = this.#core.hosts.of(sworm).length
-    const quorum = this.#core.parts.processes.hosted(sworm)?.placement.quorum ?? 0
-    if (hosts === 0) return `no node hosts "${sworm}" now`
     const hosted = this.#core.parts.processes.hosted(sworm)
+    const quorum = hosted?.placement.quorum ?? 0
+    if (hosts === 0) return `no node hosts "${sworm}" now`
     if (hosted !== undefined && hosts >= quorum && !this.#core.quorum.holds(hosted)) {
       return `this side of the cluster may not run "${sworm}": too few of its nodes have answered lately`
     }

@@ -35,14 +35,6 @@ interface Wanted {
   sinceMs: number | undefined
 }
 
-interface Attempts {
-  readonly operation: string
-  readonly timeoutMs: number
-  readonly attempt: () => StartAttempt
-  readonly hasLimit: () => boolean
-  readonly why: () => string | undefined
-}
-
 type FirstResponse = Responded<RegisterRequest, AttemptOutcome>
 
 const grouping: Grouping<RegisterRequest, AttemptOutcome> = {
@@ -112,17 +104,12 @@ export class Registering {
 
   #begin(wanted: Wanted | InvalidInput): Effect.Effect<ProcessRef, RegisterError> {
     if (!("reg" in wanted)) return Exit.fail(wanted)
-    const { authority } = this.#core.parts
-    return authority === undefined && this.#core.warming.isHere ? this.#beginHere(wanted) : this.#beginLater(wanted)
-  }
-
-  #beginLater(wanted: Wanted): Effect.Effect<ProcessRef, RegisterError> {
     const { parts: { authority }, warming } = this.#core
     if (authority !== undefined) {
       return authority.unlessAway(operationOf(wanted), Effect.suspend(() => this.#retry(wanted)))
     }
     // not by retries, which would sleep: a test whose clock stands still would hang
-    return Effect.andThen(warming.awaited, Effect.suspend(() => this.#beginHere(wanted)))
+    return warming.isHere ? this.#beginHere(wanted) : Effect.flatMap(warming.awaited, () => this.#beginHere(wanted))
   }
 
   /** Makes the first attempt. Nearly all succeed, so nothing is prepared for a retry before one is due. */
@@ -152,12 +139,8 @@ export class Registering {
   /** Waits until a claim is replicated. Registers the name again if its node dies before that. */
   #keep(wanted: Wanted, made: Registered): Effect.Effect<ProcessRef, RegisterError> {
     const kept = keptUnlessLost(this.#core, made, operationOf(wanted))
-    return isDone(kept) && kept.value !== AGAIN ? this.#confirm(wanted.registration, made) : this.#await(wanted, kept)
-  }
-
-  #await(wanted: Wanted, kept: StartAttempt): Effect.Effect<ProcessRef, RegisterError> {
-    wanted.sinceMs ??= this.#core.parts.nowMs()
-    return Effect.flatMap(
+    if (!isDone(kept)) wanted.sinceMs ??= this.#core.parts.nowMs()
+    return Effect.flatMapEager(
       kept,
       (made) => made === AGAIN ? this.#retry(wanted, undefined, again) : this.#confirm(wanted.registration, made)
     )
@@ -169,19 +152,15 @@ export class Registering {
     responded?: FirstResponse,
     begun?: StartAttempt
   ): Effect.Effect<ProcessRef, RegisterError> {
-    const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, responded, begun)
-    return Effect.flatMapEager(
-      retryingUntilKept(this.#core, operation, timeoutMs, attempt, hasLimit, why),
-      (made) => this.#confirm(wanted.registration, made)
-    )
+    const kept = this.#attempts(retryingUntilKept, wanted, responded, begun)
+    return Effect.flatMapEager(kept, (made) => this.#confirm(wanted.registration, made))
   }
 
   /** Registers a name of a list, without waiting for its replication. */
   #make(wanted: Wanted, responded: FirstResponse | undefined): Effect.Effect<Registered, RegisterError> {
     const first = this.#attempt(wanted, responded)
     if (isDone(first) && first.value !== AGAIN) return first as Exit.Success<Registered>
-    const { attempt, hasLimit, operation, timeoutMs, why } = this.#attempts(wanted, undefined, first)
-    return retrying(this.#core, operation, timeoutMs, attempt, hasLimit, why)
+    return this.#attempts(retrying, wanted, undefined, first)
   }
 
   /** Waits once for the replication of all names that a node has started. Names that it lost are registered again. */
@@ -210,10 +189,15 @@ export class Registering {
   }
 
   /**
-   * The attempts of a registration. `responded`: the response to the first request, if that was sent. `begun`: the
-   * first attempt, if it has begun.
+   * Makes the attempts of a registration with `retry`. `responded`: the response to the first request, if that was sent.
+   * `begun`: the first attempt, if it has begun.
    */
-  #attempts(wanted: Wanted, responded?: FirstResponse, begun?: StartAttempt): Attempts {
+  #attempts(
+    retry: typeof retryingUntilKept,
+    wanted: Wanted,
+    responded?: FirstResponse,
+    begun?: StartAttempt
+  ): Effect.Effect<Registered, RegisterError> {
     const { name, spec, sworm } = wanted.registration
     const { members, node, nowMs } = this.#core.parts
     let first = begun
@@ -230,35 +214,24 @@ export class Registering {
     const why = (): string | undefined => this.#core.closings.whyNotFree(sworm, name)
     const passedMs = wanted.sinceMs === undefined ? 0 : nowMs() - wanted.sinceMs
     const timeoutMs = Math.max(0, registerMillis(spec) - passedMs)
-    return { operation: operationOf(wanted), timeoutMs, attempt, hasLimit, why }
-  }
-
-  /** Waits until the replicated claim is visible on this node. */
-  #confirm({ name, sworm }: Registration, { epoch, section }: Registered): Effect.Effect<ProcessRef, Unavailable> {
-    const ref = { sworm, name, node: nodeOf(section), epoch }
-    return this.#core.parts.directory.isFound(sworm, name, section, epoch) ? Exit.succeed(ref) : this.#confirmLater(ref)
-  }
-
-  #confirmLater(ref: ProcessRef): Effect.Effect<ProcessRef, Unavailable> {
-    const { name, sworm } = ref
-    return Effect.flatMapEager(this.#seenHere(sworm, name), () => this.#stillHere(sworm, name) ?? Exit.succeed(ref))
+    return retry(this.#core, operationOf(wanted), timeoutMs, attempt, hasLimit, why)
   }
 
   /**
    * Waits, for a limited time, until the caller can find the name: while a partition heals, the holder may still be
    * thought dead. A name that has ended meanwhile is not waited for.
    */
-  #seenHere(sworm: string, name: string): Effect.Effect<void> {
-    const { directory } = this.#core.parts
-    return soon(() => directory.ref(sworm, name) !== undefined || !directory.isClaimed(sworm, name))
-  }
-
-  /** Fails on a node that is leaving, which closes what it has just started: only a visible name is confirmed. */
-  #stillHere(sworm: string, name: string): Exit.Exit<never, Unavailable> | undefined {
+  #confirm({ name, sworm }: Registration, { epoch, section }: Registered): Effect.Effect<ProcessRef, Unavailable> {
     const { directory, members } = this.#core.parts
-    if (directory.ref(sworm, name) !== undefined || members.self().status === "alive") return undefined
-    const detail = "this node is leaving the cluster, and cannot confirm it"
-    return Exit.fail(new Unavailable({ operation: `register "${name}"`, detail }))
+    const ref = { sworm, name, node: nodeOf(section), epoch }
+    if (directory.isFound(sworm, name, section, epoch)) return Exit.succeed(ref)
+    const isVisible = (): boolean => directory.ref(sworm, name) !== undefined
+    return Effect.flatMapEager(soon(() => isVisible() || !directory.isClaimed(sworm, name)), () => {
+      // a node that is leaving closes what it has just started, so it confirms only a visible name
+      if (isVisible() || members.self().status === "alive") return Exit.succeed(ref)
+      const detail = "this node is leaving the cluster, and cannot confirm it"
+      return Exit.fail(new Unavailable({ operation: `register "${name}"`, detail }))
+    })
   }
 
   #attempt(wanted: Wanted, responded: FirstResponse | undefined): StartAttempt {
@@ -267,7 +240,7 @@ export class Registering {
     const registrar = responded?.node ?? this.#registrarOf(registration.name)
     if (registrar === undefined) return again
     const view = responded?.body.view ?? members.view().hash
-    if (registrar === node.id) return this.#registrar.serve(view, reg, registration, node.section)
+    if (registrar === node.id) return this.#registrar.serve({ view, reg, registration, caller: node.section })
     const made = responded?.response._tag === "Success" ? madeIn(responded.response.value) : undefined
     return made === undefined ? this.#attemptAt(registrar, view, wanted, responded) : Exit.succeed(made)
   }

@@ -18,12 +18,12 @@
  * - The registrar does not respond: it may have made the registration (H12, `lostAnswers.ts`).
  */
 import { Deferred, Effect, Exit } from "effect"
-import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf, type RegistrationId } from "../protocol/rules/ids.ts"
 import { beginEach } from "../util/beginEach.ts"
 import { isDone, isOver } from "../util/done.ts"
 import { onExitOfBegun } from "../util/effectInternals.ts"
 import { NameTaken, type RegisterError, type TooManyProcesses, Unavailable, Unregistered } from "../SwormError.ts"
-import { AGAIN, again, ASK_TIMEOUT_MS } from "../node/attempts.ts"
+import { AGAIN, again, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
 import type { Changes } from "./changes.ts"
@@ -34,12 +34,15 @@ import { sectionOf } from "../backend/views.ts"
 import { askInformed } from "./outdatedRefusals.ts"
 import type { NoAnswer } from "../requests/requests.ts"
 import { Method, type ReplyOf } from "../requests/table.ts"
-import type { AttemptOutcome, Registered, RegisterRequest, Registration } from "../requests/messages/registration.ts"
+import type { AttemptOutcome, Registered, RegisterRequest } from "../requests/messages/registration.ts"
 import { Targets } from "./pickNode.ts"
 import type { StartAttempt, StartCommand, Starter } from "./start.ts"
 import { UnansweredStarts } from "./unansweredStarts.ts"
 
 type RegistrationOutcome = Exit.Exit<Registered, RegisterError>
+
+/** A caller's request, once this node has what the caller has seen. */
+type Asked = Omit<RegisterRequest, "seen">
 
 /** A registration in progress, which reserves the name. */
 interface Reserved {
@@ -51,15 +54,8 @@ interface Reserved {
 const givenTo = (reserved: Reserved): Effect.Effect<RegistrationOutcome> =>
   Deferred.await(reserved.outcome ??= Deferred.makeUnsafe())
 
-/** The values of all exits, or the first defect. */
-const valuesOf = <A>(exits: ReadonlyArray<Exit.Exit<A>>): Exit.Exit<ReadonlyArray<A>> => {
-  const values: Array<A> = []
-  for (const exit of exits) {
-    if (exit._tag === "Failure") return Exit.failCause(exit.cause)
-    values.push(exit.value)
-  }
-  return Exit.succeed(values)
-}
+const takenBy = (sworm: string, name: string, { epoch, section }: Registered): RegistrationOutcome =>
+  Exit.fail(new NameTaken({ ref: { sworm, name, node: nodeOf(section), epoch } }))
 
 const NOBODY: ReadonlyArray<string> = []
 const NOT_FULL: ReadonlyArray<TooManyProcesses> = []
@@ -82,26 +78,23 @@ export class Registrar {
     requests.answer(Method.register, (one) => this.#onRegister(one))
     requests.answer(
       Method.registerAll,
-      (all) => Effect.flatMap(beginEach(all, (one) => this.#onRegister(one)), valuesOf)
+      (all) => Effect.flatMap(beginEach(all, (one) => this.#onRegister(one)), (exits) => Effect.all(exits))
     )
     requests.answer(Method.reserved, ({ name, reg, sworm }) => this.#onReserved(sworm, name, reg))
   }
 
-  #onRegister({ caller, reg, registration, seen, view }: RegisterRequest): Effect.Effect<AttemptOutcome> {
-    if (seen.length === 0) return Effect.exit(this.serve(view, reg, registration, caller))
-    const serve = () => this.serve(view, reg, registration, caller)
-    return Effect.exit(Effect.flatMapEager(this.#catchUp(registration.name, nodeOf(caller), seen), serve))
+  #onRegister(request: RegisterRequest): Effect.Effect<AttemptOutcome> {
+    return Effect.exit(Effect.flatMapEager(this.#catchUp(request), () => this.serve(request)))
   }
 
   /** Waits, for a limited time, until this node has the entries of the name that the caller has. */
-  #catchUp(name: string, caller: string, seen: RegisterRequest["seen"]): Effect.Effect<void> {
+  #catchUp({ caller, registration: { name }, seen }: RegisterRequest): Effect.Effect<void> {
     const { node, sections } = this.#core.parts
     const others = seen.filter(([section]) => section !== node.section)
     if (others.length === 0) return Exit.void
-    const operation = `register "${name}"`
     return Effect.forEach(
       others,
-      ([section, version]) => Effect.ignore(sections.have(section, version, operation, caller)),
+      ([section, version]) => Effect.ignore(sections.have(section, version, `register "${name}"`, nodeOf(caller))),
       { concurrency: "unbounded", discard: true }
     )
   }
@@ -110,12 +103,8 @@ export class Registrar {
    * Handles a registration, one at a time for each name. Returns `AGAIN` if the caller has to retry, for instance because
    * it sees other members than this node. Runs synchronously if it can.
    */
-  serve(
-    viewHash: number,
-    reg: RegistrationId,
-    registration: Registration,
-    caller: SectionId
-  ): StartAttempt {
+  serve(asked: Asked): StartAttempt {
+    const { reg, registration, view: viewHash } = asked
     const { members, sections } = this.#core.parts
     if (!sections.synced || members.view().hash !== viewHash) return again
     const { name, sworm } = registration
@@ -123,7 +112,7 @@ export class Registrar {
     const made = known(this.#core, sworm, name, reg, registration.aliasOf)
     if (made !== undefined) return made
     const reserved = this.#reserved.size === 0 ? undefined : this.#reserved.get(keyOf(sworm, name))
-    if (reserved !== undefined) return this.#afterReserved(reserved, viewHash, reg, registration, caller)
+    if (reserved !== undefined) return this.#afterReserved(reserved, asked)
     // the caller retries after the wait: it may have timed out by then, and nothing must start for it
     const { closings } = this.#core
     if (closings.at(sworm, name) !== undefined) return Effect.andThen(closings.free(sworm, name), again)
@@ -131,16 +120,12 @@ export class Registrar {
     if (unanswered !== undefined && unanswered.reg !== reg) {
       return Effect.andThen(this.#unanswered.resolve(sworm, name, unanswered), again)
     }
-    const served = this.#give(reg, registration, caller)
+    const served = this.#give(asked)
     return isDone(served) ? served : this.#reserve(keyOf(sworm, name), reg, served)
   }
 
   /** Reserves the name: other requests for it wait for this outcome. */
-  #reserve(
-    key: string,
-    reg: RegistrationId,
-    served: StartAttempt
-  ): StartAttempt {
+  #reserve(key: string, reg: RegistrationId, served: StartAttempt): StartAttempt {
     const reservation: Reserved = { reg, outcome: undefined }
     this.#reserved.set(key, reservation)
     return onExitOfBegun(served, (exit) => {
@@ -155,69 +140,34 @@ export class Registrar {
   }
 
   /** Starts the process on a host, and waits for its claim: the name stays reserved until this node has it. */
-  #give(
-    reg: RegistrationId,
-    registration: Registration,
-    caller: SectionId
-  ): StartAttempt {
-    const previous = this.#previous(registration.name)
+  #give(asked: Asked): StartAttempt {
+    const { node, sections } = this.#core.parts
+    const { name } = asked.registration
+    const previous = this.#previous(name)
     const given = previous === undefined
-      ? this.#start(reg, registration, caller)
-      : this.#startUnlessGiven(previous, reg, registration, caller)
+      ? this.#start(asked)
+      : Effect.flatMap(this.#askPrevious(previous, asked), (before) => before ?? this.#start(asked))
     // started on this node, or not at all
-    if (isDone(given) && (given.value === AGAIN || given.value.section === this.#core.parts.node.section)) return given
-    return this.#stored(given, registration.name)
-  }
-
-  #startUnlessGiven(
-    previous: ReadonlyArray<string>,
-    reg: RegistrationId,
-    registration: Registration,
-    caller: SectionId
-  ): StartAttempt {
-    return Effect.flatMap(
-      this.#askPrevious(previous, registration.sworm, registration.name, reg),
-      (before) => before ?? this.#start(reg, registration, caller)
-    )
-  }
-
-  /** Waits until this node has the claim that another one has written. */
-  #stored(given: StartAttempt, name: string): StartAttempt {
+    if (isDone(given) && (given.value === AGAIN || given.value.section === node.section)) return given
     return Effect.flatMap(given, (made): StartAttempt => {
       if (made === AGAIN) return again
-      const { section, version } = made
-      return Effect.as(Effect.ignore(this.#core.parts.sections.have(section, version, `register "${name}"`)), made)
+      return Effect.as(Effect.ignore(sections.have(made.section, made.version, `register "${name}"`)), made)
     })
   }
 
-  #afterReserved(
-    reserved: Reserved,
-    viewHash: number,
-    reg: RegistrationId,
-    registration: Registration,
-    caller: SectionId
-  ): StartAttempt {
-    const { name, sworm } = registration
-    return Effect.flatMap(givenTo(reserved), (outcome) => {
-      if (outcome._tag === "Success" && reserved.reg === reg) return outcome
-      if (outcome._tag === "Success") {
-        const { epoch, section } = outcome.value
-        return Effect.fail(new NameTaken({ ref: { sworm, name, node: nodeOf(section), epoch } }))
-      }
-      return this.serve(viewHash, reg, registration, caller)
+  #afterReserved(reserved: Reserved, asked: Asked): StartAttempt {
+    const { reg, registration: { name, sworm } } = asked
+    return Effect.flatMap(givenTo(reserved), (outcome): StartAttempt => {
+      if (outcome._tag === "Failure") return this.serve(asked)
+      return reserved.reg === reg ? outcome : takenBy(sworm, name, outcome.value)
     })
   }
 
   // ---- selecting the host
 
   /** Selects a host and has it start the process; if it is full after all, tries the next. */
-  #start(
-    reg: RegistrationId,
-    registration: Registration,
-    caller: SectionId,
-    full: ReadonlyArray<TooManyProcesses> = NOT_FULL
-  ): StartAttempt {
-    const { aliasOf, name, spec, sworm } = registration
+  #start(asked: Asked, full: ReadonlyArray<TooManyProcesses> = NOT_FULL): StartAttempt {
+    const { caller, registration: { aliasOf, name, spec, sworm } } = asked
     if (aliasOf !== undefined) return this.#alias(sworm, name, aliasOf)
     const before = this.#unanswered.of(sworm, name)
     const refused = full.length === 0 ? NOBODY : full.map(({ node }) => node)
@@ -226,19 +176,13 @@ export class Registrar {
       : spec === undefined
       ? Exit.succeed(nodeOf(caller))
       : this.#targets.of(sworm, name, spec.type, nodeOf(caller), refused)
-    return Effect.flatMapEager(target, (id) => this.#startOn(id, reg, registration, caller, full))
+    return Effect.flatMapEager(target, (id) => this.#startOn(id, asked, full))
   }
 
   /** Starts the process on this host; `full`: the hosts that have refused it. */
-  #startOn(
-    id: string | typeof AGAIN | undefined,
-    reg: RegistrationId,
-    registration: Registration,
-    caller: SectionId,
-    full: ReadonlyArray<TooManyProcesses>
-  ): StartAttempt {
+  #startOn(id: string | typeof AGAIN | undefined, asked: Asked, full: ReadonlyArray<TooManyProcesses>): StartAttempt {
     if (id === AGAIN) return again
-    const { name, spec, sworm } = registration
+    const { name, spec, sworm } = asked.registration
     const [first] = full
     if (first !== undefined) {
       const isLast = id === undefined || full.some(({ node }) => node === id) ||
@@ -249,26 +193,12 @@ export class Registrar {
       const detail = this.#targets.whyNowhere(sworm, spec?.type)
       return Exit.fail(new Unavailable({ operation: `register "${name}"`, detail }))
     }
-    const started = this.#startAt(id, reg, registration)
-    return isDone(started) ? started : this.#unlessFull(started, reg, registration, caller, full)
+    const started = this.#startAt(id, asked)
+    if (isDone(started)) return started
+    return Effect.catchTag(started, "TooManyProcesses", (error) => this.#start(asked, [...full, error]))
   }
 
-  #unlessFull(
-    started: StartAttempt,
-    reg: RegistrationId,
-    registration: Registration,
-    caller: SectionId,
-    full: ReadonlyArray<TooManyProcesses>
-  ): StartAttempt {
-    const next = (error: TooManyProcesses): StartAttempt => this.#start(reg, registration, caller, [...full, error])
-    return Effect.catchTag(started, "TooManyProcesses", next)
-  }
-
-  #startAt(
-    target: string,
-    reg: RegistrationId,
-    registration: Registration
-  ): StartAttempt {
+  #startAt(target: string, { reg, registration }: Asked): StartAttempt {
     const { name, sworm } = registration
     const { names, hosts, parts: { members, node, stamps, wallMs } } = this.#core
     const epoch = names.nextEpoch(sworm, name)
@@ -280,10 +210,7 @@ export class Registrar {
     return isOver(started) ? started : hosts.starting(sworm, sectionOf(member), started)
   }
 
-  #askToStart(
-    target: string,
-    { epoch, reg, registration, start }: StartCommand
-  ): StartAttempt {
+  #askToStart(target: string, { epoch, reg, registration, start }: StartCommand): StartAttempt {
     const { leaseMs, metadata, name, spec, sworm } = registration
     const core = this.#core
     const { members, nowMs, requests } = core.parts
@@ -333,23 +260,18 @@ export class Registrar {
   readonly #askPrevious = Effect.fnUntraced({ self: this }, function* (
     this: Registrar,
     registrars: ReadonlyArray<string>,
-    sworm: string,
-    name: string,
-    reg: RegistrationId
+    { reg, registration: { name, sworm } }: Asked
   ): Effect.fn.Return<RegistrationOutcome | undefined> {
     for (const registrar of registrars) {
-      const reply = yield* Effect.orElseSucceed(
-        this.#core.parts.requests.ask(registrar, Method.reserved, { sworm, name, reg }, ASK_TIMEOUT_MS),
-        () => null
-      )
-      if (reply === null || reply === false) continue
+      const reply = yield* tryAsk(this.#core, registrar, Method.reserved, { sworm, name, reg })
+      if (reply === undefined || reply === null || reply === false) continue
       const { isSame, ...made } = reply
       if (isSame) return Exit.succeed(made)
-      const { epoch, section, version } = made
+      const { section, version } = made
       // an earlier registrar may not know that this registration has ended: `unregister` informs only the current one
       const knowsAsMuch = Effect.isSuccess(this.#core.parts.sections.have(section, version, `register "${name}"`))
       if ((yield* knowsAsMuch) && known(this.#core, sworm, name, reg) === undefined) continue
-      return Exit.fail(new NameTaken({ ref: { sworm, name, node: nodeOf(section), epoch } }))
+      return takenBy(sworm, name, made)
     }
     return undefined
   })

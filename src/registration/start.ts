@@ -3,6 +3,7 @@
  * `init` does.
  */
 import { Effect, Exit } from "effect"
+import type { Refused } from "../backend/backend.ts"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import { NO_EXTRAS } from "../protocol/rules/claimExtras.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
@@ -11,7 +12,6 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"
 import { AGAIN, again } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import type { StartFailure } from "../node/launcher.ts"
 import { isAboutToEnd, known } from "./knownOutcome.ts"
 import type { Recall, StoredState } from "../snapshots/recall.ts"
 import type { Registered, Registration } from "../requests/messages/registration.ts"
@@ -37,6 +37,9 @@ const NONE: ReadonlyArray<never> = []
 /** The outcome of an attempt to register a name; `AGAIN` if it has to be repeated. */
 export type StartAttempt = Effect.Effect<Registered | typeof AGAIN, RegisterError>
 
+/** Without the name of a holder, the refusal of an external store is worth another attempt. */
+const onRefused = ({ ref }: Refused): StartAttempt => ref === undefined ? again : Effect.fail(new NameTaken({ ref }))
+
 export class Starter {
   readonly #core: Core
   readonly #recall: Recall
@@ -58,11 +61,11 @@ export class Starter {
   /** Starts the process under the name's lock. Returns `AGAIN` if the registrar has to retry. */
   start(asked: StartCommand): StartAttempt {
     const { name, sworm } = asked.registration
-    return this.#core.operations.run(sworm, name, this.#startAccepted, asked) ?? again
+    return this.#core.operations.run(sworm, name, () => this.#startAccepted(asked)) ?? again
   }
 
   /** Starts the process, and waits until the store of names has its claim, if there is one. */
-  readonly #startAccepted = (asked: StartCommand): StartAttempt => {
+  #startAccepted(asked: StartCommand): StartAttempt {
     const { name, spec, sworm } = asked.registration
     if (spec === undefined || !this.#durable.keeps(sworm)) return this.#startInBackend(asked)
     const { authority, directory } = this.#core.parts
@@ -78,13 +81,11 @@ export class Starter {
   #startInBackend(asked: StartCommand): StartAttempt {
     const started = this.#start(asked)
     if (this.#core.parts.authority === undefined) return started
-    return Effect.flatMapEager(started, (made): StartAttempt => {
-      if (made === AGAIN) return again
-      return Effect.flatMapEager(
-        this.#core.accepted(made.version),
-        (is): StartAttempt => is ? Exit.succeed(made) : again
-      )
-    })
+    return Effect.flatMapEager(
+      started,
+      (made): StartAttempt =>
+        made === AGAIN ? again : Effect.mapEager(this.#core.accepted(made.version), (is) => is ? made : AGAIN)
+    )
   }
 
   /** Starts a durable name, unless its process still exists in the store: then that is woken, and has the name. */
@@ -152,17 +153,9 @@ export class Starter {
   #startFrom(asked: StartCommand, spec: Spec, stored: StoredState | undefined): StartAttempt {
     const { name, sworm } = asked.registration
     const begun = this.#core.launcher.start(sworm, name, spec, this.#above(asked), stored?.recalled)
-    return isDone(begun) ? this.#started(asked, begun.value, stored) : this.#startedLater(asked, begun, stored)
-  }
-
-  #startedLater(
-    asked: StartCommand,
-    begun: Effect.Effect<LocalProcess, StartFailure>,
-    stored: StoredState | undefined
-  ): StartAttempt {
-    const { name } = asked.registration
+    if (isDone(begun)) return this.#started(asked, begun.value, stored)
     return Effect.flatMap(begun, (process) => this.#started(asked, process, stored)).pipe(
-      Effect.catchTag("Refused", ({ ref }) => ref === undefined ? again : Effect.fail(new NameTaken({ ref }))),
+      Effect.catchTag("Refused", onRefused),
       // a stored state of this name does not decode here
       Effect.catchTag(
         "Undecodable",
@@ -187,7 +180,7 @@ export class Starter {
     const { name, sworm } = asked.registration
     return authority.acquire(sworm, name, this.#above(asked)).pipe(
       Effect.map(({ epoch }): Registered | typeof AGAIN => this.#claim(asked, undefined, undefined, epoch)),
-      Effect.catchTag("Refused", ({ ref }) => ref === undefined ? again : Effect.fail(new NameTaken({ ref }))),
+      Effect.catchTag("Refused", onRefused),
       Effect.catchTag("Unavailable", this.#unlessLost)
     )
   }

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
-import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
+import { tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Method } from "../requests/table.ts"
@@ -55,14 +55,7 @@ export class UnansweredStarts {
 
   /** Asks the host whether the start is still under way. If not, and there is no claim, the name is free. */
   resolve(sworm: string, name: string, { section }: Unanswered): Effect.Effect<void> {
-    return Effect.map(
-      Effect.orElseSucceed(
-        this.#core.parts.requests.ask(nodeOf(section), Method.starting, { sworm, name }, ASK_TIMEOUT_MS),
-        () => true
-      ),
-      (isStarting) => {
-        if (!isStarting) this.answered(sworm, name)
-      }
-    )
+    const asked = tryAsk(this.#core, nodeOf(section), Method.starting, { sworm, name })
+    return Effect.map(asked, (isStarting) => isStarting === false ? this.answered(sworm, name) : undefined)
   }
 }

@@ -5,9 +5,16 @@ import { Effect, Exit } from "effect"
 import { type EndReason, union } from "../protocol/rules/claims.ts"
 import { lapseOf, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
-import { AGAIN, again, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying, retryingUntilKept } from "../node/attempts.ts"
+import {
+  AGAIN,
+  again,
+  ASK_TIMEOUT_MS,
+  CHANGE_TIMEOUT_MS,
+  retrying,
+  retryingUntilKept,
+  type WritePosition
+} from "../node/attempts.ts"
 import type { Authority } from "../backend/backend.ts"
 import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
@@ -23,12 +30,6 @@ import { isDone } from "../util/done.ts"
 import { countProcess } from "../util/effectInternals.ts"
 
 export type UnregisterOutcome = Exit.Exit<void, NotRegistered | Unavailable>
-
-/** Position of a tombstone. */
-interface TombstonePosition {
-  readonly section: SectionId
-  readonly version: number
-}
 
 /** An end in progress. */
 interface Ending {
@@ -125,9 +126,9 @@ export class Ends {
   #begin(
     ending: Ending,
     responded?: Responded<ToEnd, HolderAnswer>
-  ): Effect.Effect<TombstonePosition, NotRegistered | Unavailable> {
+  ): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
     let first = responded
-    const attempt = (): Effect.Effect<TombstonePosition | typeof AGAIN, NotRegistered | Unavailable> => {
+    const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> => {
       if (first === undefined) return this.#attempt(ending)
       const { response } = first
       first = undefined
@@ -137,7 +138,7 @@ export class Ends {
     return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true)
   }
 
-  #attempt(ending: Ending): Effect.Effect<TombstonePosition | typeof AGAIN, NotRegistered | Unavailable> {
+  #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
     const at = ending.mayHaveEnded ? undefined : this.#core.parts.directory.find(ending.sworm, ending.name)
     return at?.name === ending.name ? this.#endAt(at.section, ending) : this.#search(ending)
   }
@@ -146,7 +147,7 @@ export class Ends {
   readonly #search = Effect.fnUntraced({ self: this }, function* (
     this: Ends,
     ending: Ending
-  ): Effect.fn.Return<TombstonePosition | typeof AGAIN, NotRegistered | Unavailable> {
+  ): Effect.fn.Return<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
     const { mayHaveEnded, name, sworm } = ending
     const { authority, directory } = this.#core.parts
     const written = mayHaveEnded ? this.#endedAt(ending) : undefined
@@ -214,7 +215,7 @@ export class Ends {
     return { node: nodeOf(at.section), body: ending, timeoutMs: ASK_TIMEOUT_MS }
   }
 
-  #endAt(section: SectionId, ending: Ending): Effect.Effect<TombstonePosition | typeof AGAIN> {
+  #endAt(section: SectionId, ending: Ending): Effect.Effect<WritePosition | typeof AGAIN> {
     const { node, requests } = this.#core.parts
     return section === node.section
       ? Effect.flatMapEager(this.#endIfHeld(ending), (answer) => this.#answered(ending, section, answer))
@@ -224,7 +225,7 @@ export class Ends {
       )
   }
 
-  #answered(ending: Ending, section: SectionId, answer: HolderAnswer): Effect.Effect<TombstonePosition | typeof AGAIN> {
+  #answered(ending: Ending, section: SectionId, answer: HolderAnswer): Effect.Effect<WritePosition | typeof AGAIN> {
     if (answer === "perhaps" || typeof answer === "number") ending.mayHaveEnded = true
     if (typeof answer === "number") return Exit.succeed({ section, version: answer })
     if (!Array.isArray(answer) || ending.mayHaveEnded) return again
@@ -234,7 +235,7 @@ export class Ends {
   }
 
   /** Finds the tombstone of these registrations. */
-  #endedAt({ name, registrations, sworm }: Ending): TombstonePosition | undefined {
+  #endedAt({ name, registrations, sworm }: Ending): WritePosition | undefined {
     const { directory, sections } = this.#core.parts
     for (const [section, { tombstone }] of directory.slot(sworm, name)?.entries ?? []) {
       if (tombstone?.reason !== "Unregistered" || !tombstone.registrations.some((id) => registrations.includes(id))) {
@@ -249,9 +250,9 @@ export class Ends {
    * Waits until the registrars have the tombstones, if they can be reached, so that everybody can register the names
    * again. A registrar gets one request per holder, about its last tombstone: sections are replicated in order.
    */
-  #notifyRegistrars(ended: ReadonlyArray<readonly [name: string, TombstonePosition]>): Effect.Effect<void> {
+  #notifyRegistrars(ended: ReadonlyArray<readonly [name: string, WritePosition]>): Effect.Effect<void> {
     const { members, node } = this.#core.parts
-    const last = new Map<string, readonly [registrar: string, name: string, TombstonePosition]>()
+    const last = new Map<string, readonly [registrar: string, name: string, WritePosition]>()
     for (const [name, written] of ended) {
       const { section, version } = written
       const registrar = registrarOf(members, name)
@@ -268,7 +269,7 @@ export class Ends {
   }
 
   /** Repeats the request if its connection breaks, since a registrar that is still alive goes on refusing the name. */
-  #notify(registrar: string, name: string, { section, version }: TombstonePosition): Effect.Effect<void> {
+  #notify(registrar: string, name: string, { section, version }: WritePosition): Effect.Effect<void> {
     const { members, requests } = this.#core.parts
     const attempt = (): Effect.Effect<unknown> =>
       Effect.catch(
@@ -340,27 +341,18 @@ export class Ends {
 
   /** Ends the name, and waits until an external store has accepted that. */
   #endAccepted(sworm: string, name: string): Effect.Effect<number | "perhaps" | null> {
-    return this.#endClosed(sworm, name, () =>
-      Effect.flatMapEager(
-        this.#end(sworm, name, "Unregistered"),
-        (version) =>
-          Effect.flatMapEager(this.#core.accepted(version), (is) => Exit.succeed(is ? version : "perhaps" as const))
-      ))
+    const accepted = (version: number) =>
+      Effect.mapEager(this.#core.accepted(version), (is) => is ? version : "perhaps" as const)
+    return this.#endClosed(sworm, name, () => Effect.flatMapEager(this.#end(sworm, name, "Unregistered"), accepted))
   }
 
   /** With an external store, closes the process first: the next copy may start as soon as the name is free. */
   #endClosed<A>(sworm: string, name: string, end: () => Effect.Effect<A>): Effect.Effect<A | null> {
-    const core = this.#core
-    const process = core.parts.processes.get(sworm, name)
-    if (core.parts.authority === undefined || process === undefined) return end()
-    return Effect.suspend(() =>
-      core.operations.run(sworm, name, () => Effect.andThen(this.#close(process), Effect.suspend(end))) ??
-        Exit.succeed(null)
-    )
-  }
-
-  #close(process: LocalProcess): Effect.Effect<void> {
-    return briefly(this.#core.closings.close(process, "Unregistered"))
+    const { closings, operations, parts: { authority, processes } } = this.#core
+    const process = processes.get(sworm, name)
+    if (authority === undefined || process === undefined) return end()
+    const closeFirst = () => Effect.flatMap(briefly(closings.close(process, "Unregistered")), end)
+    return Effect.suspend(() => operations.run(sworm, name, closeFirst) ?? Exit.succeed(null))
   }
 }
 

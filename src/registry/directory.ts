@@ -16,7 +16,7 @@ import type { Location } from "../calls/locator.ts"
 import type { ProcessRef } from "../SwormError.ts"
 import type { Port } from "../util/port.ts"
 import type { Topic } from "../util/topic.ts"
-import { History } from "./history.ts"
+import { History, type HistoryOptions } from "./history.ts"
 import { Records } from "./records.ts"
 import { entryOf, Slot } from "./nameEntries.ts"
 import { NameWaiters } from "./nameWaiters.ts"
@@ -41,12 +41,9 @@ export interface DirectoryListener {
   readonly onGivenUp: (sworm: string, name: string) => void
 }
 
-export interface DirectoryOptions extends RestingOptions {
-  /** Whether a node that is gone has left in order. Absent: it has died. */
-  readonly hasLeft?: ((section: SectionId) => boolean) | undefined
+export interface DirectoryOptions extends RestingOptions, HistoryOptions {
   /** Number of names from which on they go to cold storage. */
   readonly coolFrom: number
-  readonly wallMs: () => number
   readonly listener: Port<DirectoryListener>
 }
 
@@ -108,17 +105,11 @@ export class Directory {
 
   /** Applies a change of a section. */
   apply(section: SectionId, key: string, value: unknown): void {
+    const text = typeof value === "string" ? value : undefined
     const undecodable = parseUndecodableKey(key)
-    if (undecodable !== undefined) {
-      return this.undecodable.set(
-        undecodable.sworm,
-        undecodable.name,
-        section,
-        typeof value === "string" ? value : undefined
-      )
-    }
+    if (undecodable !== undefined) return this.undecodable.set(undecodable.sworm, undecodable.name, section, text)
     const kept = parseStoreKey(key)
-    if (kept !== undefined) return this.#stores.set(kept, "", section, typeof value === "string" ? value : undefined)
+    if (kept !== undefined) return this.#stores.set(kept, "", section, text)
     const parsed = parseKey(key)
     if (parsed === undefined) return
     const sworm = this.#sworm(parsed.sworm)
@@ -488,6 +479,15 @@ export class Directory {
     return this.#known(sworm)?.counts ?? []
   }
 
+  /** Number of names with a living holder: on one node, or on all. */
+  count(sworm: string, node?: string): number {
+    let sum = 0
+    for (const [section, names] of this.counts(sworm)) {
+      if (!this.isGone(section) && (node === undefined || nodeOf(section) === node)) sum += names
+    }
+    return sum
+  }
+
   isGone(section: SectionId): boolean {
     return this.#options.isGone(section)
   }
@@ -514,11 +514,10 @@ export class Directory {
   }
 
   sworms(): ReadonlyArray<string> {
-    return [...this.#sworms].filter(([, { counts, offers, slots }]) => offers.size + slots.size + counts.size > 0).map((
-      [id]
-    ) => id).sort(
-      compareText
+    const inUse = [...this.#sworms.values()].filter(({ counts, offers, slots }) =>
+      offers.size + slots.size + counts.size > 0
     )
+    return inUse.map(({ id }) => id).sort(compareText)
   }
 
   /** All names of a sworm, or of all, after the first `skipped`; for reading only. */

@@ -70,14 +70,8 @@ export class History {
 
   /** Records the start of a process under a new name, at the time of its stamp. */
   started(sworm: string, name: string, after: NotedHolder): void {
-    this.#add({
-      atMs: stampMillis(after.claim.continuity),
-      sworm,
-      name,
-      before: undefined,
-      after,
-      endReason: undefined
-    })
+    const atMs = stampMillis(after.claim.continuity)
+    this.#add({ atMs, sworm, name, before: undefined, after, endReason: undefined })
   }
 
   #add(change: RecordedChange): void {

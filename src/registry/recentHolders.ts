@@ -62,14 +62,13 @@ export class RecentHolders {
       this.#lastSworm = undefined
       this.#size = 0
     }
-    let names = this.#namesOf(sworm)
-    if (names === undefined) {
+    if (this.#namesOf(sworm) === undefined) {
       this.#sworms.set(
         sworm,
-        this.#last = names = Array.from({ length: PARTS }, () => new Map())
+        this.#last = Array.from({ length: PARTS }, () => new Map())
       )
     }
-    names[partOf(holder.name)]!.set(holder.name, holder)
+    this.#last![partOf(holder.name)]!.set(holder.name, holder)
     this.#size++
   }
 

@@ -104,8 +104,6 @@ const reindex = <A>(
     if (items.size === 0) index.delete(key)
   }
   for (const key of after) {
-    const items = index.get(key)
-    if (items === undefined) index.set(key, new Set([item]))
-    else items.add(item)
+    index.set(key, (index.get(key) ?? new Set<A>()).add(item))
   }
 }

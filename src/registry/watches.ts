@@ -70,20 +70,6 @@ export class Watches {
     }
   }
 
-  #add(sworm: string, target: WatchTarget, seesMembers: boolean): Watcher {
-    const watcher: Watcher = { target, pending: new Map(), seesMembers, resume: undefined }
-    let watchers = this.#watchers.get(sworm)
-    if (watchers === undefined) this.#watchers.set(sworm, watchers = new Set())
-    watchers.add(watcher)
-    return watcher
-  }
-
-  #remove(sworm: string, watcher: Watcher): void {
-    const watchers = this.#watchers.get(sworm)
-    watchers?.delete(watcher)
-    if (watchers?.size === 0) this.#watchers.delete(sworm)
-  }
-
   /** Emits the current state, then the result of `next` whenever something may have changed. */
   #stream<A>(
     sworm: string,
@@ -91,31 +77,31 @@ export class Watches {
     seesMembers: boolean,
     begin: (watcher: Watcher) => { readonly first: A; readonly next: () => ReadonlyArray<A> }
   ): Stream.Stream<A> {
-    return Stream.unwrap(Effect.map(
-      Effect.acquireRelease(
-        // reads the state and subscribes in one step, so that no change is missed
-        Effect.sync(() => {
-          const watcher = this.#add(sworm, target, seesMembers)
-          return { watcher, ...begin(watcher) }
-        }),
-        ({ watcher }) => Effect.sync(() => this.#remove(sworm, watcher))
-      ),
-      ({ first, next, watcher }) => {
-        const more = Effect.callback<ReadonlyArray<A>>((resume) => {
-          const told = next()
-          if (told.length > 0) return resume(Effect.succeed(told))
-          watcher.resume = () => {
-            watcher.resume = undefined
-            // reports at the end of the turn, so that simultaneous changes are one
-            queueMicrotask(() => resume(Effect.sync(next)))
-          }
-          return Effect.sync(() => {
-            watcher.resume = undefined
-          })
-        })
-        return Stream.concat(Stream.succeed(first), Stream.fromIterableEffectRepeat(more))
-      }
-    ))
+    return Stream.unwrap(Effect.gen({ self: this }, function* () {
+      const watcher: Watcher = { target, pending: new Map(), seesMembers, resume: undefined }
+      // reads the state and subscribes in one step, so that no change is missed
+      const subscribe = Effect.sync(() => {
+        this.#watchers.set(sworm, (this.#watchers.get(sworm) ?? new Set<Watcher>()).add(watcher))
+        return begin(watcher)
+      })
+      const unsubscribe = Effect.sync(() => {
+        const watchers = this.#watchers.get(sworm)
+        watchers?.delete(watcher)
+        if (watchers?.size === 0) this.#watchers.delete(sworm)
+      })
+      const { first, next } = yield* Effect.acquireRelease(subscribe, () => unsubscribe)
+      const more = Effect.callback<ReadonlyArray<A>>((resume) => {
+        const told = next()
+        if (told.length > 0) return resume(Effect.succeed(told))
+        watcher.resume = () => {
+          watcher.resume = undefined
+          // reports at the end of the turn, so that simultaneous changes are one
+          queueMicrotask(() => resume(Effect.sync(next)))
+        }
+        return Effect.sync(() => void (watcher.resume = undefined))
+      })
+      return Stream.concat(Stream.succeed(first), Stream.fromIterableEffectRepeat(more))
+    }))
   }
 
   watch(sworm: string, target: WatchTarget): Stream.Stream<WatchEvent> {

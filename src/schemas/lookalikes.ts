@@ -3,7 +3,7 @@
  * `undefined` beside `null`. Candidates are tested with sample values, so each warning has an example and there are no
  * false ones. Finer checks of a schema than the samples meet are left to `LocalMessages`.
  */
-import { Effect, Exit, Formatter, SchemaAST } from "effect"
+import { Effect, Exit, Formatter, Function, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 import { difference, kindOf } from "./arrivals.ts"
 import type { HostedType, PlainCodec } from "../hosted/hosted.ts"
@@ -19,15 +19,9 @@ const MAX_WORK = 1000
 
 /** Logged by each node that hosts or calls the type. */
 export const warnOfLookalikes = (type: HostedType): Effect.Effect<void> =>
-  Effect.suspend(() => {
-    const found = told.get(type) ?? describe(type)
-    told.set(type, found)
-    return found === "" ? Effect.void : warn(found)
-  })
+  Effect.suspend(() => describe(type) === "" ? Effect.void : warn(describe(type)))
 
-const told = new WeakMap<HostedType, string>()
-
-const describe = ({ args, messages, name, state }: HostedType): string => {
+const describe = Function.memoize(({ args, messages, name, state }: HostedType): string => {
   const parts: ReadonlyArray<readonly [what: string, codec: PlainCodec]> = [
     ["args", args],
     ["state", state],
@@ -40,12 +34,11 @@ const describe = ({ args, messages, name, state }: HostedType): string => {
   const found = parts.flatMap(([what, { schema }]) => lookalikes(schema).map((example) => what + example))
   if (found.length === 0) return ""
   const more = found.length > MAX_TOLD ? `; and ${found.length - MAX_TOLD} more` : ""
+  const examples = found.slice(0, MAX_TOLD).join("; ")
   return `Some values of "${name}" change on their way to another node, because members of a union look the same once ` +
-    `they are encoded: ${
-      found.slice(0, MAX_TOLD).join("; ")
-    }${more}. Give each member a tag, or a struct of its own, and leave out a field ` +
+    `they are encoded: ${examples}${more}. Give each member a tag, or a struct of its own, and leave out a field ` +
     "instead of setting it to undefined beside null (Schema.optional)"
-}
+})
 
 /** Returns the path of each such union, with an example. */
 export const lookalikes = (schema: AST): ReadonlyArray<string> => {

@@ -1,6 +1,7 @@
 /** Readable errors of schemas: what was expected, and in which field. */
 import { Exit, SchemaIssue } from "effect"
 import type { Message, PlainConversion } from "../hosted/hosted.ts"
+import { errorOf } from "../util/done.ts"
 
 export type Path = ReadonlyArray<PropertyKey>
 
@@ -27,20 +28,10 @@ export const unfitPayload = ({ tag }: Pick<Message, "tag">, input: unknown, erro
 /** A codec whose errors are texts that begin with their subject. */
 export const explained = ({ decode, encode }: PlainConversion, what: string): PlainConversion => {
   const explain = (exit: Exit.Exit<unknown, unknown>, value: unknown): Exit.Exit<unknown, unknown> => {
-    const reason = exit._tag === "Failure" ? exit.cause.reasons[0] : undefined
-    const text = reason?._tag === "Fail" ? misfit(reason.error, value) : undefined
+    const text = misfit(errorOf(exit), value)
     return text === undefined ? exit : Exit.fail(what + text)
   }
-  return {
-    encode: (value) => {
-      const exit = encode(value)
-      return exit._tag === "Success" ? exit : explain(exit, value)
-    },
-    decode: (data) => {
-      const exit = decode(data)
-      return exit._tag === "Success" ? exit : explain(exit, data)
-    }
-  }
+  return { encode: (value) => explain(encode(value), value), decode: (data) => explain(decode(data), data) }
 }
 
 /**

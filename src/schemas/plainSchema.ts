@@ -4,7 +4,7 @@
  * what another would keep more of, and `undefined` beside `null` is omitted where the key may be missing. Nodes of
  * earlier releases read all of that.
  */
-import { Schema, SchemaAST } from "effect"
+import { Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 import { changed } from "./changed.ts"
 import { LEFT_OUT, spares } from "./unionMembers.ts"
@@ -18,18 +18,8 @@ export const orderedSchema = <S extends Schema.Top>(schema: S): S => {
   return ast === schema.ast ? schema : Schema.make<S>(ast)
 }
 
-/** a recursive schema refers to itself */
-const arranged = new WeakMap<AST, AST>()
-
-const arrange = (ast: AST): AST => {
-  const known = arranged.get(ast)
-  if (known !== undefined) return known
-  const made = arrangeParts(ast)
-  arranged.set(ast, made)
-  return made
-}
-
-const arrangeParts = (ast: AST): AST => {
+/** Memoized, since a recursive schema refers to itself. */
+const arrange = Function.memoize((ast: AST): AST => {
   const encoding = ast.encoding && same(ast.encoding, (link) => {
     const to = arrange(link.to)
     return to === link.to ? link : new SchemaAST.Link(to, link.transformation)
@@ -54,7 +44,7 @@ const arrangeParts = (ast: AST): AST => {
     default:
       return changed(ast, { encoding })
   }
-}
+})
 
 const arrangeField = (field: SchemaAST.PropertySignature): SchemaAST.PropertySignature =>
   arrange(field.type) === field.type ? field : new SchemaAST.PropertySignature(field.name, arrange(field.type))

@@ -92,30 +92,24 @@ export class Comparing {
     this.#core.parts.fork(this.#rounds)
   }
 
-  readonly #rounds = Effect.whileLoop({
-    while: () => this.#isLooking = this.#isWanted,
-    body: () =>
-      Effect.andThen(
-        Effect.sleep(SETTLE_MS),
-        Effect.catchCause(Effect.suspend(() => this.#round()), (cause) => warn("Comparing settings failed", cause))
-      ),
-    step: () => {}
+  readonly #rounds = Effect.gen({ self: this }, function* () {
+    while ((this.#isLooking = this.#isWanted)) {
+      yield* Effect.sleep(SETTLE_MS)
+      yield* Effect.catchCause(this.#round, (cause) => warn("Comparing settings failed", cause))
+    }
   })
 
-  #round(): Effect.Effect<void> {
+  readonly #round = Effect.gen({ self: this }, function* () {
     this.#isWanted = false
     const others = this.#others()
     const sections = new Set(others.map(sectionOf))
     for (const section of this.#answered.keys()) if (!sections.has(section)) this.#answered.delete(section)
-    return Effect.forEach(others, (member) => this.#ask(member), { concurrency: ASKED_AT_A_TIME }).pipe(
-      Effect.tap(() => this.#report()),
-      Effect.flatMap((answers) => {
-        if (answers.every((hasAnswered) => hasAnswered)) return Effect.void
-        this.#isWanted = true
-        return Effect.sleep(RETRY_MS)
-      })
-    )
-  }
+    const answers = yield* Effect.forEach(others, (member) => this.#ask(member), { concurrency: ASKED_AT_A_TIME })
+    yield* this.#report()
+    if (!answers.includes(false)) return
+    this.#isWanted = true
+    yield* Effect.sleep(RETRY_MS)
+  })
 
   #others(): ReadonlyArray<MemberRecord> {
     const { members, node } = this.#core.parts

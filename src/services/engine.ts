@@ -105,7 +105,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     ...rooms,
     recorder: new Recorder(core),
     witnesses: makeWitnesses(core),
-    readiness: new Readiness(core, backend.causality, isVisitor)
+    readiness: new Readiness(core, backend.causality)
   }
 })
 

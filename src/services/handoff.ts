@@ -47,20 +47,14 @@ const moveHere = (
 }
 
 /** Moves a process, after any operation under way: one that was just moved may be moved on at once. */
-const moveInTurn = (
-  engine: Engine,
-  sworm: string,
-  name: string,
-  target: string
-): Effect.Effect<ProcessRef, NotRegistered | HandoffError | Unavailable> =>
-  Effect.suspend(() => {
-    const { nowMs, options } = engine.core.parts
-    const untilMs = nowMs() + options.handoffTimeoutMs
-    return Effect.retry(move(engine, sworm, name, target), {
-      schedule: Schedule.spaced(TURN_MS),
-      while: (error) => error._tag === "HandoffError" && error.reason === "Busy" && nowMs() < untilMs
-    })
+const moveInTurn = Effect.fnUntraced(function* (engine: Engine, sworm: string, name: string, target: string) {
+  const { nowMs, options } = engine.core.parts
+  const untilMs = nowMs() + options.handoffTimeoutMs
+  return yield* Effect.retry(move(engine, sworm, name, target), {
+    schedule: Schedule.spaced(TURN_MS),
+    while: (error) => error._tag === "HandoffError" && error.reason === "Busy" && nowMs() < untilMs
   })
+})
 
 const move = Effect.fnUntraced(function* (
   engine: Engine,

@@ -46,14 +46,9 @@ export const layerOnStore = (
     const transport = yield* Transport
     const options = yield* usable("the backend", given, storeRules)
     const resolved = resolveStoreOptions(options, cluster)
-    if (transport.isVisitor === true) {
-      return yield* Effect.fail(
-        new InvalidInput({ what: "visitor", detail: "a cluster takes visitors only on gossip" })
-      )
-    }
-    if (!resolved.prefix.endsWith("/")) {
-      return yield* Effect.fail(new InvalidInput({ what: "prefix", detail: `"${resolved.prefix}" must end with "/"` }))
-    }
+    const invalid = (what: string, detail: string) => Effect.fail(new InvalidInput({ what, detail }))
+    if (transport.isVisitor === true) return yield* invalid("visitor", "a cluster takes visitors only on gossip")
+    if (!resolved.prefix.endsWith("/")) return yield* invalid("prefix", `"${resolved.prefix}" must end with "/"`)
     yield* warnOfGossipOptions(options)
     const { maxStateBytes = 0 } = options
     if (maxStateBytes > resolved.maxKeptBytes) {

@@ -42,18 +42,15 @@ interface Announced {
 export class Readiness {
   readonly #core: Core
   readonly #causality: Causality | undefined
-  /** Visitors host nothing, and members reject these requests of theirs. */
-  readonly #isVisitor: boolean
   /** The version of this node's section that contains all sworms that it hosts. */
   #hosted = 0
   #announced: Announced | undefined
   #announcing: Deferred.Deferred<void> | undefined
   #isWanted = false
 
-  constructor(core: Core, causality: Causality | undefined, isVisitor: boolean) {
+  constructor(core: Core, causality: Causality | undefined) {
     this.#core = core
     this.#causality = causality
-    this.#isVisitor = isVisitor
   }
 
   /** Called when this node hosts another sworm, with the version of its section that contains it. */
@@ -75,7 +72,8 @@ export class Readiness {
 
   get #isReady(): boolean {
     const self = this.#core.parts.members.self()
-    if (!self.synced || this.#isVisitor) return self.synced
+    // visitors host nothing, and members reject these requests of theirs
+    if (!self.synced || this.#core.parts.isVisitor) return self.synced
     const told = this.#announced
     return told !== undefined && told.version >= this.#hosted && told.life === lifeOf(self) &&
       told.section === this.#core.parts.node.section
@@ -94,42 +92,35 @@ export class Readiness {
   }
 
   /** Repeats if this node has begun to host a sworm meanwhile. */
-  readonly #announce = Effect.whileLoop({
-    while: () => !this.#isReady,
-    body: () => Effect.andThen(this.#core.warming.synced, this.#isVisitor ? Effect.void : this.#announceToAll),
-    step: () => {}
+  readonly #announce = Effect.gen({ self: this }, function* () {
+    while (!this.#isReady) {
+      yield* this.#core.warming.synced
+      if (!this.#core.parts.isVisitor) yield* this.#announceToAll
+    }
   })
 
-  readonly #announceToAll = Effect.suspend(() => {
-    const { members, node, sections } = this.#core.parts
-    const { section } = node
+  readonly #announceToAll = Effect.gen({ self: this }, function* () {
+    const { members, node: { section }, sections } = this.#core.parts
     const told: Announced = { version: sections.replica.version(section), life: lifeOf(members.self()), section }
     const asked = new Set<SectionId>()
     const silent = new Set<string>()
+    const ask = (member: MemberRecord) => Effect.map(this.#ask(member, told.version), () => silent.delete(member.id))
     /** Sends a request to every member, also to those that join meanwhile. */
-    const ask: Effect.Effect<void> = Effect.suspend(() => {
+    const askAll: Effect.Effect<void> = Effect.suspend(() => {
       const some = this.#living().filter((member) => !asked.has(sectionOf(member)))
       if (some.length === 0) return Effect.void
       for (const member of some) {
         asked.add(sectionOf(member))
         silent.add(member.id)
       }
-      const each = Effect.forEach(
-        some,
-        (member) => Effect.map(this.#ask(member, told.version), () => void silent.delete(member.id)),
-        { concurrency: "unbounded", discard: true }
-      )
-      return Effect.andThen(each, ask)
+      return Effect.andThen(Effect.forEach(some, ask, { concurrency: "unbounded", discard: true }), askAll)
     })
-    return Effect.raceFirst(this.#causality?.announced ?? Effect.void, patience).pipe(
-      Effect.andThen(Effect.raceFirst(ask, patience)),
-      Effect.andThen(Effect.suspend(() => {
-        this.#announced = told
-        if (silent.size === 0) return Effect.void
-        const who = [...silent].map((id) => `"${id}"`).join(", ")
-        return warn(`${who} did not answer, and may not know yet that this node can take over processes`)
-      }))
-    )
+    yield* Effect.raceFirst(this.#causality?.announced ?? Effect.void, patience)
+    yield* Effect.raceFirst(askAll, patience)
+    this.#announced = told
+    if (silent.size === 0) return
+    const who = [...silent].map((id) => `"${id}"`).join(", ")
+    yield* warn(`${who} did not answer, and may not know yet that this node can take over processes`)
   })
 
   #living(): ReadonlyArray<MemberRecord> {
@@ -144,17 +135,13 @@ export class Readiness {
   #ask(member: MemberRecord, version: number): Effect.Effect<void> {
     const { node, requests } = this.#core.parts
     const section = sectionOf(member)
-    const isAwaited = (): boolean => this.#living().some((one) => sectionOf(one) === section)
-    const ask: Effect.Effect<void> = Effect.suspend(() =>
-      !isAwaited() ? Effect.void : Effect.matchEffect(
-        requests.ask(member.id, Method.ended, { name: "", section: node.section, version }, ASK_TIMEOUT_MS),
-        {
-          onFailure: ({ reason }) =>
-            isRead.includes(reason) ? Effect.void : Effect.andThen(Effect.sleep(RETRY_MS), ask),
-          onSuccess: () => Effect.void
-        }
-      )
-    )
-    return ask
+    return Effect.gen({ self: this }, function* () {
+      while (this.#living().some((one) => sectionOf(one) === section)) {
+        const body = { name: "", section: node.section, version }
+        const response = yield* Effect.result(requests.ask(member.id, Method.ended, body, ASK_TIMEOUT_MS))
+        if (response._tag === "Success" || isRead.includes(response.failure.reason)) return
+        yield* Effect.sleep(RETRY_MS)
+      }
+    })
   }
 }

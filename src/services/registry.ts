@@ -28,7 +28,7 @@ export const registryOf = (engine: Engine): Registry => {
     registered: (sworm) => warming.known(() => directory.refs(sworm)),
     select: (sworm, query) => warming.known(() => select(core, sworm, query)),
     entry: (sworm, name) => warming.known(() => Option.fromUndefinedOr(directory.entry(sworm, name))),
-    count: (sworm, node) => warming.known(() => count(core, sworm, node)),
+    count: (sworm, node) => warming.known(() => directory.count(sworm, node)),
     adopt: (sworm, name, adoption, answering) => adopt(engine, sworm, name, adoption ?? {}, answering),
     unregister: (sworm, name) => ends.unregister(sworm, name),
     unregisterAll: (sworm, names) => ends.unregisterAll(sworm, names),
@@ -101,14 +101,6 @@ const select = ({ parts: { directory } }: Core, sworm: string, query: Query = {}
   return found.sort((a, b) => a.ref.name < b.ref.name ? -1 : 1)
 }
 
-const count = ({ parts: { directory } }: Core, sworm: string, node: string | undefined): number => {
-  let sum = 0
-  for (const [section, names] of directory.counts(sworm)) {
-    if (!directory.isGone(section) && (node === undefined || nodeOf(section) === node)) sum += names
-  }
-  return sum
-}
-
 const linearizable = (
   authority: Authority | undefined,
   sworm: string,
@@ -126,13 +118,8 @@ const linearizable = (
 
 // ---- aliases
 
-const giveAlias = (
-  { core, registering }: Engine,
-  sworm: string,
-  alias: string,
-  name: string
-): ReturnType<Registry["alias"]> =>
-  Effect.suspend(() => {
+const giveAlias = Effect.fnUntraced(
+  function* ({ core, registering }: Engine, sworm: string, alias: string, name: string) {
     // an alias of an alias refers to the process
     const { directory, options } = core.parts
     const primary = directory.find(sworm, name)?.name ?? name
@@ -140,17 +127,20 @@ const giveAlias = (
     const invalid = primary === alias
       ? new InvalidInput({ what: "alias", detail: "it is the name itself" })
       : checkAll("alias", aliases, alias, options.deltaBytes / 2)
-    if (invalid !== undefined) return Effect.fail(invalid)
-    return registering.register({ sworm, name: alias, spec: undefined, metadata: undefined, aliasOf: primary }).pipe(
-      Effect.map((ref) => ({ ...ref, name: primary })),
-      Effect.catchTags({
-        // answer of the alias's registrar if nobody has the name
-        Unregistered: () => Effect.fail(new NotRegistered({ sworm, name })),
-        StartFailed: (error) => Effect.fail(new Unavailable({ operation: "alias", detail: error.message })),
-        TooManyProcesses: (error) => Effect.fail(new Unavailable({ operation: "alias", detail: error.message }))
-      })
-    )
-  })
+    if (invalid !== undefined) return yield* invalid
+    const unavailable = ({ message }: Error) => Effect.fail(new Unavailable({ operation: "alias", detail: message }))
+    return yield* registering.register({ sworm, name: alias, spec: undefined, metadata: undefined, aliasOf: primary })
+      .pipe(
+        Effect.map((ref) => ({ ...ref, name: primary })),
+        Effect.catchTags({
+          // answer of the alias's registrar if nobody has the name
+          Unregistered: () => Effect.fail(new NotRegistered({ sworm, name })),
+          StartFailed: unavailable,
+          TooManyProcesses: unavailable
+        })
+      )
+  }
+)
 
 // ---- values of a sworm
 
@@ -167,18 +157,12 @@ const latestMeta = ({ parts: { directory } }: Core, sworm: string, key: string):
   return latest
 }
 
-const writeMeta = (
-  core: Core,
-  sworm: string,
-  key: string,
-  value: unknown
-): Effect.Effect<void, InvalidInput | Unavailable> =>
-  Effect.suspend((): Effect.Effect<void, InvalidInput | Unavailable> => {
-    const { options, sections, stamps, wallMs } = core.parts
-    const invalid = checkName("meta key", key) ?? checkMetadata(key, value, options.deltaBytes)
-    if (invalid !== undefined) return Effect.fail(invalid)
-    // above all stamps that this node has seen, whatever its clock says
-    const stamp = Math.max(stamps.next(wallMs()), (latestMeta(core, sworm, key)?.stamp ?? 0) + 1)
-    const version = sections.write(metaKey(sworm, key), { stamp, value } satisfies MetaEntry)
-    return sections.stored(version, `write meta "${key}"`)
-  })
+const writeMeta = Effect.fnUntraced(function* (core: Core, sworm: string, key: string, value: unknown) {
+  const { options, sections, stamps, wallMs } = core.parts
+  const invalid = checkName("meta key", key) ?? checkMetadata(key, value, options.deltaBytes)
+  if (invalid !== undefined) return yield* invalid
+  // above all stamps that this node has seen, whatever its clock says
+  const stamp = Math.max(stamps.next(wallMs()), (latestMeta(core, sworm, key)?.stamp ?? 0) + 1)
+  const version = sections.write(metaKey(sworm, key), { stamp, value } satisfies MetaEntry)
+  yield* sections.stored(version, `write meta "${key}"`)
+})

@@ -53,23 +53,19 @@ const membershipOf = (engine: Engine): Membership => {
 const MAX_LABELS = 64
 const MAX_LABEL_CHARACTERS = 4096
 
-const setLabels = (
-  members: Members,
-  labels: Readonly<Record<string, string>>
-): Effect.Effect<void, InvalidInput> =>
-  Effect.suspend(() => {
-    const flat: ReadonlyArray<unknown> = Object.entries(labels).flat()
-    if (!flat.every((text) => typeof text === "string")) {
-      return Effect.fail(new InvalidInput({ what: "labels", detail: "each key and value must be a string" }))
-    }
-    const characters = flat.join("").length
-    if (flat.length > 2 * MAX_LABELS || characters > MAX_LABEL_CHARACTERS) {
-      const detail = `${flat.length / 2} labels of ${characters} characters: give at most ${MAX_LABELS} of ` +
-        `${MAX_LABEL_CHARACTERS} in all`
-      return Effect.fail(new InvalidInput({ what: "labels", detail }))
-    }
-    return Effect.sync(() => members.announce({ labels: { ...labels } }))
-  })
+const setLabels = Effect.fnUntraced(function* (members: Members, labels: Readonly<Record<string, string>>) {
+  const flat: ReadonlyArray<unknown> = Object.entries(labels).flat()
+  if (!flat.every((text) => typeof text === "string")) {
+    return yield* new InvalidInput({ what: "labels", detail: "each key and value must be a string" })
+  }
+  const characters = flat.join("").length
+  if (flat.length > 2 * MAX_LABELS || characters > MAX_LABEL_CHARACTERS) {
+    const detail = `${flat.length / 2} labels of ${characters} characters: give at most ${MAX_LABELS} of ` +
+      `${MAX_LABEL_CHARACTERS} in all`
+    return yield* new InvalidInput({ what: "labels", detail })
+  }
+  members.announce({ labels: { ...labels } })
+})
 
 /** Writes of other nodes that are stored here. */
 const arrived = ({ replica }: Sections): number => {
@@ -78,14 +74,9 @@ const arrived = ({ replica }: Sections): number => {
   return writes
 }
 
-const awaitSynced = ({ core: { parts, warming }, readiness }: Engine): Effect.Effect<void, Unavailable> => {
-  const { members, sections } = parts
-  return Effect.flatMap(warming.whileArriving(() => arrived(sections)), (isSynced) => {
-    if (isSynced) return readiness.awaited
-    const outside = members.outside?.()
-    const why = outside === undefined ? "" : `: ${outside}`
-    return Effect.fail(
-      new Unavailable({ operation: "join the cluster", detail: `not synced within ${AWAIT_SYNCED_MS} ms${why}` })
-    )
-  })
-}
+const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, warming }, readiness }: Engine) {
+  if (yield* warming.whileArriving(() => arrived(parts.sections))) return yield* readiness.awaited
+  const outside = parts.members.outside?.()
+  const detail = `not synced within ${AWAIT_SYNCED_MS} ms${outside === undefined ? "" : `: ${outside}`}`
+  return yield* new Unavailable({ operation: "join the cluster", detail })
+})

@@ -1,5 +1,6 @@
 /** The Supervisor service. */
 import { Duration, Effect, Fiber, Option } from "effect"
+import type { Hosted } from "../hosted/hosted.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { type Offer, swormKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -7,7 +8,7 @@ import { asking, isTraced } from "../process/tracing.ts"
 import type { Registration } from "../requests/messages/registration.ts"
 import type { Registering } from "../registration/register.ts"
 import type { Child, LinkOptions, StartRequest, Supervisor } from "../Supervisor.ts"
-import { InvalidInput, NotRegistered, type ProcessRef, type RegisterError, type Unavailable } from "../SwormError.ts"
+import { InvalidInput, NotRegistered, type ProcessRef, type RegisterError } from "../SwormError.ts"
 import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { immediate } from "../util/effectInternals.ts"
@@ -15,19 +16,9 @@ import { explain, plan } from "../inspection/explain.ts"
 import { statusOf } from "../inspection/witnesses.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
-  const {
-    changes,
-    core,
-    ends,
-    givenUps,
-    readiness,
-    redistribution,
-    registering,
-    resetting,
-    witnesses
-  } = engine
+  const { changes, core, ends, givenUps, registering, resetting, witnesses } = engine
   const { warming } = core
-  const { directory, events, processes, sections } = core.parts
+  const { directory, events } = core.parts
   return {
     start: (request) => immediate(start, registering, request, undefined),
     startAll: (requests) =>
@@ -55,27 +46,27 @@ export const supervisorOf = (engine: Engine): Supervisor => {
     reset: (sworm, name, options) => Effect.suspend(() => resetting.reset(sworm, name, options)),
     explain: (sworm, name) => explain(engine, sworm, name),
     plan: (sworm, change) => Effect.sync(() => Option.fromUndefinedOr(plan(core, sworm, change))),
-    host: (hosted) =>
-      Effect.acquireRelease(
-        Effect.flatMap(engine.names.host(hosted), () => {
-          processes.host(hosted)
-          const { maxChildren, placement, types } = hosted
-          const offer: Offer = { types: [...types.keys()], placement: placement.name, maxChildren }
-          readiness.hosts(sections.write(swormKey(hosted.id), offer))
-          return engine.unmet.check(hosted)
-        }),
-        () =>
-          Effect.suspend(() => {
-            sections.write(swormKey(hosted.id), undefined)
-            const over = Effect.sync(() => {
-              engine.names.unhost(hosted.id)
-              processes.unhost(hosted.id)
-            })
-            return Effect.ensuring(redistribution.giveAway(hosted.id), over)
-          })
-      ),
+    host: (hosted) => Effect.acquireRelease(host(engine, hosted), () => unhost(engine, hosted.id)),
     events: events.stream
   }
+}
+
+const host = Effect.fnUntraced(function* ({ core: { parts }, names, readiness, unmet }: Engine, hosted: Hosted) {
+  yield* names.host(hosted)
+  parts.processes.host(hosted)
+  const { maxChildren, placement, types } = hosted
+  const offer: Offer = { types: [...types.keys()], placement: placement.name, maxChildren }
+  readiness.hosts(parts.sections.write(swormKey(hosted.id), offer))
+  yield* unmet.check(hosted)
+})
+
+const unhost = ({ core: { parts }, names, redistribution }: Engine, sworm: string): Effect.Effect<unknown> => {
+  parts.sections.write(swormKey(sworm), undefined)
+  const over = Effect.sync(() => {
+    names.unhost(sworm)
+    parts.processes.unhost(sworm)
+  })
+  return Effect.ensuring(redistribution.giveAway(sworm), over)
 }
 
 const start = (registering: Registering, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {
@@ -119,36 +110,23 @@ const childOf = (process: LocalProcess): Child => ({
 
 const MAX_LINKED = 256
 
-const link = (
-  { changes, core, lookups }: Engine,
-  sworm: string,
-  { names, strategy }: LinkOptions
-): Effect.Effect<void, NotRegistered | InvalidInput | Unavailable> =>
-  Effect.suspend((): Effect.Effect<void, NotRegistered | InvalidInput | Unavailable> => {
+const link = Effect.fnUntraced(
+  function* ({ changes, core, lookups }: Engine, sworm: string, { names, strategy }: LinkOptions) {
     const { directory } = core.parts
     // resolves aliases to registered names
     const primaries = names.map((name) => directory.find(sworm, name)?.name ?? name)
     if (names.length > MAX_LINKED || new Set(primaries).size !== names.length) {
       const detail = `${names.length} names: give each process once, and at most ${MAX_LINKED}`
-      return Effect.fail(new InvalidInput({ what: "link", detail }))
+      return yield* new InvalidInput({ what: "link", detail })
     }
     // failures before the link are ignored
     const declared = { strategy, names: primaries, failed: 0, answered: core.names.stampAfter(sworm, primaries) }
     // all names must exist before the first is linked
-    const missing = Effect.filter(
-      primaries,
-      (name) =>
-        directory.find(sworm, name) !== undefined
-          ? Effect.succeed(false)
-          : Effect.map(lookups.locate(sworm, name), (at) => at === undefined)
-    )
-    return Effect.flatMap(
-      missing,
-      ([absent]) =>
-        absent !== undefined
-          ? Effect.fail(new NotRegistered({ sworm, name: absent }))
-          : Effect.forEach(primaries, (name) => changes.change(sworm, name, { _tag: "Link", link: declared }), {
-            discard: true
-          })
-    )
-  })
+    let absent: string | undefined
+    for (const name of primaries) {
+      if ((directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))) === undefined) absent ??= name
+    }
+    if (absent !== undefined) return yield* new NotRegistered({ sworm, name: absent })
+    for (const name of primaries) yield* changes.change(sworm, name, { _tag: "Link", link: declared })
+  }
+)

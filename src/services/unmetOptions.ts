@@ -76,11 +76,9 @@ export class UnmetOptions {
         `in memory, and gone after a restart. Provide a store that keeps both: ${SQL}`
     }
     if (doStatesLast || !doNamesLast || kept.length === 0) return undefined
-    return `The names of "${id}" are durable, but no store keeps the snapshots of ` +
-      `${
-        kept.map(({ name }) => `"${name}"`).join(", ")
-      }: after the loss of all nodes, these processes start from their ` +
-      `args. Provide a store to the backend, such as ${SQL}`
+    const types = kept.map(({ name }) => `"${name}"`).join(", ")
+    return `The names of "${id}" are durable, but no store keeps the snapshots of ${types}: after the loss of all nodes, ` +
+      `these processes start from their args. Provide a store to the backend, such as ${SQL}`
   }
 
   /** One replica is the default, which a store replaces, and which a cluster within one program has no use for. */

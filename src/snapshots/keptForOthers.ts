@@ -37,10 +37,7 @@ export class SnapshotKeeper {
     this.#core = core
     this.#takeIn = takeIn
     this.table = table
-    this.#review = new Review(() => this.table.names(), ([sworm, name]) => {
-      const slot = core.parts.directory.slot(sworm, name)
-      if (slot !== undefined) this.lookAt(slot)
-    }, core.parts.fork)
+    this.#review = new Review(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
     const { requests } = core.parts
     requests.answer(Method.keep, ({ name, snapshot, sworm }) => Effect.sync(() => this.#onKeep(sworm, name, snapshot)))
     requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
@@ -85,6 +82,11 @@ export class SnapshotKeeper {
       ? base.patchSplit(checkSplitPatch(patch, before.byteLength, maxBytes))
       : base.patch(checkPatch(patch, before.byteLength, maxBytes))
     return this.#onKeep(sworm, name, { ...snapshot, state })
+  }
+
+  #lookAtName(sworm: string, name: string): void {
+    const slot = this.#core.parts.directory.slot(sworm, name)
+    if (slot !== undefined) this.lookAt(slot)
   }
 
   /** Checks, after a change of the name, whether its snapshots are still needed. */
@@ -139,28 +141,21 @@ export class SnapshotKeeper {
     if (this.#notifying.has(key)) return
     this.#notifying.add(key)
     const { directory, fork, node, requests } = this.#core.parts
-    fork(Effect.andThen(
-      Effect.sleep(OWED_AFTER_MS),
-      Effect.suspend(() => {
+    fork(Effect.gen({ self: this }, function* () {
+      yield* Effect.sleep(OWED_AFTER_MS)
+      const slot = directory.slot(sworm, name)
+      const top = slot?.view.claims[0]
+      const unmerged = this.table.of(key).find((kept) => slot !== undefined && this.#isUnmerged(slot, kept))
+      if (top === undefined || unmerged === undefined) return void this.#notifying.delete(key)
+      const { epoch, holder, seq } = unmerged
+      const notified: Effect.Effect<unknown, unknown> = top.section === node.section
+        ? this.#takeIn(sworm, name, unmerged)
+        : requests.ask(nodeOf(top.section), Method.owed, { sworm, name, holder, epoch, seq }, OWED_TIMEOUT_MS)
+      const lookAgain = Effect.sync(() => {
         this.#notifying.delete(key)
-        const slot = directory.slot(sworm, name)
-        const top = slot?.view.claims[0]
-        const unmerged = this.table.of(key).find((kept) => slot !== undefined && this.#isUnmerged(slot, kept))
-        if (slot === undefined || top === undefined || unmerged === undefined) return Effect.void
-        this.#notifying.add(key)
-        const { epoch, holder, seq } = unmerged
-        const notified: Effect.Effect<unknown, unknown> = top.section === node.section
-          ? this.#takeIn(sworm, name, unmerged)
-          : requests.ask(nodeOf(top.section), Method.owed, { sworm, name, holder, epoch, seq }, OWED_TIMEOUT_MS)
-        return Effect.ensuring(
-          Effect.ignore(notified),
-          Effect.sync(() => {
-            this.#notifying.delete(key)
-            const again = directory.slot(sworm, name)
-            if (again !== undefined) this.lookAt(again)
-          })
-        )
+        this.#lookAtName(sworm, name)
       })
-    ))
+      yield* Effect.ensuring(Effect.ignore(notified), lookAgain)
+    }))
   }
 }

@@ -63,11 +63,8 @@ export class Snapshots {
     this.#sender = new SnapshotSender(core.parts.requests)
     this.#table = table
     const { fork, processes } = core.parts
-    this.#review = new Review(
-      () => processes.hasSnapshots ? processes.all() : [],
-      (process) => this.#lookAt(process),
-      fork
-    )
+    const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
+    this.#review = new Review(withSnapshots, (process) => this.#lookAt(process), fork)
   }
 
   get hasStore(): boolean {
@@ -190,7 +187,7 @@ export class Snapshots {
   #next({ hosted }: LocalProcess, name: string, rest: ReadonlyArray<Host>): Host {
     const picked: Candidate | undefined = hosted.placement.isSticky === true
       ? undefined
-      : this.#core.placing.next(hosted, name, rest)
+      : this.#core.placing.pick(hosted, name, rest)
     return rest.find((one) => one === picked) ?? rendezvous(hash32(name), rest) ?? rest[0]!
   }
 
@@ -265,12 +262,7 @@ export class Snapshots {
   /**
    * Keeps the state of a process that has been moved away: its new node may be lost before it has replicas of its own.
    */
-  retain(
-    process: LocalProcess,
-    holder: SectionId,
-    epoch: number,
-    state: unknown
-  ): void {
+  retain(process: LocalProcess, holder: SectionId, epoch: number, state: unknown): void {
     retain(this.#core, this.#table, process, { holder, epoch }, state)
   }
 }

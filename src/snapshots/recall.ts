@@ -155,25 +155,22 @@ export class Recall {
   stored(sworm: string, name: string, spec: Spec, storedEnd?: number): Effect.Effect<StoredState, Unavailable> {
     const unavailable = ({ detail, isDamaged }: Unstored): Unavailable =>
       new Unavailable({ operation: `register "${name}"`, detail: isDamaged === true ? `${detail}. ${AFRESH}` : detail })
-    const read = Effect.flatMap(this.#stored.get(sworm, name), (found): Effect.Effect<StoredState, Unstored> => {
-      if (found === undefined) return Effect.succeed({ epoch: 0, recalled: undefined })
+    return Effect.gen({ self: this }, function* (): Effect.fn.Return<StoredState, Unstored> {
+      const found = yield* this.#stored.get(sworm, name)
+      if (found === undefined) return { epoch: 0, recalled: undefined }
       const afresh: StoredState = { epoch: usedEpoch(found), recalled: undefined }
-      if (isEndMarker(found)) return Effect.succeed(afresh)
+      if (isEndMarker(found)) return afresh
       const { endedEpoch, endReason } = this.#core.parts.directory.view(sworm, name)
       // its removal has failed, and a failover would take it for the state of this registration once the tombstone is gone
       if (found.epoch <= Math.max(storedEnd ?? 0, endReason === "GivenUp" ? 0 : endedEpoch)) {
-        return Effect.as(this.#stored.markEnded({ sworm, name }, found), {
-          ...afresh,
-          epoch: endWriter(found.epoch).epoch
-        })
+        yield* this.#stored.markEnded({ sworm, name }, found)
+        return { ...afresh, epoch: endWriter(found.epoch).epoch }
       }
-      if (storedEnd !== undefined) return Effect.succeed(afresh)
+      if (storedEnd !== undefined) return afresh
       const recalled = this.#combine(sworm, name, spec.type, { found: [found], stored: found }, [])
-      return isUndecodable(recalled)
-        ? Effect.fail({ detail: recalled.undecodable, isDamaged: true })
-        : Effect.succeed({ ...afresh, recalled })
-    })
-    return Effect.mapError(read, unavailable)
+      if (isUndecodable(recalled)) return yield* Effect.fail({ detail: recalled.undecodable, isDamaged: true })
+      return { ...afresh, recalled }
+    }).pipe(Effect.mapError(unavailable))
   }
 
   /** Nodes that have just moved the process to a node that is dead now. */

@@ -57,7 +57,6 @@ export class SnapshotMerger {
     )
   }
 
-  /** Answers a replica that keeps a snapshot which this node's copy may not contain. */
   /** Merges what a dead duplicate had acknowledged; returns whether this copy contains it now. */
   takeIn(sworm: string, name: string, unmergedStates: HolderState): Effect.Effect<boolean> {
     const { directory, processes } = this.#core.parts

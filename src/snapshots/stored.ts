@@ -6,7 +6,7 @@ import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { nodeOf, sectionOfClaim } from "../protocol/rules/ids.ts"
 import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
 import { decodeSnapshot, encodeSnapshot, isNewer, type Snapshot } from "../protocol/rules/snapshots.ts"
-import type { FencedSnapshots, SnapshotStore, SnapshotWriter } from "../SnapshotStore.ts"
+import type { SnapshotStore, SnapshotWriter } from "../SnapshotStore.ts"
 import { SnapshotStoreError } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import type { PackedState } from "../image/packedState.ts"
@@ -52,11 +52,7 @@ export class Stored {
     this.#use = store === undefined ? undefined : new StoreUse(core, store)
     this.#answers = store === undefined ? undefined : new StoredAnswers({
       get: (...place) => this.#trying("read answers", () => store.get(...place)),
-      put: (sworm, name, record, writer) =>
-        this.#trying(
-          "write answers",
-          () => store.fenced?.put(sworm, name, record, writer) ?? Effect.as(store.put(sworm, name, record), true)
-        ),
+      put: (sworm, name, record, writer) => this.#put("write answers", { sworm, name }, writer, () => record),
       remove: (...place) => this.#trying("remove answers", () => store.remove(...place))
     })
   }
@@ -87,6 +83,28 @@ export class Stored {
         else this.#core.reports.storeFailures.report("snapshots", detail)
         return Effect.fail({ detail, isDamaged })
       })
+    )
+  }
+
+  /** Writes a record, conditionally if the store can; returns `false` if a later writer has been there. */
+  #put(
+    what: string,
+    { name, sworm }: NamedProcess,
+    writer: SnapshotWriter,
+    bytes: () => Uint8Array
+  ): Effect.Effect<boolean, Unstored> {
+    const store = this.#store!
+    return this.#trying(
+      what,
+      () => store.fenced?.put(sworm, name, bytes(), writer) ?? Effect.as(store.put(sworm, name, bytes()), true)
+    )
+  }
+
+  /** Fails instead of running `use` while another cluster uses the store. */
+  #unlessRefused<A>(use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> {
+    return Effect.flatMap(
+      this.#use!.refusal,
+      (refused): typeof use => refused === undefined ? use : Effect.fail({ detail: refused, refused })
     )
   }
 
@@ -143,13 +161,7 @@ export class Stored {
   ): Effect.Effect<Snapshot | undefined, Unstored> {
     const store = this.#store
     if (store === undefined) return Effect.succeed(undefined)
-    const read = Effect.flatMap(
-      this.#use!.refusal,
-      (refused): Effect.Effect<Uint8Array | undefined, Unstored> =>
-        refused === undefined
-          ? this.#trying(`read "${name}"`, () => ask(store))
-          : Effect.fail({ detail: refused, refused })
-    )
+    const read = this.#unlessRefused(this.#trying(`read "${name}"`, () => ask(store)))
     return Effect.flatMap(read, (bytes): Effect.Effect<Snapshot | undefined, Unstored> => {
       try {
         return Effect.succeed(bytes === undefined ? undefined : decodeSnapshot(msgpack.decode(bytes)))
@@ -164,13 +176,9 @@ export class Stored {
    * partition. If all nodes are lost, the store alone has what that copy acknowledged.
    */
   put(process: NamedProcess, snapshot: Snapshot, state: PackedState): Effect.Effect<StorageOutcome | "fenced"> {
-    const store = this.#store
-    if (store === undefined) return Effect.succeed("kept")
+    if (this.#store === undefined) return Effect.succeed("kept")
     const { name, sworm } = process
-    const written = store.fenced === undefined
-      ? this.#putAfterReading(store, process, snapshot, state)
-      : this.#putFenced(store.fenced, process, snapshot, state)
-    return this.#removals.watch(process, written).pipe(
+    return this.#removals.watch(process, this.#write(process, snapshot, state)).pipe(
       Effect.tap(() =>
         Effect.sync(() => {
           // the name ended during the write, perhaps on the node that the process had moved to
@@ -182,58 +190,28 @@ export class Stored {
     )
   }
 
-  #putAfterReading(
-    store: SnapshotStore,
-    process: NamedProcess,
-    snapshot: Snapshot,
-    state: PackedState
-  ): Effect.Effect<StorageOutcome, Unstored> {
-    const { name, sworm } = process
-    return Effect.flatMap(this.#get(sworm, name), (stored): Effect.Effect<StorageOutcome, Unstored> => {
-      if (stored !== undefined && !isAfter(snapshot, stored)) return this.#outdated(process, stored)
-      const written = this.#answers!.put(process, state, {
-        writer: writerOf(snapshot),
-        last: Effect.succeed(stateIn(stored)),
-        write: (state) =>
-          Effect.as(
-            this.#trying(`write "${name}"`, () => store.put(sworm, name, encode({ ...snapshot, state }))),
-            true
-          )
-      })
-      return Effect.as(written, "kept")
-    })
-  }
-
   /** `"fenced"`: nobody has written a later snapshot, but a failover has read the last one. */
-  #putFenced(
-    fenced: FencedSnapshots,
+  #write(
     process: NamedProcess,
     snapshot: Snapshot,
     state: PackedState
   ): Effect.Effect<StorageOutcome | "fenced", Unstored> {
     const { name, sworm } = process
     const writer = writerOf(snapshot)
-    const written = this.#answers!.put(process, state, {
-      writer,
-      last: Effect.map(this.#get(sworm, name), stateIn),
-      write: (state) =>
-        this.#trying(`write "${name}"`, () => fenced.put(sworm, name, encode({ ...snapshot, state }), writer))
+    const read = this.#get(sworm, name)
+    const write = (state: Uint8Array) =>
+      this.#put(`write "${name}"`, process, writer, () => encode({ ...snapshot, state }))
+    const writeAfter = (last: typeof read) =>
+      this.#answers!.put(process, state, { writer, last: Effect.map(last, stateIn), write })
+    return Effect.gen({ self: this }, function* () {
+      if (this.isFenced && (yield* this.#unlessRefused(writeAfter(read)))) return "kept"
+      const stored = yield* read
+      if (stored !== undefined && !isAfter(snapshot, stored)) return yield* this.#outdated(process, stored)
+      if (this.isFenced) return "fenced"
+      // a store without conditional writes is read first
+      yield* writeAfter(Effect.succeed(stored))
+      return "kept"
     })
-    const write = Effect.flatMap(
-      this.#use!.refusal,
-      (refused): Effect.Effect<boolean, Unstored> =>
-        refused === undefined ? written : Effect.fail({ detail: refused, refused })
-    )
-    return Effect.flatMap(
-      write,
-      (isWritten): Effect.Effect<StorageOutcome | "fenced", Unstored> =>
-        isWritten
-          ? Effect.succeed("kept")
-          : Effect.flatMap(this.#get(sworm, name), (stored): Effect.Effect<StorageOutcome | "fenced"> =>
-            stored === undefined || isAfter(snapshot, stored)
-              ? Effect.succeed("fenced")
-              : this.#outdated(process, stored))
-    )
   }
 
   /** Sets the listener that learns of each write which another copy's snapshot has refused. */
@@ -321,7 +299,7 @@ export class Stored {
       }
       const remove = Effect.andThen(this.#trying(`forget "${name}"`, () => store.remove(sworm, name)), fence(epoch))
       const isMarked = fenced === undefined ? mayRun && hosted?.names === "durable" : mayRun || isInDoubt
-      const removed = isMarked ? this.#mark(store, { sworm, name }, epoch, remove) : remove
+      const removed = isMarked ? this.#mark({ sworm, name }, epoch, remove) : remove
       return stored === undefined
         ? removed
         : Effect.andThen(removed, this.#answers!.end({ sworm, name }, joinedBytes(stored.state)))
@@ -333,29 +311,25 @@ export class Stored {
     const store = this.#store!
     const remove = this.#trying(`forget "${process.name}"`, () => store.remove(process.sworm, process.name))
     const answers = Effect.ignore(this.#answers!.end(process, joinedBytes(state)))
-    return Effect.andThen(this.#mark(store, process, epoch, remove), answers)
+    return Effect.andThen(this.#mark(process, epoch, remove), answers)
   }
 
   /** Replaces the snapshot by an end marker, or else runs `remove`. */
   #mark(
-    store: SnapshotStore,
     { name, sworm }: NamedProcess,
     epoch: number,
     remove: Effect.Effect<void, Unstored>
   ): Effect.Effect<void, Unstored> {
     const { node, wallMs } = this.#core.parts
     const marker = encode(endMarker(node.section, epoch, wallMs()))
-    const written = this.#trying(
-      `forget "${name}"`,
-      () => store.fenced?.put(sworm, name, marker, endWriter(epoch)) ?? Effect.as(store.put(sworm, name, marker), true)
-    )
-    // refused: a later registration has written, or a failover that came to nothing has fenced the name
-    const unlessNewer = Effect.flatMap(
-      this.#get(sworm, name),
-      (stored) =>
-        stored !== undefined && stored.epoch > epoch ? Effect.fail({ detail: `"${name}" has a newer state` }) : remove
-    )
-    return Effect.flatMap(written, (isWritten) => isWritten ? Effect.void : unlessNewer)
+    return Effect.gen({ self: this }, function* () {
+      if (yield* this.#put(`forget "${name}"`, { sworm, name }, endWriter(epoch), () => marker)) return
+      // refused: a later registration has written, or a failover that came to nothing has fenced the name
+      const stored = yield* this.#get(sworm, name)
+      yield* stored !== undefined && stored.epoch > epoch
+        ? Effect.fail({ detail: `"${name}" has a newer state` })
+        : remove
+    })
   }
 }
 

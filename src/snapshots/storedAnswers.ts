@@ -114,16 +114,13 @@ export class StoredAnswers<E> {
   ): Effect.Effect<readonly [AnswerBlock, BlockRef], E> {
     const id = `${writer.epoch}/${writer.copy}/${this.#written++}`
     const record = new Uint8Array(msgpack.encode([id, block.bytes]))
-    const attempt: Effect.Effect<readonly [AnswerBlock, BlockRef], E> = Effect.suspend(() => {
-      let slot = 0
-      while (taken.has(slot)) slot++
-      taken.add(slot)
-      return Effect.flatMap(
-        this.#records.put(...placeOf(process, slot), record, writer),
-        (isWritten) => isWritten ? Effect.succeed([block, { slot, id }] as const) : attempt
-      )
+    return Effect.gen({ self: this }, function* () {
+      for (let slot = 0;; slot++) {
+        if (taken.has(slot)) continue
+        taken.add(slot)
+        if (yield* this.#records.put(...placeOf(process, slot), record, writer)) return [block, { slot, id }] as const
+      }
     })
-    return attempt
   }
 
   #remove(process: NamedProcess, slots: ReadonlyArray<number>): Effect.Effect<void, E> {

@@ -29,12 +29,12 @@ import { answersOf, attachmentsOf, capture } from "../image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import { encodeHandled, type Floors } from "../image/handled.ts"
-import { inGroups } from "../handoff/pacing.ts"
 import type { NoAnswer } from "../requests/requests.ts"
 import { Method } from "../requests/table.ts"
 import type { MergeReply, SupersededImage } from "../requests/messages/images.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
+import { inGroups } from "../util/slices.ts"
 import { Merging } from "./merging.ts"
 
 /** Limits of the backoff between tries. The copy is frozen meanwhile. */
@@ -184,12 +184,8 @@ export class ConflictResolver {
     if (process === undefined) return false
     const { nowMs, options } = this.#core.parts
     const sinceMs = this.#triedSinceMs(process)
-    if (sinceMs === undefined) this.#begin(process)
+    if (sinceMs === undefined) this.#since.set(process, { epoch: process.epoch, atMs: nowMs() })
     return sinceMs !== undefined && nowMs() - sinceMs >= options.settleTimeoutMs
-  }
-
-  #begin(process: LocalProcess): void {
-    this.#since.set(process, { epoch: process.epoch, atMs: this.#core.parts.nowMs() })
   }
 
   #triedSinceMs(process: LocalProcess): number | undefined {
@@ -229,8 +225,7 @@ export class ConflictResolver {
     this.#since.delete(process)
     if (!process.type.hasState || (!isGivenUp && !this.#unfit.has(process))) return
     if (isRecalled && process.snapshots?.current !== undefined) return
-    const { epoch, name, node, sworm } = process
-    const ref = { sworm, name, node, epoch }
+    const { ref } = process
     const why = isGivenUp
       ? "it could not be handed to the copy that stays within settleTimeout"
       : "it does not fit its schema, and could not be handed to the copy that stays"

@@ -110,12 +110,8 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         closings.mark(process)
         ends.writeTombstone(sworm, name, how)
         if (accepted !== undefined) {
-          fork(
-            Deferred.complete(
-              accepted,
-              Effect.orElseSucceed(storedEnds.isFinal(sworm, name, process.epoch), () => false)
-            )
-          )
+          const isFinal = Effect.orElseSucceed(storedEnds.isFinal(sworm, name, process.epoch), () => false)
+          fork(Deferred.complete(accepted, isFinal))
         }
         if (how === "GivenUp" && claim !== undefined) givenUps.note(sworm, name, claim, detail)
         processes.remove(process)

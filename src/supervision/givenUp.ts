@@ -53,9 +53,7 @@ export class GivenUps {
     if (this.#own.size === 0) return
     const key = givenUpKey(slot.sworm, slot.name)
     const epoch = this.#own.get(key)
-    if (epoch === undefined) return
-    const { view } = slot
-    if (!isStill(view, epoch)) this.#forget(key)
+    if (epoch !== undefined && !isStill(slot.view, epoch)) this.#forget(key)
   }
 
   #forget(key: string): void {

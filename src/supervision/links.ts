@@ -23,9 +23,8 @@ export class Links {
   }
 
   /** A process serves again: restarts that it was too busy for are due now. */
-  serves({ name, sworm }: LocalProcess): void {
-    const link = this.#core.names.entry(sworm, name)?.claim?.extras?.link
-    if (link !== undefined) this.#lookSoon(sworm, [name])
+  serves(process: LocalProcess): void {
+    if (this.#linkOf(process) !== undefined) this.#lookSoon(process.sworm, [process.name])
   }
 
   /** A process has exceeded its restart limit, on whatever node: those linked to it end, too. */

@@ -93,11 +93,8 @@ export class Merging {
       const isRaised = process !== undefined && this.#raised.get(process)?.has(theirs.section) === true
       if (undecodable !== undefined && !isRaised) return Exit.succeed({ ...NOT_NOW, undecodable })
       if (undecodable !== undefined) {
-        const { epoch, node } = process!
-        const detail = `this copy continues without what "${
-          nodeOf(theirs.section)
-        }" had, which can't be read here: ${undecodable}`
-        core.reports.emit({ _tag: "StateLost", ref: { sworm, name, node, epoch }, detail })
+        const detail = `this copy continues without what "${nodeOf(theirs.section)}" had, which can't be read here: `
+        core.reports.emit({ _tag: "StateLost", ref: process!.ref, detail: detail + undecodable })
       }
       return Effect.flatMapEager(freeze(process), (): Effect.Effect<MergeReply> => {
         // read only now: the message that was being handled may have changed or ended the claim

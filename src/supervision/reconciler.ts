@@ -49,10 +49,7 @@ interface ReconcilerParts {
 
 export class Reconciler {
   readonly #core: Core
-  readonly #resolver: ConflictResolver
-  readonly #recall: Recall
-  readonly #merger: SnapshotMerger
-  readonly #leases: Leases
+  readonly #parts: ReconcilerParts
   readonly #dirty = new Set<Slot>()
   readonly #unsettled: UnsettledNames
   readonly #orphans: ColdOrphans
@@ -68,12 +65,9 @@ export class Reconciler {
   #scheduled = false
   #mayTakeOver = true
 
-  constructor({ core, leases, merger, recall, replaceStale, resolver }: ReconcilerParts) {
-    this.#leases = leases
-    this.#recall = recall
-    this.#merger = merger
+  constructor(parts: ReconcilerParts) {
+    const { core, recall, replaceStale } = this.#parts = parts
     this.#core = core
-    this.#resolver = resolver
     this.#unsettled = new UnsettledNames(core)
     this.#orphans = new ColdOrphans(
       core,
@@ -185,8 +179,8 @@ export class Reconciler {
   /** Merges snapshots of dead duplicates of this process, which may contain acknowledged calls that this copy lacks. */
   #mergeSnapshots(slot: Slot): void {
     if (slot.only !== undefined) return
-    const unmerged = this.#merger.unmergedStates(slot)
-    if (unmerged.length > 0) this.#inBackground(slot, () => this.#merger.merge(slot, unmerged))
+    const unmerged = this.#parts.merger.unmergedStates(slot)
+    if (unmerged.length > 0) this.#inBackground(slot, () => this.#parts.merger.merge(slot, unmerged))
   }
 
   /** `isHome` replaces the check whether this node is the home of the name. */
@@ -218,7 +212,7 @@ export class Reconciler {
       running: process === undefined ? adopted ? "live" : "no" : this.#running(process),
       preparedFrom: process?.preparedFrom,
       preparedAbove: process?.preparedAbove,
-      isRenewed: () => this.#leases.isRenewed(slot.sworm, slot.name)
+      isRenewed: () => this.#parts.leases.isRenewed(slot.sworm, slot.name)
     }
   }
 
@@ -303,7 +297,7 @@ export class Reconciler {
         if (core.parts.members.self().status !== "leaving") this.#toErase.add(slot)
         return
       case "Settle":
-        return this.#resolver.resolve(slot, decision.survivor, process)
+        return this.#parts.resolver.resolve(slot, decision.survivor, process)
       case "TakeOver":
         if (!this.takeovers.isDue(slot, decision)) return
         if (this.#readsStore(slot, decision) && this.line.holdsBack(sworm, name)) return
@@ -312,7 +306,7 @@ export class Reconciler {
   }
 
   #readsStore({ sworm }: Slot, { from }: TakeOver): boolean {
-    return this.#recall.mayBeStored(sworm, from.spec!)
+    return this.#parts.recall.mayBeStored(sworm, from.spec!)
   }
 
   #takeOver(slot: Slot, decision: TakeOver): void {

@@ -128,18 +128,17 @@ export class Takeovers {
   }
 
   /** Schedules a retry with exponential backoff. The name can be unregistered meanwhile. */
-  #later(slot: Slot, hosts?: ReadonlyArray<Host>, failure?: string, maxMs = RETRY_MAX_MS): void {
+  #later(slot: Slot, failure?: string, maxMs = RETRY_MAX_MS, hosts?: ReadonlyArray<Host>): Effect.Effect<undefined> {
     const { fork, nowMs } = this.#core.parts
     const key = keyOf(slot.sworm, slot.name)
-    const failures = (this.#delays.get(key)?.failures ?? 0) + 1
-    const wait = hosts === undefined ? Math.min(maxMs, RETRY_MIN_MS * 2 ** Math.min(failures, 8)) : UNREAD_RETRY_MS
-    const delay = { failures, untilMs: nowMs() + wait, hosts, failure }
-    this.#delays.set(key, delay)
-    fork(Effect.andThen(
-      Effect.sleep(wait),
+    return Effect.sync(() => {
+      const failures = (this.#delays.get(key)?.failures ?? 0) + 1
+      const wait = hosts === undefined ? Math.min(maxMs, RETRY_MIN_MS * 2 ** Math.min(failures, 8)) : UNREAD_RETRY_MS
+      const delay = { failures, untilMs: nowMs() + wait, hosts, failure }
+      this.#delays.set(key, delay)
       // a later failure has scheduled a retry of its own
-      Effect.sync(() => this.#delays.get(key) === delay && this.#care.look(slot))
-    ))
+      return void fork(Effect.delay(Effect.sync(() => this.#delays.get(key) === delay && this.#care.look(slot)), wait))
+    })
   }
 
   /**
@@ -162,7 +161,7 @@ export class Takeovers {
       }
       // nodes that refused, or are full, are asked again with the next retry
       const isFull = target !== undefined && this.#core.hosts.at(sworm, target)?.isFull === true
-      if (target === undefined || isFull) return Effect.sync(() => this.#later(slot))
+      if (target === undefined || isFull) return this.#later(slot)
       return requests.ask(target, Method.takeOver, { sworm, name }, startMillis(decision.from.spec)).pipe(
         Effect.orElseSucceed(() => false),
         Effect.flatMap((isTaken) => isTaken ? this.#arrived(slot) : attempt([...refused, target]))
@@ -211,10 +210,8 @@ export class Takeovers {
     )
     return Effect.flatMap(asked, (isTaken) => {
       if (isTaken) return this.#arrived(slot)
-      return Effect.sync(() => {
-        this.#undecodable.note(slot, why)
-        this.#later(slot, isUntried ? undefined : hosts)
-      })
+      this.#undecodable.note(slot, why)
+      return this.#later(slot, undefined, RETRY_MAX_MS, isUntried ? undefined : hosts)
     })
   }
 
@@ -283,13 +280,12 @@ export class Takeovers {
     })
     // a claim that is replaced makes the reconciler decide again
     const unlessStale = Effect.matchEffect(Effect.suspend(() => this.#care.replaceStale(slot)), {
-      onFailure: (why) => Effect.sync(() => void this.#later(slot, undefined, why, STORE_RETRY_MAX_MS)),
+      onFailure: (why) => this.#later(slot, why, STORE_RETRY_MAX_MS),
       onSuccess: (isReplaced) => isReplaced ? Effect.undefined : start
     })
     return Effect.catch(
       authority.owning(sworm, name, Math.max(decision.epoch, this.#core.names.nextEpoch(sworm, name)), unlessStale),
-      (error) =>
-        Effect.sync(() => void this.#later(slot, undefined, error._tag === "Refused" ? undefined : error.message))
+      (error) => this.#later(slot, error._tag === "Refused" ? undefined : error.message)
     )
   }
 
@@ -321,9 +317,7 @@ export class Takeovers {
           // the current holder's claim arrives in a moment, or this node has lost its lease
           const isExpected = error._tag === "Refused" || core.parts.authority?.holds() === false
           if (!isExpected) core.reports.emit({ _tag: "StartFailed", sworm, name, detail: error.message })
-          return Effect.sync(() =>
-            void this.#later(slot, undefined, error._tag === "Refused" ? undefined : error.message)
-          )
+          return this.#later(slot, error._tag === "Refused" ? undefined : error.message)
         },
         onSuccess: (process) => {
           const still = this.#care.decide(slot, isHome)
@@ -345,7 +339,7 @@ export class Takeovers {
       if (still?._tag !== "TakeOver") return Effect.undefined
       if (isUnread(found)) {
         this.#undecodable.noteUnread(slot, found.unread)
-        return Effect.sync(() => void this.#later(slot, undefined, found.unread, STORE_RETRY_MAX_MS))
+        return this.#later(slot, found.unread, STORE_RETRY_MAX_MS)
       }
       if (isAnew && isUndecodable(found)) dropped = found.found
       if (dropsState) {

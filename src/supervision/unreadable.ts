@@ -25,24 +25,21 @@ export class UndecodableNames {
     this.#core = core
   }
 
-  note({ name, sworm }: Slot, why: string): void {
-    const detail = `no node can continue "${name}": ${why}. ${REMEDIES}`
-    this.#core.reports.emit({ _tag: "StartFailed", sworm, name, detail })
-    this.#noted.add(keyOf(sworm, name))
-    this.#core.parts.sections.write(undecodableKey(sworm, name), detail)
+  note(slot: Slot, why: string): void {
+    this.#publish(slot, `no node can continue "${slot.name}": ${why}. ${REMEDIES}`)
   }
 
   /** Publishes that a name waits for the store, which logs its own failures. */
-  noteUnread({ name, sworm }: Slot, why: string): void {
+  noteUnread(slot: Slot, why: string): void {
+    const { name, sworm } = slot
     if (storeTrouble(this.#core.parts.directory.whyNot(sworm, name)) !== undefined) return
-    this.#core.reports.emit({
-      _tag: "StartFailed",
-      sworm,
-      name,
-      detail: `"${name}" can't start yet: ${STORE_AWAY}${why}`
-    })
+    this.#publish(slot, `"${name}" can't start yet: ${STORE_AWAY}${why}`, STORE_AWAY + why)
+  }
+
+  #publish({ name, sworm }: Slot, detail: string, reason = detail): void {
+    this.#core.reports.emit({ _tag: "StartFailed", sworm, name, detail })
     this.#noted.add(keyOf(sworm, name))
-    this.#core.parts.sections.write(undecodableKey(sworm, name), STORE_AWAY + why)
+    this.#core.parts.sections.write(undecodableKey(sworm, name), reason)
   }
 
   /** Withdraws the reason once the name runs again or has ended. */

@@ -2,7 +2,7 @@
 import { Effect, type Scope } from "effect"
 import type { Node } from "../Node.ts"
 import { type Run, sameId } from "../protocol/rules/runs.ts"
-import { TransportError } from "../SwormError.ts"
+import { TransportError, type TransportFailure } from "../SwormError.ts"
 import type { Peer, Transport } from "../Transport.ts"
 import { SCHEME, type Station, type VirtualFrame, type VirtualLinks } from "./virtualLinks.ts"
 
@@ -100,21 +100,18 @@ const present = (links: VirtualLinks, station: Station, { boot, hasJoined }: Run
 
 const connect = (links: VirtualLinks, station: Station, address: string): Effect.Effect<Peer, TransportError> =>
   Effect.gen(function* () {
-    if (address === station.peer.address) {
-      return yield* Effect.fail(new TransportError({ reason: "Self", address, detail: "it is this node" }))
-    }
+    const fail = (reason: TransportFailure, detail: string) =>
+      Effect.fail(new TransportError({ reason, address, detail }))
+    if (address === station.peer.address) return yield* fail("Self", "it is this node")
     yield* Effect.sleep(links.weather.delay?.maxMs ?? 0)
     const there = links.stations.get(address)
     if (there === undefined || links.stations.get(station.peer.address) !== station) {
-      return yield* Effect.fail(new TransportError({ reason: "Refused", address, detail: "nobody listens there" }))
+      return yield* fail("Refused", "nobody listens there")
     }
     if (links.isDeaf(station.host, there.host)) {
-      yield* Effect.sleep(DIAL_TIMEOUT_MS)
-      return yield* Effect.fail(new TransportError({ reason: "Timeout", address, detail: "no answer" }))
+      return yield* Effect.delay(fail("Timeout", "no answer"), DIAL_TIMEOUT_MS)
     }
     const contested = links.open(station, there)
-    if (contested !== undefined) {
-      return yield* Effect.fail(new TransportError({ reason: "Handshake", address, detail: sameId(contested) }))
-    }
+    if (contested !== undefined) return yield* fail("Handshake", sameId(contested))
     return there.peer
   })

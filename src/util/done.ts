@@ -8,6 +8,12 @@ export const isOver = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Exit<A
 export const isDone = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Success<A, E> =>
   isOver(effect) && effect._tag === "Success"
 
+/** The error of an exit, if that is the first reason of its failure. */
+export const errorOf = (exit: Exit.Exit<unknown, unknown>): unknown => {
+  const reason = exit._tag === "Failure" ? exit.cause.reasons[0] : undefined
+  return reason?._tag === "Fail" ? reason.error : undefined
+}
+
 /** Calls a function synchronously; an exception becomes a defect, as in a fiber. */
 export const attempted = <A, E>(begin: () => Effect.Effect<A, E>): Effect.Effect<A, E> => {
   try {
