@@ -25,8 +25,8 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     rule: "sleep",
     edits: edit(
       "src/requests/peers.ts",
-      'this.#note(run, "sleepingNames", can)',
-      'this.#note(run, "sleepingNames", true)'
+      "options.letsSleep !== false",
+      "true"
     ),
     test: [tests, "all names come back to memory"]
   },

@@ -8,7 +8,7 @@ import type { Causality } from "../backend/backend.ts"
 import type { Exchange } from "../requests/exchange.ts"
 
 export const causal = (exchange: Exchange, causality: Causality): Exchange => ({
-  underWay: exchange.underWay,
+  ...exchange,
   ask: (node, method, body, timeoutMs) =>
     Effect.flatMap(Effect.suspend(() => exchange.ask(node, method, [causality.known(), body], timeoutMs)), (reply) => {
       const [revision, answer] = asArray(reply, 2)

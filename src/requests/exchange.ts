@@ -56,9 +56,16 @@ export class NoAnswer {
 /** Handles a request, and returns plain data. Of a defect, only the text is sent. */
 export type RequestHandler = (from: Peer, body: unknown) => Effect.Effect<unknown>
 
+type AnnouncementListener = (from: Peer, announced: unknown) => void
+
 export interface Exchange {
   readonly ask: (node: string, method: number, body: unknown, timeoutMs: number) => Effect.Effect<unknown, NoAnswer>
   readonly answer: (method: number, answer: RequestHandler) => void
+  /**
+   * Sets what this node announces to each peer, and the listener to their announcements. It goes with the first frame of a
+   * connection, and again with each failure and after each sign of loss: so it arrives before anything is concluded without it.
+   */
+  readonly announce: (own: unknown, listener: AnnouncementListener) => void
   /** Number of requests that wait for a response, responses kept for repeated requests, and messages in chunks. */
   readonly underWay: () => number
 }
@@ -74,6 +81,11 @@ const QUESTION = 0
 const ANSWER = 1
 /** Repeats a request by its number only, since the request itself was sent in chunks. */
 const AGAIN = 2
+/**
+ * An announcement is `[AGAIN, NO_REQUEST, announced]`. Earlier releases disconnect at a message of an unknown kind, but
+ * ignore the repetition of a request that they don't have.
+ */
+const NO_REQUEST = 0
 
 const CHUNK_BYTES = 128 * 1024
 
@@ -152,7 +164,7 @@ export const makeExchange = Effect.fnUntraced(function* (
     tick: () => exchange.tick(),
     isIdle: () => isAlone() && exchange.underWay() === 0
   })
-  return { ask: exchange.ask, answer: exchange.answer, underWay: exchange.underWay }
+  return { ask: exchange.ask, answer: exchange.answer, announce: exchange.announce, underWay: exchange.underWay }
 })
 
 interface ExchangeHooks {
@@ -179,6 +191,9 @@ class Endpoint implements Exchange {
   readonly #outbox: Outbox
   readonly #outgoing: OutgoingChunks
   readonly #incoming: IncomingChunks
+  #announcement: { readonly message: ReadonlyArray<unknown>; readonly listener: AnnouncementListener } | undefined
+  /** Nodes that have this node's announcement, unless it was lost. */
+  readonly #announcedTo = new Set<string>()
   #lastId: number
   /** Total size of the requests that wait for a response, without those in chunks. */
   #waitingBytes = 0
@@ -199,10 +214,15 @@ class Endpoint implements Exchange {
     this.#refuse = makeRefuse(nowMs, fork)
     const outbox = this.#outbox = new Outbox({
       frameBytes,
-      header: () => this.#floor(),
+      header: (to) =>
+        this.#announcement === undefined || this.#announcedTo.has(to)
+          ? [this.#floor()]
+          : [this.#floor(), this.#announcement.message],
       send: (to, frame) => {
         flush()
-        return transport.send(to, Channel.request, frame, "protocol")
+        const isSent = transport.send(to, Channel.request, frame, "protocol")
+        if (isSent) this.#announcedTo.add(to)
+        return isSent
       }
     })
     const chunkOptions = {
@@ -224,6 +244,10 @@ class Endpoint implements Exchange {
 
   #resendMs(): number {
     return RESEND_MS * Math.max(1, this.#waitingBytes / RESEND_BYTES)
+  }
+
+  readonly announce: Exchange["announce"] = (own, listener) => {
+    this.#announcement = { message: [AGAIN, NO_REQUEST, own], listener }
   }
 
   // ---- the sending side
@@ -266,6 +290,7 @@ class Endpoint implements Exchange {
   }
 
   fail(node: string, detail: string): void {
+    this.#announcedTo.delete(node)
     for (const [id, request] of [...this.#waiting]) {
       if (request.node === node) this.#end(id, Effect.fail(new NoAnswer(node, detail)))
     }
@@ -290,6 +315,7 @@ class Endpoint implements Exchange {
       request.resendAtMs = now + this.#resendMs()
       // `OutgoingChunks` resends its chunks
       if (this.#outgoing.has(request.node, requestKey(id))) continue
+      this.#announcedTo.delete(request.node)
       this.#outbox.post(request.node, request.bytes ?? msgpack.encode([AGAIN, id]))
     }
     this.#outgoing.tick(now)
@@ -316,8 +342,9 @@ class Endpoint implements Exchange {
         return this.#answered(from, message)
       case AGAIN: {
         const id = asCount(message[1])
+        if (id === NO_REQUEST) return this.#announcement?.listener(from, message[2])
         const known = this.#asked.find(sectionId(from.id, from.boot), id)
-        return known?._tag === "Answered" ? this.#reply(from, id, known.reply, known.deadlineMs) : undefined
+        return known?._tag === "Answered" ? this.#repeat(from, id, known.reply, known.deadlineMs) : undefined
       }
       case ChunkMessage.chunk: {
         const whole = this.#incoming.chunk(from, message)
@@ -347,12 +374,13 @@ class Endpoint implements Exchange {
     const method = asCount(methodField)
     const deadlineMs = this.#nowMs() + asCount(timeoutField)
     const known = this.#asked.receive(caller, id, "", deadlineMs)
-    if (known?._tag === "Answered") return this.#reply(from, id, known.reply, known.deadlineMs)
+    if (known?._tag === "Answered") return this.#repeat(from, id, known.reply, known.deadlineMs)
     if (known !== undefined) return
     const answer = from.visitor === undefined ? this.#answers.get(method) : this.#forVisitor(from.visitor, method, body)
     if (answer === forbidden && forVisitors.get(method) !== "declined") this.#refuse(from, NOT_FOR_VISITORS)
     const reply = (ok: boolean, value: unknown): void => {
       this.#asked.answer(caller, id, [ok, value])
+      if (!ok) this.#announcedTo.delete(from.id)
       this.#reply(from, id, [ok, value], deadlineMs)
     }
     const found = answer === undefined ? unknownRequest(method) : attempted(() => answer(from, body))
@@ -369,6 +397,12 @@ class Endpoint implements Exchange {
   #forVisitor(visitor: Visitor, method: number, body: unknown): RequestHandler | undefined {
     if (forVisitors.get(method) !== "allowed") return forbidden
     return mayFind(visitor, asArray(body)[0]) ? this.#answers.get(method) : nobody
+  }
+
+  /** Repeats a response that was lost, perhaps with the announcement. */
+  #repeat(to: Peer, id: number, reply: unknown, deadlineMs: number): void {
+    this.#announcedTo.delete(to.id)
+    this.#reply(to, id, reply, deadlineMs)
   }
 
   #reply(to: Peer, id: number, reply: unknown, deadlineMs: number): void {

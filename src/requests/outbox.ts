@@ -15,8 +15,8 @@ interface OutgoingMessage {
 export interface OutboxOptions {
   /** Target size of a frame. */
   readonly frameBytes: number
-  /** Returns the first value of each frame. */
-  readonly header: () => unknown
+  /** Returns the values with which a frame to this node begins. */
+  readonly header: (to: string) => ReadonlyArray<unknown>
   /** Returns `false` if the frame can't be sent. */
   readonly send: (to: string, frame: Uint8Array) => boolean
 }
@@ -46,7 +46,11 @@ export class Outbox {
 
   /** Sends an encoded message now, in a frame of its own. */
   sendNow(to: string, bytes: Uint8Array): boolean {
-    return this.#options.send(to, msgpack.join([msgpack.encode(this.#options.header()), bytes]))
+    return this.#options.send(to, msgpack.join([...this.#header(to), bytes]))
+  }
+
+  #header(to: string): Array<Uint8Array> {
+    return this.#options.header(to).map((value) => msgpack.encode(value))
   }
 
   #flush(): void {
@@ -60,7 +64,7 @@ export class Outbox {
 
   /** Sends as many messages as fit into a frame, at least one. Returns the index of the next. */
   #sendSome(to: string, messages: ReadonlyArray<OutgoingMessage>, from: number): number {
-    const frame: Array<Uint8Array> = [msgpack.encode(this.#options.header())]
+    const frame = this.#header(to)
     let bytes = 0
     let end = from
     for (; end < messages.length && end - from < MAX_MESSAGES; end++) {

@@ -1,14 +1,16 @@
 /**
  * What other nodes can do. Only this file finds out that a node runs an earlier release, and remembers it.
  *
- * A node is probed: it is sent the present form of a request, and lacks an ability if it refuses that with the very words that
- * earlier releases have for it. No other failure says anything about its release.
+ * Nodes announce their abilities with their first request or response. Those that don't are probed: such a node is sent the
+ * present form of a request, and lacks an ability if it refuses that with the very words that its release has for it. No
+ * other failure says anything about a release, and none at all if the node has announced.
  */
 import { Effect, Exit } from "effect"
-import { bootOf, nodeOf, type SectionId, sectionId } from "../protocol/rules/ids.ts"
+import { nodeOf, type SectionId, sectionId } from "../protocol/rules/ids.ts"
+import { asArray } from "../protocol/wire/reading.ts"
 import type { Peer } from "../Transport.ts"
 import { NoAnswer } from "./exchange.ts"
-import { type Ability, Method, type RequestKind } from "./table.ts"
+import { ABILITIES, type Ability, Method, type RequestKind } from "./table.ts"
 
 export type Ask = <Body, Reply>(
   node: string,
@@ -27,38 +29,61 @@ export interface PeersOptions {
 const says = ({ detail, reason }: NoAnswer, words: string): boolean =>
   reason === "Died" && new RegExp(`\\b${words}\\b`).test(detail)
 
+const ALL: ReadonlyArray<Ability> = [...new Set(Object.values(Method).map(({ number }) => number)), ...ABILITIES]
+
+/** Above this number of runs, those of nodes that are no members are forgotten: visitors, and members that have gone. */
+const MAX_RUNS = 1000
+
+/** What is known of the run of a node. Its next run may be of another release. */
+interface RunAbilities {
+  announced: ReadonlyArray<Ability> | undefined
+  readonly probed: Map<Ability, boolean>
+}
+
 export class Peers {
   readonly #send: Ask
   readonly #options: PeersOptions
-  /** Abilities by the run of a node, since its next run may be of another release. */
-  readonly #known = new Map<SectionId, Map<Ability, boolean>>()
+  readonly #runs = new Map<SectionId, RunAbilities>()
+  /** What this node announces. */
+  readonly own: ReadonlyArray<Ability>
 
   constructor(send: Ask, options: PeersOptions) {
     this.#send = send
     this.#options = options
+    this.own = ALL.filter((ability) => ability !== "sleepingNames" || options.letsSleep !== false)
   }
 
-  /** Whether a node has an ability; `undefined` if that is not known yet. */
+  /** Notes an announcement, without the abilities that only a later release knows. */
+  readonly onAnnounced = ({ boot, id }: Peer, announced: unknown): void => {
+    const theirs = asArray(announced)
+    this.#of(sectionId(id, boot)).announced = ALL.filter((ability) => theirs.includes(ability))
+  }
+
+  /** Whether a node has an ability; `undefined` if it has neither announced nor been probed for it. */
   can(node: string, ability: Ability): boolean | undefined {
-    return this.#known.get(this.#runOf(node) ?? "")?.get(ability)
+    return this.#has(this.#runOf(node), ability)
   }
 
   /** Sends a request in the form that the node can read, or not at all if the node is known to lack it. */
   readonly ask: Ask = (node, kind, body, timeoutMs) =>
     Effect.suspend(() => {
       const { earlier, ifUnknown, isDispensable, number } = kind
+      const run = this.#runOf(node)
       const unknown = (detail: string) =>
         ifUnknown === undefined ? Exit.fail(new NoAnswer(node, detail, "Unknown")) : Exit.succeed(ifUnknown.reply)
-      if (this.can(node, number) === false) return unknown("it runs an earlier release")
-      const isEarlier = earlier !== undefined && this.can(node, earlier.lacking) === false
-      const run = this.#runOf(node)
+      if (this.#has(run, number) === false) return unknown("it runs an earlier release")
+      const isEarlier = earlier !== undefined && this.#has(run, earlier.lacking) === false
       return Effect.catch(this.#send(node, kind, isEarlier ? earlier.of(body) : body, timeoutMs), (error) => {
-        if (says(error, `no method ${number}`)) {
+        // the announcement may have come with this failure
+        const announced = run === undefined ? undefined : this.#runs.get(run)?.announced
+        const refuses = (ability: Ability, words: string): boolean =>
+          !announced?.includes(ability) && says(error, words)
+        if (refuses(number, `no method ${number}`)) {
           // a node that is starting says the same until it has the handler, so what can't be done without is asked again
           if (isDispensable) this.#note(run, number, false)
           return unknown(error.detail)
         }
-        if (earlier === undefined || isEarlier || !says(error, `Expected an array of ${earlier.length}`)) {
+        if (earlier === undefined || isEarlier || !refuses(earlier.lacking, `Expected an array of ${earlier.length}`)) {
           return Exit.fail(error)
         }
         this.#note(run, earlier.lacking, false)
@@ -66,14 +91,9 @@ export class Peers {
       })
     })
 
-  /**
-   * Whether all these runs have the ability `sleepingNames`; `undefined` while one has not answered, and no other is known to
-   * lack it. Runs that are not among them are probed anew when they come back.
-   */
+  /** Whether all these runs have `sleepingNames`; `undefined` while one has not answered, and no other is known to lack it. */
   allLetSleep(runs: ReadonlyArray<SectionId>, timeoutMs: number): Effect.Effect<boolean | undefined> {
-    const listed = new Set(runs)
-    for (const [run, known] of this.#known) if (!listed.has(run)) known.delete("sleepingNames")
-    const lets = (run: SectionId): boolean | undefined => this.#known.get(run)?.get("sleepingNames")
+    const lets = (run: SectionId): boolean | undefined => this.#has(run, "sleepingNames")
     const verdict = (): boolean | undefined => {
       const answers = runs.map(lets)
       return answers.includes(false) ? false : answers.includes(undefined) ? undefined : true
@@ -95,29 +115,27 @@ export class Peers {
     })
   }
 
-  /** Called with each request that arrives. On gossip, one to wake a name saves a probe. */
-  askedBy({ boot, id }: Peer, number: number): void {
-    if (number !== Method.wake.number || this.#options.letsSleep !== undefined) return
-    this.#note(sectionId(id, boot), "sleepingNames", true)
-  }
-
   #runOf(node: string): SectionId | undefined {
     const member = this.#options.member(node)
     return member === undefined ? undefined : sectionId(node, member.boot)
   }
 
-  #note(run: SectionId | undefined, ability: Ability, can: boolean): void {
-    if (run === undefined) return
-    if (!this.#known.has(run)) this.#forgetEnded()
-    this.#known.set(run, (this.#known.get(run) ?? new Map()).set(ability, can))
+  #has(run: SectionId | undefined, ability: Ability): boolean | undefined {
+    const known = run === undefined ? undefined : this.#runs.get(run)
+    return known?.announced?.includes(ability) ?? known?.probed.get(ability)
   }
 
-  /** Forgets nodes that are no members any more, and runs that a later one has replaced. */
-  #forgetEnded(): void {
-    for (const [run, known] of this.#known) {
-      // `allLetSleep` removes its answers itself: a run may still be listed after it was replaced
-      if (known.has("sleepingNames")) continue
-      if ((this.#options.member(nodeOf(run))?.boot ?? Infinity) > bootOf(run)) this.#known.delete(run)
+  #note(run: SectionId | undefined, ability: Ability, can: boolean): void {
+    if (run !== undefined) this.#of(run).probed.set(ability, can)
+  }
+
+  #of(run: SectionId): RunAbilities {
+    let known = this.#runs.get(run)
+    if (known !== undefined) return known
+    if (this.#runs.size >= MAX_RUNS) {
+      for (const other of this.#runs.keys()) if (this.#runOf(nodeOf(other)) !== other) this.#runs.delete(other)
     }
+    this.#runs.set(run, known = { announced: undefined, probed: new Map() })
+    return known
   }
 }

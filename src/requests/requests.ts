@@ -41,6 +41,7 @@ export const makeRequests = (exchange: Exchange, options: PeersOptions): Request
     })
 
   const peers = new Peers(send, options)
+  exchange.announce(peers.own, peers.onAnnounced)
 
   /** The handlers of each number. One whose body has no constants comes last, and takes what the others leave. */
   const handlers = new Map<number, ReadonlyArray<TypedHandler>>()
@@ -52,10 +53,10 @@ export const makeRequests = (exchange: Exchange, options: PeersOptions): Request
     const others = handlers.get(number) ?? []
     const all = matches === undefined ? [...others, own] : [own, ...others]
     handlers.set(number, all)
-    exchange.answer(number, (from, body) => {
-      peers.askedBy(from, number)
-      return all.find(({ matches }) => matches?.(body) ?? true)?.handle(from, body) ?? unknownRequest(number)
-    })
+    exchange.answer(
+      number,
+      (from, body) => all.find(({ matches }) => matches?.(body) ?? true)?.handle(from, body) ?? unknownRequest(number)
+    )
   }
 
   return { ask: peers.ask, answer, peers, underWay: exchange.underWay }

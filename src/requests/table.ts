@@ -38,7 +38,10 @@ import * as Images from "./messages/images.ts"
 import * as Names from "./messages/registration.ts"
 import * as Reports from "./messages/reports.ts"
 
-/** What a node may be able to do, besides knowing a request. */
+/**
+ * What a node may be able to do, besides knowing a request. Nodes announce these names, so they never change. A new one needs
+ * only its line here: `peers.can(node, name)` is `true` for the nodes that have it.
+ */
 export const ABILITIES = [
   // reads the fields of an offer after `handled`
   "longOffers",

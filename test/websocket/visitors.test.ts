@@ -220,7 +220,9 @@ describe("a visitor", () => {
 
       const answers: Array<unknown> = []
       liar.transport.receive(Channel.request, (_, body) => {
-        answers.push(...(msgpack.decode(body) as ReadonlyArray<unknown>).slice(1))
+        const messages = (msgpack.decode(body) as ReadonlyArray<ReadonlyArray<unknown>>).slice(1)
+        // without the announcement
+        answers.push(...messages.filter(([kind]) => kind === 1))
       })
       const questions: ReadonlyArray<readonly [method: number, body: unknown]> = [
         [Method.register.number, ["Open", "mine", ["Counter", {}, 0, null], null, null, null]],

@@ -222,7 +222,7 @@ describe("messages that are sent together", () => {
     const sent: Array<{ readonly to: string; readonly messages: ReadonlyArray<unknown>; readonly bytes: number }> = []
     const outbox = new Outbox({
       frameBytes: 1000,
-      header: () => 7,
+      header: () => [7],
       send: (to, frame) => {
         const [header, ...messages] = asArray(msgpack.decode(frame))
         assert.strictEqual(header, 7)

@@ -47,6 +47,7 @@ const askAll = (
         return reply(node, method, body)
       },
       answer: () => {},
+      announce: () => {},
       underWay: () => 0
     }
     const requests = makeRequests(exchange, { member: () => undefined, letsSleep: undefined })

@@ -3,7 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { type Exchange, NoAnswer } from "../../../src/requests/exchange.ts"
 import { makeRequests } from "../../../src/requests/requests.ts"
-import { Method } from "../../../src/requests/table.ts"
+import { ABILITIES, Method } from "../../../src/requests/table.ts"
+import { Peers } from "../../../src/requests/peers.ts"
 import { SnapshotSender } from "../../../src/snapshots/sending.ts"
 import { onTheWire } from "../../decoders/requests.ts"
 
@@ -22,6 +23,7 @@ const askingB = (respond: Respond, letsSleep?: boolean) => {
         return respond(method, body as ReadonlyArray<unknown>)
       }),
     answer: () => {},
+    announce: () => {},
     underWay: () => 0
   }
   return { b, sent, requests: makeRequests(exchange, { member: () => b, letsSleep }) }
@@ -78,6 +80,49 @@ describe("[U4] a node of an earlier release", () => {
       const { requests: { peers } } = askingB(() => response, letsSleep)
       assert.strictEqual(yield* peers.allLetSleep(["1/b"], 1000), can)
     }))
+})
+
+describe("a node that has announced its abilities", () => {
+  const from = { id: "b", boot: 1, address: "" }
+
+  it.effect("is not probed for what it lacks", () =>
+    Effect.gen(function* () {
+      const { requests, sent } = askingB(() => prepared)
+      requests.peers.onAnnounced(from, [Method.offer.number, "an ability of a later release"])
+      yield* requests.ask("b", Method.offer, longOffer, 1000)
+      assert.strictEqual((yield* Effect.flip(requests.ask("b", Method.restart, named, 1000))).reason, "Unknown")
+      assert.isFalse(yield* requests.peers.allLetSleep(["1/b"], 1000))
+      assert.deepStrictEqual(sent, [[8, 7]])
+    }))
+
+  it.effect("is not taken for an earlier release, even if it fails with the words of one", () =>
+    Effect.gen(function* () {
+      const { requests, sent } = askingB(firstRelease)
+      requests.peers.onAnnounced(from, requests.peers.own)
+      assert.strictEqual((yield* Effect.flip(requests.ask("b", Method.offer, longOffer, 1000))).reason, "Died")
+      assert.strictEqual((yield* Effect.flip(requests.ask("b", Method.restart, named, 1000))).reason, "Died")
+      assert.lengthOf(sent, 2)
+    }))
+
+  it("may have been replaced by an earlier release when it has restarted", () => {
+    const { b, requests: { peers } } = askingB(firstRelease)
+    peers.onAnnounced(from, peers.own)
+    b.boot++
+    assert.isUndefined(peers.can("b", "longOffers"))
+  })
+
+  it("is remembered however many visitors come, and they are not", () => {
+    const members = new Map([["b", { boot: 1 }]])
+    const peers = new Peers(() => Effect.never, { member: (id) => members.get(id), letsSleep: undefined })
+    peers.onAnnounced(from, peers.own)
+    for (let n = 0; n < 2000; n++) peers.onAnnounced({ ...from, id: `visitor ${n}` }, peers.own)
+    members.set("visitor 0", { boot: 1 })
+    assert.deepStrictEqual([peers.can("b", "longOffers"), peers.can("visitor 0", "longOffers")], [true, undefined])
+  })
+})
+
+it("the names of abilities never change, since nodes announce them", () => {
+  assert.includeMembers([...ABILITIES], ["longOffers", "commitHeaders", "settleAttachments", "sleepingNames"])
 })
 
 describe("a failure of the receiver is not taken for an earlier release", () => {

@@ -27,7 +27,7 @@ const two = Effect.gen(function* () {
   yield* a.transport.connect(b.transport.address)
   /** The next run of "a" on its transport. */
   const restarted = makeExchange(a.transport, limits, () => {})
-  return { asker: a.requests, asked: b.requests, restarted }
+  return { asker: a.requests, asked: b.requests, restarted, transports: [a.transport, b.transport] as const }
 })
 
 const typed = (exchange: Exchange) => makeRequests(exchange, { member: () => undefined, letsSleep: undefined })
@@ -68,4 +68,40 @@ describe("[U4] a request", () => {
       assert.deepStrictEqual(yield* a.ask("b", Method.wake, named, 1000), { trouble: "name" })
       assert.isTrue(yield* a.ask("b", Method.letsSleep, {}, 1000))
     }))
+})
+
+describe("an announcement", () => {
+  const announcing = Effect.gen(function* () {
+    const { asked, asker, transports } = yield* two
+    const heard: Array<unknown> = []
+    asker.announce("of a", (_, announced) => heard.push(announced))
+    asked.announce("of b", (_, announced) => heard.push(announced))
+    asked.answer(999, (_, body) => body === "fail" ? Effect.die("a defect") : Effect.void)
+    /** Returns the announcements that have arrived with a request, and with its response. */
+    const ask = (body: string) => Effect.map(Effect.ignore(asker.ask("b", 999, body, 1000)), () => heard.splice(0))
+    return { ask, transports }
+  })
+
+  itVirtual(
+    "goes with the first request and response of a connection, and with each failure",
+    () =>
+      Effect.gen(function* () {
+        const { ask, transports: [a, b] } = yield* announcing
+        assert.deepStrictEqual([yield* ask(""), yield* ask(""), yield* ask("fail")], [["of a", "of b"], [], ["of b"]])
+        a.disconnect("b", "on purpose")
+        yield* Effect.sleep(100)
+        yield* a.connect(b.address)
+        assert.deepStrictEqual(yield* ask(""), ["of a", "of b"])
+      })
+  )
+
+  for (const [lost, at] of [["request", 0], ["response", 1]] as const) {
+    itVirtual(`is repeated if it was lost with its ${lost}`, () =>
+      Effect.gen(function* () {
+        const { ask, transports } = yield* announcing
+        const { send } = transports[at]
+        Object.assign(transports[at], { send: () => Object.assign(transports[at], { send }) !== undefined })
+        assert.includeMembers(yield* ask(""), ["of a", "of b"])
+      }))
+  }
 })

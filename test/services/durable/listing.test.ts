@@ -52,6 +52,7 @@ const makeCluster = () => {
   const exchange: Exchange = {
     answer: (_, handler) => void (answer ??= handler),
     ask: (_node, _method, body) => answer!({ id: "caller", boot: 1, address: "" }, body),
+    announce: () => {},
     underWay: () => 0
   }
   const listingOf = (keeps: boolean): Listing =>
