@@ -14,3 +14,10 @@ export const mayReturn = (members: Members, section: SectionId): boolean => {
   const member = members.member(nodeOf(section))
   return member?.status === "dead" && member.boot === bootOf(section) && member.forgotten !== true
 }
+
+/**
+ * Whether this node has never heard of a run of a node. One that has started behind a partition is unknown even if an earlier
+ * run of its id is still listed as a member.
+ */
+export const isStranger = (members: Members, section: SectionId): boolean =>
+  (members.member(nodeOf(section))?.boot ?? -Infinity) < bootOf(section)

@@ -12,6 +12,7 @@ import type { Core } from "../node/core.ts"
 import type { PackedState } from "../image/packedState.ts"
 import type { StorageOutcome } from "../process/commits.ts"
 import { endMarker, endWriter, isEndMarker } from "./endMarker.ts"
+import { isStranger } from "./formerHolders.ts"
 import { type IsFinal, Removals } from "./removals.ts"
 import { type NamedProcess, StoredAnswers } from "./storedAnswers.ts"
 import { StoreUse } from "./storeUse.ts"
@@ -269,7 +270,7 @@ export class Stored {
     // a node that has started behind a partition knows no member that is away
     const holders = last === undefined ? [] : [last.holder, ...last.after.map(sectionOfClaim)]
     return !this.isClusterWhole ||
-      holders.some((holder) => this.#core.parts.members.member(nodeOf(holder)) === undefined)
+      holders.some((holder) => isStranger(this.#core.parts.members, holder))
   }
 
   /**

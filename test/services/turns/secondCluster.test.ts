@@ -1,0 +1,63 @@
+// A node that starts behind a partition forms a second cluster on the same stores, of which the first knows nothing.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Account, Books, NAME, textOf } from "./accounts.ts"
+
+/** Both "a" and a new run of "b" run; "a" knows only that the earlier run has left. */
+const withTwoCopies = async (): Promise<Books> => {
+  const books = await new Books().open()
+  await books.done("a", "+first")
+  await books.town.leave("b")
+  books.town.world.network.partition(["a"], ["b"])
+  books.town.start("b")
+  await books.town.until("b has formed a cluster", () => books.town.isTogether(["b"]))
+  return books
+}
+
+describe("a copy in a second cluster acknowledges nothing after the end", () => {
+  it("if it has written last", async () => {
+    const books = await withTwoCopies()
+    await books.done("b", "+second")
+    await books.town.get("a", (bank) => bank.unregister(NAME))
+    assert.match(textOf(await books.do("b", "+late")), /CallError/)
+  })
+
+  it.each(["stop", "unregister"])("by %s, if the first cluster has overtaken it", async (end) => {
+    const books = await withTwoCopies()
+    await books.done("b", "+second")
+    while (textOf(await books.do("a", "+third")) !== "") await books.town.pass(1000)
+    if (end === "stop") await books.done("a", "stop")
+    else await books.town.get("a", (bank) => bank.unregister(NAME))
+    await books.town.pass(100)
+    assert.match(textOf(await books.do("b", "+late")), /CallError/)
+  })
+
+  it("if only the store of names knows of it", async () => {
+    const books = await withTwoCopies()
+    await books.town.get("b", (bank) => bank.register("new", Account, { init: [] }))
+    await books.town.get("a", (bank) => bank.client(Account, "new").Do({ steps: ["+first"] }))
+    await books.town.get("a", (bank) => bank.unregister("new"))
+    const late = await books.town.ask("b", (bank) => bank.client(Account, "new").Do({ steps: ["+late"] }))
+    assert.match(textOf(late), /CallError/)
+  })
+})
+
+it.each(["a", "c"])(
+  "a registration by %s whose registrar is lost returns only when its record is stored",
+  async (id) => {
+    const books = new Books()
+    const { stores, town } = books
+    await town.form("a", "b", "c")
+    const name = town.nameAt("b", (n) => `new-${n}@a`)
+    const write = stores.names.write
+    let isHeld = true
+    const held = Effect.repeat(Effect.sleep(10), { until: () => !isHeld })
+    Object.assign(stores.names, { write: (...args: Parameters<typeof write>) => Effect.andThen(held, write(...args)) })
+    const registering = town.begin(id, (bank) => bank.register(name, Account, { init: [] }))
+    await town.until("the process runs", () => town.whereis(id, name) === "a")
+    town.world.crash("b")
+    await town.always("the registration waits", () => registering.exit === undefined, 4000)
+    isHeld = false
+    assert.strictEqual(textOf(await town.ended(registering)), "")
+  }
+)
