@@ -3,10 +3,25 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const ended = "test/services/turns/ended.test.ts"
 const reported = "test/services/turns/reported.test.ts"
+const secondCluster = "test/services/turns/secondCluster.test.ts"
 const undecodable = "test/services/turns/undecodable.test.ts"
 const unreadStore = "test/services/turns/unreadStore.test.ts"
 
 export const storedMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "later-run-known",
+    what: "a node that has restarted behind a partition counts as its earlier run, which has left",
+    rule: "rule 1",
+    edits: edit("src/snapshots/formerHolders.ts", "?? -Infinity) < bootOf(section)", "?? -Infinity) < 0"),
+    test: [secondCluster, "if it has written last"]
+  },
+  {
+    id: "repeated-register-unstored",
+    what: "a repeated registration returns before its record is stored",
+    rule: "rule 1",
+    edits: edit("src/registration/register.ts", "wanted.attempts++ === 0", "wanted.attempts++ >= 0"),
+    test: [secondCluster, "returns only when its record is stored"]
+  },
   {
     id: "damaged-file-missing",
     what: "a file with a wrong checksum counts as missing",

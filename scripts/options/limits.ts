@@ -150,7 +150,9 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   [
     "the history of names, for `explain`",
     `${count("src/registry/history.ts", "SIZE")} lines each of timers, other events and changes per node; from ` +
-    `${count("src/inspection/witnesses.ts", "MAX_ASKED")} nodes, within ${time("src/inspection/witnesses.ts", "ASK_MS")}`
+    `${count("src/inspection/witnesses.ts", "MAX_ASKED")} nodes, within ${
+      time("src/inspection/witnesses.ts", "ASK_MS")
+    }`
   ]
 ]
 

@@ -2,8 +2,8 @@
  * Makes ends durable before `unregister` answers: otherwise the names would come back with the next cluster. Nodes that
  * don't host the sworm ask one that does.
  */
-import { Effect } from "effect"
-import type { RegistrationId } from "../protocol/rules/ids.ts"
+import { Effect, Exit } from "effect"
+import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { CHANGE_TIMEOUT_MS, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
@@ -36,6 +36,16 @@ export class StoredEnds {
     if (this.#durable.keeps(sworm)) return this.#keep(sworm, ended)
     if (this.#durable.keepers(sworm).length === 0) return undefined
     return Effect.forEach(inGroups(ended, MAX_NAMES), (batch) => this.#ask(sworm, batch), { discard: true })
+  }
+
+  /** Returns whether the holder of a name has stored what it has written of it; `true` if it keeps no names. */
+  isKeptBy(holder: SectionId, sworm: string, name: string): Effect.Effect<boolean> {
+    const { directory, node } = this.#core.parts
+    if (directory.storeOf(sworm, holder) === undefined) return Exit.succeed(true)
+    const ended: ReadonlyArray<EndedName> = [[name, []]]
+    return holder === node.section
+      ? Effect.isSuccess(this.#keep(sworm, ended))
+      : Effect.map(tryAsk(this.#core, nodeOf(holder), Method.keepEnds, { sworm, ended }), (is) => is === true)
   }
 
   /**

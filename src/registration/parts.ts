@@ -33,7 +33,7 @@ export const makeRegistration = (
     leases,
     lookups,
     changes,
-    registering: new Registering(core, registrar),
+    registering: new Registering(core, registrar, storedEnds),
     ends: new Ends(core, lookups, changes, storedEnds),
     garbageCollector: new GarbageCollector(core)
   }

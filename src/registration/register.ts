@@ -11,6 +11,7 @@ import { isDone, outcomes } from "../util/done.ts"
 import { mapInSlices } from "../util/slices.ts"
 import { type InvalidInput, type ProcessRef, type RegisterError, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, checkName, keptUnlessLost, retrying, retryingUntilKept, soon } from "../node/attempts.ts"
+import type { StoredEnds } from "../durable/storedEnds.ts"
 import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { askInformed, mayBeOutdated } from "./outdatedRefusals.ts"
@@ -33,6 +34,7 @@ interface Wanted {
   lostAnswers: LostAnswers | undefined
   /** When a single registration began to wait: its retries have what is left of the timeout. */
   sinceMs: number | undefined
+  attempts: number
 }
 
 type FirstResponse = Responded<RegisterRequest, AttemptOutcome>
@@ -54,9 +56,11 @@ const operationOf = ({ registration: { name } }: Wanted): string => `register "$
 export class Registering {
   readonly #core: Core
   readonly #registrar: Registrar
+  readonly #stored: Pick<StoredEnds, "isKeptBy">
   #lastSeq = 0
 
-  constructor(core: Core, registrar: Registrar) {
+  constructor(core: Core, registrar: Registrar, stored: Pick<StoredEnds, "isKeptBy">) {
+    this.#stored = stored
     this.#core = core
     this.#registrar = registrar
   }
@@ -95,7 +99,7 @@ export class Registering {
     const invalid = checkName("name", registration.name) ?? checkData(registration, options.deltaBytes)
     if (invalid !== undefined) return invalid
     const reg = registrationId(++this.#lastSeq, node.section)
-    return { reg, registration, lostAnswers: undefined, sinceMs: undefined }
+    return { reg, registration, lostAnswers: undefined, sinceMs: undefined, attempts: 0 }
   }
 
   #lostAnswers(wanted: Wanted): LostAnswers {
@@ -202,12 +206,19 @@ export class Registering {
     const { members, node, nowMs } = this.#core.parts
     let first = begun
     let response = responded
+    // a repeated attempt may only find the claim of an earlier one, whose record is still being written
+    const stored = (made: Registered | typeof AGAIN): StartAttempt =>
+      made === AGAIN
+        ? again
+        : Effect.mapEager(this.#stored.isKeptBy(made.section, sworm, name), (is) => is ? made : AGAIN)
     const attempt = (): StartAttempt => {
       const made = first ?? this.#attempt(wanted, response)
       first = undefined
       response = undefined
-      if (isDone(made)) return made
-      return Effect.catchTag(made, "NameTaken", (error) => this.#lostAnswers(wanted).refused(error))
+      const checked: StartAttempt = isDone(made)
+        ? made
+        : Effect.catchTag(made, "NameTaken", (error) => this.#lostAnswers(wanted).refused(error))
+      return wanted.attempts++ === 0 ? checked : Effect.flatMapEager(checked, stored)
     }
     // a request to another node has a timeout
     const hasLimit = (): boolean => registrarOf(members, name) !== node.id
