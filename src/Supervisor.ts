@@ -108,8 +108,9 @@ export type SupervisorEvent =
    */
   | { readonly _tag: "StateLost"; readonly ref: ProcessRef; readonly detail: string }
   /**
-   * A state was dropped on purpose: by `reset` with `dropState`, by a conflict without `resolveConflict`, or because its node
-   * leaves and `beginHandoff` refuses. Or a state that can't move was dropped for its last snapshot.
+   * A state was dropped on purpose: by `reset` with `dropState`, by a conflict without `resolveConflict`, by a registration
+   * with another process type, or because its node leaves and `beginHandoff` refuses. Or a state that can't move was dropped for
+   * its last snapshot.
    */
   | { readonly _tag: "StateDropped"; readonly ref: ProcessRef; readonly detail: string }
   /**

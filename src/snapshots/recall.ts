@@ -167,6 +167,11 @@ export class Recall {
         return { ...afresh, epoch: endWriter(found.epoch).epoch }
       }
       if (storedEnd !== undefined) return afresh
+      if (found.type !== spec.type) {
+        const ref = { sworm, name, node: this.#core.parts.node.id, epoch: found.epoch }
+        const detail = `it was stored by a "${found.type}", and its name is registered as a "${spec.type}" now`
+        this.#core.reports.emit({ _tag: "StateDropped", ref, detail })
+      }
       const recalled = this.#combine(sworm, name, spec.type, { found: [found], stored: found }, [])
       if (isUndecodable(recalled)) return yield* Effect.fail({ detail: recalled.undecodable, isDamaged: true })
       return { ...afresh, recalled }

@@ -127,3 +127,14 @@ describe("a copy whose state is too large to be sent after a split", () => {
     assert.deepStrictEqual([(await books.lines("a")).length, books.told("StateLost")], [3, []])
   })
 })
+
+it("a stored state that a registration of another type replaces is reported", async () => {
+  const books = await new Books({ names: "memory" }).open(Account, ["a"])
+  await books.done("a", "+old")
+  await books.restart()
+  await books.town.get("a", (bank) => bank.register(NAME, Periodic as never, { init: [] } as never))
+  await books.town.pass(100)
+  assert.deepStrictEqual(books.told("StateDropped"), [
+    'it was stored by a "Account", and its name is registered as a "Periodic" now'
+  ])
+})
