@@ -45,11 +45,11 @@ export interface ProcessOptions {
    */
   readonly restart?: Restart | undefined
   /**
-   * A process that restarts more than `max` times within `within` is given up: its name is freed, or with a durable name it
+   * A process that restarts more than `max` times in the period `within` is given up: its name is freed, or with a durable name it
    * pauses. Each process has its own count. Default 3 in 5 seconds.
    */
   readonly restartLimit?: { readonly max: number; readonly within: Duration.Input } | undefined
-  /** The wait before each restart. Default: none. */
+  /** A `Schedule` of the waits before restarts. Default: none. */
   readonly backoff?: Schedule.Schedule<unknown> | undefined
   /** How long `init` may take. Default 30 seconds. */
   readonly startTimeout?: Duration.Input | undefined

@@ -162,7 +162,8 @@ const tableOf = (subject: string, limits: ReadonlyArray<Limit>): string =>
 /** The heading and the tables of the limits. */
 export const limits = (): ReadonlyArray<string> => [
   "## Limits",
-  "No option changes these. A caller that exceeds one gets a typed error.",
+  "No option changes these. A request beyond one fails with a typed error, unless its row says otherwise;\n" +
+  "a handler that exceeds one dies.",
   tableOf("names and processes", ofNames()),
   tableOf("calls", ofCalls()),
   tableOf("stores", ofStores()),

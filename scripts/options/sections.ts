@@ -36,10 +36,13 @@ export const sections = (): ReadonlyArray<string> => [
   "`restartLimit`, `startTimeout`, `mailboxCapacity`, `handoff`, `shutdownTimeout` and `idleTimeout` of\n" +
   "[`Process.make`](#processmake). `adopt` takes only these.",
   tableOf("src/Registry.ts", ["AdoptOptions"]),
-  "`link`, `reset`, `Handoff.drain` and `Placement.spread` take, in this order:",
+  "`link` takes:",
   tableOf("src/Supervisor.ts", ["LinkOptions"]),
+  "`reset` takes:",
   tableOf("src/Supervisor.ts", ["ResetOptions"]),
+  "`Handoff.drain` takes:",
   tableOf("src/Handoff.ts", ["DrainOptions"]),
+  "`Placement.spread` takes:",
   tableOf("src/Placement.ts", ["SpreadOptions"]),
 
   "## Calls",

@@ -80,7 +80,7 @@ export interface EngineOptions {
    * longer stalls; a lower one moves names sooner. Must be the same on all nodes. Default 2 seconds.
    *
    * Applies if a placement decides which side goes on (`quorum`, `keepMajority`, `keepOldest`, `downAll`). The names of a
-   * dead node start elsewhere a quarter of this time later. With gossip the default is 4 probe intervals, which are 2 seconds
+   * dead node start elsewhere after 1.25 times this time. With gossip the default is 4 probe intervals, which are 2 seconds
    * with the preset `"lan"`.
    */
   readonly stopWithin?: Duration.Input | undefined
