@@ -1,5 +1,5 @@
 // What a program can choose about keys: that they count for each caller, that they demand one payload, and for how long.
-import { assert, describe, it } from "@effect/vitest"
+import { assert, beforeEach, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
@@ -78,7 +78,11 @@ const form = async (typeOn: (id: string) => typeof Account = () => Account, opti
   }
 }
 
-const warnings = (): string => lastWarnings().map(({ text }) => text).join("\n")
+/** The warnings of earlier tests, also of other files in this program. */
+let earlier = new Set(lastWarnings())
+beforeEach(() => void (earlier = new Set(lastWarnings())))
+
+const warnings = (): string => lastWarnings().filter((one) => !earlier.has(one)).map(({ text }) => text).join("\n")
 
 describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
   it("is executed once for each, also after a move and a takeover", async () => {
