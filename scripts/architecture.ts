@@ -40,6 +40,7 @@ export const rooms: ReadonlyArray<string> = [
   "snapshots",
   "durable",
   "registration",
+  "sends",
   "handoff",
   "supervision",
   "inspection",

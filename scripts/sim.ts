@@ -19,6 +19,7 @@ import { parseArgs } from "node:util"
 import { checkers as bankCheckers } from "../test/simulation/bank/checkers.ts"
 import { type Feature, features, planOf as bankPlanOf } from "../test/simulation/bank/plan.ts"
 import { simulate as simulateBank } from "../test/simulation/bank/simulate.ts"
+import { transferCheckers } from "../test/simulation/bank/transferCheckers.ts"
 import { checkers } from "../test/simulation/checkers/all.ts"
 import {
   briefReportOf,
@@ -163,7 +164,7 @@ const total = (key: "passed" | "failed"): number => parts.reduce((sum, part) => 
 if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
-  const names = (values.bank ? bankCheckers : checkers).map(({ name }) => name)
+  const names = (values.bank ? [...bankCheckers, ...transferCheckers] : checkers).map(({ name }) => name)
   const failures = parts.flatMap((part) => part.failures)
   console.log(tableOf(names, parts.flatMap(({ counts }) => counts)))
   if (failures.length > 0) console.log(kindsTableOf(failures))

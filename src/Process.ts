@@ -363,10 +363,10 @@ export const make = <
 }
 
 /** Handlers of a protocol: one for each message, run one at a time. */
-export type Handlers<State, Rpcs extends Rpc.Any, R, Args = unknown, Held = unknown> = {
+export type Handlers<State, Rpcs extends Rpc.Any, R, Args = unknown, Held = unknown, Sender = unknown> = {
   readonly [Tag in Rpcs["_tag"]]: (
     payload: Rpc.Payload<Tagged<Rpcs, Tag>>,
-    self: Self<State, Rpcs, Args, Held>
+    self: Self<State, Rpcs, Args, Held> & Sender
   ) => HandlerResult<Tagged<Rpcs, Tag>, R>
 }
 

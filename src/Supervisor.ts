@@ -86,6 +86,17 @@ export type SupervisorEvent =
   }
   /** The message of a timer can't be read, or its handler dies. `detail` says whether the timer is kept. */
   | { readonly _tag: "TimerFailed"; readonly ref: ProcessRef; readonly timer: string; readonly detail: string }
+  /** A stored send of the process could not be delivered, and its `returned` has handled that. */
+  | {
+    readonly _tag: "SendReturned"
+    readonly ref: ProcessRef
+    readonly to: { readonly sworm: string; readonly name: string }
+    readonly tag: string
+    readonly reason: "Failed" | "Crashed" | "NotRegistered" | "OutcomeUnknown"
+    readonly detail: string
+  }
+  /** Pending sends of the process will not be delivered, and don't come back. */
+  | { readonly _tag: "SendsDropped"; readonly ref: ProcessRef; readonly detail: string }
   /** The process ran twice during a split, and the merge has dropped this timer of one copy. */
   | { readonly _tag: "TimerDropped"; readonly ref: ProcessRef; readonly timer: string; readonly detail: string }
   /** `detail`: for an adopted name, why it is gone though its process still runs. */

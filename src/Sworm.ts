@@ -13,7 +13,7 @@ import { advising } from "./util/advising.ts"
 import { makeClient } from "./calls/client.ts"
 import { warn } from "./util/log.ts"
 import { atLeast, check, type Rules } from "./util/numericOptions.ts"
-import type { ErasedImplementation, Hosted, HostedType, Message } from "./hosted/hosted.ts"
+import type { ErasedImplementation, Hosted, HostedReceiver, HostedType, Message } from "./hosted/hosted.ts"
 import { compileType, withOwnCounters } from "./process/compile.ts"
 import { withoutEffect } from "./process/annotations.ts"
 import { viewMessage } from "./following/viewMessages.ts"
@@ -22,6 +22,8 @@ import { checkOptions } from "./process/options.ts"
 import { unusedOptions } from "./process/unusedOptions.ts"
 import { warnOfLookalikes } from "./schemas/lookalikes.ts"
 import { makeKeys, makeMetadata } from "./calls/keys.ts"
+import type * as Sends from "./Sends.ts"
+import { InvalidInput } from "./SwormError.ts"
 import { Supervisor } from "./Supervisor.ts"
 import type { RpcsOf, SwormClient } from "./SwormClient.ts"
 
@@ -80,9 +82,9 @@ type ImplementedOf<Self, P> = P extends Process.ProcessType<infer Name, infer _A
   : never
 
 /** The handlers that a process type may have: without services, and with. */
-export type HandlersOf<Q extends Process.Any, Held> =
-  | Process.Handlers<Q["state"]["Type"], RpcsOf<Q>, never, Q["args"]["Type"], Held>
-  | Process.Handlers<Q["state"]["Type"], RpcsOf<Q>, unknown, Q["args"]["Type"], Held>
+export type HandlersOf<Q extends Process.Any, Held, Sender = unknown> =
+  | Process.Handlers<Q["state"]["Type"], RpcsOf<Q>, never, Q["args"]["Type"], Held, Sender>
+  | Process.Handlers<Q["state"]["Type"], RpcsOf<Q>, unknown, Q["args"]["Type"], Held, Sender>
 
 export type ImplementationOf<Q extends Process.Any, Held, H, EI, RI, ER, RR> = Process.Implementation<
   Q["args"]["Type"],
@@ -94,6 +96,13 @@ export type ImplementationOf<Q extends Process.Any, Held, H, EI, RI, ER, RR> = P
   ER,
   RR,
   Held
+>
+
+/** The `returned` of a process type that sends, in a sworm whose names are of the type `Key`. */
+export type ReturningOf<Q extends Process.Any, Held, Key, R> = Sends.Returning<
+  Sends.ReceiversOf<Q, Key>,
+  Process.Self<Q["state"]["Type"], RpcsOf<Q>, Q["args"]["Type"], Held>,
+  R
 >
 
 export type AcquireContextOf<Q extends Process.Any> = Process.AcquireContext<
@@ -131,16 +140,37 @@ export interface ServiceClass<
    * that fails, the process goes back, or to a third node.
    */
   readonly toLayer: {
-    <Q extends P, H extends HandlersOf<Q, undefined>, EI = never, RI = never, ER = never, RR = never>(
+    <
+      Q extends P,
+      H extends HandlersOf<Q, undefined, Sends.SenderOf<Q, Key>>,
+      EI = never,
+      RI = never,
+      ER = never,
+      RR = never,
+      RS = never
+    >(
       type: Q,
-      implementation: ImplementationOf<Q, undefined, H, EI, RI, ER, RR>
-    ): Layer.Layer<ImplementedOf<Self, Q>, never, Needed<Self, H, RI | RR, RpcsOf<Q>>>
-    <Q extends P, Held, EA, RA, H extends HandlersOf<Q, Held>, EI = never, RI = never, ER = never, RR = never>(
+      implementation: ImplementationOf<Q, undefined, H, EI, RI, ER, RR> & ReturningOf<Q, undefined, Key, RS>
+    ): Layer.Layer<ImplementedOf<Self, Q>, never, Needed<Self, H, RI | RR | RS, RpcsOf<Q>>>
+    <
+      Q extends P,
+      Held,
+      EA,
+      RA,
+      H extends HandlersOf<Q, Held, Sends.SenderOf<Q, Key>>,
+      EI = never,
+      RI = never,
+      ER = never,
+      RR = never,
+      RS = never
+    >(
       type: Q,
       acquire: (context: AcquireContextOf<Q>) => Effect.Effect<Held, EA, RA>,
-      implementation: ImplementationOf<Q, Held, H, EI, RI, ER, RR>
-    ): Layer.Layer<ImplementedOf<Self, Q>, never, Needed<Self, H, RA | RI | RR, RpcsOf<Q>>>
+      implementation: ImplementationOf<Q, Held, H, EI, RI, ER, RR> & ReturningOf<Q, Held, Key, RS>
+    ): Layer.Layer<ImplementedOf<Self, Q>, never, Needed<Self, H, RA | RI | RR | RS, RpcsOf<Q>>>
   }
+  /** Names a process type of this sworm as a receiver in `Sends.from`, for a sender in another sworm. */
+  readonly receiver: <Q extends P>(type: Q) => Sends.Receiver<Q, Key>
 }
 
 // ---- implementations, found by the sworm's layer
@@ -152,6 +182,9 @@ interface Bound {
 
 const boundKey = (sworm: string, type: string): Context.Service<Bound, Bound> =>
   Context.Service<Bound>(`sworm/Implemented/${sworm}/${type}`)
+
+/** The receivers that `receiver` has returned, compiled. */
+const receivers = new WeakMap<Sends.Declared, HostedReceiver>()
 
 /** Warns of what a message declares and does not get on this node. */
 const warnOfDeclaration = (message: Message, context: Context.Context<never>): Effect.Effect<void> => {
@@ -199,6 +232,20 @@ export const Service = <Self>() =>
   const keys = makeKeys(key)
   const codec = makeMetadata(metadata)
   const clientTypes = options.processes.map((type) => compileType(type, defaults, undefined))
+  const receiverOf = (declared: Process.Any): HostedReceiver => {
+    const type = clientTypes.find(({ name }) => name === declared.name)
+    if (type !== undefined) {
+      return { sworm: id, isDurable: names === "durable", type, nameOf: keys.nameOf, keyOf: keys.keyOf }
+    }
+    const detail =
+      `"${id}" has no process type "${declared.name}". Name one of another sworm by that sworm's receiver(type)`
+    throw new InvalidInput({ what: "receiver of sends", detail })
+  }
+  const receiver = (type: Process.Any): Sends.Declared => {
+    const made = { sworm: id, type }
+    receivers.set(made, receiverOf(type))
+    return made
+  }
   const client = Effect.gen(function* () {
     const [registry, supervisor, dispatch] = [yield* Registry, yield* Supervisor, yield* Dispatch]
     yield* Effect.forEach(warnings, (text) => warn(text), { discard: true })
@@ -227,7 +274,8 @@ export const Service = <Self>() =>
       const compiled = compileType(type, defaults, implementation, provided)
       const views = [...type.views.values()].map((view) => viewMessage(type.name, view))
       for (const message of [...compiled.messages.values(), ...views]) yield* warnOfDeclaration(message, provided)
-      types.set(type.name, compiled)
+      const declared = implementation.sends?.map((one) => receivers.get(one) ?? receiverOf(one as Process.Any))
+      types.set(type.name, declared === undefined ? compiled : { ...compiled, receivers: declared })
     }
     yield* Effect.forEach(unusedOptions(id, defaults, [...types.values()]), (text) => warn(text), { discard: true })
     const hosted: Hosted = {
@@ -247,7 +295,9 @@ export const Service = <Self>() =>
     type: Process.Any,
     ...rest: readonly [ErasedImplementation] | readonly [ErasedImplementation["acquire"], ErasedImplementation]
   ): Layer.Layer<never, never, never> => {
-    const implementation = rest.length === 1 ? rest[0] : { ...rest[1], acquire: rest[0] }
+    const given = rest.length === 1 ? rest[0] : { ...rest[1], acquire: rest[0] }
+    const { sends } = type as Partial<Sends.Sending<ReadonlyArray<Sends.Declared>>>
+    const implementation = sends === undefined ? given : { ...given, sends }
     return Layer.effect(boundKey(id, type.name))(
       Effect.map(Effect.context<never>(), (context) => ({ implementation, context }))
     ) as unknown as Layer.Layer<never>
@@ -255,7 +305,8 @@ export const Service = <Self>() =>
   return Object.assign(tag, {
     layer: Layer.effect(tag)(host),
     layerClient: Layer.effect(tag)(client),
-    toLayer
+    toLayer,
+    receiver
   }) as unknown as ServiceClass<Self, Id, Processes[number], Key["Type"], Metadata["Type"]>
 }
 

@@ -25,6 +25,8 @@ const eventWords: Readonly<Record<string, EventWords>> = {
   CastDropped: { level: "warning", one: "missed a cast", many: "missed casts" },
   TimerFailed: { level: "error", one: "has a timer that failed", many: "have timers that failed" },
   TimerDropped: { level: "warning", one: "dropped a timer", many: "dropped timers" },
+  SendReturned: { level: "info", one: "got a send back", many: "got sends back" },
+  SendsDropped: { level: "error", one: "dropped pending sends" },
   StartFailed: { level: "error", one: "could not be started" },
   AliasLost: { level: "warning", one: "lost an alias to another process", many: "lost aliases to other processes" },
   Conflict: {

@@ -59,6 +59,8 @@ const EVENTS: ReadonlyArray<SupervisorEvent["_tag"]> = [
   "StateDropped",
   "CastDropped",
   "TimerFailed",
+  "SendReturned",
+  "SendsDropped",
   "TimerDropped",
   "StartFailed"
 ]

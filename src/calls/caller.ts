@@ -34,7 +34,7 @@ import { type Detours, LocalCall, type OutgoingCall, timedOut } from "./localCal
 import type { Mailbox } from "../process/mailbox.ts"
 import { isOpen } from "../process/status.ts"
 import { laterFields } from "./headers.ts"
-import type { Receiver } from "./receiver.ts"
+import type { CallReceiver } from "./receiver.ts"
 import { type EncodedPayload, encodePayload } from "./payloads.ts"
 import { readAnswer } from "./responses.ts"
 import { InboundStreams } from "./streams.ts"
@@ -75,9 +75,9 @@ export class Caller {
   readonly #forwarding: Forwarding
   readonly #detours: Detours
   /** Receives calls of this node whose process has been moved here meanwhile. */
-  readonly #receiver: () => Receiver
+  readonly #receiver: () => CallReceiver
 
-  constructor(parts: CallerParts, receiver: () => Receiver) {
+  constructor(parts: CallerParts, receiver: () => CallReceiver) {
     this.#parts = parts
     this.#receiver = receiver
     this.#pending = new PendingCalls(parts.nowMs, numbersFrom(parts.startedMs))

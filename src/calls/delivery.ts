@@ -33,6 +33,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { type Envelope, NO_CHAIN } from "../process/envelope.ts"
 import { wasUntaken } from "../process/untaken.ts"
 import { type EncodedResponse, encodeExit, encodeReply, TOO_LARGE } from "./responses.ts"
+import { findSendMessage } from "./sendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
 import { type OnceStored, UnstoredAnswers } from "./unstoredAnswers.ts"
 
@@ -129,7 +130,7 @@ export class CallDelivery {
     const { caller, payload, seq, tag, type } = forwarded
     const message = process.type.name === type
       ? process.type.messages.get(tag) ?? findViewMessage(process.type.declared, tag)
-      : undefined
+      : findSendMessage(type, tag)
     if (message === undefined) {
       const detail = `it is a "${process.type.name}", which has no "${tag}" of "${type}"`
       return this.#refuse(process, forwarded, "UnknownMessage", detail)

@@ -33,7 +33,7 @@ import { NO_CHAIN } from "../process/envelope.ts"
 import type { Mailbox } from "../process/mailbox.ts"
 import { calling, casting, isTraced } from "../process/tracing.ts"
 import { unfitPayload } from "../schemas/misfits.ts"
-import { Receiver } from "./receiver.ts"
+import { CallReceiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
@@ -79,7 +79,7 @@ export const make = Effect.fnUntraced(function* (
     void fork(Effect.forkIn(effect, scope, { startImmediately: true }))
   const warn = rareWarnings(nowMs, inScope)
   const drops = new DroppedCasts(inScope, onDropped)
-  const receiver: Receiver = new Receiver({
+  const receiver: CallReceiver = new CallReceiver({
     ...parts,
     drops,
     fork: inScope,

@@ -54,7 +54,7 @@ export const overloaded = Metric.counter("sworm_calls_refused", {
   description: "Calls from other nodes that were refused, because too many were waiting"
 })
 
-export class Receiver {
+export class CallReceiver {
   readonly delivery: CallDelivery
   readonly inbox: Inbox
   /** Time that the current message has waited in the inbox. */

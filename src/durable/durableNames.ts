@@ -42,7 +42,11 @@ export class DurableNames {
     this.#writer = new NameWriter({
       access: this.#access,
       fork,
-      refused: (...refusal) => this.#onRefusal?.(...refusal)
+      refused: (...refusal) => this.#onRefusal?.(...refusal),
+      endedByForce: (sworm, name, epoch) => {
+        const detail = "its name was ended while it may have had pending sends"
+        core.reports.emit({ _tag: "SendsDropped", ref: { sworm, name, node: core.parts.node.id, epoch }, detail })
+      }
     })
     this.#reader = new NameReader(this.#access, fork)
   }
@@ -96,8 +100,15 @@ export class DurableNames {
   claimed(sworm: string, name: string, claim: Claim | undefined): void {
     if (claim?.mode !== "live" || !this.keeps(sworm)) return
     const { node, processes, wallMs } = this.#core.parts
-    const stored = claimToStore(claim, wallMs(), processes.get(sworm, name)?.snapshots?.dueMs)
-    this.#writer!.put(sworm, name, { holder: node.section, atMs: wallMs(), claim: stored, ended: NONE, endedEpoch: 0 })
+    const snapshots = processes.get(sworm, name)?.snapshots
+    this.#writer!.put(sworm, name, {
+      holder: node.section,
+      atMs: wallMs(),
+      claim: claimToStore(claim, wallMs(), snapshots?.dueMs),
+      keepsMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
+      ended: NONE,
+      endedEpoch: 0
+    })
   }
 
   /** Writes the end of registrations, as a tombstone lists them. */

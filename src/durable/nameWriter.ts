@@ -37,6 +37,8 @@ interface UnwrittenName {
 }
 
 export interface NameWriterParts {
+  /** Called when an end is stored over a claim with the mark `hasSends`. */
+  readonly endedByForce?: ((sworm: string, name: string, epoch: number) => void) | undefined
   readonly access: StoreAccess
   readonly fork: (effect: Effect.Effect<unknown>) => void
   /** Called if the store keeps another claim than that of this node. */
@@ -157,7 +159,8 @@ export class NameWriter {
           return []
         }
         const [after, outcome] = written(known, pending.write)
-        return [{ pending, after, outcome, stored, record: recordOf(pending, after, stored) }]
+        const isForced = after.forcedEndMs !== undefined && after.forcedEndMs !== known?.forcedEndMs
+        return [{ pending, after, outcome, stored, isForced, record: recordOf(pending, after, stored) }]
       })
       const changed = decided.filter(({ record, stored }) => stored === undefined || !isSame(record, stored))
       const isWritten = changed.length === 0 ? [] : yield* this.#parts.access.use(
@@ -169,6 +172,7 @@ export class NameWriter {
         if (conflicts.has(one)) continue
         const { after, outcome, pending } = one
         settle(pending, outcome)
+        if (one.isForced) this.#parts.endedByForce?.(pending.sworm, pending.name, after.epoch)
         if (outcome !== "written") this.#parts.refused(pending.sworm, pending.name, outcome, after)
       }
       return [...conflicts].map(({ pending }) => pending)

@@ -5,6 +5,7 @@ import type { HandoffAnswer } from "../Handoff.ts"
 import type { Placement } from "../Placement.ts"
 import type * as Process from "../Process.ts"
 import type { RestartLimit } from "../protocol/rules/restarts.ts"
+import type { Declared } from "../Sends.ts"
 
 /** Encodes to plain data and back; a failure is the text of what does not fit. */
 export interface PlainConversion {
@@ -39,6 +40,8 @@ export interface Message {
   readonly needsSamePayload?: boolean | undefined
   /** Whether the handler runs to its end when its caller gives up. */
   readonly isUninterruptible?: boolean | undefined
+  /** Set for the internal messages of stored sends, which no handler of the program gets. */
+  readonly isOfSends?: boolean | undefined
   readonly rpc?: Rpc.AnyWithProps | undefined
   /** Set for the message that follows a view of the state. */
   readonly view?: Process.StateView | undefined
@@ -68,6 +71,18 @@ export interface HostedType {
   /** The services that its code was built with. */
   readonly context: Context.Context<never>
   readonly declared: Process.Any
+  /** The process types to which it sends. */
+  readonly receivers?: ReadonlyArray<HostedReceiver> | undefined
+}
+
+/** A process type to which another one sends, with what a sender needs to know of its sworm. */
+export interface HostedReceiver {
+  readonly sworm: string
+  readonly isDurable: boolean
+  readonly type: HostedType
+  /** Both throw `InvalidInput` if their argument doesn't fit the sworm's keys. */
+  readonly nameOf: (key: unknown) => string
+  readonly keyOf: (name: string) => unknown
 }
 
 // The implementation of a process type. Its types are `unknown`, since one table has all those of a sworm;
@@ -92,6 +107,8 @@ export interface ErasedImplementation {
     | ((mine: unknown, theirs: unknown, context: Process.ConflictContext) => unknown)
     | undefined
   readonly stop: ((reason: Process.StopReason, self: Process.Self<unknown>) => Effect.Effect<void>) | undefined
+  readonly sends?: ReadonlyArray<Declared> | undefined
+  readonly returned?: ((send: unknown, self: Process.Self<unknown>) => Effect.Effect<void>) | undefined
 }
 
 export interface ResolvedProcessOptions {

@@ -2,8 +2,8 @@
  * The encoded forms of an image. A move and a conflict send the state as plain data, and the attachments as bytes beside it; a
  * snapshot packs both into bytes (`packedState.ts`).
  *
- * Releases that know no agenda read the attachments as a list of answers. So the agenda is the first entry of that list, in
- * the form of an answer that expired long ago: they drop it, and use the timers of the claim.
+ * Releases that know no agenda read the attachments as a list of answers. So the agenda and the ledger are the first entries of
+ * that list, in the form of answers that expired long ago: they drop both, and use the timers of the claim.
  */
 import { Exit, SchemaAST } from "effect"
 import type { HostedType, PlainCodec } from "../hosted/hosted.ts"
@@ -11,6 +11,7 @@ import { msgpack } from "../protocol/wire/codec.ts"
 import { decodeTimer, encodeTimer } from "../protocol/wire/entries.ts"
 import { joined, KeyedAnswers, type Moment } from "../protocol/rules/keyedAnswers.ts"
 import { asArray, asFlag, asTexts } from "../protocol/wire/reading.ts"
+import { decodeLedger, encodeLedger } from "../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../schemas/unknownFields.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
 import { type AttachedBytes, pack, type PackedState, unpack } from "./packedState.ts"
@@ -44,30 +45,38 @@ export const decodeImage = (
 
 // ---- the attachments
 
-/** The id of the agenda's entry. That of an answer has a line break in it. */
+/** The ids of the entries that are no answers. That of an answer has a line break in it. */
 const AGENDA_ID = "agenda"
+const LEDGER_ID = "sends"
 
-const encodedAgendas = new WeakMap<Agenda, Uint8Array>()
+const entries = new WeakMap<object, Uint8Array>()
 
-const encodeAgenda = (agenda: Agenda): Uint8Array => {
-  const known = encodedAgendas.get(agenda) ??
-    new Uint8Array(msgpack.encode([AGENDA_ID, 0, 0, [agenda.timers.map(encodeTimer), agenda.isStopping, agenda.ended]]))
-  encodedAgendas.set(agenda, known)
+/** Encodes a part once: a turn that changes it replaces it. */
+const entryOf = <Part extends object>(id: string, part: Part, encode: (part: Part) => unknown): Uint8Array => {
+  const known = entries.get(part) ?? new Uint8Array(msgpack.encode([id, 0, 0, encode(part)]))
+  entries.set(part, known)
   return known
+}
+
+const encodeAgenda = ({ ended, isStopping, timers }: Agenda): unknown => [timers.map(encodeTimer), isStopping, ended]
+
+const decodeAgenda = (u: unknown): Agenda => {
+  const [timers, isStopping, ended] = asArray(u)
+  return { timers: asArray(timers).map(decodeTimer), ended: asTexts(ended), isStopping: asFlag(isStopping) }
 }
 
 const NO_ANSWERS: AttachedBytes = { recent: new Uint8Array(), blocks: [], bytes: 0 }
 
-const attachedBytes = ({ agenda, answers }: Attachments): AttachedBytes | undefined => {
+const attachedBytes = ({ agenda, answers, ledger }: Attachments): AttachedBytes | undefined => {
   const known = answers?.size === 0 ? undefined : answers
-  if (agenda === undefined) return known
+  if (agenda === undefined && ledger === undefined) return known
   const { blocks, bytes, recent } = known ?? NO_ANSWERS
-  const first = encodeAgenda(agenda)
-  return {
-    recent: joined([first, recent], first.byteLength + recent.byteLength),
-    blocks,
-    bytes: bytes + first.byteLength
-  }
+  const first = [
+    ...agenda === undefined ? [] : [entryOf(AGENDA_ID, agenda, encodeAgenda)],
+    ...ledger === undefined ? [] : [entryOf(LEDGER_ID, ledger, encodeLedger)]
+  ]
+  const added = first.reduce((sum, { byteLength }) => sum + byteLength, 0)
+  return { recent: joined([...first, recent], added + recent.byteLength), blocks, bytes: bytes + added }
 }
 
 /** `undefined` if there are none. */
@@ -85,15 +94,18 @@ export const decodeAttachments = (
   now: Moment
 ): Attachments => {
   if (bytes === undefined || bytes.byteLength === 0) return {}
-  const rememberMs = type?.options.rememberKeysMs
-  const [first, end] = msgpack.decodePart(bytes, 0)
-  const [id, , , value] = asArray(first, 4)
-  if (id !== AGENDA_ID) return { answers: KeyedAnswers.decode(bytes, now, rememberMs) }
-  const [timers, isStopping, ended] = asArray(value)
-  return {
-    answers: KeyedAnswers.decode(bytes.subarray(end), now, rememberMs),
-    agenda: { timers: asArray(timers).map(decodeTimer), ended: asTexts(ended), isStopping: asFlag(isStopping) }
+  let rest = bytes
+  const take = <Part>(id: string, decode: (u: unknown) => Part): Part | undefined => {
+    if (rest.byteLength === 0) return undefined
+    const [entry, end] = msgpack.decodePart(rest, 0)
+    const [found, , , value] = asArray(entry, 4)
+    if (found !== id) return undefined
+    rest = rest.subarray(end)
+    return decode(value)
   }
+  const agenda = take(AGENDA_ID, decodeAgenda)
+  const ledger = take(LEDGER_ID, decodeLedger)
+  return { agenda, ledger, answers: KeyedAnswers.decode(rest, now, type?.options.rememberKeysMs) }
 }
 
 // ---- snapshots

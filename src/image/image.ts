@@ -6,6 +6,7 @@
 import { Effect, Ref } from "effect"
 import type { HostedType } from "../hosted/hosted.ts"
 import { KeyedAnswers } from "../protocol/rules/keyedAnswers.ts"
+import { EMPTY_LEDGER, type Ledger } from "../protocol/rules/sends.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { UnknownFields } from "../schemas/unknownFields.ts"
 
@@ -25,6 +26,8 @@ export interface Attachments {
   readonly answers?: KeyedAnswers | undefined
   /** `undefined` until a turn has changed a timer: the claim has the timers until then. */
   readonly agenda?: Agenda | undefined
+  /** Its pending sends and its senders; `undefined` until it has had any. */
+  readonly ledger?: Ledger | undefined
 }
 
 export interface Image extends Attachments {
@@ -45,6 +48,7 @@ export interface Carrier {
 const unknownFields = new WeakMap<object, UnknownFields>()
 const answers = new WeakMap<object, KeyedAnswers>()
 const agendas = new WeakMap<object, Agenda>()
+const ledgers = new WeakMap<object, Ledger>()
 
 const put = <A>(parts: WeakMap<object, A>, process: object, part: A | undefined): void =>
   void (part === undefined ? parts.delete(process) : parts.set(process, part))
@@ -62,9 +66,17 @@ export const agendaOf = (process: object): Agenda | undefined => agendas.get(pro
 
 export const setAgenda = (process: object, agenda: Agenda | undefined): void => put(agendas, process, agenda)
 
+export const ledgerOf = (process: object): Ledger | undefined => ledgers.get(process)
+
+export const changeLedger = (process: object, change: (ledger: Ledger) => Ledger): void => {
+  const after = change(ledgers.get(process) ?? EMPTY_LEDGER)
+  if (after !== EMPTY_LEDGER) ledgers.set(process, after)
+}
+
 export const attachmentsOf = (process: object): Attachments => ({
   answers: answers.get(process),
-  agenda: agendas.get(process)
+  agenda: agendas.get(process),
+  ledger: ledgers.get(process)
 })
 
 /** Returns the image of a process, without copying: a turn replaces the other parts, but adds to `answers` in place. */
@@ -72,13 +84,15 @@ export const capture = (process: Carrier): Image => ({
   state: Ref.getUnsafe(process.state),
   unknownFields: unknownFields.get(process),
   answers: answers.get(process),
-  agenda: agendas.get(process)
+  agenda: agendas.get(process),
+  ledger: ledgers.get(process)
 })
 
 export const installAttachments = (process: Carrier, given: Attachments): void => {
   const known = given.answers?.size === 0 ? undefined : given.answers
   put(answers, process, known)
   put(agendas, process, given.agenda)
+  put(ledgers, process, given.ledger)
   if (known !== undefined) process.remembers()
 }
 

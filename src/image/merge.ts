@@ -45,7 +45,9 @@ const joinedAgendas = (mine: Agenda | undefined, theirs: Agenda | undefined): Ag
 
 const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments => ({
   answers: KeyedAnswers.merge(mine.answers, theirs.answers),
-  agenda: joinedAgendas(mine.agenda, theirs.agenda)
+  agenda: joinedAgendas(mine.agenda, theirs.agenda),
+  // from a deployment in which the type could send
+  ledger: mine.ledger ?? theirs.ledger
 })
 
 /**
@@ -71,8 +73,12 @@ export const mergeImages = (
         ? mine.unknownFields
         : mergeUnknownFields(mine.unknownFields, theirs.unknownFields)
       const isMerged = (state === mine.state) === (state === theirs.state)
-      const { agenda, answers } = isMerged ? joinedAttachments(mine, theirs) : state === mine.state ? mine : theirs
-      return { ...mine, state, unknownFields, answers, agenda }
+      const { agenda, answers, ledger } = isMerged
+        ? joinedAttachments(mine, theirs)
+        : state === mine.state
+        ? mine
+        : theirs
+      return { ...mine, state, unknownFields, answers, agenda, ledger }
     } catch (error) {
       warn(`resolveConflict of "${name}" threw, so the state that has existed for longer stays: ${textOf(error)}`)
     }

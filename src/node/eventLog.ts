@@ -43,6 +43,7 @@ const IMPORTANT: ReadonlySet<string> = new Set([
   "CastDropped",
   "TimerFailed",
   "TimerDropped",
+  "SendsDropped",
   "StartFailed",
   "AliasLost",
   "LeaseLost",

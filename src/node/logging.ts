@@ -22,6 +22,8 @@ export const lineOf = (event: SupervisorEvent, store = ""): LogLine | undefined 
         : `crashed too often, and pauses for ${pauseMs / 1000} s: ${detail}. It keeps its name, state and timers`
       return about(ref, text)
     }
+    case "SendsDropped":
+      return about(event.ref, `are dropped: ${event.detail}`, "Sends of ")
     case "TimerFailed":
       return about(event.ref, event.detail, `Timer "${event.timer}" of `)
     case "TimerDropped":
@@ -60,6 +62,10 @@ export const historyLineOf = (event: SupervisorEvent): string | undefined => {
       return "a process that it is linked to failed"
     case "GivenUp":
       return event.pauseMs === undefined ? undefined : `crashed too often; paused for ${event.pauseMs / 1000} s`
+    case "SendReturned":
+      return `send ${event.tag} to "${event.to.name}" came back: ${event.detail}`
+    case "SendsDropped":
+      return `dropped its sends: ${event.detail}`
     case "TimerFailed":
       return `timer ${event.timer} ${event.detail}`
     case "TimerDropped":

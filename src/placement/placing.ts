@@ -6,7 +6,9 @@ import type { Hosted } from "../hosted/hosted.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
 import { pickOf } from "../util/withoutQuorum.ts"
 import type { Members } from "../backend/backend.ts"
-import type { Host, Hosts } from "./hosts.ts"
+import { markedType } from "../protocol/rules/claimExtras.ts"
+import type { Directory } from "../registry/directory.ts"
+import type { Host, Hosts, HostsOfSworm } from "./hosts.ts"
 import type { Quorum } from "./quorum.ts"
 
 const NOBODY: ReadonlyArray<string> = []
@@ -17,6 +19,7 @@ export interface PlacingParts {
   readonly members: Members
   readonly processes: LocalProcesses
   readonly hosts: Hosts
+  readonly directory: Pick<Directory, "view">
   readonly quorum: Quorum
   readonly random: () => number
   readonly warn: (text: string) => void
@@ -29,9 +32,16 @@ export class Placing {
     this.#parts = parts
   }
 
+  /** The hosts of a type. Those of earlier releases don't count for a process with stored sends. */
+  #hostsOf({ id, names }: Hosted, name: string, type: string): HostsOfSworm {
+    const { directory, hosts } = this.#parts
+    const hasSends = names === "durable" && directory.view(id, name).claims[0]?.claim.extras?.hasSends === true
+    return hosts.known(id, hasSends ? markedType(type) : type)
+  }
+
   /** Candidates for a name: cordoned hosts only if the placement accepts none of the others. */
   #choice(hosted: Hosted, name: string, type: string): ReadonlyArray<Host> {
-    const { all, open } = this.#parts.hosts.known(hosted.id, type)
+    const { all, open } = this.#hostsOf(hosted, name, type)
     if (open === all) return all
     const isAccepted = hosted.placement.isSticky === true
       ? open.some((one) => this.mayHave(hosted, name, one))
@@ -88,7 +98,7 @@ export class Placing {
     without: ReadonlyArray<string> = NOBODY
   ): Candidate | undefined {
     if (!this.#mayPlace(hosted, type)) return undefined
-    return this.#among(hosted, name, besides(this.#parts.hosts.known(hosted.id, type).open, without), "")
+    return this.#among(hosted, name, besides(this.#hostsOf(hosted, name, type).open, without), "")
   }
 
   /**

@@ -7,7 +7,10 @@ import { KeyPerCaller, Reads, SamePayload } from "../Process.ts"
 
 /** Annotations of effect/cluster that have no effect here, with what does the same. */
 const ignored = [
-  ["Persisted", `processes with snapshot: "eachCall" store what a call has changed`],
+  [
+    "Persisted",
+    `processes with snapshot: "eachCall" store what a call has changed, and self.send stores a message with that`
+  ],
   ["WithTransaction", "a FencedStore keeps writes of an outdated copy out of a database"],
   ["InterruptOnTermination", "messages that wait move along with their process"],
   ["ShardGroup", "the option placement decides where processes run"],

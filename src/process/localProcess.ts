@@ -27,7 +27,7 @@ import { describe } from "../util/describe.ts"
 import { Arriving } from "./arriving.ts"
 import { type BeforeAnswer, callError, type Envelope } from "./envelope.ts"
 import type { Failed } from "./mailbox.ts"
-import { agendaOf, answersOf, capture, installAttachments, setAgenda } from "../image/image.ts"
+import { agendaOf, answersOf, capture, changeLedger, installAttachments, ledgerOf, setAgenda } from "../image/image.ts"
 import type { OwnerOf } from "./owner.ts"
 import type { GivenState } from "./processCode.ts"
 import { closedInTime } from "./resources.ts"
@@ -35,6 +35,8 @@ import { Restarts } from "./restarts.ts"
 import type { ClaimOutcome, StorageOutcome } from "./commits.ts"
 import { ProcessSnapshots, type Taken } from "./takeSnapshots.ts"
 import type { Timings } from "./timings.ts"
+import { emptied } from "../protocol/rules/sends.ts"
+import type { Declared, SendOptions } from "../Sends.ts"
 import { Turn } from "./turn.ts"
 import type { CallError, ProcessRef } from "../SwormError.ts"
 
@@ -45,6 +47,7 @@ type RestartReason = "Ended" | "Crashed" | "Followed"
 /** State of restarts and wake-ups; allocated with the first of them. */
 class LaterStarts {
   isFollowing = false
+  isDraining = false
   restarts: Restarts | undefined
   /** The fiber of the last one. */
   fiber: Fiber.Fiber<void> | undefined
@@ -146,7 +149,7 @@ export class LocalProcess extends Arriving {
   }
 
   protected armTimers(): void {
-    if (this.status === "running" || this.status === "passive" || this.status === "waking") this.#owner.armTimers(this)
+    if (this.isServing) this.#owner.armTimers(this)
   }
 
   protected reportTimer(timer: Timer, detail: string): void {
@@ -156,6 +159,65 @@ export class LocalProcess extends Arriving {
   #cease(): void {
     this.recallTimerMessages()
     this.#owner.serves(this, false)
+  }
+
+  // ---- sends
+
+  get send(): (
+    to: Declared,
+    key: unknown,
+    tag: string,
+    payload?: unknown,
+    options?: SendOptions<unknown>
+  ) => Effect.Effect<void> {
+    return (to, key, tag, payload, options) => this.#owner.sends!.send(this, { to, key, tag, payload, options })
+  }
+
+  protected handleOfSends(envelope: Envelope): Effect.Effect<unknown, unknown> {
+    return this.#owner.sends?.handle(this, envelope) ?? callError(this, "NotRegistered", "the name is adopted")
+  }
+
+  /** Whether the handler of this turn is running. */
+  isInTurn(turn: Turn): boolean {
+    return turn.isOpen && this.turns.includes(turn)
+  }
+
+  get isServing(): boolean {
+    return this.status === "running" || this.status === "passive" || this.status === "waking"
+  }
+
+  get isDraining(): boolean {
+    return this.#again?.isDraining === true
+  }
+
+  /** Begins or ceases to refuse all messages except the internal ones of sends. */
+  drain(isDraining: boolean): void {
+    const guard = this.#owner.guard?.(this.hosted)
+    this.#later.isDraining = isDraining
+    this.guard = isDraining ? (envelope) => envelope?.message.isOfSends === true && guard?.() !== false : guard
+  }
+
+  /** Ends a process that has called `stop`, and has stayed for its sends. */
+  endDrained(): void {
+    this.stopped()
+  }
+
+  settleSends(): Effect.Effect<boolean> | undefined {
+    return this.#owner.sends?.settle(this)
+  }
+
+  /** Makes the process stay for its sends, if it has any, and end after them wherever it runs next. */
+  #staysForSends(): boolean {
+    if (!this.isAtomic || this.#owner.sends?.delaysEnd(this) !== true) return false
+    this.drain(true)
+    this.noteStop()
+    this.keepLater(0)
+    return true
+  }
+
+  override stored(): void {
+    super.stored()
+    if (this.isAtomic) this.#owner.sends?.stored(this)
   }
 
   // ---- turns
@@ -179,8 +241,13 @@ export class LocalProcess extends Arriving {
     const isCut = turn?.isCut(exit) === true
     if (isCut) this.#undo(envelope, turn)
     if (firing !== undefined) this.hasFired(firing)
-    if (isCut) return exit
-    if (this.stopsAfter && !(exit._tag === "Failure" && Cause.hasDies(exit.cause))) this.noteStop()
+    if (isCut) {
+      const overload = turn.takeOverload()
+      return overload === undefined ? exit : Exit.fail(overload)
+    }
+    if (exit._tag === "Failure" && Cause.hasDies(exit.cause)) return undefined
+    if (this.stopsAfter) this.noteStop()
+    if (ledgerOf(this) !== undefined) this.#owner.sends?.beforeCommit(this)
     return undefined
   }
 
@@ -236,8 +303,8 @@ export class LocalProcess extends Arriving {
     }
     // a process that was frozen while passive stays passive
     this.become(this.isResident ? "running" : "passive")
-    if (this.isAtomic && agendaOf(this)?.isStopping === true) return this.stopped()
-    this.startRun()
+    if (!this.isAtomic || agendaOf(this)?.isStopping !== true) this.startRun()
+    else if (this.spec.restart === "permanent" || !this.#staysForSends()) return this.stopped()
     this.publish()
     this.#owner.serves(this, true)
     this.snapshots?.serves()
@@ -276,8 +343,10 @@ export class LocalProcess extends Arriving {
   /** Ends the process after its code has called `stop`; a `permanent` one restarts. */
   protected stopped(): void {
     this.stopsAfter = false
-    if (this.spec.restart !== "permanent") return this.#owner.ended(this, "Ended", "")
-    this.#startAgain("Ended", "it ends again and again", undefined, true)
+    if (this.spec.restart === "permanent") return this.#startAgain("Ended", "it ends again and again", undefined, true)
+    if (!this.#staysForSends()) return this.#owner.ended(this, "Ended", "")
+    Effect.runForkWith(this.type.context)(this.stopRun())
+    this.pump()
   }
 
   protected keepEnd(): Effect.Effect<boolean> | undefined {
@@ -304,6 +373,7 @@ export class LocalProcess extends Arriving {
     if (!dropsState) this.retryTimers()
     if (this.status === "restarting") return this.#again?.restarts?.resume(dropsState) === true
     if (!dropsState || (this.status !== "running" && this.status !== "passive")) return false
+    this.#dropSends()
     this.#startAgain("Ended", "", undefined, false)
     return true
   }
@@ -347,7 +417,7 @@ export class LocalProcess extends Arriving {
     else if (this.status !== "waking") {
       answersOf(this)?.running.clear()
       // without a state, a crash undoes nothing that an answer tells of
-      installAttachments(this, { answers: this.type.hasState ? kept?.answers : answersOf(this), agenda: kept?.agenda })
+      installAttachments(this, { ...kept, answers: this.type.hasState ? kept?.answers : answersOf(this) })
     }
     for (const turn of this.turns) turn.annul()
     this.become("restarting")
@@ -358,10 +428,19 @@ export class LocalProcess extends Arriving {
     this.#later.fiber = Effect.runForkWith(this.type.context)(this.#restart(reason, detail, kept, counts))
   }
 
-  /** Drops the state and the answers before a start from the args. Timers stay. */
+  /** Drops the pending sends and the senders of a state that is reset. */
+  #dropSends(): void {
+    const ledger = ledgerOf(this)
+    if (ledger === undefined) return
+    if (ledger.pending.length > 0) this.#owner.sends?.dropped(this, ledger.pending.length)
+    changeLedger(this, emptied)
+    this.drain(false)
+  }
+
+  /** Drops the state and the answers before a start from the args. Timers and sends stay. */
   #beginAnew(): void {
     const agenda = agendaOf(this)
-    installAttachments(this, { agenda: agenda && { ...agenda, isStopping: false } })
+    installAttachments(this, { agenda: agenda && { ...agenda, isStopping: false }, ledger: ledgerOf(this) })
     this.snapshots?.forget()
   }
 
@@ -384,13 +463,16 @@ export class LocalProcess extends Arriving {
       yield* this.closeResources(reason)
       // finalizers beyond their time limit are not awaited again
       this.closing = undefined
-      if (this.spec.restart === "temporary" && reason === "Crashed") return this.#owner.ended(this, "Crashed", detail)
+      if (this.spec.restart === "temporary" && reason === "Crashed" && !this.#staysForSends()) {
+        return this.#owner.ended(this, "Crashed", detail)
+      }
       for (let why = detail, counts = isCounted;; counts = true) {
         const restarts = this.#later.restarts ??= new Restarts()
         if (counts && !(yield* restarts.allow(this.options, this.#owner.nowMs()))) {
           if (this.hosted.names !== "durable") return this.#owner.ended(this, "GivenUp", why)
           if (yield* this.#pause(restarts, why)) {
             kept = undefined
+            this.#dropSends()
             this.#beginAnew()
           }
         }

@@ -37,6 +37,7 @@ const MAX_DEPTH = 32
 const MAX_CHAIN = 32
 const FENCED =
   "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
+const DRAINING = "it is ending, and stays only until its sends are settled. The call was not executed"
 let depth = 0
 let lastRun = 0
 /** Arguments of `Mailbox.#first`, set right before the handler's fiber starts. */
@@ -71,7 +72,9 @@ export abstract class Mailbox implements WaitingProcess {
   abstract readonly name: string
   abstract readonly options: ResolvedProcessOptions
   /** Checked before each message is handled: whether the process may run now. `undefined`: always. */
-  protected guard: (() => boolean) | undefined
+  protected guard: ((envelope?: Envelope) => boolean) | undefined
+  /** Whether it takes only the internal messages of stored sends, since it is about to end. */
+  abstract readonly isDraining: boolean
   /** Services for the process's code; `undefined` unless it is resident. */
   protected abstract readonly context: Context.Context<never> | undefined
   abstract readonly isResident: boolean
@@ -200,7 +203,7 @@ export abstract class Mailbox implements WaitingProcess {
   receive(envelope: Envelope): void {
     if (envelope.message.untimed! > 0) envelope.message.untimed!--
     else this.#time(envelope)
-    if (this.guard !== undefined && !this.guard()) return envelope.answer(callError(this, "Stopped", FENCED))
+    if (this.guard !== undefined && !this.guard(envelope)) return this.#refuse(envelope)
     if (isRead(envelope)) {
       if (envelope.message.view !== undefined) return this.show(envelope, envelope.message.view)
       const isServing = this.status === "running" && !this.stopsAfter
@@ -216,12 +219,18 @@ export abstract class Mailbox implements WaitingProcess {
     const { refusal } = this
     if (refusal !== undefined) return envelope.answer(refusal)
     if (this.#isCycle(envelope)) {
-      if (this.options.reentrant && this.isResident) return this.#handleNested(envelope)
+      // a reentrant call would commit half of a send
+      const isReentrant = this.options.reentrant && this.#current?.message.isOfSends !== true
+      if (isReentrant && this.isResident) return this.#handleNested(envelope)
       const how = "fork the call, use cast, or declare its type `reentrant`"
       return envelope.answer(callError(this, "Reentrant", `it waits for its own caller: ${how}`))
     }
     this.#enqueue(envelope)
     if (this.status === "passive" && this.waiting > 0) this.wake()
+  }
+
+  #refuse(envelope: Envelope): void {
+    envelope.answer(callError(this, "Stopped", this.isDraining ? DRAINING : FENCED))
   }
 
   /** Begins to time a call, or the message of a timer. Casts are not timed: they may queue for long by design. */
@@ -279,7 +288,8 @@ export abstract class Mailbox implements WaitingProcess {
     const fiber = this.#current === envelope
       ? this.#fiber
       : this.#concurrent?.nested?.get(envelope)?.fiber ?? this.#concurrent?.reads?.get(envelope)
-    fiber?.interruptUnsafe()
+    // a send whose handler outlasts the timeout of its delivery would never end otherwise
+    if (envelope.message.isOfSends !== true) fiber?.interruptUnsafe()
     const at = fiber === undefined ? this.#queue?.indexOf(envelope) ?? -1 : -1
     if (at < 0) return false
     this.#queue!.splice(at, 1)
@@ -526,10 +536,10 @@ export abstract class Mailbox implements WaitingProcess {
       if (this.#queue === undefined || this.#queue.length === 0) return
       if (depth >= MAX_DEPTH) return queueMicrotask(() => this.pump())
       const envelope = this.#queue.shift()!
-      if (this.guard === undefined || this.guard()) {
+      if (this.guard === undefined || this.guard(envelope)) {
         if (isRead(envelope) && this.isReadable) this.#read(envelope)
         else this.#handle(envelope)
-      } else envelope.answer(callError(this, "Stopped", FENCED))
+      } else this.#refuse(envelope)
     }
   }
 

@@ -5,11 +5,37 @@ import type { FencingToken } from "../Process.ts"
 import type { Timer } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
+import type { Declared, SendOptions } from "../Sends.ts"
 import type { Late } from "./arriving.ts"
+import type { Envelope } from "./envelope.ts"
 import type { Failed } from "./mailbox.ts"
 import type { ClaimOutcome, StorageOutcome } from "./commits.ts"
 import type { Taken } from "./takeSnapshots.ts"
 import type { Timings } from "./timings.ts"
+
+/** The arguments of `self.send`. */
+export interface SendArguments {
+  readonly to: Declared
+  readonly key: unknown
+  readonly tag: string
+  readonly payload: unknown
+  readonly options: SendOptions<unknown> | undefined
+}
+
+/** The node's part in the stored sends of a process. */
+export interface SendsOwner<P> {
+  send(process: P, request: SendArguments): Effect.Effect<void>
+  /** Runs the turn of an internal message. */
+  handle(process: P, envelope: Envelope): Effect.Effect<unknown>
+  /** Adds changes of the ledger to a turn that is about to be stored. */
+  beforeCommit(process: P): void
+  stored(process: P): void
+  /** Whether the process has to stay for its sends or senders. If so, `endDrained` is called when they are settled. */
+  delaysEnd(process: P): boolean
+  /** Drains the process for a limited time, and returns whether it may end now; `undefined` if it may anyway. */
+  settle(process: P): Effect.Effect<boolean> | undefined
+  dropped(process: P, count: number): void
+}
 
 /** `P` is `LocalProcess`, whose file imports this one. */
 export interface OwnerOf<P> {
@@ -70,6 +96,8 @@ export interface OwnerOf<P> {
   readonly maxAnswerBytes: number
   /** Called when the process begins to remember answers to messages with a key. Absent: they expire with later messages. */
   readonly remembers?: ((process: P) => void) | undefined
+  /** Absent: its processes take no part in sends. */
+  readonly sends?: SendsOwner<P> | undefined
   /** Schedules the next snapshot. */
   readonly keepLater: (process: P, inMs: number) => void
 }

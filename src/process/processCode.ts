@@ -16,12 +16,12 @@ import { Context, Deferred, Duration, Effect, Exit, Fiber, Ref, Scope, type Stre
 import type { FencingToken, Self, StopReason } from "../Process.ts"
 import type { Spec } from "../protocol/rules/claims.ts"
 import { StartFailed } from "../SwormError.ts"
-import type { ErasedImplementation, Hosted, HostedType, ResolvedProcessOptions } from "../hosted/hosted.ts"
+import type { ErasedImplementation, Hosted, HostedType, Message, ResolvedProcessOptions } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { optionsFor } from "./options.ts"
 import { type Image, installAttachments, installUnknownFields } from "../image/image.ts"
 import { handleOnce } from "./keyedCalls.ts"
-import { callError, type Envelope } from "./envelope.ts"
+import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
 import { Mailbox } from "./mailbox.ts"
 import { protect } from "./middleware.ts"
 import { ReadingSelf } from "./readingSelf.ts"
@@ -94,6 +94,9 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   protected abstract readonly storedImage: Image | undefined
   /** Begins the turn of a message; returns its reply if the handler is not to run. */
   protected abstract beginTurn(envelope: Envelope): Exit.Exit<unknown, unknown> | undefined
+
+  /** Runs the turn of an internal message of stored sends. */
+  protected abstract handleOfSends(envelope: Envelope): Effect.Effect<unknown, unknown>
 
   get sworm(): string {
     return this.hosted.id
@@ -271,15 +274,25 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
       const refusal = this.beginTurn(envelope)
       if (refusal !== undefined) return refusal
     }
-    const result = message.middleware === undefined
-      ? this.#handle(envelope)
-      : protect(this, envelope, Context.get(this.context! as Context.Context<Scope.Scope>, Scope.Scope), () =>
-        this.#handle(envelope))
+    const result = this.#protected(envelope)
     if (!message.isStream) {
       return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
     }
     const open = (stream: unknown) => this.#opened!.open(this.name, stream as Stream.Stream<unknown, unknown>)
     return Effect.mapEager(result, open)
+  }
+
+  /** Calls the handler of a stored send, in the turn of its delivery. */
+  invokeSent({ answer, forward }: Envelope, message: Message, payload: unknown): Effect.Effect<unknown, unknown> {
+    const result = this.#protected({ message, payload, from: undefined, chain: NO_CHAIN, answer, forward })
+    return message.isUninterruptible === true ? Effect.uninterruptible(result) : result
+  }
+
+  /** Calls a handler within the middleware of its message. */
+  #protected(envelope: Envelope): Effect.Effect<unknown, unknown> {
+    if (envelope.message.middleware === undefined) return this.#handle(envelope)
+    const scope = Context.get(this.context! as Context.Context<Scope.Scope>, Scope.Scope)
+    return protect(this, envelope, scope, () => this.#handle(envelope))
   }
 
   #handle(envelope: Envelope): Effect.Effect<unknown, unknown> {
@@ -291,6 +304,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     const { message, payload, timer } = envelope
     const handler = this.type.implementation!.handlers[message.tag]
     if (handler === undefined || message.type !== this.type.name) {
+      if (message.isOfSends === true) return this.handleOfSends(envelope)
       const detail = `it is a "${this.type.name}", which has no "${message.tag}" of "${message.type}"`
       return callError(this, "UnknownMessage", detail)
     }

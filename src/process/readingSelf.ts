@@ -43,6 +43,11 @@ export class ReadingSelf implements Self<unknown, never> {
     return this.#process.stop
   }
 
+  /** Dies, since a message that only reads has no turn. */
+  get send(): unknown {
+    return (this.#process as { readonly send?: unknown }).send
+  }
+
   get timers(): Timers<never> {
     return this.#process.timers
   }

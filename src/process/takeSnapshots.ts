@@ -23,6 +23,7 @@ import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"
 import { decodeImage, encodeState, packImage, unpackImage } from "../image/formats.ts"
 import { type Agenda, agendaOf, capture, type Image, install } from "../image/image.ts"
+import { isInUse } from "../protocol/rules/sends.ts"
 import { earliestMs } from "../protocol/rules/timers.ts"
 import { Ancestry } from "./ancestry.ts"
 import {
@@ -52,6 +53,8 @@ export interface Taken {
   readonly answered: ReadonlyArray<MovedCall>
   /** The previous snapshot, which the replicas may have: then only the difference is sent. */
   readonly before: KeptState | undefined
+  /** Whether the image has pending sends or senders. */
+  readonly hasSends: boolean
   /** Whether the process has replaced its image since: then this one must not be written under any epoch. */
   readonly isVoid: () => boolean
 }
@@ -102,6 +105,8 @@ export class ProcessSnapshots {
   #isCurrent = false
   /** Number of calls of `expire`. If it changes while a snapshot is being sent, that snapshot is not current either. */
   #expired = 0
+  /** That number when the write of `#last` began. */
+  #confirmedExpired = -1
   /** Nodes whose calls the process has handled. */
   readonly #callers: Set<SectionId> = new Set()
   /** Whether the process restarts from its args while replicas still have an earlier state. */
@@ -241,6 +246,11 @@ export class ProcessSnapshots {
     return this.#lastId?.epoch === this.#process.epoch
   }
 
+  /** Whether the store has `last`, and no other snapshot is or was on its way there since. */
+  get isSettled(): boolean {
+    return this.#isCurrent && this.#taken === this.#lastTaken
+  }
+
   /** Calls back when `last` is stored; with `false` if the process freezes, restarts or ends before. */
   get onceStored(): (settle: (isStored: boolean) => void) => void {
     return (settle) =>
@@ -334,6 +344,17 @@ export class ProcessSnapshots {
     return this.#turn.withPermits(1)(Effect.suspend(() => this.#keep(captured, taken, takenMs, answered)))
   })
 
+  /** Stores the image by a write that begins after this moment; `true` proves that no later copy has written or fenced. */
+  readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
+    this.expire()
+    const expired = this.#expired
+    return Effect.map(this.keep, (keeping) => {
+      // the schedule retries, and begins the merge of an outdated copy
+      if (keeping !== "kept") this.#process.keepLater(RETRY_MS)
+      return keeping === "kept" && this.#confirmedExpired >= expired
+    })
+  })
+
   /** Replicates the last snapshot again. */
   readonly #keepLast: Effect.Effect<Keeping> = Effect.suspend(() =>
     this.#turn.withPermits(1)(
@@ -365,7 +386,7 @@ export class ProcessSnapshots {
     const before = this.#last === undefined || this.#lastId === undefined
       ? undefined
       : { ...this.#lastId, state: this.#last }
-    const taken: Taken = { seq: ++this.#seq, takenMs, state, answered, before, isVoid }
+    const taken: Taken = { seq: ++this.#seq, takenMs, state, answered, before, hasSends: isInUse(image.ledger), isVoid }
     return Effect.map(this.#send(taken, image), (outcome) => {
       if (outcome !== "kept") return outcome
       if (isVoid()) return "not kept"
@@ -375,6 +396,7 @@ export class ProcessSnapshots {
       this.#lastMs = takenMs
       this.#lastId = { epoch, seq: taken.seq }
       this.#unsureDueMs = Infinity
+      this.#confirmedExpired = expired
       if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId
       this.#isChangeDue = false
       this.#isCurrent = this.#process.epoch === epoch && this.#expired === expired

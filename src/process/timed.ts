@@ -126,7 +126,7 @@ export abstract class TimedProcess extends Followable {
     const { hasState, implementation } = this.type
     const isMerged = !hasState || implementation?.resolveConflict !== undefined
     const ended = isMerged ? List.endedBy(agendaOf(this)?.ended ?? [], this.#present, timers) : []
-    setAgenda(this, { timers, ended, isStopping: false })
+    setAgenda(this, { timers, ended, isStopping: agendaOf(this)?.isStopping === true })
     // outside a turn no reply waits for the commit
     if (this.isFree) this.keepLater(0)
   }

@@ -102,6 +102,20 @@ export const handling = (
       : { kind: "consumer", root: true, links: [{ span, attributes: {} }] }
   })
 
+/** Runs the handler of a stored send in a consumer span, which continues the trace of the turn that has sent it. */
+export const receiving = (
+  of: Of,
+  message: Message,
+  parent: Tracer.AnySpan,
+  handle: () => Effect.Effect<unknown, unknown>
+): Effect.Effect<unknown, unknown> =>
+  Effect.withSpan(Effect.suspend(handle), methodOf(message), {
+    kind: "consumer",
+    attributes: attributesOf(of, message),
+    sampled: parent.sampled,
+    parent
+  })
+
 /** Encodes the trace context for a frame. */
 export const encodeSpan = ({ sampled, spanId, traceId }: SpanId): ReadonlyArray<unknown> => [
   traceId,

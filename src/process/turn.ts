@@ -1,11 +1,12 @@
 /**
  * A turn: one handler, from its start to its end. Its state, its keyed answer, the timers that it sets or cancels, its `stop`,
- * and the consumption of the timer that caused it take effect together, or not at all.
+ * its sends, and the consumption of the timer that caused it take effect together, or not at all.
  *
  * | the handler | the turn |
  * | --- | --- |
  * | reaches its end, by success or an error | commits, even if its caller has left; `takeSnapshots.ts` stores the image |
  * | is interrupted, also by a middleware | is undone, and the process goes on |
+ * | has no room for a send | is undone, and its caller gets `Overloaded` |
  * | dies | commits nothing: the process restarts from its last snapshot |
  * | outlives a restart of its process | is void: its changes are ignored, and its caller gets `OutcomeUnknown` |
  * | ends, and the store refuses the image | is undone, and its caller gets `OutcomeUnknown` |
@@ -18,6 +19,7 @@
 import { Cause, Context, Effect, Exit } from "effect"
 import { answersOf, capture, type Carrier, type Image, install } from "../image/image.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
+import type { Overloaded } from "../SwormError.ts"
 
 /** The process whose handler runs. */
 export interface TurnOwner extends Carrier {
@@ -58,6 +60,7 @@ export class Turn {
   #before: Checkpoint
   #handler: "not begun" | "ended" | "interrupted" = "not begun"
   #isVoid = false
+  #overload: Overloaded | undefined
 
   constructor(process: TurnOwner) {
     this.#process = process
@@ -81,7 +84,24 @@ export class Turn {
   /** Whether the turn is to be undone, given the exit of its fiber. */
   isCut(exit: Exit.Exit<unknown, unknown>): boolean {
     if (exit._tag === "Failure" && Cause.hasDies(exit.cause)) return false
-    return this.#handler === "interrupted" || (this.#handler === "not begun" && isInterrupted(exit))
+    return this.#overload !== undefined || this.#handler === "interrupted" ||
+      (this.#handler === "not begun" && isInterrupted(exit))
+  }
+
+  /** Whether its handler has yet to end. */
+  get isOpen(): boolean {
+    return this.#handler === "not begun" && !this.#isVoid
+  }
+
+  /** Called when a send has no room: the turn is undone, however its handler goes on. */
+  overload(error: Overloaded): void {
+    this.#overload ??= error
+  }
+
+  takeOverload(): Overloaded | undefined {
+    const error = this.#overload
+    this.#overload = undefined
+    return error
   }
 
   get isVoid(): boolean {
@@ -93,7 +113,7 @@ export class Turn {
     this.#isVoid = true
   }
 
-  /** Called when a reentrant call commits. */
+  /** Called when a reentrant call commits, and before each send of a delivery. */
   advance(): void {
     this.#before = checkpointOf(this.#process)
   }

@@ -17,6 +17,7 @@ import {
 } from "../node/attempts.ts"
 import type { Authority } from "../backend/backend.ts"
 import type { Core } from "../node/core.ts"
+import { whyTypeIsMissing } from "../placement/missingTypes.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { sectionOf } from "../backend/views.ts"
 import type { Changes } from "./changes.ts"
@@ -51,6 +52,10 @@ const grouping: Grouping<ToEnd, HolderAnswer> = {
 
 /** How long the end of a name waits for its process to close. */
 export const CLOSE_MS = 2000
+
+const HAS_SENDS =
+  "it has pending sends, or senders that are not done with it, and stays registered. Repeat this when their " +
+  "other ends are back, or drop them by reset with dropState"
 
 export class Ends {
   readonly #core: Core
@@ -134,8 +139,12 @@ export class Ends {
       first = undefined
       return this.#answered(ending, ending.firstAsked!, answerOf(response))
     }
+    const why = (): string | undefined =>
+      this.#core.parts.directory.view(ending.sworm, ending.name).claims[0]?.claim.extras?.hasSends === true
+        ? HAS_SENDS
+        : undefined
     // each request has a timeout of its own
-    return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true)
+    return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true, why)
   }
 
   #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
@@ -174,7 +183,10 @@ export class Ends {
   expire(sworm: string, name: string): Effect.Effect<void> {
     return Effect.suspend(() => {
       if (this.#core.operations.isUnderWay(sworm, name) || this.#held(sworm, name).length === 0) return Effect.void
-      return Effect.asVoid(this.#endClosed(sworm, name, () => this.#end(sworm, name, "LeaseExpired")))
+      // an expired lease is looked at again
+      return Effect.asVoid<unknown, never, never>(
+        this.#settleSends(sworm, name) ?? this.#endClosed(sworm, name, () => this.#end(sworm, name, "LeaseExpired"))
+      )
     })
   }
 
@@ -286,9 +298,25 @@ export class Ends {
     if (operations.isUnderWay(sworm, name)) return Exit.succeed(null)
     const held = this.#held(sworm, name)
     if (!held.some((id) => registrations.includes(id))) return Exit.succeed(held.length === 0 ? null : held)
+    const settled = this.#settleSends(sworm, name)
+    if (settled !== undefined) {
+      return Effect.flatMap(settled, (is) => is ? this.#endIfHeld({ sworm, name, registrations }) : Exit.succeed(null))
+    }
     return authority !== undefined && directory.isStored(sworm) && processes.get(sworm, name) === undefined
       ? this.#endOwned(authority, { sworm, name, registrations })
       : this.#endAccepted(sworm, name)
+  }
+
+  /** Returns whether the sends and senders of a name are settled by now; `undefined` if it has none, or nobody could. */
+  #settleSends(sworm: string, name: string): Effect.Effect<boolean> | undefined {
+    const { hosts, parts: { directory, processes } } = this.#core
+    const process = processes.get(sworm, name)
+    if (process !== undefined) return process.settleSends()
+    const claim = directory.view(sworm, name).claims[0]?.claim
+    if (claim?.extras?.hasSends !== true) return undefined
+    // only the record of a name reports an end by force, and lets its senders know that an outcome is unknown
+    const mayForce = directory.isStored(sworm) && whyTypeIsMissing(hosts, sworm, claim.spec?.type) !== undefined
+    return mayForce ? undefined : Exit.succeed(false)
   }
 
   /**

@@ -220,7 +220,7 @@ interface Partial {
   readonly parts: Map<number, Uint8Array>
 }
 
-interface Sender {
+interface ChunkSender {
   readonly partial: Map<number, Partial>
   /** Complete messages, and until when duplicates of their chunks can arrive. */
   readonly complete: Map<number, number>
@@ -230,7 +230,7 @@ interface Sender {
 /** The receiving side. */
 export class IncomingChunks {
   readonly #options: ChunkOptions
-  readonly #senders = new Map<SectionId, Sender>()
+  readonly #senders = new Map<SectionId, ChunkSender>()
 
   constructor(options: ChunkOptions) {
     this.#options = options
@@ -283,7 +283,7 @@ export class IncomingChunks {
 
   #begin(
     from: Peer,
-    sender: Sender,
+    sender: ChunkSender,
     key: number,
     count: number,
     totalBytes: number,
@@ -301,7 +301,7 @@ export class IncomingChunks {
     return message
   }
 
-  #complete(sender: Sender, key: number, { count, deadlineMs, parts, totalBytes }: Partial): Uint8Array {
+  #complete(sender: ChunkSender, key: number, { count, deadlineMs, parts, totalBytes }: Partial): Uint8Array {
     this.#drop(sender, key)
     for (const oldest of sender.complete.keys()) {
       if (sender.complete.size < MAX_COMPLETE) break
@@ -320,7 +320,7 @@ export class IncomingChunks {
     return whole
   }
 
-  #drop(sender: Sender, key: number): void {
+  #drop(sender: ChunkSender, key: number): void {
     const message = sender.partial.get(key)
     if (message === undefined) return
     sender.partial.delete(key)

@@ -16,7 +16,7 @@ import { Ticker } from "../util/ticking.ts"
 import type { Peer, Transport } from "../Transport.ts"
 import { mayFind, type Visitor } from "../protocol/rules/visitors.ts"
 import { makeRefuse, type Refuse } from "../transport/refusing.ts"
-import { Outbox } from "./outbox.ts"
+import { RequestOutbox } from "./outbox.ts"
 import { ChunkMessage, IncomingChunks, MIN_CHUNK_BYTES, OutgoingChunks, type SendFailure } from "./chunks.ts"
 import { Method } from "./table.ts"
 
@@ -188,7 +188,7 @@ class Endpoint implements Exchange {
   readonly #answers = new Map<number, RequestHandler>()
   /** Deduplicates requests: each is executed once. */
   readonly #asked = new CallTable()
-  readonly #outbox: Outbox
+  readonly #outbox: RequestOutbox
   readonly #outgoing: OutgoingChunks
   readonly #incoming: IncomingChunks
   #announcement: { readonly message: ReadonlyArray<unknown>; readonly listener: AnnouncementListener } | undefined
@@ -212,7 +212,7 @@ class Endpoint implements Exchange {
     this.#nowMs = nowMs
     this.#fork = fork
     this.#refuse = makeRefuse(nowMs, fork)
-    const outbox = this.#outbox = new Outbox({
+    const outbox = this.#outbox = new RequestOutbox({
       frameBytes,
       header: (to) =>
         this.#announcement === undefined || this.#announcedTo.has(to)

@@ -21,7 +21,7 @@ export interface OutboxOptions {
   readonly send: (to: string, frame: Uint8Array) => boolean
 }
 
-export class Outbox {
+export class RequestOutbox {
   readonly #options: OutboxOptions
   #waiting = new Map<string, Array<OutgoingMessage>>()
   #scheduled = false

@@ -4,6 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Difference } from "../Membership.ts"
+import { unmarkedType } from "../protocol/rules/claimExtras.ts"
 import { compareText, type SectionId } from "../protocol/rules/ids.ts"
 import {
   compare,
@@ -160,7 +161,7 @@ export class Comparing {
       const offer = this.#core.parts.directory.offer(id, section)
       return offer === undefined ? [] : [
         { option: "placement", of: [id], value: offer.placement },
-        { option: "process types", of: [id], value: [...offer.types].sort() }
+        { option: "process types", of: [id], value: [...new Set(offer.types.map(unmarkedType))].sort() }
       ]
     })
     return { print: "", settings }

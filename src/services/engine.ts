@@ -36,6 +36,7 @@ import { type MakeBackend, makeCore } from "../node/makeCore.ts"
 import { UNWATCHED } from "../node/memory.ts"
 import { ComparesSettings } from "../process/settings.ts"
 import { makeRegistration } from "../registration/parts.ts"
+import { StoredSends } from "../sends/storedSends.ts"
 import { makeSnapshots } from "../snapshots/parts.ts"
 import { SnapshotStore } from "../SnapshotStore.ts"
 import { makeSupervision } from "../supervision/parts.ts"
@@ -93,6 +94,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     ...handoff,
     ...supervision,
     names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.giveAway),
+    sends: new StoredSends({ core, ...durable, ...registration, isFenced: snapshots.stored.isFenced }),
     comparing: new Comparing(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),
     unmet: new UnmetOptions(core, { snapshots: snapshotStore, names: nameStore, isOneProgram: yield* IsOneProgram })
   }

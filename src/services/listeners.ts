@@ -14,6 +14,7 @@ import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
 import type { RegistrationParts } from "../registration/parts.ts"
 import type { DirectoryListener } from "../registry/directory.ts"
+import type { StoredSends } from "../sends/storedSends.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { ownerOf } from "../supervision/endings.ts"
 import type { SupervisionParts } from "../supervision/parts.ts"
@@ -27,6 +28,7 @@ import type { UnmetOptions } from "./unmetOptions.ts"
 export interface RoomParts extends DurableParts, SnapshotParts, RegistrationParts, HandoffParts, SupervisionParts {
   readonly core: Core
   readonly names: NamesInStore
+  readonly sends: StoredSends
   readonly comparing: Comparing
   readonly unmet: UnmetOptions
 }

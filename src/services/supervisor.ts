@@ -1,6 +1,7 @@
 /** The Supervisor service. */
 import { Duration, Effect, Fiber, Option } from "effect"
 import type { Hosted } from "../hosted/hosted.ts"
+import { markedType } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { type Offer, swormKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -51,11 +52,13 @@ export const supervisorOf = (engine: Engine): Supervisor => {
   }
 }
 
-const host = Effect.fnUntraced(function* ({ core: { parts }, names, readiness, unmet }: Engine, hosted: Hosted) {
+const host = Effect.fnUntraced(function* ({ core: { parts }, names, readiness, sends, unmet }: Engine, hosted: Hosted) {
+  yield* sends.check(hosted)
   yield* names.host(hosted)
   parts.processes.host(hosted)
   const { maxChildren, placement, types } = hosted
-  const offer: Offer = { types: [...types.keys()], placement: placement.name, maxChildren }
+  const marked = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
+  const offer: Offer = { types: [...types.keys(), ...marked], placement: placement.name, maxChildren }
   readiness.hosts(parts.sections.write(swormKey(hosted.id), offer))
   yield* unmet.check(hosted)
 })

@@ -18,7 +18,7 @@ import type { Host } from "../placement/hosts.ts"
 import { encodeHandled } from "../image/handled.ts"
 import { CatchUp, type MergeStored } from "./catchUp.ts"
 import { floorsFor, retain } from "./retaining.ts"
-import { type Sending, sendingOf, SnapshotSender } from "./sending.ts"
+import { sendingOf, SnapshotSender, type SnapshotSending } from "./sending.ts"
 import type { Stored } from "./stored.ts"
 
 const sent = Metric.counter("sworm_snapshots_sent", {
@@ -191,7 +191,7 @@ export class Snapshots {
     return rest.find((one) => one === picked) ?? rendezvous(hash32(name), rest) ?? rest[0]!
   }
 
-  #keepAt(process: LocalProcess, section: SectionId, sending: Sending): Effect.Effect<StorageOutcome> {
+  #keepAt(process: LocalProcess, section: SectionId, sending: SnapshotSending): Effect.Effect<StorageOutcome> {
     const node = nodeOf(section)
     if (this.#avoided.get(node)?.isFull === true) return Effect.succeed("not kept")
     return Effect.map(this.#sender.send(section, sending), ({ outcome, promised }) => {

@@ -240,6 +240,7 @@ export class Recall {
       unknownFields: merged.unknownFields,
       answers: merged.answers,
       agenda: merged.agenda,
+      ledger: merged.ledger,
       ageMs: Math.max(0, wallMs() - newest.takenMs),
       epoch: newest.epoch,
       continuity: merged.continuity,

@@ -26,7 +26,7 @@ const MIN_PATCHED_ANSWERS = 1024
 /** Largest difference that is sent, as a share of its state. */
 const MAX_SHARE = 0.5
 
-export interface Sending {
+export interface SnapshotSending {
   readonly whole: () => BodyOf<typeof Method.keep>
   /** The difference to the last snapshot. */
   readonly changes: PatchedSnapshot | undefined
@@ -39,7 +39,7 @@ export const sendingOf = (
   { name, sworm }: LocalProcess,
   rest: Snapshot,
   { before, state }: Pick<Taken, "before" | "state">
-): Sending => {
+): SnapshotSending => {
   const whole = () => ({ sworm, name, snapshot: { ...rest, state: bytesOf(state) } })
   const bytes = state.byteLength
   const least = state instanceof Uint8Array ? MIN_PATCHED_BYTES : MIN_PATCHED_ANSWERS
@@ -62,7 +62,7 @@ export class SnapshotSender {
     return this.#turns.size
   }
 
-  #sendWhole(node: string, { bytes, whole }: Sending): Effect.Effect<ReplicaReply, NoAnswer> {
+  #sendWhole(node: string, { bytes, whole }: SnapshotSending): Effect.Effect<ReplicaReply, NoAnswer> {
     if (bytes < MIB) return this.#requests.ask(node, Method.keep, whole(), TIMEOUT_MS)
     const turns = this.#turns.get(node) ?? { permits: Semaphore.makeUnsafe(MAX_UNDER_WAY_MIB), count: 0 }
     this.#turns.set(node, turns)
@@ -74,7 +74,7 @@ export class SnapshotSender {
     return Effect.ensuring(sent, Effect.sync(() => void (--turns.count === 0 && this.#turns.delete(node))))
   }
 
-  send(section: SectionId, sending: Sending): Effect.Effect<ReplicaReply, NoAnswer> {
+  send(section: SectionId, sending: SnapshotSending): Effect.Effect<ReplicaReply, NoAnswer> {
     const { changes } = sending
     const node = nodeOf(section)
     const all = Effect.suspend(() => this.#sendWhole(node, sending))

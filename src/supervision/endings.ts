@@ -13,6 +13,7 @@ import { AnswerExpiry } from "../process/answerExpiry.ts"
 import type { LocalProcess, ProcessOwner } from "../process/localProcess.ts"
 import type { ClaimOutcome } from "../process/commits.ts"
 import type { Core } from "../node/core.ts"
+import type { StoredSends } from "../sends/storedSends.ts"
 import type { DurableParts } from "../durable/parts.ts"
 import type { SupervisionParts } from "./parts.ts"
 import { overtake } from "./soleCopies.ts"
@@ -24,7 +25,7 @@ import type { SnapshotParts } from "../snapshots/parts.ts"
 
 /** The parts that a process reaches through its owner. */
 export type OwnerParts =
-  & { readonly core: Core }
+  & { readonly core: Core; readonly sends: StoredSends }
   & Pick<DurableParts, "durable" | "storedEnds">
   & Pick<SnapshotParts, "snapshots">
   & Pick<RegistrationParts, "ends">
@@ -43,7 +44,7 @@ const acceptedEnds = new WeakMap<LocalProcess, Deferred.Deferred<boolean>>()
 
 export const ownerOf = (parts: OwnerParts): ProcessOwner => {
   const { core, durable, ends, givenUps, links, mover, outdated, redistribution, residency } = parts
-  const { snapshotQueue, snapshots, storedEnds, timers } = parts
+  const { sends, snapshotQueue, snapshots, storedEnds, timers } = parts
   const { closings, forked, linkedFailures, names, operations, quorum, reports } = core
   const { authority, directory, fork, node, nowMs, options, processes, stamps, timings, wallMs } = core.parts
   const answers = new AnswerExpiry(fork)
@@ -163,6 +164,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       if (names.extras(process.sworm, process.name) === undefined) return
       armTimers(process)
       links.serves(process)
+      sends.serves(process)
     },
     arrived: (process, how) => {
       if (how === "moved") reports.arrived()
@@ -170,7 +172,12 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     },
     moveOn: (process, late) => moveOn(core, mover, process, late),
     used: (process) => residency.used(process),
-    keep: (process, taken) => snapshots.keep(process, taken),
+    sends,
+    keep: (process, taken) =>
+      !taken.hasSends ? snapshots.keep(process, taken) : Effect.flatMap(
+        sends.mark(process),
+        (outcome) => outcome === "kept" ? snapshots.keep(process, taken) : Exit.succeed(outcome)
+      ),
     hasStore: () => snapshots.hasStore,
     keepClaim,
     keepDue: (process, dueMs) => {

@@ -82,7 +82,7 @@ export const begun = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   effect instanceof Immediate ? effect.attempt() as Effect.Effect<A, E> : effect
 
 /** A result that the fiber has computed for the iterator, distinct from anything else that is passed to `next`. */
-class Returned {
+class Computed {
   readonly value: unknown
 
   constructor(value: unknown) {
@@ -90,7 +90,7 @@ class Returned {
   }
 }
 
-const answer = (value: unknown): Returned => new Returned(value)
+const answer = (value: unknown): Computed => new Computed(value)
 
 class Immediate<A, E, T, U, V> {
   readonly begin: Begin<A, E, T, U, V>
@@ -107,7 +107,7 @@ class Immediate<A, E, T, U, V> {
 
   /** The effect is its own iterator. It has no state, so any number of fibers can iterate at the same time. */
   next(before: unknown): IteratorResult<AnyEffect, unknown> {
-    if (before instanceof Returned) return { done: true, value: before.value }
+    if (before instanceof Computed) return { done: true, value: before.value }
     const begun = count(1) ? this.attempt() : this as unknown as AnyEffect
     return isDone(begun) ? { done: true, value: begun.value } : { done: false, value: Effect.map(begun, answer) }
   }

@@ -8,6 +8,7 @@ import {
   dueAt,
   type DurableName,
   encodeDurableName,
+  hasEndedByForce,
   KEEP_ENDS_MS,
   type NameWrite,
   written
@@ -38,6 +39,23 @@ const ending = (holder: string, epoch: number, ...ended: ReadonlyArray<string>):
 })
 const after = (...writes: ReadonlyArray<NameWrite>): DurableName =>
   writes.reduce<DurableName | undefined>((before, write) => written(before, write)[0], undefined)!
+
+describe("a name with the mark hasSends", () => {
+  const marked: NameWrite = {
+    ...running(A, 5, "1"),
+    claim: { ...claim(5, "1"), extras: { ...NO_EXTRAS, hasSends: true } }
+  }
+
+  it.each([
+    ["its end is stored", true, [marked, ending(A, 5, "1")], []],
+    ["only a tombstone has its end", true, [marked], ["1"]],
+    ["its next registration is stored before its end", true, [marked, running(B, 6, "2")], []],
+    ["it runs elsewhere", false, [marked, running(B, 6, "1")], []],
+    ["its mark was removed before its end", false, [marked, running(A, 5, "1"), ending(A, 5, "1")], ["1"]]
+  ])("counts as ended by force if %s: %s", (_, isForced, writes, tombed) => {
+    assert.strictEqual(hasEndedByForce(after(...writes), tombed, -1), isForced)
+  })
+})
 
 describe("a write of a durable name", () => {
   it.each([

@@ -19,9 +19,17 @@ export const NO_EXTRAS: Extras = {
 
 export const extrasOf = ({ extras }: { readonly extras?: Extras | undefined }): Extras => extras ?? NO_EXTRAS
 
-const isEmpty = ({ aliases, isDown, leaseMs, link, replicas, timers }: Extras): boolean =>
+const isEmpty = ({ aliases, hasSends, isDown, leaseMs, link, replicas, timers }: Extras): boolean =>
   aliases.length === 0 && timers.length === 0 && leaseMs === undefined && link === undefined && !isDown &&
-  replicas === undefined
+  replicas === undefined && hasSends === undefined
+
+const SENDS_MARK = "\nsends"
+
+/** The type of a process with `hasSends`, as other nodes get it. Nodes of earlier releases have no such type. */
+export const markedType = (type: string): string => type + SENDS_MARK
+
+export const unmarkedType = (type: string): string =>
+  type.endsWith(SENDS_MARK) ? type.slice(0, -SENDS_MARK.length) : type
 
 /** Replaces some extras of a claim. A claim whose extras are all empty carries none. */
 export const withExtras = (claim: Claim, change: Partial<Extras>): Claim => {

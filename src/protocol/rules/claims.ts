@@ -103,6 +103,8 @@ export interface Extras {
   readonly isDown: boolean
   /** Nodes that keep snapshots of the state, and since which snapshot. */
   readonly replicas: Replicas | undefined
+  /** Set while the store may have pending sends of the process, or senders that it must remember. */
+  readonly hasSends?: true | undefined
 }
 
 export interface Replicas extends SnapshotId {

@@ -29,6 +29,8 @@ export interface DurableName {
   /** `undefined`: the name has ended. */
   readonly claim: Claim | undefined
   readonly ended: ReadonlyArray<EndedRegistration>
+  /** When the name last ended with the mark `hasSends`: sends of it may be lost, and senders forgotten. */
+  readonly forcedEndMs?: number | undefined
 }
 
 /** What a node writes of a name: its claim, ended registrations, or both. */
@@ -39,6 +41,8 @@ export interface NameWrite {
   readonly ended: ReadonlyArray<RegistrationId>
   /** The epoch up to which they have ended; 0 without any. */
   readonly endedEpoch: number
+  /** Set until the holder has stored a snapshot: the store may have sends of another copy, so their mark has to stay. */
+  readonly keepsMark?: boolean | undefined
 }
 
 /**
@@ -92,6 +96,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
   const claim = after.claim ?? before.claim
   return {
     ...after,
+    keepsMark: (after.claim === undefined ? before : after).keepsMark,
     claim: claim === undefined || areEnded(claim.registrations, ended) ? undefined : claim,
     ended,
     endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)
@@ -101,7 +106,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
 /** Returns the record after a write, and what became of the write. */
 export const written = (
   before: DurableName | undefined,
-  { atMs, claim, ended: more, endedEpoch, holder }: NameWrite
+  { atMs, claim, ended: more, endedEpoch, holder, keepsMark }: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
   const known = (before?.ended ?? []).filter((one) => atMs - one.atMs < KEEP_ENDS_MS)
   const isNew = (id: RegistrationId): boolean => !known.some(({ registration }) => registration === id)
@@ -109,18 +114,33 @@ export const written = (
   const ids = ended.map(({ registration }) => registration)
   const rest = before?.claim === undefined || areEnded(before.claim.registrations, ids) ? undefined : before.claim
   const epoch = Math.max(before?.epoch ?? 0, endedEpoch)
-  const kept: DurableName = { epoch, holder: before?.holder ?? holder, claim: rest, ended }
+  const forcedEndMs = rest === undefined && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
+  const forced = forcedEndMs !== undefined && atMs - forcedEndMs < KEEP_ENDS_MS ? { forcedEndMs } : {}
+  const kept: DurableName = { epoch, holder: before?.holder ?? holder, claim: rest, ended, ...forced }
   if (claim === undefined) return [kept, "written"]
   if (areEnded(claim.registrations, ids)) return [kept, "ended"]
   const isLater = before === undefined || claim.epoch > before.epoch ||
     (claim.epoch === before.epoch && holder === before.holder)
-  return isLater ? [{ epoch: Math.max(claim.epoch, epoch), holder, claim, ended }, "written"] : [kept, "outdated"]
+  if (!isLater) return [kept, "outdated"]
+  const wasMarked = rest?.extras?.hasSends === true
+  const marked = keepsMark === true && wasMarked ? withExtras(claim, { hasSends: true }) : claim
+  // the next registration may reach the store before the end of this one
+  const isReplaced = wasMarked && !claim.registrations.some((id) => rest.registrations.includes(id))
+  const after = { ...kept, epoch: Math.max(claim.epoch, epoch), holder, claim: marked }
+  return [isReplaced ? { ...after, forcedEndMs: atMs } : after, "written"]
 }
 
-/** When a stored name has to run again by itself: for its next timer, or to end if nobody renews its lease. */
+/** Whether a name has ended with the mark `hasSends` since this time. `tombed`: ends that the record may not have yet. */
+export const hasEndedByForce = (
+  { claim, forcedEndMs = -Infinity }: DurableName,
+  tombed: ReadonlyArray<RegistrationId>,
+  sinceMs: number
+): boolean => forcedEndMs > sinceMs || (claim?.extras?.hasSends === true && areEnded(claim.registrations, tombed))
+
+/** When a stored name has to run again by itself: for its sends, for its next timer, or to end if nobody renews its lease. */
 export const dueAt = (claim: Claim, wallMs: number): number | undefined => {
-  const { leaseMs, timers } = extrasOf(claim)
-  let dueMs = leaseMs === undefined ? Infinity : wallMs + leaseMs
+  const { hasSends, leaseMs, timers } = extrasOf(claim)
+  let dueMs = hasSends === true ? wallMs : leaseMs === undefined ? Infinity : wallMs + leaseMs
   for (const { atMs, everyMs } of timers) {
     dueMs = Math.min(dueMs, everyMs === undefined ? atMs : nextAt(atMs, everyMs, wallMs))
   }
@@ -130,18 +150,19 @@ export const dueAt = (claim: Claim, wallMs: number): number | undefined => {
 /** Version of the format; later ones may append fields. */
 const VERSION = 1
 
-export const encodeDurableName = ({ claim, ended, epoch, holder }: DurableName): Uint8Array =>
+export const encodeDurableName = ({ claim, ended, epoch, forcedEndMs, holder }: DurableName): Uint8Array =>
   new Uint8Array(msgpack.encode([
     VERSION,
     epoch,
     holder,
     claim === undefined ? null : encodeClaim(claim),
-    ended.map(({ atMs, registration }) => [registration, atMs])
+    ended.map(({ atMs, registration }) => [registration, atMs]),
+    ...forcedEndMs === undefined ? [] : [forcedEndMs]
   ]))
 
 /** Throws `BadFrame` on anything else. */
 export const decodeDurableName = (bytes: Uint8Array): DurableName => {
-  const [version, epoch, holder, claim, ended] = asArray(msgpack.decode(bytes))
+  const [version, epoch, holder, claim, ended, forcedEndMs] = asArray(msgpack.decode(bytes))
   if (version !== VERSION) return fail(`a record of version ${VERSION}, not ${String(version)}`)
   return {
     epoch: asCount(epoch),
@@ -150,6 +171,7 @@ export const decodeDurableName = (bytes: Uint8Array): DurableName => {
     ended: asArray(ended).map((one) => {
       const [registration, atMs] = asArray(one, 2)
       return { registration: asText(registration), atMs: asMillis(atMs) }
-    })
+    }),
+    ...forcedEndMs === undefined ? {} : { forcedEndMs: asMillis(forcedEndMs) }
   }
 }

@@ -102,6 +102,8 @@ export type ClaimChange =
   | { readonly _tag: "Timers"; readonly timers: ReadonlyArray<Timer> }
   /** Snapshots of the state are replicated to other nodes. */
   | { readonly _tag: "Kept"; readonly replicas: Replicas }
+  /** The process is about to store sends or senders, or has stored that none are left. */
+  | { readonly _tag: "Sends"; readonly hasSends: boolean }
   /** An adopted name was registered again, and gets back its groups and extras. */
   | { readonly _tag: "Restore"; readonly groups: Claim["groups"]; readonly extras: Claim["extras"] }
 
@@ -124,6 +126,10 @@ const changed = (claim: Claim, change: ClaimChange): Claim => {
       return withExtras(claim, { timers: change.timers })
     case "Kept":
       return withExtras(claim, { replicas: change.replicas })
+    case "Sends": {
+      const hasSends = change.hasSends || undefined
+      return hasSends === claim.extras?.hasSends ? claim : withExtras(claim, { hasSends })
+    }
     case "Restore":
       return { ...claim, groups: change.groups, extras: change.extras }
     default:

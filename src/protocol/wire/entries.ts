@@ -15,7 +15,7 @@ import type {
   Timer,
   Tombstone
 } from "../rules/claims.ts"
-import { type Change, SHORTEST_PERIOD_MS } from "../rules/claimExtras.ts"
+import { type Change, markedType, SHORTEST_PERIOD_MS, unmarkedType, withExtras } from "../rules/claimExtras.ts"
 import {
   asArray,
   asCount,
@@ -139,6 +139,15 @@ const decodeExtras = (u: unknown): Extras => {
   }
 }
 
+const markedSpec = (spec: Spec, { extras }: Claim): Spec =>
+  extras?.hasSends === true ? { ...spec, type: markedType(spec.type) } : spec
+
+const unmarked = (claim: Claim): Claim => {
+  const { spec } = claim
+  const type = spec === undefined ? undefined : unmarkedType(spec.type)
+  return type === spec?.type ? claim : withExtras({ ...claim, spec: { ...spec!, type: type! } }, { hasSends: true })
+}
+
 export const encodeClaim = (claim: Claim): ReadonlyArray<unknown> => [
   claim.epoch,
   claim.start,
@@ -146,7 +155,7 @@ export const encodeClaim = (claim: Claim): ReadonlyArray<unknown> => [
   MODES.indexOf(claim.mode),
   claim.merged,
   claim.continuity,
-  claim.spec === undefined ? null : encodeSpec(claim.spec),
+  claim.spec === undefined ? null : encodeSpec(markedSpec(claim.spec, claim)),
   claim.metadata ?? null,
   claim.groups,
   claim.successor ?? null,
@@ -158,7 +167,7 @@ export const decodeClaim = (u: unknown): Claim => {
     u,
     11
   )
-  return {
+  return unmarked({
     epoch: asCount(epoch),
     start: asCount(start),
     registrations: asArray(registrations).length > 0 ? asTexts(registrations) : fail("a registration"),
@@ -170,7 +179,7 @@ export const decodeClaim = (u: unknown): Claim => {
     groups: asTexts(groups),
     successor: successor === null ? undefined : asSection(successor),
     extras: extras === null ? undefined : decodeExtras(extras)
-  }
+  })
 }
 
 const REASONS: ReadonlyArray<EndReason> = [

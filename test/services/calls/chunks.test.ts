@@ -4,7 +4,7 @@ import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { asArray, asCount, BadFrame } from "../../../src/protocol/wire/wire.ts"
 import type { Peer } from "../../../src/Transport.ts"
-import { Outbox } from "../../../src/requests/outbox.ts"
+import { RequestOutbox } from "../../../src/requests/outbox.ts"
 import { ChunkMessage, IncomingChunks, OutgoingChunks, type SendFailure } from "../../../src/requests/chunks.ts"
 
 const peer = (id: string): Peer => ({ id, boot: 1, address: "" })
@@ -220,7 +220,7 @@ describe("a message in chunks", () => {
 describe("messages that are sent together", () => {
   const outboxOf = (isOpen = true) => {
     const sent: Array<{ readonly to: string; readonly messages: ReadonlyArray<unknown>; readonly bytes: number }> = []
-    const outbox = new Outbox({
+    const outbox = new RequestOutbox({
       frameBytes: 1000,
       header: () => [7],
       send: (to, frame) => {

@@ -99,6 +99,7 @@ export class Clients {
             ...this.#setup.givesUp ? {} : { restartLimit: { max: 1000, within: "5 seconds" } }
           })
           record.isOpened = true
+          record.openedMs = this.#nowMs
           return
         }
         case "Deposit": {
@@ -126,6 +127,15 @@ export class Clients {
           const timer = { id, afterMs: 0, turns: 1, slowMs: 0, diesOnce: false, isAcknowledged: false }
           if (arms) record.timers.set(id, timer)
           return yield* Effect.replicateEffect(Effect.ignore(account.Spoil({ id, arms })), times, { discard: true })
+        }
+        case "Transfer": {
+          const { diesOnce, id, impatient, payments, slowMs } = operation
+          const payload = { id, slowMs, diesOnce, payments }
+          const patiently = Effect.retry(account.Transfer(payload), repeating)
+          const books = yield* impatient
+            ? Effect.catch(bank.client(Account, name, { timeout: IMPATIENT_MS }).Transfer(payload), () => patiently)
+            : patiently
+          return void this.#show(name, "answer", node, books)
         }
         case "Read":
           return void this.#show(name, "read", node, yield* account.Read())

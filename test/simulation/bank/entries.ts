@@ -12,12 +12,20 @@ export const subjects = {
   armed: (id: number): string => `armed${id}`,
   /** The turn of a timer, counted from 1 by the state that it finds. */
   fired: (id: number, turn: number): string => `fired${id}.${turn}`,
-  spoiled: (id: number): string => `spoiled${id}`
+  spoiled: (id: number): string => `spoiled${id}`,
+  /** The debit of a transfer. The run in this entry is the transfer's number: a repeated handler makes another transfer. */
+  sent: (id: number): string => `sent${id}`,
+  credited: (transfer: number): string => `credited${transfer}`,
+  returned: (transfer: number): string => `returned${transfer}`,
+  /** The first entry of a till, which the args of this transfer have started. */
+  opened: (id: number): string => `opened${id}`
 }
 
 export const entryOf = (subject: string, run: number, atMs: number): string => `<${subject}/${run}@${Math.floor(atMs)}>`
 
 export const subjectOf = (entry: string): string => entry.slice(1, entry.indexOf("/"))
+
+export const runOf = (entry: string): number => Number(entry.slice(entry.indexOf("/") + 1, entry.indexOf("@")))
 
 export const timeOf = (entry: string): number => Number(entry.slice(entry.indexOf("@") + 1, -1))
 

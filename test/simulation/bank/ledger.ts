@@ -1,6 +1,6 @@
 /** What really happened in a bank, recorded outside its nodes. The checkers read nothing else. */
 import type { Books } from "./entries.ts"
-import type { Timer } from "./plan.ts"
+import type { Payment, Timer } from "./plan.ts"
 
 export interface Deposit {
   /** When a client first sent it. */
@@ -26,10 +26,27 @@ export interface Audit {
   readonly found: Books | "NotRegistered" | { readonly failure: string }
 }
 
+/** A send that a handler has made, whether its turn committed or not. */
+export interface Transfer extends Payment {
+  /** The entry of its debit. */
+  readonly entry: string
+  readonly from: string
+  /** When a handler of its receiver, or `returned`, first got it. */
+  deliveredMs: number | undefined
+}
+
+/** What the stores have of sends, after the quiet time. */
+export interface Remains {
+  readonly name: string
+  readonly what: string
+}
+
 export class AccountRecord {
   readonly name: string
   /** Whether its registration was acknowledged. */
   isOpened = false
+  /** When that was. */
+  openedMs = Infinity
   /** Whether a client has tried to close it. */
   isClosing = false
   /** When its end was acknowledged. */
@@ -56,6 +73,15 @@ export class Ledger {
   readonly writtenMs = new Map<string, number>()
   /** Entries whose handler has died. */
   readonly died = new Set<string>()
+  /** By their numbers. */
+  readonly transfers = new Map<number, Transfer>()
+  /** The reason that `returned` got, by the entry that it wrote. */
+  readonly reasons = new Map<string, string>()
+  /** The last books that the store has had of each name; of a till, those of each registration, by their first entry. */
+  readonly storedBooks = new Map<string, Map<string, Books>>()
+  /** Names of which a node has reported `SendsDropped`. */
+  readonly dropped = new Set<string>()
+  remains: ReadonlyArray<Remains> = []
   /** When the first audit began. It wakes all accounts, so timers have to fire before. */
   auditMs = Infinity
   /** Whether accounts merge their books, keeping one entry of each subject. */

@@ -1,16 +1,24 @@
 /** The program of a bank's nodes: durable accounts whose state is a list of what was done to them. */
-import { Effect, Layer, Logger, Ref, Schema } from "effect"
+import { Effect, Layer, Logger, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Memory, Node, Process, Sworm, View } from "@sworm/sworm"
+import { Memory, Node, Process, Sends, Supervisor, Sworm, View } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { type Books, entryOf, subjectOf, subjects, turnsOf } from "./entries.ts"
+import { type Books, entryOf, runOf, subjectOf, subjects, turnsOf } from "./entries.ts"
 import type { Ledger } from "./ledger.ts"
-import type { Manner, Setup } from "./plan.ts"
+import { type Manner, type Payment, type Setup, TILLS } from "./plan.ts"
 
 const Entries = Schema.Array(Schema.String)
 const manner = { id: Schema.Int, slowMs: Schema.Int, diesOnce: Schema.Boolean }
 const timer = { ...manner, afterMs: Schema.Int, turns: Schema.Int }
+const payment = Schema.Struct({
+  ...manner,
+  to: Schema.String,
+  cents: Schema.Int,
+  ending: Schema.Literals(["succeeds", "fails", "dies", "stops"]),
+  onward: Schema.NullOr(Schema.String)
+})
+const Credit = Rpc.make("Credit", { payload: { transfer: Schema.Int, payment }, error: Schema.Literal("declined") })
 
 export const Account = Process.make("Account", {
   state: Entries,
@@ -20,18 +28,34 @@ export const Account = Process.make("Account", {
     Rpc.make("Arm", { payload: timer, success: Entries, primaryKey: ({ id }) => `${id}` }),
     Rpc.make("Fire", { payload: timer }),
     Rpc.make("Spoil", { payload: { id: Schema.Int, arms: Schema.Boolean } }),
+    Rpc.make("Transfer", {
+      payload: { ...manner, payments: Schema.Array(payment) },
+      success: Entries,
+      primaryKey: ({ id }) => `${id}`
+    }),
+    Credit,
     Rpc.make("Read", { success: Entries }).annotate(Process.Reads, true),
     Rpc.make("Audit", { success: Entries }),
     Rpc.make("Close")
   ]
 })
 
+const Till = Process.make("Till", {
+  args: { opener: Schema.Int },
+  state: Entries,
+  snapshot: "eachCall",
+  protocol: [Credit]
+})
+
 export const Statement = View.of(Account, "Statement", Entries, (books) => books)
 
-export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], names: "durable" }) {}
+export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Till], names: "durable" }) {}
 
 export type World = Simulation.World<Bank, unknown>
-type Self = Process.Self<Books, typeof Account["protocol"][number]>
+type Self = Pick<Process.Self<Books>, "epoch" | "name" | "state" | "stop">
+
+const Sender = Sends.from(Account, [Account, Till])
+type SendingSelf = Self & Sends.SenderOf<typeof Sender, string>
 
 /** Keeps one entry of each subject, since both copies may have handled one message. */
 const union = (mine: Books, theirs: Books): Books => {
@@ -75,7 +99,39 @@ export const nodesOf = (
       yield* die(self, entry)
     })
 
-    const accounts = Bank.toLayer(Account, {
+    const pay = Effect.fnUntraced(function* (self: SendingSelf, payment: Payment) {
+      const entry = yield* write(self, subjects.sent(payment.id))
+      const payload = { transfer: runOf(entry), payment }
+      ledger.transfers.set(payload.transfer, { ...payment, entry, from: self.name, deliveredMs: undefined })
+      note(self.name, self.epoch, `sends ${entry} to ${payment.to}, where it ${payment.ending}`)
+      yield* TILLS.includes(payment.to)
+        ? self.send(Till, payment.to, "Credit", payload, { start: { opener: payment.id } })
+        : self.send(Account, payment.to, "Credit", payload)
+      return entry
+    })
+    const arrive = (self: Self, transfer: number, subject: string): Effect.Effect<string> =>
+      Effect.suspend(() => {
+        ledger.transfers.get(transfer)!.deliveredMs ??= machine.nowMs
+        return write(self, subject)
+      })
+    const endCredit = Effect.fnUntraced(function* (self: Self, entry: string, payment: Payment) {
+      if (payment.ending === "stops") yield* self.stop
+      yield* finish(self, entry, payment)
+      if (payment.ending === "dies") return yield* die(self, entry)
+      if (payment.ending === "fails") return yield* Effect.fail("declined" as const)
+    })
+
+    const tills = Bank.toLayer(Till, {
+      init: ({ args }) => Effect.sync((): Books => [entryOf(subjects.opened(args.opener), ++runs, machine.nowMs)]),
+      handlers: {
+        Credit: Effect.fnUntraced(function* ({ payment, transfer }, self) {
+          yield* endCredit(self, yield* arrive(self, transfer, subjects.credited(transfer)), payment)
+        })
+      }
+    })
+
+    // without the declaration no client asks for a transfer
+    const accounts = Bank.toLayer(setup.sends ? Sender : Account as typeof Sender, {
       init: ({ epoch, handoff, name }) =>
         Effect.sync((): Books => {
           note(name, epoch, `begins with ${handoff?.join("") ?? "its args"}`)
@@ -103,13 +159,44 @@ export const nodesOf = (
           if (arms) yield* self.timers.after("Fire", timer.afterMs, timer, { id: `${id}` })
           return yield* die(self, entry)
         }),
+        Transfer: Effect.fnUntraced(function* (order, self) {
+          const entries = yield* Effect.forEach(order.payments, (payment) => pay(self, payment))
+          yield* finish(self, entries[0]!, order)
+          return yield* Ref.get(self.state)
+        }),
+        Credit: Effect.fnUntraced(function* ({ payment, transfer }, self) {
+          const entry = yield* arrive(self, transfer, subjects.credited(transfer))
+          const { onward } = payment
+          // a handler that doesn't succeed has sent as well, which must be undone with its credit
+          if (onward !== null) {
+            yield* pay(self, { ...payment, id: transfer, to: onward, ending: "succeeds", onward: null })
+          }
+          yield* endCredit(self, entry, payment)
+        }),
         Read: (_, { state }) => Ref.get(state),
         Audit: (_, { state }) => Ref.get(state),
         Close: (_, { stop }) => stop
       },
+      returned: Effect.fnUntraced(function* (send, self) {
+        if (send.tag !== "Credit") return
+        const { payment, transfer } = send.payload
+        const entry = yield* arrive(self, transfer, subjects.returned(transfer))
+        ledger.reasons.set(entry, send.reason)
+        note(self.name, self.epoch, `has ${entry} back as ${send.reason}: ${send.detail}`)
+        yield* finish(self, entry, payment)
+      }),
       resolveConflict: setup.merges ? union : undefined,
       stop: (why, { epoch, name }) => Effect.sync(() => note(name, epoch, `stops: ${why}`))
     })
+
+    const noteDrops = Effect.flatMap(
+      Supervisor.Supervisor,
+      ({ events }) =>
+        Effect.forkScoped(
+          Stream.runForEach(events, (event) =>
+            Effect.sync(() => void (event._tag === "SendsDropped" && ledger.dropped.add(event.ref.name))))
+        )
+    )
 
     const sleepingNames = setup.sleepingNames === "some" ? ++starts % 3 !== 0 : setup.sleepingNames === "all"
     const backend = backendNow() === "gossip"
@@ -122,7 +209,7 @@ export const nodesOf = (
       if (trace().isVerbose) trace().remark(machine.nowMs, `${id} logs ${logLevel}: ${message}`)
     })
     return Bank.layer.pipe(
-      Layer.provide(accounts),
+      Layer.provide([accounts, tills, ...setup.sends ? [Layer.effectDiscard(noteDrops)] : []]),
       Layer.provide(backend),
       Layer.provide([stores.layer, Logger.layer([logger])])
     )

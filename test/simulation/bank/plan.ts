@@ -16,6 +16,17 @@ export interface Timer extends Manner {
   readonly turns: number
 }
 
+/** A transfer, as its sender is told to make it. `diesOnce` is for its receiver's handler and for `returned`. */
+export interface Payment extends Manner {
+  readonly id: number
+  readonly to: string
+  readonly cents: number
+  /** How the receiver's handler ends, after it has changed the state. Only tills stop. */
+  readonly ending: "succeeds" | "fails" | "dies" | "stops"
+  /** The account to which an account passes the money on, in the turn that gets it. */
+  readonly onward: string | null
+}
+
 export type Operation =
   & { readonly account: string }
   & (
@@ -25,6 +36,13 @@ export type Operation =
     | { readonly _tag: "Arm" } & Timer
     /** The handler changes the state, sets a timer if `arms`, and dies. The client calls it so many `times`. */
     | { readonly _tag: "Spoil"; readonly id: number; readonly arms: boolean; readonly times: number }
+    /** One turn makes all `payments`. `id` is the key. */
+    | {
+      readonly _tag: "Transfer"
+      readonly id: number
+      readonly impatient: boolean
+      readonly payments: ReadonlyArray<Payment>
+    } & Manner
     | { readonly _tag: "Read" }
     | { readonly _tag: "Follow"; readonly forMs: number }
     | { readonly _tag: "Close"; readonly by: "stop" | "unregister" }
@@ -32,12 +50,15 @@ export type Operation =
 
 export type Step = Simulation.Step<Operation>
 
-/** What `--without` can switch off: parts of the workload, of the nodes' setup, and kinds of faults. */
-export const features = [
+/** The features that a seed chooses by its first dice, in this order. */
+const firstFeatures = [
   ...["timers", "repeated", "distant", "slow", "impatience", "deaths", "giveups", "closes", "views", "reads"],
   ...["sleep", "merges", "strict", "gossip", "option", "switch"],
   ...["crash", "blackout", "leave", "roll", "hold", "cut", "part", "weather", "store"]
 ] as const
+
+/** What `--without` can switch off: parts of the workload, of the nodes' setup, and kinds of faults. */
+export const features = [...firstFeatures, "transfers", "tills"] as const
 export type Feature = typeof features[number]
 
 export interface Setup {
@@ -48,6 +69,8 @@ export interface Setup {
   readonly switches: boolean
   /** Whether accounts have a `resolveConflict`. */
   readonly merges: boolean
+  /** Whether accounts send, which they can't with a `resolveConflict`. */
+  readonly sends: boolean
   readonly sleeps: boolean
   /** Whether accounts have the default restart limit, or one that they never reach. */
   readonly givesUp: boolean
@@ -73,6 +96,10 @@ export interface Shape {
 }
 
 const ACCOUNTS = ["ada", "bob", "cyd", "dee", "eve", "fay"]
+/** Processes that no client registers: the transfers to them have args. */
+export const TILLS: ReadonlyArray<string> = ["till1", "till2"]
+/** A name that nobody ever has. */
+const MISSING = "nobody"
 const OPEN_MS = 2000
 const BOOT_MS = 3000
 const STORM_MS = 14_000
@@ -99,7 +126,9 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     slow: 0.6,
     switch: 0.3
   }
-  const chosen = new Set(features.filter((feature) => dice.chance(shares[feature] ?? 0.85)))
+  const chosen = new Set<Feature>(firstFeatures.filter((feature) => dice.chance(shares[feature] ?? 0.85)))
+  const laterDice = diceOf(seed, 3)
+  for (const feature of ["transfers", "tills"] as const) if (laterDice.chance(0.85)) chosen.add(feature)
   const isAllowed: Has = (feature) => !without.includes(feature)
   const has: Has = (feature) => chosen.has(feature) && isAllowed(feature)
   const isStrict = (dice.chance(STRICT_SHARE) && isAllowed("strict")) || !isAllowed("gossip")
@@ -111,6 +140,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     // the store of names has all names of a strict backend only if all nodes have used it
     switches: has("switch") && (!isStrict || sleepingNames === "all") && isAllowed(isStrict ? "gossip" : "strict"),
     merges: has("merges"),
+    sends: has("transfers") && !has("merges"),
     sleeps: has("sleep"),
     givesUp: has("giveups") && has("deaths"),
     restartsNodes: dice.chance(0.7),
@@ -125,7 +155,8 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     }),
     ...Array.from({ length: steps }, (_, index) => requestsOf(diceOf(seed, 100 + index), nodes, index + 1, has)).flat(),
     ...has("closes") ? closesOf(diceOf(seed, 1), nodes) : [],
-    ...faultsOf(diceOf(seed, 2), nodes, isAllowed)
+    ...faultsOf(diceOf(seed, 2), nodes, isAllowed),
+    ...setup.sends ? transfersOf(diceOf(seed, 4), nodes, steps, has) : []
   ])
   return { seed, nodes, setup, script }
 }
@@ -161,6 +192,40 @@ const requestsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, id: num
   }
   if (kind < 0.93) return has("reads") ? [step({ _tag: "Read", account })] : []
   return has("views") ? [step({ _tag: "Follow", account, forMs: 2000 + dice.below(STORM_MS) })] : []
+}
+
+/** The ids of transfers begin here, above those of other requests. */
+const FIRST_TRANSFER = 100_000
+
+/** Some seeds have few transfers, so that marks are removed and senders forgotten between them. */
+const transfersOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, steps: number, has: Has): Array<Step> => {
+  const sometimes = (share: number, feature: Feature): boolean => dice.chance(share) && has(feature)
+  const mannerOf = (): Manner => {
+    const slowMs = dice.pick([300, 900])
+    return { slowMs: sometimes(0.15, "slow") ? slowMs : 0, diesOnce: sometimes(0.1, "deaths") }
+  }
+  const accounts = ACCOUNTS.slice(0, dice.pick([3, ACCOUNTS.length]))
+  let lastId = FIRST_TRANSFER
+  const paymentOf = (): Payment => {
+    const [account, till, next] = [dice.pick(accounts), dice.pick(TILLS), dice.pick(accounts)]
+    const [isToTill, isToMissing, goesOn] = [sometimes(0.2, "tills"), dice.chance(0.08), dice.chance(0.2)]
+    const [fails, dies, stops] = [dice.chance(0.15), sometimes(0.04, "deaths"), sometimes(0.4, "closes")]
+    return {
+      id: ++lastId,
+      to: isToTill ? till : isToMissing ? MISSING : account,
+      cents: 1 + dice.below(1000),
+      ending: fails ? "fails" : dies ? "dies" : stops && isToTill ? "stops" : "succeeds",
+      onward: goesOn ? next : null,
+      ...mannerOf()
+    }
+  }
+  return Array.from({ length: Math.ceil(steps * dice.pick([0.1, 0.25, 0.5])) }, (): Step => {
+    const [atMs, node, account] = [BOOT_MS + dice.below(STORM_MS), dice.pick(nodes), dice.pick(accounts)]
+    const manner = mannerOf()
+    const impatient = sometimes(0.5, "impatience") && manner.slowMs > 0
+    const payments = Array.from({ length: dice.pick([1, 1, 2, 4]) }, paymentOf)
+    return { atMs, node, operation: { _tag: "Transfer", account, id: ++lastId, impatient, payments, ...manner } }
+  })
 }
 
 const closesOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<Step> =>

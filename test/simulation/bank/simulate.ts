@@ -1,6 +1,6 @@
 /**
- * Simulates a bank's seed: faults and requests; then a quiet time without calls, in which timers have to fire; then
- * audits, before and after the loss of all nodes, and after all deposits were repeated.
+ * Simulates a bank's seed: faults and requests; then a quiet time without calls, in which timers have to fire and
+ * sends have to be settled; then audits, before and after the loss of all nodes, and after all deposits were repeated.
  */
 import { Effect } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
@@ -12,6 +12,8 @@ import { entriesIn, subjectOf, subjects } from "./entries.ts"
 import { Ledger } from "./ledger.ts"
 import { type Bank, nodesOf, type World } from "./nodes.ts"
 import type { Plan, Setup } from "./plan.ts"
+import { StoredSends } from "./storedSends.ts"
+import { transferCheckers } from "./transferCheckers.ts"
 
 const SILENCE_MS = 4000
 /** The id of the first deposit after the calm: above those of any script. */
@@ -21,6 +23,8 @@ const LOOK_MS = 100
 const BOOT_MS = 3000
 /** The time by which a timer may be late after the calm: as long as the longest pause of a process, and more. */
 const LATE_MS = 75_000
+/** The time in which sends have to be settled after the calm: a receiver asks a sender that was away once a minute. */
+const SETTLE_MS = 180_000
 
 export const simulate = async (plan: Plan, verbose = false): Promise<Result> => {
   const history = new History(plan, verbose)
@@ -29,9 +33,12 @@ export const simulate = async (plan: Plan, verbose = false): Promise<Result> => 
   await history.audits()
   const { ledger, world } = history
   const tally = new Tally()
-  const violations = checkers.flatMap(({ check, name }) =>
-    [...ledger.accounts.values()].flatMap((account) => check(account, ledger, tally.judgeOf(name)))
-  )
+  const violations = [
+    ...checkers.flatMap(({ check, name }) =>
+      [...ledger.accounts.values()].flatMap((account) => check(account, ledger, tally.judgeOf(name)))
+    ),
+    ...plan.setup.sends ? transferCheckers.flatMap(({ check, name }) => check(ledger, tally.judgeOf(name))) : []
+  ]
   return { violations, hash: world.trace.hash, trace: world.trace.lines, settledMs, counts: tally.counts }
 }
 
@@ -40,6 +47,7 @@ class History {
   readonly world: World
   readonly #plan: Plan
   readonly #clients: Clients
+  readonly #sends: StoredSends
   /** Leaving nodes that start again as soon as they have left. */
   readonly #restarting = new Set<string>()
   #backend: Setup["backend"]
@@ -54,6 +62,8 @@ class History {
     this.world.trace.isVerbose = verbose
     this.world.trace.remark(0, JSON.stringify(setup))
     this.world.stores.observe((arrival) => this.#onArrival(arrival))
+    this.#sends = new StoredSends(this.ledger)
+    if (setup.sends) this.world.stores.observe((arrival) => this.#sends.onArrival(arrival))
     this.#clients = new Clients(this.world, this.ledger, setup)
   }
 
@@ -71,7 +81,7 @@ class History {
     if (setup.restartsNodes || world.running.length === 0) this.#inflictOnAll("Start", nodes)
   }
 
-  /** Waits until the store has the last turn of each timer, or that is overdue. Returns how long that took. */
+  /** Waits until the store has the last turn of each timer and no sends, or that is overdue. Returns how long that took. */
   async quiet(): Promise<number> {
     const calmMs = this.#nowMs
     await this.#pass(QUIET_MS)
@@ -84,9 +94,18 @@ class History {
       if (this.#nowMs >= calmMs + Math.max(0, ...waitsMs)) break
       await this.#pass(1000)
     }
+    if (this.#plan.setup.sends) await this.#settleSends(calmMs + SETTLE_MS)
     // the store may have a turn just before its timer is cleared
     await this.#pass(2000)
     return this.#nowMs - calmMs
+  }
+
+  async #settleSends(untilMs: number): Promise<void> {
+    for (;;) {
+      this.ledger.remains = await this.#sends.remains(this.world, this.#backend)
+      if (this.ledger.remains.length === 0 || this.#nowMs >= untilMs) return
+      await this.#pass(2000)
+    }
   }
 
   async audits(): Promise<void> {

@@ -1,0 +1,144 @@
+/**
+ * Stored sends: messages that a handler stores together with its state. Each changes its receiver once, or comes back.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Ref, Schema } from "effect"
+ * import { Rpc } from "effect/rpc"
+ * import { Process, Sends, Sworm } from "@sworm/sworm"
+ *
+ * const Account = Process.make("Account", {
+ *   state: Schema.Int,
+ *   snapshot: "eachCall",
+ *   protocol: [
+ *     Rpc.make("Transfer", { payload: { to: Schema.String, cents: Schema.Int } }),
+ *     Rpc.make("Credit", { payload: { cents: Schema.Int } })
+ *   ]
+ * })
+ *
+ * class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], names: "durable" }) {}
+ *
+ * export const AccountLive = Bank.toLayer(Sends.from(Account, [Account]), {
+ *   init: () => Effect.succeed(0),
+ *   handlers: {
+ *     Transfer: ({ cents, to }, self) =>
+ *       Effect.andThen(Ref.update(self.state, (n) => n - cents), self.send(Account, to, "Credit", { cents })),
+ *     Credit: ({ cents }, { state }) => Ref.update(state, (n) => n + cents)
+ *   },
+ *   returned: ({ payload, reason }, { state }) =>
+ *     reason === "OutcomeUnknown"
+ *       ? Effect.logError("A transfer has to be checked", payload)
+ *       : Ref.update(state, (n) => n + payload.cents)
+ * })
+ * ```
+ */
+import type { Effect } from "effect"
+import type { Rpc } from "effect/rpc"
+import type * as Process from "./Process.ts"
+
+/** A process type of another sworm, as that sworm's `receiver` returns it. */
+export interface Receiver<out Type extends Process.Any, in out Key> {
+  readonly sworm: string
+  readonly type: Type
+  /** The type of the sworm's names. Has no value. */
+  readonly "~key"?: Key
+}
+
+/** A process type of the sender's own sworm, or a `Receiver`. */
+export type Declared = Process.Any | { readonly sworm: string; readonly type: Process.Any }
+
+export interface Sending<out To extends ReadonlyArray<Declared>> {
+  readonly sends: To
+}
+
+/**
+ * Declares to which process types the handlers of a type send; give the result to `toLayer`. Sender and receivers need a state,
+ * `snapshot: "eachCall"`, durable names, a snapshot store with conditional writes, and no `resolveConflict`: the sworm's layer
+ * dies otherwise.
+ */
+export const from = <Type extends Process.Any, const To extends ReadonlyArray<Declared>>(
+  sender: Type,
+  to: To
+): Type & Sending<To> => ({ ...sender, sends: to })
+
+/** The receivers of a process type, in a sworm with names of the type `Key`. */
+export type ReceiversOf<Type, Key> = Type extends Sending<infer To> ? AsReceiver<To[number], Key> : never
+
+/** What `self` has besides, in the handlers of this type. */
+export type SenderOf<Type, Key> = Type extends Sending<infer _To> ? Sender<ReceiversOf<Type, Key>> : unknown
+
+type AsReceiver<D, Key> = D extends Process.Any ? Receiver<D, Key> : D
+
+type TypeOf<R> = R extends { readonly sworm: string; readonly type: infer Type extends Process.Any } ? Type
+  : R extends Process.Any ? R
+  : never
+
+type MessagesOf<R> = TypeOf<R>["protocol"][number]
+
+/** The type of the names of the receiver that `To` selects. */
+type KeyOf<Receivers, To> = To extends Receiver<infer _Type, infer Key> ? Key
+  : Receivers extends Receiver<infer Type, infer Key> ? To extends Type ? Key : never
+  : never
+
+export interface SendOptions<Args> {
+  /** Registers the receiver with these args if nobody has its name. Default: the send comes back then. */
+  readonly start?: Args | undefined
+}
+
+/** The part of a handler's `self` that sends. */
+export interface Sender<Receivers> {
+  /**
+   * Adds a message to the turn of this handler. It is stored with the state, and is gone if the turn doesn't commit. After
+   * that it changes its receiver once, in order with the other sends to that name, or comes back to `returned`.
+   *
+   * A process can have 1,000 pending sends of 1 MiB together, each of 256 KiB at most. A turn that exceeds the first two limits
+   * is undone, and its caller gets `Overloaded`.
+   */
+  readonly send: <To extends Receivers | TypeOf<Receivers>, Tag extends Process.EffectTags<MessagesOf<To>>>(
+    to: To,
+    name: KeyOf<Receivers, To>,
+    message: Tag,
+    ...payload: Process.MessageArguments<
+      Process.Tagged<MessagesOf<To>, Tag>,
+      SendOptions<TypeOf<To>["args"]["~type.make.in"]>
+    >
+  ) => Effect.Effect<void>
+}
+
+/** Why a send has come back. With all reasons but the last, it has changed nothing at its receiver. */
+export type Reason<Error> =
+  /** The handler has failed with an error that its message declares. */
+  | { readonly reason: "Failed"; readonly error: Error }
+  /** The handler has died seven times. */
+  | { readonly reason: "Crashed" }
+  /** No process of that type has the name, or it has called `stop`, or it can't be started. */
+  | { readonly reason: "NotRegistered" }
+  /** The name was ended by force, and nobody knows whether it had handled the send. */
+  | { readonly reason: "OutcomeUnknown" }
+
+/** A send that has come back. */
+export type Returned<Receivers> = Receivers extends Receiver<infer Type, infer Key>
+  ? ReturnedMessage<Type["name"], Key, Type["protocol"][number]>
+  : never
+
+type ReturnedMessage<Type, Key, Message extends Rpc.Any> = Message extends unknown ?
+    & {
+      readonly sworm: string
+      /** The name of the receiver's process type. */
+      readonly type: Type
+      readonly name: Key
+      readonly tag: Message["_tag"]
+      readonly payload: Rpc.Payload<Message>
+      /** The reason in words. */
+      readonly detail: string
+    }
+    & Reason<Rpc.Error<Message>>
+  : never
+
+/** The part of an implementation that a type with sends needs. */
+export interface Returning<Receivers, Self, R> {
+  /** Handles a send that can't be delivered, once, in a turn of its own. If it dies, that turn is undone and tried again later. */
+  readonly returned?:
+    | ((send: Returned<Receivers>, self: Self & Sender<Receivers>) => Effect.Effect<void, never, R>)
+    | undefined
+}

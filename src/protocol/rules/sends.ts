@@ -1,0 +1,237 @@
+/**
+ * Stored sends: a transactional outbox at the sender, and an idempotent receiver. Both keep a ledger in their image.
+ *
+ * ```text
+ *   sender                                             receiver
+ *   turn: state + send 7  --- deliver 7 ----------->   turn: state + "7 from this sender"
+ *                         <-- handled ---------------
+ *   next turn: without 7
+ *                         <-- done with 7? ----------  some seconds later
+ *                         --- yes ----------------->   next turn: without the sender
+ * ```
+ *
+ * Each copy of a sender has a life of its own, and numbers its sends. A receiver keeps the highest number of each life, so a
+ * repeated delivery changes nothing. A sender repeats a delivery until it has a receipt, and delivers nothing after a refused
+ * send until it has stored that it came back. So the receiver needs the outcome of the last send only.
+ *
+ * A receiver forgets a sender that has stored all its receipts. Only an outdated copy can deliver those sends again, and the
+ * receiver tells them from new ones as SCMP does (Liskov, Shrira and Wroclawski, 1991): numbers follow the sender's clock, and
+ * one above all forgotten numbers is new. For any other it gives a ticket, which the sender may use after a fenced write.
+ * Clocks decide only how often that is needed.
+ */
+import type { Spec } from "./claims.ts"
+
+export const MAX_PENDING_SENDS = 1000
+export const MAX_PENDING_BYTES = 1024 * 1024
+/** Limit of one payload, and of all in one delivery. */
+export const MAX_SEND_BYTES = 256 * 1024
+/** Limit of the senders that a receiver remembers. Further ones wait until it has forgotten some. */
+export const MAX_SENDERS = 1000
+const MAX_DELIVERED = 100
+
+const NUMBERS_PER_MS = 1000
+
+/** A process, by the name that was used for it. */
+export interface SendAddress {
+  readonly sworm: string
+  readonly name: string
+}
+
+export interface SendId {
+  readonly life: string
+  readonly number: number
+}
+
+/** A message that waits for its receipt. */
+export interface StoredSend extends SendId, SendAddress {
+  /** The receiver's own name, if `name` is an alias: a repetition must not follow the alias to another process. */
+  readonly pinned: string | undefined
+  readonly type: string
+  readonly tag: string
+  readonly payload: Uint8Array
+  /** Set if the send registers its receiver when nobody has the name. */
+  readonly start: { readonly args: Uint8Array; readonly restart: Spec["restart"] } | undefined
+  /** The encoded trace context of its turn, or `null`. */
+  readonly span: unknown
+}
+
+/** Why a send has changed nothing, and never will. */
+export interface Refusal {
+  readonly reason: "Failed" | "Crashed" | "NotRegistered" | "OutcomeUnknown"
+  readonly detail: string
+  /** The handler's error, encoded. */
+  readonly error?: Uint8Array | undefined
+}
+
+/** What a receiver remembers of one life of a sender. */
+export interface KnownSender extends SendId, SendAddress {
+  /** The name that the sender has used for the receiver: sends are in order for each such name. */
+  readonly to: string
+  /** Counts the changes of this receiver's records. */
+  readonly serial: number
+  /** The outcome of the send with `number`; `undefined` if it was handled. */
+  readonly refusal: Refusal | undefined
+}
+
+export interface Ledger {
+  /** In the order of sending. */
+  readonly pending: ReadonlyArray<StoredSend>
+  /** Invariant: no lower than in any earlier image of this state. */
+  readonly lastNumber: number
+  readonly senders: ReadonlyArray<KnownSender>
+  readonly lastSerial: number
+  /** The highest number and the highest serial of the records that were forgotten. */
+  readonly forgottenNumber: number
+  readonly forgottenSerial: number
+}
+
+export const EMPTY_LEDGER: Ledger = {
+  pending: [],
+  lastNumber: 0,
+  senders: [],
+  lastSerial: 0,
+  forgottenNumber: 0,
+  forgottenSerial: 0
+}
+
+/** Whether a ledger has anything that must not be erased. */
+export const isInUse = (ledger: Ledger | undefined): boolean =>
+  ledger !== undefined && ledger.pending.length + ledger.senders.length > 0
+
+/** Changes a ledger for nothing, so that the answer of its turn proves that the store still accepts this copy. */
+export const touched = (ledger: Ledger): Ledger => ({ ...ledger, lastNumber: ledger.lastNumber + 1 })
+
+// ---- the sender
+
+export const nextNumber = (last: number, wallMs: number): number =>
+  Math.max(last + 1, Math.floor(wallMs) * NUMBERS_PER_MS)
+
+/** When a send was made, by its sender's clock. */
+export const sentMs = ({ number }: SendId): number => Math.floor(number / NUMBERS_PER_MS)
+
+export const isSameSend = (a: SendId, b: SendId): boolean => a.number === b.number && a.life === b.life
+
+export const isTo = (send: SendAddress, to: SendAddress): boolean => send.name === to.name && send.sworm === to.sworm
+
+export const bytesOfSend = ({ payload, start }: Pick<StoredSend, "payload" | "start">): number =>
+  payload.byteLength + (start?.args.byteLength ?? 0)
+
+export const hasRoomFor = ({ pending }: Ledger, send: StoredSend): boolean =>
+  pending.length < MAX_PENDING_SENDS &&
+  pending.reduce((sum, other) => sum + bytesOfSend(other), bytesOfSend(send)) <= MAX_PENDING_BYTES
+
+export const withSend = (ledger: Ledger, send: StoredSend): Ledger => ({
+  ...ledger,
+  pending: [...ledger.pending, send],
+  lastNumber: send.number
+})
+
+/** Returns the same ledger if nothing is removed. */
+export const withoutSends = (ledger: Ledger, isOver: (send: StoredSend) => boolean): Ledger =>
+  ledger.pending.some(isOver) ? { ...ledger, pending: ledger.pending.filter((send) => !isOver(send)) } : ledger
+
+/** Removes a send that comes back, and the earlier ones to that name, which have their receipts. */
+export const withoutRefused = (ledger: Ledger, refused: StoredSend): Ledger => {
+  const at = ledger.pending.indexOf(refused)
+  return { ...ledger, pending: ledger.pending.filter((send, index) => index > at || !isTo(send, refused)) }
+}
+
+export const withPin = (ledger: Ledger, alias: SendAddress, pinned: string): Ledger => ({
+  ...ledger,
+  pending: ledger.pending.map((send) => send.pinned === undefined && isTo(send, alias) ? { ...send, pinned } : send)
+})
+
+/** Selects the first of the sends to one name, and those after it that can go with it. */
+export const nextDelivered = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<StoredSend> => {
+  const [first] = sends
+  let bytes = 0
+  const end = sends.findIndex((send, at) => {
+    bytes += send.payload.byteLength
+    const isAlike = send.life === first!.life && send.pinned === first!.pinned && send.type === first!.type
+    return at > 0 && (!isAlike || at === MAX_DELIVERED || bytes > MAX_SEND_BYTES)
+  })
+  return end < 0 ? sends : sends.slice(0, end)
+}
+
+/** Whether a sender will never deliver these sends again, if this is its latest ledger. */
+export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { life, number }: SendId): boolean =>
+  !pending.some((send) => send.life === life && send.number <= number && isTo(send, to))
+
+// ---- the receiver
+
+/** What a sender knew of the receiver before its last fenced write. */
+export interface Proof {
+  /** The receiver's lineage. A send that came back while nobody had the name must not reach a later process. */
+  readonly continuity: number
+  readonly ticket: number | undefined
+}
+
+export const recordOf = ({ senders }: Ledger, life: string, to: string): KnownSender | undefined =>
+  senders.find((record) => record.life === life && record.to === to)
+
+/** Whether a send from a sender without a record is known not to have come before. */
+export const isNew = (ledger: Ledger, continuity: number, number: number, proof: Proof | undefined): boolean =>
+  proof?.continuity === continuity &&
+  (number > ledger.forgottenNumber || (proof.ticket !== undefined && ledger.forgottenSerial <= proof.ticket))
+
+/** A ticket holds until a record is forgotten that was made or changed after it. */
+export const ticketOf = (ledger: Ledger): number => ledger.lastSerial
+
+export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">): Ledger => {
+  const before = recordOf(ledger, record.life, record.to)
+  const serial = ledger.lastSerial + 1
+  return {
+    ...ledger,
+    senders: [...ledger.senders.filter((other) => other !== before), { ...record, serial }],
+    lastSerial: serial
+  }
+}
+
+/** Returns the same ledger if nothing is forgotten. */
+export const withoutRecords = (ledger: Ledger, isDone: (record: KnownSender) => boolean): Ledger => {
+  const done = ledger.senders.filter(isDone)
+  return done.length === 0 ? ledger : {
+    ...ledger,
+    senders: ledger.senders.filter((record) => !isDone(record)),
+    forgottenNumber: Math.max(ledger.forgottenNumber, ...done.map(({ number }) => number)),
+    forgottenSerial: Math.max(ledger.forgottenSerial, ...done.map(({ serial }) => serial))
+  }
+}
+
+/** The ledger of a state that is dropped. */
+export const emptied = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, pending: [] }, () => true)
+
+// ---- between them
+
+/** Sends of one life to one name, in order. */
+export interface SendBatch {
+  readonly from: SendAddress
+  readonly life: string
+  /** The name that the sender has used, and the name of the process that is meant. */
+  readonly to: string
+  readonly name: string
+  readonly type: string
+  readonly sends: ReadonlyArray<Pick<StoredSend, "number" | "payload" | "span" | "tag">>
+  readonly proof: Proof | undefined
+  /** Whether the first send is refused for good if its handler dies again. */
+  readonly isLastTry: boolean
+}
+
+/** Why a receiver has not handled a send. */
+export type SendObstacle =
+  | { readonly _tag: "Refused"; readonly refusal: Refusal }
+  /** Its handler has died, and may be tried again. */
+  | { readonly _tag: "Died"; readonly detail: string }
+  | { readonly _tag: "Later"; readonly detail: string }
+  /** It may have come before: the sender has to make a fenced write, and to deliver it with this proof. */
+  | { readonly _tag: "Doubted"; readonly proof: Proof }
+  | { readonly _tag: "Alias"; readonly name: string }
+  /** The process has called `stop`, and takes no new sends. */
+  | { readonly _tag: "Ending" }
+
+export interface Receipt {
+  /** How many sends of the delivery have changed the receiver, now or before. */
+  readonly handled: number
+  /** What keeps the next one from it. Without one, the sender delivers that at once. */
+  readonly obstacle: SendObstacle | undefined
+}

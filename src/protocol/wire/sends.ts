@@ -1,0 +1,195 @@
+/** Encodes the ledger of stored sends, deliveries and receipts as positional arrays. Later versions may append fields. */
+import type {
+  KnownSender,
+  Ledger,
+  Proof,
+  Receipt,
+  Refusal,
+  SendBatch,
+  SendObstacle,
+  StoredSend
+} from "../rules/sends.ts"
+import { asArray, asBytes, asCount, asFlag, asIndexOf, asText, fail, optional } from "./reading.ts"
+
+type SendFields = ReadonlyArray<unknown>
+
+const RESTARTS = ["permanent", "transient", "temporary"] as const
+const REASONS = ["Failed", "Crashed", "NotRegistered", "OutcomeUnknown"] as const
+
+/** Copies bytes that outlive their frame or snapshot, which they would keep in memory. */
+const asOwnBytes = (u: unknown): Uint8Array => new Uint8Array(asBytes(u))
+
+export const encodeRefusal = ({ detail, error, reason }: Refusal): SendFields => [
+  REASONS.indexOf(reason),
+  detail,
+  error ?? null
+]
+
+export const decodeRefusal = (u: unknown): Refusal => {
+  const [reason, detail, error] = asArray(u)
+  return { reason: asIndexOf(REASONS, reason), detail: asText(detail), error: optional(error, asOwnBytes) }
+}
+
+// ---- the ledger
+
+const encodeSend = (send: StoredSend): SendFields => [
+  send.life,
+  send.number,
+  send.sworm,
+  send.name,
+  send.pinned ?? null,
+  send.type,
+  send.tag,
+  send.payload,
+  send.start === undefined ? null : [send.start.args, RESTARTS.indexOf(send.start.restart)],
+  send.span
+]
+
+const decodeSend = (u: unknown): StoredSend => {
+  const [life, number, sworm, name, pinned, type, tag, payload, start, span] = asArray(u)
+  return {
+    life: asText(life),
+    number: asCount(number),
+    sworm: asText(sworm),
+    name: asText(name),
+    pinned: optional(pinned, asText),
+    type: asText(type),
+    tag: asText(tag),
+    payload: asOwnBytes(payload),
+    start: optional(start, (fields) => {
+      const [args, restart] = asArray(fields)
+      return { args: asOwnBytes(args), restart: asIndexOf(RESTARTS, restart) }
+    }),
+    span
+  }
+}
+
+const encodeRecord = ({ life, name, number, refusal, serial, sworm, to }: KnownSender): SendFields => [
+  life,
+  number,
+  sworm,
+  name,
+  to,
+  serial,
+  refusal === undefined ? null : encodeRefusal(refusal)
+]
+
+const decodeRecord = (u: unknown): KnownSender => {
+  const [life, number, sworm, name, to, serial, refusal] = asArray(u)
+  return {
+    life: asText(life),
+    number: asCount(number),
+    sworm: asText(sworm),
+    name: asText(name),
+    to: asText(to),
+    serial: asCount(serial),
+    refusal: optional(refusal, decodeRefusal)
+  }
+}
+
+export const encodeLedger = (ledger: Ledger): SendFields => [
+  ledger.pending.map(encodeSend),
+  ledger.lastNumber,
+  ledger.senders.map(encodeRecord),
+  ledger.lastSerial,
+  ledger.forgottenNumber,
+  ledger.forgottenSerial
+]
+
+export const decodeLedger = (u: unknown): Ledger => {
+  const [pending, lastNumber, senders, lastSerial, forgottenNumber, forgottenSerial] = asArray(u)
+  return {
+    pending: asArray(pending).map(decodeSend),
+    lastNumber: asCount(lastNumber),
+    senders: asArray(senders).map(decodeRecord),
+    lastSerial: asCount(lastSerial),
+    forgottenNumber: asCount(forgottenNumber),
+    forgottenSerial: asCount(forgottenSerial)
+  }
+}
+
+// ---- deliveries and receipts
+
+const encodeProof = ({ continuity, ticket }: Proof): SendFields => [continuity, ticket ?? null]
+
+const decodeProof = (u: unknown): Proof => {
+  const [continuity, ticket] = asArray(u)
+  return { continuity: asCount(continuity), ticket: optional(ticket, asCount) }
+}
+
+export const encodeDelivery = ({ from, isLastTry, life, name, proof, sends, to, type }: SendBatch): SendFields => [
+  from.sworm,
+  from.name,
+  life,
+  to,
+  name,
+  type,
+  sends.map(({ number, payload, span, tag }) => [number, tag, payload, span]),
+  proof === undefined ? null : encodeProof(proof),
+  isLastTry
+]
+
+export const decodeDelivery = (u: unknown): SendBatch => {
+  const [sworm, sender, life, to, name, type, sends, proof, isLastTry] = asArray(u)
+  if (asArray(sends).length === 0) fail("a send")
+  return {
+    from: { sworm: asText(sworm), name: asText(sender) },
+    life: asText(life),
+    to: asText(to),
+    name: asText(name),
+    type: asText(type),
+    sends: asArray(sends).map((send) => {
+      const [number, tag, payload, span] = asArray(send)
+      return { number: asCount(number), tag: asText(tag), payload: asOwnBytes(payload), span }
+    }),
+    proof: optional(proof, decodeProof),
+    isLastTry: asFlag(isLastTry)
+  }
+}
+
+const encodeObstacle = (obstacle: SendObstacle): SendFields => {
+  switch (obstacle._tag) {
+    case "Refused":
+      return [0, encodeRefusal(obstacle.refusal)]
+    case "Died":
+      return [1, obstacle.detail]
+    case "Later":
+      return [2, obstacle.detail]
+    case "Doubted":
+      return [3, encodeProof(obstacle.proof)]
+    case "Alias":
+      return [4, obstacle.name]
+    case "Ending":
+      return [5, null]
+  }
+}
+
+const decodeObstacle = (u: unknown): SendObstacle => {
+  const [tag, value] = asArray(u)
+  switch (tag) {
+    case 0:
+      return { _tag: "Refused", refusal: decodeRefusal(value) }
+    case 1:
+      return { _tag: "Died", detail: asText(value) }
+    case 2:
+      return { _tag: "Later", detail: asText(value) }
+    case 3:
+      return { _tag: "Doubted", proof: decodeProof(value) }
+    case 4:
+      return { _tag: "Alias", name: asText(value) }
+    case 5:
+      return { _tag: "Ending" }
+    default:
+      return fail("an obstacle of a send")
+  }
+}
+
+export const encodeReceipt = ({ handled, obstacle }: Receipt): SendFields => [
+  handled,
+  obstacle === undefined ? null : encodeObstacle(obstacle)
+]
+
+export const decodeReceipt = (u: unknown): Receipt => {
+  const [handled, obstacle] = asArray(u)
+  return { handled: asCount(handled), obstacle: optional(obstacle, decodeObstacle) }
+}

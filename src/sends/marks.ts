@@ -1,0 +1,72 @@
+/**
+ * Marks the claim of a process while the store may have sends or senders of it. A marked name is due at once, so it is woken
+ * after the loss of all nodes, and stays in memory until then. Nodes of earlier releases, which would erase its ledger, read the
+ * mark as part of the process type, and so never start it.
+ *
+ * No transaction spans the stores of names and of snapshots. So the mark is stored before the first such snapshot, and removed
+ * after the last one.
+ */
+import { Effect, Exit } from "effect"
+import type { DurableNames } from "../durable/durableNames.ts"
+import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
+import type { Core } from "../node/core.ts"
+import type { ClaimOutcome } from "../process/commits.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { markedType } from "../protocol/rules/claimExtras.ts"
+import { Method } from "../requests/table.ts"
+
+export class Marks {
+  readonly #core: Core
+  readonly #durable: Pick<DurableNames, "keeps" | "settled">
+  /** Processes whose mark the stores are known to have. */
+  readonly #stored = new WeakSet<LocalProcess>()
+
+  constructor(core: Core, durable: Pick<DurableNames, "keeps" | "settled">) {
+    this.#core = core
+    this.#durable = durable
+  }
+
+  has({ name, sworm }: LocalProcess): boolean {
+    return this.#core.names.extras(sworm, name)?.hasSends === true
+  }
+
+  set(process: LocalProcess): Effect.Effect<ClaimOutcome> {
+    if (this.#stored.has(process) && this.has(process)) return Exit.succeed("kept")
+    const version = this.#write(process, true)
+    if (version === undefined) return Exit.succeed("not kept")
+    return Effect.gen({ self: this }, function* () {
+      if (!(yield* this.#core.accepted(version)) || !(yield* this.#reachesOlder(process, version))) return "not kept"
+      const outcome = yield* process.keepClaim()
+      if (outcome === "kept") this.#stored.add(process)
+      return outcome
+    })
+  }
+
+  /** Removes the mark; returns whether the store of names has followed. */
+  remove(process: LocalProcess): Effect.Effect<boolean> {
+    const { name, sworm } = process
+    if (this.#write(process, false) === undefined) return Exit.succeed(false)
+    return this.#durable.keeps(sworm)
+      ? Effect.isSuccess(this.#durable.settled(sworm, name, "store"))
+      : Exit.succeed(true)
+  }
+
+  #write(process: LocalProcess, hasSends: boolean): number | undefined {
+    const { name, sworm } = process
+    this.#stored.delete(process)
+    return this.#core.parts.processes.get(sworm, name) === process
+      ? this.#core.names.attempt(sworm, name, { _tag: "Change", change: { _tag: "Sends", hasSends } })
+      : undefined
+  }
+
+  /** Waits until the hosts of earlier releases have the mark: after a split they would take over by the claim that they have. */
+  #reachesOlder({ name, sworm, type }: LocalProcess, version: number): Effect.Effect<boolean> {
+    const { hosts, parts: { authority, node, requests } } = this.#core
+    const newer = new Set(hosts.of(sworm, markedType(type.name)).map(({ id }) => id))
+    const older = authority === undefined ? hosts.of(sworm, type.name).filter(({ id }) => !newer.has(id)) : []
+    // all releases answer this request once they have that version of the section
+    const ask = ({ id }: { readonly id: string }) =>
+      requests.ask(id, Method.ended, { name, section: node.section, version }, ASK_TIMEOUT_MS)
+    return Effect.isSuccess(Effect.forEach(older, ask, { concurrency: "unbounded", discard: true }))
+  }
+}

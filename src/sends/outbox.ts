@@ -1,0 +1,142 @@
+/**
+ * The sends of one copy of a process: adds them to its turns, and keeps what it has learnt about them since. A receipt is
+ * stored with the next change of the process, so it costs no write of its own: a repetition after a crash changes nothing.
+ */
+import { Effect, Exit } from "effect"
+import type { DoneQuery, Pin, Return } from "../calls/sendMessages.ts"
+import { changeLedger, ledgerOf } from "../image/image.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import type { Turn } from "../process/turn.ts"
+import * as Rules from "../protocol/rules/sends.ts"
+import { Overloaded } from "../SwormError.ts"
+import { describe } from "../util/describe.ts"
+import { decodeReturned } from "./payloads.ts"
+import { TurnSteps } from "./steps.ts"
+
+/** What this copy knows of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
+export interface OwnSend {
+  readonly epoch: number
+  /** The receiver's lineage before the send was stored, if this node knew it. */
+  readonly continuity: number | undefined
+  isTried: boolean
+  mayHaveArrived: boolean
+}
+
+const idOf = ({ life, number }: Rules.SendId): string => `${number} ${life}`
+
+export class Outbox {
+  readonly process: LocalProcess
+  readonly #life: string
+  /** Never goes back, even if a turn is undone: that turn may have been stored. */
+  #lastNumber = 0
+  readonly #own = new Map<number, OwnSend>()
+  /** Sends with a receipt, which the stored image still has. */
+  readonly #handled = new Set<string>()
+
+  constructor(process: LocalProcess, life: string) {
+    this.process = process
+    this.#life = life
+  }
+
+  /** Identifies this copy at its present epoch. */
+  get copy(): string {
+    return `${this.#life}@${this.process.epoch}`
+  }
+
+  /** Adds a send to the running turn; returns the error if there is no room for it. */
+  add(made: Omit<Rules.StoredSend, "life" | "number">, continuity: number | undefined): Overloaded | undefined {
+    const { process } = this
+    this.applyReceipts()
+    const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
+    const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
+    const send = { ...made, life: this.#life, number }
+    if (!Rules.hasRoomFor(ledger, send)) return overloaded(process.name, ledger)
+    this.#own.set(number, { epoch: process.epoch, continuity, isTried: false, mayHaveArrived: false })
+    changeLedger(process, () => Rules.withSend(ledger, send))
+    return undefined
+  }
+
+  own({ life, number }: Rules.SendId): OwnSend | undefined {
+    const own = life === this.#life ? this.#own.get(number) : undefined
+    return own?.epoch === this.process.epoch ? own : undefined
+  }
+
+  /** The stored sends that have no receipt. */
+  get pending(): ReadonlyArray<Rules.StoredSend> {
+    const stored = this.process.snapshots?.lastImage?.ledger?.pending ?? []
+    return this.#handled.size === 0 ? stored : stored.filter((send) => !this.#handled.has(idOf(send)))
+  }
+
+  /** The pending sends, if they may leave now: the process serves, and has stored them itself. */
+  get deliverable(): ReadonlyArray<Rules.StoredSend> {
+    return this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.pending : []
+  }
+
+  noteHandled(sends: ReadonlyArray<Rules.StoredSend>): void {
+    for (const send of sends) this.#handled.add(idOf(send))
+  }
+
+  get hasReceipts(): boolean {
+    return this.#handled.size > 0
+  }
+
+  /** Removes the sends with a receipt from the present image. */
+  applyReceipts(): void {
+    if (!this.hasReceipts) return
+    changeLedger(this.process, (ledger) => Rules.withoutSends(ledger, (send) => this.#handled.has(idOf(send))))
+  }
+
+  /** Forgets the sends that neither the stored nor the present image has. */
+  tidy(): void {
+    const ledgers = [this.process.snapshots?.lastImage?.ledger, ledgerOf(this.process)]
+    const left = new Set(ledgers.flatMap((ledger) => ledger?.pending.map(idOf) ?? []))
+    for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
+    for (const number of this.#own.keys()) if (!left.has(idOf({ life: this.#life, number }))) this.#own.delete(number)
+  }
+
+  // ---- turns
+
+  /** Answers a receiver that wants to forget this sender. */
+  isDone(query: DoneQuery): boolean {
+    this.applyReceipts()
+    const ledger = ledgerOf(this.process) ?? Rules.EMPTY_LEDGER
+    if (!Rules.isDoneWith(ledger, query.to, query)) return false
+    // otherwise this may be an outdated copy, whose image is from before the send
+    const hasHadIt = query.life === this.#life && ledger.lastNumber >= query.number
+    if (!hasHadIt) changeLedger(this.process, Rules.touched)
+    return true
+  }
+
+  pin({ pinned, ...alias }: Pin): undefined {
+    changeLedger(this.process, (ledger) => Rules.withPin(ledger, alias, pinned))
+  }
+
+  /** Runs `returned`, and removes the send in the same turn. Returns why it has not. */
+  takeBack(turn: Turn, { copy, refusal, ...id }: Return): Effect.Effect<string | undefined> {
+    const { process } = this
+    const send = ledgerOf(process)?.pending.find((other) => Rules.isSameSend(other, id))
+    if (send === undefined || copy !== this.copy) return Exit.succeed("another copy of the sender has it")
+    const returned = process.type.implementation?.returned
+    const decoded = returned === undefined
+      ? Exit.fail("this program has none")
+      : decodeReturned(process.type, send, refusal)
+    if (decoded._tag === "Failure") {
+      return Exit.succeed(
+        `it has come back, and is kept for a program whose returned can read it: ${describe(decoded)}`
+      )
+    }
+    return new TurnSteps(process, turn).run(() => {
+      changeLedger(process, (ledger) => Rules.withoutRefused(ledger, send))
+      return returned!(decoded.value, process)
+    }, (exit) => exit._tag === "Success" ? undefined : `it has come back, and returned has died: ${describe(exit)}`)
+  }
+}
+
+const overloaded = (name: string, { pending }: Rules.Ledger): Overloaded => {
+  const [first] = pending
+  const detail =
+    `it has ${pending.length} pending sends, and no room for more: ${Rules.MAX_PENDING_SENDS} are allowed, of ` +
+    `${Rules.MAX_PENDING_BYTES} bytes together. The oldest is to "${first?.name}" of "${first?.sworm}". This message has ` +
+    "changed nothing: repeat it later"
+  return new Overloaded({ name, reason: "MailboxFull", detail })
+}

@@ -1,0 +1,41 @@
+/** What both ends of a stored send need, checked when a sworm's layer is built, and again for each process. */
+import type { Hosted, HostedType } from "../hosted/hosted.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+
+const NOT_FENCED = "this node has no snapshot store with conditional writes. Provide one to the backend, such as " +
+  "Sql.layerSqlite({ file }) of @sworm/sworm/sql"
+
+/** Returns what to change so that a process type can send and receive. */
+const whyTypeIsUnfit = (sworm: string, isDurable: boolean, type: HostedType): string | undefined => {
+  const { hasState, implementation, name, options } = type
+  if (!isDurable) return `the names of "${sworm}" are not durable. Declare it with names: "durable"`
+  if (!hasState) return `"${name}" has no state. Declare one`
+  if (options.snapshot?.everyMs !== 0) return `"${name}" doesn't store each turn. Declare it with snapshot: "eachCall"`
+  if (!options.handoff) return `"${name}" drops its state when it moves. Remove handoff: false`
+  return implementation?.resolveConflict === undefined
+    ? undefined
+    : `"${name}" has a resolveConflict, which could merge a send twice. Remove it`
+}
+
+/** Returns why a running process can't send or receive. */
+export const whyUnfit = ({ hosted, options, type }: LocalProcess, isFenced: boolean): string | undefined =>
+  whyTypeIsUnfit(hosted.id, hosted.names === "durable", { ...type, options }) ?? (isFenced ? undefined : NOT_FENCED)
+
+/** Returns the first declared send of these sworms that can't be kept. A receiver among them is checked with its code. */
+export const whySendsAreRefused = (sworms: ReadonlyArray<Hosted>, isFenced: boolean): string | undefined => {
+  for (const { id, names, types } of sworms) {
+    for (const type of types.values()) {
+      for (const receiver of type.receivers ?? []) {
+        const hosted = sworms.find((other) => other.id === receiver.sworm)?.types.get(receiver.type.name)
+        const why = whyTypeIsUnfit(id, names === "durable", type) ??
+          whyTypeIsUnfit(receiver.sworm, receiver.isDurable, hosted ?? receiver.type) ??
+          (isFenced ? undefined : NOT_FENCED) ??
+          (type.implementation?.returned === undefined
+            ? "it has no handler for those that come back. Add returned"
+            : undefined)
+        if (why !== undefined) return `"${type.name}" of "${id}" sends to "${receiver.type.name}", but ${why}`
+      }
+    }
+  }
+  return undefined
+}
