@@ -24,7 +24,7 @@ process.chdir(dirname(report))
 // examples read their own arguments
 process.argv.length = 2
 
-/** What the layer of an example may take for granted. Scopes stay open until this process ends. */
+/** Services that the layer of an example may take for granted. Scopes stay open until this process ends. */
 const surroundings = (): Layer.Layer<never, unknown> =>
   Layer.merge(Layer.provideMerge(Gossip.layer(), WebSocketTransport.layer({ listen: false })), HttpRouter.layer)
 

@@ -6,7 +6,7 @@ import { root } from "../run.ts"
 
 export interface Option {
   readonly name: string
-  /** Its docstring as one paragraph, without the default. */
+  /** The option's docstring as one paragraph, without the default. */
   readonly text: string
   /** As the docstring states it; otherwise "required" or "none". */
   readonly default: string

@@ -40,7 +40,7 @@ export type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions)
 /** The events of a backend that concern other rooms than the directory. */
 export type BackendListener = Omit<EngineEvents, "fork" | "lookAgain" | "arrivals">
 
-/** What calls ask about a name that the directory doesn't find, and what they report. */
+/** Callbacks of calls: questions about a name that the directory doesn't find, and reports. */
 export interface CallsListener extends Required<Pick<Locator, "locate" | "whyNot" | "trouble">> {
   readonly dropped: OnDropped
 }

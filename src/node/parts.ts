@@ -18,7 +18,7 @@ import type { Topic } from "../util/topic.ts"
 import type { Memory } from "./memory.ts"
 import type { Requests } from "../requests/requests.ts"
 
-/** What the core reports of this node's names. */
+/** The core's reports about this node's names. */
 export interface NameListener {
   /** Called with every process that is created here, started or moved. */
   readonly made: (process: LocalProcess) => void

@@ -27,7 +27,7 @@ import { Watches } from "./watches.ts"
 
 const NOTHING: NameView = { claims: [], tombed: [], lapsed: [], endedEpoch: 0, endReason: undefined, highestEpoch: 0 }
 
-/** What the directory reports to the rooms above, and asks of them. */
+/** The directory's reports and questions to the rooms above. */
 export interface DirectoryListener {
   /** Whether a name can't go to cold storage now: an operation on it is under way, or its process is not just running. */
   readonly isInUse: (slot: Slot) => boolean

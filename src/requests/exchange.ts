@@ -20,7 +20,7 @@ import { RequestOutbox } from "./outbox.ts"
 import { ChunkMessage, IncomingChunks, MIN_CHUNK_BYTES, OutgoingChunks, type SendFailure } from "./chunks.ts"
 import { Method } from "./table.ts"
 
-/** What visitors may do, by the number of the request. */
+/** The permissions of visitors, by the number of the request. */
 const forVisitors = new Map(Object.values(Method).map(({ number, visitors }) => [number, visitors]))
 
 const NOT_FOR_VISITORS = "it is a visitor, which may only look up names and call"

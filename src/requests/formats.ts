@@ -73,7 +73,7 @@ const shapeOf = (literals: ReadonlyArray<Literal>): string => literals.map((one)
 export const oneOf = <const L extends string>(...all: ReadonlyArray<L>): WireFormat<L> =>
   format(shapeOf(all), (u) => all.find((one) => one === u) ?? fail(shapeOf(all)))
 
-/** One of several texts, sent as its index. */
+/** An enumeration of texts, sent as an index. */
 export const indexed = <const L extends string>(...all: ReadonlyArray<L>): WireFormat<L> =>
   format("index", (u) => asIndexOf(all, u), (value) => all.indexOf(value))
 
@@ -190,7 +190,7 @@ export const rest = <A>(of: WireFormat<ReadonlyArray<A>>): WireFormat<ReadonlyAr
 
 export type Flagged<Yes, No> = ({ readonly ok: true } & FieldsOf<Yes>) | ({ readonly ok: false } & FieldsOf<No>)
 
-/** One of two records, which begin with `true` and with `false`. */
+/** A union of two records, which begin with `true` and with `false`. */
 export const flagged = <Yes extends FieldFormats, No extends FieldFormats>(
   yes: Yes,
   no: No

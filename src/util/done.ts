@@ -1,8 +1,9 @@
 /** Effects that are exits already. They need no fiber, and Effect's `*Eager` functions continue them synchronously. */
 import { Effect, Exit } from "effect"
+import { isExit } from "./effectInternals.ts"
 
 /** Whether an effect is an exit. */
-export const isOver = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Exit<A, E> => Exit.isExit(effect)
+export const isOver = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Exit<A, E> => isExit(effect)
 
 /** Whether an effect is a successful exit. */
 export const isDone = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Success<A, E> =>

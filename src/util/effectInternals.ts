@@ -12,10 +12,20 @@
  * | `onExitOfBegun` | the finalizer always runs before the outer ones | it may run only when its fiber has ended   |
  */
 import { Context, Effect, Effectable, Exit, Fiber, Scheduler } from "effect"
-import { isDone } from "./done.ts"
 
 type AnyFiber = Fiber.Fiber<unknown, unknown>
 type AnyEffect = Effect.Effect<unknown, unknown>
+
+// ---- exits
+
+/** A stand-in for the class of successful exits, which Effect does not export. */
+const Success = Object.assign(function () {}, {
+  prototype: Object.getPrototypeOf(Exit.void)
+}) as unknown as typeof Object
+
+/** `Exit.isExit` with a shortcut for successes: V8 inlines `instanceof`, and a look-up takes a third less time. */
+export const isExit = <A, E>(effect: Effect.Effect<A, E>): effect is Exit.Exit<A, E> =>
+  effect instanceof Success || Exit.isExit(effect)
 
 // ---- steps of a fiber
 
@@ -109,7 +119,9 @@ class Immediate<A, E, T, U, V> {
   next(before: unknown): IteratorResult<AnyEffect, unknown> {
     if (before instanceof Computed) return { done: true, value: before.value }
     const begun = count(1) ? this.attempt() : this as unknown as AnyEffect
-    return isDone(begun) ? { done: true, value: begun.value } : { done: false, value: Effect.map(begun, answer) }
+    return isExit(begun) && begun._tag === "Success"
+      ? { done: true, value: begun.value }
+      : { done: false, value: Effect.map(begun, answer) }
   }
 
   attempt(): AnyEffect {

@@ -7,6 +7,7 @@ import { type Exchange, makeExchange } from "../../../src/requests/exchange.ts"
 import { makeRequests } from "../../../src/requests/requests.ts"
 import { Method } from "../../../src/requests/table.ts"
 import { itVirtual } from "../../virtualTime.ts"
+import { until } from "../support.ts"
 
 const limits = { frameBytes: 1024, partsBytes: 64 * 1024 }
 
@@ -89,7 +90,7 @@ describe("an announcement", () => {
         const { ask, transports: [a, b] } = yield* announcing
         assert.deepStrictEqual([yield* ask(""), yield* ask(""), yield* ask("fail")], [["of a", "of b"], [], ["of b"]])
         a.disconnect("b", "on purpose")
-        yield* Effect.sleep(100)
+        yield* until("both have noticed", Effect.sync(() => a.peers().length + b.peers().length === 0))
         yield* a.connect(b.address)
         assert.deepStrictEqual(yield* ask(""), ["of a", "of b"])
       })
