@@ -8,6 +8,7 @@
  */
 import { Effect, Exit } from "effect"
 import type { DurableNames } from "../durable/durableNames.ts"
+import { ledgerOf } from "../image/image.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { ClaimOutcome } from "../process/commits.ts"
@@ -17,17 +18,28 @@ import { Method } from "../requests/table.ts"
 
 export class Marks {
   readonly #core: Core
-  readonly #durable: Pick<DurableNames, "keeps" | "settled">
+  readonly #durable: Pick<DurableNames, "claimed" | "keeps" | "settled">
   /** Processes whose mark the stores are known to have. */
   readonly #stored = new WeakSet<LocalProcess>()
+  /** The epoch in which a process has removed the mark from its record. */
+  readonly #removed = new WeakMap<LocalProcess, number>()
 
-  constructor(core: Core, durable: Pick<DurableNames, "keeps" | "settled">) {
+  constructor(core: Core, durable: Pick<DurableNames, "claimed" | "keeps" | "settled">) {
     this.#core = core
     this.#durable = durable
   }
 
   has({ name, sworm }: LocalProcess): boolean {
     return this.#core.names.extras(sworm, name)?.hasSends === true
+  }
+
+  /**
+   * Whether the record may have a mark that the claim lacks: an earlier copy may have moved or died while it removed both. An
+   * end would count as forced then, and its senders would doubt their outcomes.
+   */
+  mayLinger(process: LocalProcess): boolean {
+    return ledgerOf(process) !== undefined && process.isServing && this.#durable.keeps(process.sworm) &&
+      this.#removed.get(process) !== process.epoch
   }
 
   set(process: LocalProcess): Effect.Effect<ClaimOutcome> {
@@ -44,11 +56,15 @@ export class Marks {
 
   /** Removes the mark; returns whether the store of names has followed. */
   remove(process: LocalProcess): Effect.Effect<boolean> {
-    const { name, sworm } = process
+    const { epoch, name, sworm } = process
+    const isInClaim = this.has(process)
     if (this.#write(process, false) === undefined) return Exit.succeed(false)
-    return this.#durable.keeps(sworm)
-      ? Effect.isSuccess(this.#durable.settled(sworm, name, "store"))
-      : Exit.succeed(true)
+    if (!this.#durable.keeps(sworm)) return Exit.succeed(true)
+    if (!isInClaim) this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim)
+    return Effect.map(Effect.isSuccess(this.#durable.settled(sworm, name, "store")), (isRemoved) => {
+      if (isRemoved) this.#removed.set(process, epoch)
+      return isRemoved
+    })
   }
 
   #write(process: LocalProcess, hasSends: boolean): number | undefined {

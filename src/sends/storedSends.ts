@@ -65,7 +65,7 @@ class Office {
 }
 
 export interface StoredSendsParts extends PostParts {
-  readonly durable: Pick<DurableNames, "hasStore" | "keeps" | "read" | "settled">
+  readonly durable: Pick<DurableNames, "claimed" | "hasStore" | "keeps" | "read" | "settled">
   /** Whether the snapshot store has conditional writes. */
   readonly isFenced: boolean
 }
@@ -189,7 +189,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   /** Called when a process begins to handle messages. */
   serves(process: LocalProcess): void {
-    if (this.#isBound(process)) this.#beginTending(process)
+    if (this.#hasWork(process)) this.#beginTending(process)
   }
 
   dropped({ ref }: LocalProcess, count: number): void {
@@ -213,9 +213,13 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   // ---- ends
 
+  #hasWork(process: LocalProcess): boolean {
+    return this.#tended.has(process) || isInUse(ledgerOf(process)) || this.#marks.has(process)
+  }
+
   /** Whether the end of a process has to wait. */
   #isBound(process: LocalProcess): boolean {
-    return this.#tended.has(process) || isInUse(ledgerOf(process)) || this.#marks.has(process)
+    return this.#hasWork(process) || this.#marks.mayLinger(process)
   }
 
   delaysEnd(process: LocalProcess): boolean {
