@@ -59,6 +59,7 @@ const steps: ReadonlyArray<readonly [name: string, step: () => Promise<Outcome>]
   ["types", () => runTool("ts7/bin/tsc", ["--noEmit"], quiet)],
   ["types of the page's script", () => runTool("ts7/bin/tsc", ["--project", "adapters/observe/page/browser"], quiet)],
   ["types of the room example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/room/page"], quiet)],
+  ["types of the auction example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/auction/page"], quiet)],
   ["types of the examples in the docs", () => checkSnippets()],
   ["deno lint", () => deno(["lint"])],
   ["deno fmt --check", () => deno(["fmt", "--check"])],

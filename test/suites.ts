@@ -51,7 +51,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
   long: [
     ...within("", "conformance/etcd", "conformance/gossip-lossy", "conformance/coldNames"),
     ...["model/", "linearizability/"],
-    ...within("", "architecture", "etcd/histories", "web/virtual/connections"),
+    ...within("", "architecture", "etcd/histories", "examples/auctionSale", "web/virtual/connections"),
     ...within("protocol/", "keyedAnswers", "largeMap", "packedEntries"),
     ...within("services/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
     ...within("services/handoff/", "constantLoad", "largeStates", "manyMoves"),

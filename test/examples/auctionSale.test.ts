@@ -1,0 +1,144 @@
+// The sale of the auction example in virtual time: the winner is charged once, and the seller is paid once.
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Effect, Layer, Option, Stream } from "effect"
+import { RpcClient } from "effect/rpc"
+import { Bidding, Lot, Statement, Wallet } from "../../examples/auction/api.ts"
+import { AuctionHouse, Lots, Wallets } from "../../examples/auction/auction.ts"
+import { tokenOf } from "../../examples/auction/login.ts"
+import { Payments, Unconfirmed } from "../../examples/auction/payments.ts"
+import { Provider } from "../../examples/auction/provider.ts"
+import { Stores, townOptions } from "../services/durable/rooms.ts"
+import { failureOf, Town } from "../services/simulated.ts"
+
+const SECONDS = 5
+
+/** Two nodes with the lot "vase" of "sam". "ada" and "bo" have 1,000 cents each. */
+class Sale {
+  readonly provider = new Provider()
+  /** The outcome of each request to the payment service. */
+  readonly requests: Array<string> = []
+  readonly town: Town<Lots | Wallets, Lots["Service"]>
+
+  constructor(seed = 1) {
+    const payments = Layer.succeed(Payments)({
+      payOut: (key, payout) =>
+        Effect.suspend(() => {
+          const outcome = this.provider.request(key, payout)
+          this.requests.push(outcome)
+          if (outcome === "refused") return Effect.fail(new Unconfirmed({ message: outcome }))
+          return outcome === "paid before" ? Effect.void : Effect.never
+        })
+    })
+    const layer = Layer.provide(AuctionHouse, payments)
+    this.town = new Town<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, townOptions(new Stores(seed), seed))
+  }
+
+  async open(): Promise<this> {
+    await this.town.form("a", "b")
+    await this.run(Effect.gen(function* () {
+      yield* (yield* Lots).register("vase", Lot, { title: "A vase", seconds: SECONDS, seller: "sam" })
+      for (const user of ["ada", "bo"]) yield* (yield* Wallets).register(user, Wallet, { cents: 1000 })
+    }))
+    return this
+  }
+
+  get #node(): string {
+    return this.town.world.running[0]!.id
+  }
+
+  async run<A>(effect: Effect.Effect<A, unknown, Lots | Wallets>): Promise<A> {
+    return Effect.runSync(await this.town.ended(this.town.world.run(this.#node, effect)!))
+  }
+
+  /** Returns the tag of the error, if the bid is refused. */
+  async bid(user: string, cents: number, authorization = tokenOf(user)): Promise<string | undefined> {
+    const bid = (lots: Lots["Service"]) =>
+      RpcClient.withHeaders(lots.client(Lot, "vase").Bid({ cents }), { authorization })
+    return failureOf(await this.town.ask(this.#node, bid))
+  }
+
+  get lot() {
+    const first = Effect.flatMap(Lots, (lots) => Stream.runHead(lots.follow(Bidding, "vase")))
+    return this.run(Effect.map(first, Option.getOrThrow))
+  }
+
+  /** Waits until all is over, and reads the result. Nobody calls a process before that, so the sale goes on by itself. */
+  async result() {
+    await this.town.pass(40_000)
+    const paid = [...this.provider.paid.values()]
+    const balanceOf = (user: string) =>
+      Effect.flatMap(Wallets, (wallets) => Stream.runHead(wallets.follow(Statement, user))).pipe(
+        Effect.map((wallet) => Option.getOrThrow(wallet).cents)
+      )
+    const balances = await this.run(Effect.all({ ada: balanceOf("ada"), bo: balanceOf("bo") }))
+    return { ...balances, paid, phase: (await this.lot).phase }
+  }
+}
+
+const SOLD_TO_ADA = { ada: 700, bo: 1000, paid: [{ to: "sam", cents: 300 }], phase: "sold" }
+
+describe("a lot of examples/auction", () => {
+  it("goes to the highest bidder, and its payout is repeated with one key until it is confirmed", async () => {
+    const sale = await new Sale().open()
+    assert.isUndefined(await sale.bid("bo", 200))
+    await sale.town.pass(SECONDS * 1000 - 500)
+    assert.isUndefined(await sale.bid("ada", 300))
+    await sale.town.pass(SECONDS * 1000 - 500)
+    assert.isUndefined(await sale.bid("ada", 300), "a repeated bid gets its first answer")
+    assert.strictEqual(await sale.bid("bo", 300), "TooLow")
+    assert.strictEqual(await sale.bid("bo", 400, tokenOf("bo").replace("bo", "cy")), "Denied")
+    assert.deepStrictEqual<unknown>(await sale.result(), SOLD_TO_ADA)
+    assert.deepStrictEqual(sale.requests, ["refused", "paid, without an answer", "paid before"])
+    assert.strictEqual(await sale.bid("bo", 500), "Closed")
+  })
+
+  it("passes over bidders without the money or without a wallet", async () => {
+    const sale = await new Sale().open()
+    for (const [user, cents] of Object.entries({ ada: 300, cy: 400, bo: 1001 })) await sale.bid(user, cents)
+    assert.deepStrictEqual<unknown>(await sale.result(), SOLD_TO_ADA)
+  })
+
+  it("is not sold if nobody can pay", async () => {
+    const sale = await new Sale().open()
+    await sale.bid("bo", 1001)
+    assert.deepStrictEqual<unknown>(await sale.result(), { ada: 1000, bo: 1000, paid: [], phase: "unsold" })
+  })
+
+  it("can't take the money once it has ended, so the wallet gets it back", async () => {
+    const sale = await new Sale().open()
+    const charge = { lot: "ended", title: "A clock", cents: 300 }
+    await sale.run(Effect.flatMap(Wallets, (wallets) => wallets.client(Wallet, "ada").Charge(charge)))
+    assert.strictEqual((await sale.result()).ada, 1000)
+  })
+
+  describe.each([["a"], ["b"], ["a", "b"]].map((lost) => ({ lost })))("when $lost are killed", ({ lost }) => {
+    const killAndFinish = async (sale: Sale, when: string): Promise<void> => {
+      for (const id of lost) sale.town.world.crash(id)
+      await sale.town.pass(100)
+      if (sale.town.world.running.length === 0) await sale.town.form("c")
+      assert.deepStrictEqual<unknown>(await sale.result(), SOLD_TO_ADA, when)
+    }
+
+    it("is charged once, at each moment from its close to its payout", async () => {
+      let atMs = -10
+      for (let hasAsked = false; !hasAsked; atMs += 10) {
+        assert.isBelow(atMs, 1000, "the payment service is never asked")
+        const sale = await new Sale(atMs + 11).open()
+        await sale.bid("ada", 300)
+        await sale.bid("bo", 1001)
+        const { closesAt } = await sale.lot
+        await sale.town.pass(closesAt! - await sale.run(Clock.currentTimeMillis) + atMs)
+        hasAsked = sale.requests.length > 0
+        await killAndFinish(sale, `${atMs} ms after the close`)
+      }
+      assert.isAbove(atMs, 50, "several kills come before the payout")
+    })
+
+    it("is paid out once, though the service has paid and not answered", async () => {
+      const sale = await new Sale().open()
+      await sale.bid("ada", 300)
+      await sale.town.until("the seller has the money", () => sale.provider.paid.size > 0)
+      await killAndFinish(sale, "after the payout")
+    })
+  })
+})
