@@ -6,6 +6,7 @@ import * as Remote from "@sworm/sworm/remote"
 
 export class Denied extends Schema.TaggedError<Denied>()("Denied", {}) {}
 export class Closed extends Schema.TaggedError<Closed>()("Closed", {}) {}
+export class OwnLot extends Schema.TaggedError<OwnLot>()("OwnLot", {}) {}
 export class TooLow extends Schema.TaggedError<TooLow>()("TooLow", { highest: Schema.Int }) {}
 export class NoFunds extends Schema.TaggedError<NoFunds>()("NoFunds", {}) {}
 
@@ -38,7 +39,7 @@ export const Lot = Process.make("Lot", {
     // a user bids each amount once, so the page may repeat a bid whose answer was lost
     Rpc.make("Bid", {
       payload: { cents: Cents },
-      error: Schema.Union([Closed, TooLow]),
+      error: Schema.Union([Closed, OwnLot, TooLow]),
       primaryKey: ({ cents }) => String(cents)
     }).middleware(Auth).annotate(Process.KeyPerCaller, User),
     Rpc.make("Close"),

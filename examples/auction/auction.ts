@@ -12,7 +12,7 @@
  */
 import { Clock, Effect, Layer, Ref } from "effect"
 import { type Process, Sends, Sworm } from "@sworm/sworm"
-import { Closed, Lot, type LotState, NoFunds, TooLow, User, Wallet } from "./api.ts"
+import { Closed, Lot, type LotState, NoFunds, OwnLot, TooLow, User, Wallet } from "./api.ts"
 import { AuthLayer } from "./login.ts"
 import { Payments } from "./payments.ts"
 
@@ -42,6 +42,7 @@ const LotLayer = Lots.toLayer(Sends.from(Lot, [Wallets.receiver(Wallet)]), {
       const lot = yield* Ref.get(state)
       const highest = lot.bids[0]?.cents ?? 0
       if (lot.phase !== "open") return yield* new Closed()
+      if (user === lot.seller) return yield* new OwnLot()
       if (cents <= highest) return yield* new TooLow({ highest })
       const bids = [{ user, cents }, ...lot.bids.filter((bid) => bid.user !== user)].slice(0, MAX_LISTED)
       const closesAt = (yield* Clock.currentTimeMillis) + lot.seconds * 1000

@@ -86,6 +86,7 @@ describe("a lot of examples/auction", () => {
     await sale.town.pass(SECONDS * 1000 - 500)
     assert.isUndefined(await sale.bid("ada", 300), "a repeated bid gets its first answer")
     assert.strictEqual(await sale.bid("bo", 300), "TooLow")
+    assert.strictEqual(await sale.bid("sam", 400), "OwnLot")
     assert.strictEqual(await sale.bid("bo", 400, tokenOf("bo").replace("bo", "cy")), "Denied")
     assert.deepStrictEqual<unknown>(await sale.result(), SOLD_TO_ADA)
     assert.deepStrictEqual(sale.requests, ["refused", "paid, without an answer", "paid before"])

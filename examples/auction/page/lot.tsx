@@ -20,8 +20,8 @@ const statusOf = ({ bids: [highest], closesAt, phase, seconds, seller }: LotStat
   ({
     open: closesAt === undefined ? `Closes ${seconds} s after the last bid` : <Countdown to={closesAt} />,
     charging: `Charging ${highest?.user}`,
-    paying: `Sold to ${highest?.user}; paying ${seller}`,
-    sold: `Sold to ${highest?.user}; ${seller} is paid`,
+    paying: `Sold to ${highest?.user}; paying ${seller}'s bank`,
+    sold: `Sold to ${highest?.user}; paid to ${seller}'s bank`,
     unsold: "Not sold: no bidder could pay",
     unclear: "We are checking the payment"
   })[phase]
@@ -31,6 +31,7 @@ const BidForm = ({ highest, name }: { readonly highest: number; readonly name: s
     const { error } = await lots(name).Bid({ cents: Math.round(Number(form.get("euros")) * 100) }).result()
     if (error === undefined) return ""
     if (error._tag === "TooLow") return `Bid more than ${euros(error.highest)}.`
+    if (error._tag === "OwnLot") return "This lot is your own."
     return error._tag === "Closed" ? "The bidding is over." : "Your bid is not confirmed. Please repeat it."
   }, "")
   return (
