@@ -11,7 +11,7 @@ const docs = new URL("../", import.meta.url)
 const readJson = (path: string): unknown => JSON.parse(readFileSync(new URL(path, docs), "utf8"))
 
 /** The modules that most programs need, before the others. */
-const firstModules = ["Process", "Sworm", "SwormClient", "Registry", "Supervisor", "Membership", "Handoff"]
+const firstModules = ["Process", "Sworm", "SwormClient", "Sends", "Registry", "Supervisor", "Membership", "Handoff"]
 
 /** The API's pages, of typedoc's list; it writes them before the site is built. */
 const api = (): Array<Item> => {
@@ -37,6 +37,7 @@ const using: Array<Item> = [
       page("Call it", "/calls"),
       page("Names and groups", "/names"),
       page("Keep its state", "/state"),
+      page("Change two processes", "/sends"),
       page("Supervision", "/supervision"),
       page("Placement", "/placement"),
       page("Browsers", "/browsers"),

@@ -82,6 +82,28 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ]
 ]
 
+const ofSends = (): ReadonlyArray<Limit> => [
+  [
+    "pending sends of a process",
+    `${count("src/protocol/rules/sends.ts", "MAX_PENDING_SENDS")}, with ` +
+    `${bytes("src/protocol/rules/sends.ts", "MAX_PENDING_BYTES")} of payloads and args; then \`Overloaded\``
+  ],
+  ["payload and args of one send", bytes("src/protocol/rules/sends.ts", "MAX_SEND_BYTES")],
+  [
+    "the error of a send's handler",
+    `${bytes("src/sends/receiving.ts", "MAX_ERROR_BYTES")}; a larger one counts as a death of the handler`
+  ],
+  [
+    "deaths of a send's handler, or failed starts of its receiver",
+    `${count("src/sends/lane.ts", "MAX_TRIES")}; then it comes back`
+  ],
+  ["the pause between two deliveries of a send", `up to ${time("src/sends/post.ts", "MAX_PAUSE_MS")}`],
+  [
+    "recent senders that a receiver remembers",
+    `${count("src/protocol/rules/sends.ts", "MAX_SENDERS")}; further ones wait`
+  ]
+]
+
 const ofStores = (): ReadonlyArray<Limit> => [
   ["a request to the snapshot store", time("src/snapshots/stored.ts", "TIMEOUT_MS")],
   ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
@@ -166,6 +188,7 @@ export const limits = (): ReadonlyArray<string> => [
   "a handler that exceeds one dies.",
   tableOf("names and processes", ofNames()),
   tableOf("calls", ofCalls()),
+  tableOf("sends", ofSends()),
   tableOf("stores", ofStores()),
   tableOf("views and browsers", ofViews()),
   tableOf("nodes", ofNodes())

@@ -21,6 +21,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/Process.ts", ["Implementation"]),
   "A timer (`timers.after`, `every` and `at`) takes:",
   tableOf("src/Process.ts", ["TimerOptions"]),
+  "A type that [sends](./sends.md) needs `returned`, and `self.send` takes `start`:",
+  tableOf("src/Sends.ts", ["Returning", "SendOptions"]),
   "A view (`View.of`) takes:",
   tableOf("src/View.ts", ["ViewOptions"]),
 
