@@ -1,13 +1,13 @@
 // The sale of the auction example in virtual time: the winner is charged once, and the seller is paid once.
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Layer, Option, Stream } from "effect"
+import { Effect, Layer, Option, Stream } from "effect"
 import { RpcClient } from "effect/rpc"
+import { NameStore, SnapshotStore } from "@sworm/sworm"
 import { Bidding, Lot, Statement, Wallet } from "../../examples/auction/api.ts"
 import { AuctionHouse, Lots, Wallets } from "../../examples/auction/auction.ts"
 import { tokenOf } from "../../examples/auction/login.ts"
 import { Payments, Unconfirmed } from "../../examples/auction/payments.ts"
 import { Provider } from "../../examples/auction/provider.ts"
-import { Stores, townOptions } from "../services/durable/rooms.ts"
 import { failureOf, Town } from "../services/simulated.ts"
 
 const SECONDS = 5
@@ -18,8 +18,10 @@ class Sale {
   /** The outcome of each request to the payment service. */
   readonly requests: Array<string> = []
   readonly town: Town<Lots | Wallets, Lots["Service"]>
+  /** Counts each write of a snapshot twice: when it is requested, and when it is made. */
+  writeSteps = 0
 
-  constructor(seed = 1) {
+  constructor() {
     const payments = Layer.succeed(Payments)({
       payOut: (key, payout) =>
         Effect.suspend(() => {
@@ -30,7 +32,15 @@ class Sale {
         })
     })
     const layer = Layer.provide(AuctionHouse, payments)
-    this.town = new Town<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, townOptions(new Stores(seed), seed))
+    const memory = SnapshotStore.makeMemory()
+    const step = Effect.andThen(Effect.sync(() => this.writeSteps++), Effect.sleep(2))
+    const put: NonNullable<typeof memory.fenced>["put"] = (...args) =>
+      step.pipe(Effect.andThen(memory.fenced!.put(...args)), Effect.tap(step))
+    const store = { ...memory, fenced: { ...memory.fenced!, put } }
+    this.town = new Town<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, {
+      store,
+      names: NameStore.makeMemory()
+    })
   }
 
   async open(): Promise<this> {
@@ -120,19 +130,20 @@ describe("a lot of examples/auction", () => {
       assert.deepStrictEqual<unknown>(await sale.result(), SOLD_TO_ADA, when)
     }
 
-    it("is charged once, at each moment from its close to its payout", async () => {
-      let atMs = -10
-      for (let hasAsked = false; !hasAsked; atMs += 10) {
-        assert.isBelow(atMs, 1000, "the payment service is never asked")
-        const sale = await new Sale(atMs + 11).open()
+    it("is charged once, before and after each write from its close to its payout", async () => {
+      let steps = 0
+      for (let hasAsked = false; !hasAsked;) {
+        assert.isBelow(steps++, 100, "the payment service is never asked")
+        const sale = await new Sale().open()
         await sale.bid("ada", 300)
         await sale.bid("bo", 1001)
-        const { closesAt } = await sale.lot
-        await sale.town.pass(closesAt! - await sale.run(Clock.currentTimeMillis) + atMs)
+        const { timeline } = sale.town.world
+        const killAt = sale.writeSteps + steps
+        await timeline.pass(timeline.nowMs + 20_000, () => sale.writeSteps >= killAt)
         hasAsked = sale.requests.length > 0
-        await killAndFinish(sale, `${atMs} ms after the close`)
+        await killAndFinish(sale, `at step ${steps}`)
       }
-      assert.isAbove(atMs, 50, "several kills come before the payout")
+      assert.isAbove(steps, 10, "five turns come before the payout")
     })
 
     it("is paid out once, though the service has paid and not answered", async () => {
