@@ -108,6 +108,9 @@ export const layerMemory: Layer.Layer<SnapshotStore> = Layer.sync(SnapshotStore)
   return markInMemory({ get, put, remove })
 })
 
+/** Like `layerMemory`, but with conditional writes, which stored sends need. */
+export const layerFencedMemory: Layer.Layer<SnapshotStore> = Layer.sync(SnapshotStore)(makeMemory)
+
 /**
  * In a `KeyValueStore`, under keys that begin with `prefix`. Default `"sworm/"`. They may be several times as long as
  * names: each byte outside ASCII takes three.

@@ -3,7 +3,7 @@ import type { Hosted, HostedType } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 
 const NOT_FENCED = "this node has no snapshot store with conditional writes. Provide one to the backend, such as " +
-  "Sql.layerSqlite({ file }) of @sworm/sworm/sql"
+  "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or SnapshotStore.layerFencedMemory in a test"
 
 /** Returns what to change so that a process type can send and receive. */
 const whyTypeIsUnfit = (sworm: string, isDurable: boolean, type: HostedType): string | undefined => {
