@@ -7,6 +7,7 @@ import { asLine } from "../../src/protocol/wire/text.ts"
 import { ownId } from "../../src/protocol/rules/timers.ts"
 import type { Conditions } from "../../src/inspection/conditions.ts"
 import type { Details } from "../../src/inspection/details.ts"
+import type { SeenSends } from "../../src/inspection/pendingSends.ts"
 import type { Explanation } from "../../src/Supervisor.ts"
 import type { Finding } from "../observe/doctor.ts"
 import type { ObservedEvent } from "../observe/events.ts"
@@ -74,15 +75,17 @@ export const status = Command.make(
   })
 ).pipe(Command.withDescription("Shows whether the cluster is well, and its problems; with any, the exit code is 1"))
 
+const findingLines = ({ advice, isNotice, isWell, text }: Finding): string => {
+  if (isWell && isNotice !== true) return good(`ok  ${asLine(text)}`)
+  return (isWell ? `--  ${asLine(text)}` : bad(`!!  ${asLine(text)}`)) + (advice ? `\n    ${asLine(advice)}` : "")
+}
+
 export const doctor = Command.make(
   "doctor",
   common,
   reporting(function* () {
     const found = yield* get<ReadonlyArray<Finding>>("/doctor")
-    const lines = found.map(({ advice, isWell, text }) =>
-      isWell ? good(`ok  ${asLine(text)}`) : bad(`!!  ${asLine(text)}`) + (advice ? `\n    ${asLine(advice)}` : "")
-    )
-    return { json: found, text: lines.join("\n"), isBad: found.some(({ isWell }) => !isWell) }
+    return { json: found, text: found.map(findingLines).join("\n"), isBad: found.some(({ isWell }) => !isWell) }
   })
 ).pipe(Command.withDescription("Finds problems, and says what to do about them"))
 
@@ -191,6 +194,18 @@ export const find = Command.make(
 
 const isoOf = (ms: number): string => new Date(ms).toISOString()
 
+const sendRows = ({ firstSenders, oldest, pending, senders }: SeenSends): ReadonlyArray<readonly [string, string]> => {
+  const more = (label: string, left: number) => left === 0 ? [] : [[label, `and ${left} more`] as const]
+  return [
+    ...oldest.map(({ ageMs, message, name, sworm, why }) =>
+      ["send", `${message} to "${name}" of "${sworm}", for ${Math.floor(ageMs / 1000)} s: ${why}`] as const
+    ),
+    ...more("send", pending - oldest.length),
+    ...firstSenders.map(({ name, sworm }) => ["sender", `"${name}" of "${sworm}"`] as const),
+    ...more("sender", senders - firstSenders.length)
+  ]
+}
+
 export const explain = Command.make(
   "explain",
   { ...common, ...named },
@@ -216,7 +231,8 @@ export const explain = Command.make(
           "timer",
           `"${ownId({ id })}": ${message} ${everyMs === undefined ? "" : `every ${everyMs} ms, next `}${isoOf(atMs)}`
         ] as const
-      )
+      ),
+      ...found.sends === undefined ? [] : sendRows(found.sends)
     ] as const
     const events = history.map(({ atMs, what }) => [isoOf(atMs), what])
     return {

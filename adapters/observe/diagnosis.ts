@@ -4,6 +4,7 @@ import { differences, Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
 import { lastWarnings } from "../../src/util/log.ts"
 import { diagnose, type Finding } from "./doctor.ts"
+import { goingBack } from "./goingBack.ts"
 import type { MetricsRefresh } from "./metrics.ts"
 
 export const makeDiagnosis = (
@@ -24,3 +25,15 @@ export const makeDiagnosis = (
     })
   })
 }
+
+/** The same with the check that reads the stores, which is too costly for each refresh of the page. */
+export const makeFullDiagnosis = (
+  membership: Membership,
+  refresh: MetricsRefresh
+): Effect.Effect<ReadonlyArray<Finding>> =>
+  Effect.zipWith(
+    makeDiagnosis(membership, refresh),
+    lookInside(membership)?.marked ?? Effect.succeed([]),
+    (found, marked) => [...found, ...goingBack(marked)],
+    { concurrent: true }
+  )

@@ -6,6 +6,7 @@ import { Clock, Context, Effect, Layer, Metric, Stream } from "effect"
 import { Handoff } from "../../src/Handoff.ts"
 import { Membership } from "../../src/Membership.ts"
 import { Registry } from "../../src/Registry.ts"
+import type { Reason } from "../../src/Sends.ts"
 import { counters } from "../../src/inspection/counters.ts"
 import { type Inside, lookInside } from "../../src/inspection/inside.ts"
 import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
@@ -29,6 +30,17 @@ const processes = Metric.gauge("sworm_processes", { description: "Processes of t
 const waiting = Metric.gauge("sworm_waiting_messages", {
   description: "Messages that wait in the mailboxes of this node's processes"
 })
+const pendingSends = Metric.gauge("sworm_pending_sends", {
+  description: "Stored sends of this node's processes that have no receipt yet"
+})
+const sendAge = Metric.gauge("sworm_oldest_send_seconds", {
+  description: "Age of the oldest pending send of this node's processes"
+})
+const returned = Metric.counter("sworm_sends_returned", {
+  description: "Stored sends that have come back to this node's processes, by reason",
+  incremental: true
+})
+const REASONS: ReadonlyArray<Reason<unknown>["reason"]> = ["Failed", "Crashed", "NotRegistered", "OutcomeUnknown"]
 const kept = Metric.gauge("sworm_kept", {
   description: "Entries that this node keeps for the cluster, by table: see Registry.tables"
 })
@@ -132,6 +144,8 @@ const makeGauges = Effect.acquireRelease(
     names: new Gauges(names),
     processes: new Gauges(processes),
     waiting: new Gauges(waiting),
+    pendingSends: new Gauges(pendingSends),
+    sendAge: new Gauges(sendAge),
     kept: new Gauges(kept)
   })),
   (gauges) => Effect.forEach(Object.values(gauges), (one) => one.set([]), { discard: true })
@@ -162,12 +176,16 @@ const makeRefresh = (
       if (initialised.has(sworm)) continue
       initialised.add(sworm)
       for (const event of EVENTS) yield* Metric.update(Metric.withAttributes(events, { sworm, event }), 0)
+      for (const reason of REASONS) yield* Metric.update(Metric.withAttributes(returned, { sworm, reason }), 0)
     }
     yield* gauges.names.set(inside.sworms().map((sworm) => [{ sworm }, inside.names(sworm)] as const))
     yield* times
     const seen = inside.processes()
     yield* gauges.processes.set(seen.map(({ count, status, sworm, type }) => [{ sworm, type, status }, count] as const))
     yield* gauges.waiting.set(seen.map(({ sworm, waiting }) => [{ sworm }, waiting] as const))
+    const sends = [...inside.sworms().map((sworm) => ({ sworm, pending: 0, oldestMs: 0 })), ...inside.sends()]
+    yield* gauges.pendingSends.set(sends.map(({ pending, sworm }) => [{ sworm }, pending] as const))
+    yield* gauges.sendAge.set(sends.map(({ oldestMs, sworm }) => [{ sworm }, oldestMs / 1000] as const))
   })
 }
 
@@ -199,6 +217,14 @@ const DECAY = 0.977
 
 const swormOf = (event: SupervisorEvent): string =>
   "ref" in event ? event.ref.sworm : "sworm" in event ? event.sworm : ""
+
+const countEvent = (event: SupervisorEvent): Effect.Effect<void> => {
+  const sworm = swormOf(event)
+  const counted = Metric.update(Metric.withAttributes(events, { sworm, event: event._tag }), 1)
+  return event._tag === "SendReturned"
+    ? Effect.andThen(counted, Metric.update(Metric.withAttributes(returned, { sworm, reason: event.reason }), 1))
+    : counted
+}
 
 /** Updates the metrics of this node. */
 export interface MetricsRefresh {
@@ -236,12 +262,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     if (inside !== undefined) {
       yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(COMPARE_EVERY_MS), compare(inside))))
     }
-    yield* Effect.forkScoped(
-      Stream.runForEach(
-        (yield* Supervisor).events,
-        (event) => Metric.update(Metric.withAttributes(events, { sworm: swormOf(event), event: event._tag }), 1)
-      )
-    )
+    yield* Effect.forkScoped(Stream.runForEach((yield* Supervisor).events, countEvent))
     yield* Effect.forkScoped(
       Stream.runForEach(
         (yield* Handoff).moves,

@@ -1,4 +1,4 @@
-/** The checks of `sworm doctor` for stores that fail, and for processes and timers that don't run, on all nodes. */
+/** The checks of `sworm doctor` for stores that fail, processes and timers that don't run, and sends that wait, on all nodes. */
 import { STORE_ADVICE } from "../../src/inspection/conditions.ts"
 import type { Condition } from "../../src/inspection/conditions.ts"
 import type { ObstacleKind } from "../../src/inspection/problems.ts"
@@ -14,7 +14,10 @@ const advices: Readonly<Record<ObstacleKind, string>> = {
     "run a program that can read it; sworm explain says what doesn't fit. A reset of the name deletes the state",
   pause: "correct the cause, which sworm explain shows; sworm restart ends the pause",
   "crashed timer": "correct the cause, which sworm explain shows; then sworm restart fires the timer again",
-  "unreadable timer": "run a program that has its message, with a payload that fits"
+  "unreadable timer": "run a program that has its message, with a payload that fits",
+  "pending send":
+    "no send is lost. Remove the cause: bring the receiver back, upgrade its node or sworm move it, or run a " +
+    "program that can handle the send. sworm explain lists the sends of a process"
 }
 
 export const quoted = (nodes: ReadonlyArray<string>): string => nodes.map((node) => `"${node}"`).join(", ")

@@ -7,7 +7,7 @@ import type { NodeTimes } from "../../src/inspection/callTimes.ts"
 import { type Inside, lookInside } from "../../src/inspection/inside.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 import { openStream } from "../../src/util/openStream.ts"
-import { makeDiagnosis } from "./diagnosis.ts"
+import { makeFullDiagnosis } from "./diagnosis.ts"
 import { type EventFeed, watch } from "./events.ts"
 import { type Health, live, ready, started } from "./health.ts"
 import { MetricsRefresh } from "./metrics.ts"
@@ -163,7 +163,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
   )
   const conditions = inside?.conditions ?? Effect.succeed([])
   yield* add("GET", "/nodes", Effect.map(conditions, (all) => json(all)))
-  yield* add("GET", "/doctor", Effect.map(makeDiagnosis(membership, refresh), json))
+  yield* add("GET", "/doctor", Effect.map(makeFullDiagnosis(membership, refresh), json))
   yield* add(
     "GET",
     "/times",

@@ -32,6 +32,16 @@ groups:
         annotations:
           summary: "Processes of {{ $labels.sworm }}: {{ $labels.event }}"
           action: "the nodes' logs name them, and why"
+      - alert: SwormSendsWait
+        expr: max by (sworm) (sworm_oldest_send_seconds) > 300
+        annotations:
+          summary: "A stored send of {{ $labels.sworm }} has been pending for {{ $value | humanizeDuration }}"
+          action: "sworm doctor says which, and why"
+      - alert: SwormSendsInDoubt
+        expr: sum by (sworm) (increase(sworm_process_events_total{event="SendsDropped"}[10m]) or increase(sworm_sends_returned_total{reason="OutcomeUnknown"}[10m])) > 0
+        annotations:
+          summary: "Stored sends of {{ $labels.sworm }} were dropped, or their outcome is unknown"
+          action: "the page's events name the senders: compare their states with those of their receivers"
       - alert: SwormOverloaded
         expr: sum by (instance) (rate(sworm_calls_refused_total[5m])) > 0
         for: 5m

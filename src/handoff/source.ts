@@ -19,6 +19,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { doing } from "../process/tracing.ts"
 import type { HandoffError, HandoffFailure, ProcessRef } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
+import { whyHostIsEarlier } from "../placement/earlierHosts.ts"
 import { Quorum } from "../placement/quorum.ts"
 import { ConfirmedFloors } from "../calls/confirmedFloors.ts"
 import { encodeHandled, type Floors } from "../image/handled.ts"
@@ -154,7 +155,7 @@ export class Mover {
 
   /** Freezes the processes, and returns an offer for each that can move. */
   #freeze(move: MoveInProgress, processes: ReadonlyArray<LocalProcess>): Effect.Effect<ReadonlyArray<MoveOffer>> {
-    return Effect.flatMapEager(outcomes(processes.map((process) => this.#pack(process, move.target))), (packed) => {
+    return Effect.flatMapEager(outcomes(processes.map((process) => this.#pack(process, move))), (packed) => {
       const offers: Array<MoveOffer> = []
       let floors = this.#confirmedFloors.unconfirmedBy(move.section)
       for (const [at, process] of processes.entries()) {
@@ -176,7 +177,10 @@ export class Mover {
     })
   }
 
-  #pack(process: LocalProcess, target: string): Effect.Effect<Packed, HandoffError> {
+  #pack(process: LocalProcess, { section, target }: MoveInProgress): Effect.Effect<Packed, HandoffError> {
+    // that node would refuse it, too, but only say that it lacks the marked type
+    const why = whyHostIsEarlier(this.#core.parts.directory, process.sworm, process.name, section)
+    if (why !== undefined) return Exit.fail(failed(process, target, "Refused", why))
     const isRunning = process.status === "running" || process.status === "passive" || process.isYetToStart
     return isRunning && this.#core.names.entry(process.sworm, process.name)?.claim?.mode === "live"
       ? this.#packer.pack(process, target)

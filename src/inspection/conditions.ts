@@ -8,7 +8,7 @@ import type { MemberRecord } from "../protocol/rules/members.ts"
 import { Method } from "../requests/table.ts"
 import { usage } from "../util/environment.ts"
 import { type NodeTimes, nodeTimesOf, receivedTimes } from "./callTimes.ts"
-import type { Core } from "../node/core.ts"
+import type { InspectedParts } from "./parts.ts"
 import { type Problems, problemsOf } from "./problems.ts"
 
 const TIMEOUT_MS = 2000
@@ -65,8 +65,8 @@ export type Conditions = ReadonlyArray<Condition | SilentNode>
 
 type OwnCondition = Omit<Condition, "node" | "answeredInMs" | "clockAheadMs" | "newsBehind">
 
-const own = (core: Core, withProblems: boolean): OwnCondition => {
-  const { parts } = core
+const own = (engine: InspectedParts, withProblems: boolean): OwnCondition => {
+  const { parts } = engine.core
   let [count, waiting] = [0, 0]
   let busiest: Array<Busy> = []
   for (const { id: sworm } of parts.processes.sworms()) {
@@ -85,7 +85,7 @@ const own = (core: Core, withProblems: boolean): OwnCondition => {
     busiest,
     sees: Object.fromEntries(parts.members.everyone().map(({ id, status }) => [id, status])),
     times: nodeTimesOf(parts.timings.recent, SLOWEST),
-    problems: withProblems ? problemsOf(core) : undefined
+    problems: withProblems ? problemsOf(engine) : undefined
   }
 }
 
@@ -96,20 +96,20 @@ export interface ConditionRequests {
   readonly conditionsWithProblems: Effect.Effect<Conditions>
 }
 
-export const makeConditions = (core: Core): ConditionRequests => {
-  const { isVisitor, members, node, nowMs, requests, sections: { replica }, wallMs } = core.parts
+export const makeConditions = (engine: InspectedParts): ConditionRequests => {
+  const { isVisitor, members, node, nowMs, requests, sections: { replica }, wallMs } = engine.core.parts
   if (isVisitor) return { conditions: Effect.succeed([]), conditionsWithProblems: Effect.succeed([]) }
   const versionOfOwn = (): number => replica.version(replica.own)
   requests.answer(
     Method.condition,
     (withProblems) =>
-      Effect.sync(() => ({ wallMs: wallMs(), version: versionOfOwn(), condition: own(core, withProblems) }))
+      Effect.sync(() => ({ wallMs: wallMs(), version: versionOfOwn(), condition: own(engine, withProblems) }))
   )
   const ask = Effect.fnUntraced(
     function* (member: MemberRecord, withProblems: boolean): Effect.fn.Return<Condition | SilentNode> {
       const { id } = member
       if (id === node.id) {
-        return { node: id, answeredInMs: 0, clockAheadMs: 0, newsBehind: 0, ...own(core, withProblems) }
+        return { node: id, answeredInMs: 0, clockAheadMs: 0, newsBehind: 0, ...own(engine, withProblems) }
       }
       const beganMs = nowMs()
       const reply = yield* Effect.result(requests.ask(id, Method.condition, withProblems, TIMEOUT_MS))

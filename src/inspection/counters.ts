@@ -2,7 +2,7 @@
 import type { Metric } from "effect"
 import { dropped, lost } from "../calls/droppedCasts.ts"
 import { overloaded } from "../calls/receiver.ts"
-import { statesDropped, statesLost, timersDropped, timersFailed } from "../node/reports.ts"
+import { sendsDropped, statesDropped, statesLost, timersDropped, timersFailed } from "../node/reports.ts"
 import { notKept } from "../snapshots/ownSnapshots.ts"
 import { settled } from "../supervision/merging.ts"
 import { refused } from "../transport/refusing.ts"
@@ -15,6 +15,7 @@ export const counters: ReadonlyArray<Metric.Counter<number>> = [
   statesDropped,
   timersDropped,
   timersFailed,
+  sendsDropped,
   notKept,
   settled,
   refused

@@ -1,4 +1,4 @@
-/** Details of one name for the page and the command: timers, groups, metadata, mailbox. */
+/** Details of one name for the page and the command: timers, groups, metadata, mailbox, sends. */
 import { Effect } from "effect"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { entryOf } from "../registry/nameEntries.ts"
@@ -6,6 +6,7 @@ import { Method } from "../requests/table.ts"
 import type { InspectedParts } from "./parts.ts"
 import { known } from "./explain.ts"
 import { inspectAt, type Inspection, type WaitingMessage } from "./inspecting.ts"
+import { type SeenSends, sendsOf } from "./pendingSends.ts"
 
 export interface SeenTimer {
   readonly id: string
@@ -26,6 +27,8 @@ export interface Details {
   readonly mailbox: ReadonlyArray<WaitingMessage> | undefined
   /** Names of the views that its type declares: `/view` shows them. Missing if its node runs an earlier release. */
   readonly views: ReadonlyArray<string> | undefined
+  /** Its stored sends and senders. Missing if it has none, or its node does not answer. */
+  readonly sends: SeenSends | undefined
 }
 
 /** Returns `undefined` if nobody has the name. */
@@ -43,7 +46,8 @@ const inspect = (engine: InspectedParts, sworm: string, name: string): Inspectio
     pendingMove,
     waiting: queued.length,
     mailbox: queued.slice(0, MAX_MESSAGES).map(({ from, message }) => ({ message: message.tag, from: from?.name })),
-    views: [...process?.type.declared.views.keys() ?? []]
+    views: [...process?.type.declared.views.keys() ?? []],
+    sends: process === undefined ? undefined : sendsOf(engine.sends, process)
   }
 }
 
@@ -67,6 +71,7 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
       : yield* inspectAt(core, ref.node, sworm, slot.name)
     const waiting = found?.waiting ?? (yield* witnesses.waiting(sworm, slot.name, ref.node))
     const aliases = names.slice(1)
-    return { type, aliases, groups, metadata, timers, waiting, mailbox: found?.mailbox, views: found?.views }
+    const { mailbox, sends, views } = found ?? {}
+    return { type, aliases, groups, metadata, timers, waiting, mailbox, views, sends }
   })
 }

@@ -1,6 +1,7 @@
 /** Explains why a name is where it is, and simulates changes of placement. Read-only. */
 import { Effect } from "effect"
 import type { Candidate, Placement } from "../Placement.ts"
+import { markedType } from "../protocol/rules/claimExtras.ts"
 import type { Held } from "../protocol/rules/claims.ts"
 import { historyOf } from "../protocol/rules/history.ts"
 import { hash32 } from "../protocol/rules/hash.ts"
@@ -15,6 +16,7 @@ import type { Core } from "../node/core.ts"
 import { UNREADABLE_RECORD } from "../durable/storeAccess.ts"
 import type { DurableEntry } from "../Registry.ts"
 import { registrarOf } from "../registration/registrarOf.ts"
+import { isMarked } from "../placement/earlierHosts.ts"
 import { whyTypeIsMissing } from "../placement/missingTypes.ts"
 import { whyWaiting } from "../supervision/whyWaiting.ts"
 
@@ -124,6 +126,7 @@ export const known = (
     ? holder !== undefined && home !== undefined && home !== holder.node && !stays ? home : undefined
     : redistribution.target(process)
   const isFull = (id: string | undefined): boolean => id !== undefined && core.hosts.at(sworm, id)?.hasRoom === false
+  const offered = type !== undefined && isMarked(directory, sworm, primary) ? markedType(type) : type
   const next = home === holder?.node ? undefined : home
   return {
     name: primary,
@@ -136,7 +139,7 @@ export const known = (
       ? whyWaiting(core, takeovers, sworm, primary)
       : why(core, status, hosted, holder?.node, home, placement, sworm, isFull(next)),
     placement,
-    candidates: core.hosts.candidates(sworm, type).map(({ id, load }) => ({ node: id, load })),
+    candidates: core.hosts.candidates(sworm, offered).map(({ id, load }) => ({ node: id, load })),
     registrar: registrarOf(core.parts.members, name),
     pendingMove: pending === (holder?.node ?? node.id) || isFull(pending) ? undefined : pending,
     keptBy: (top?.claim.extras?.replicas?.nodes ?? []).map(nodeOf),

@@ -16,6 +16,8 @@ import { type ConditionRequests, makeConditions } from "./conditions.ts"
 import { type DetailsOf, makeDetails } from "./details.ts"
 import type { InspectedParts } from "./parts.ts"
 import { type FindLimits, findNames, type FoundNames } from "./finding.ts"
+import { makeMarkedNames, type MarkedNames } from "./markedNames.ts"
+import { type SendTotals, sendTotals } from "./pendingSends.ts"
 import { makeRestart, type RestartByHand } from "./restarting.ts"
 import { type FindView, makeFindView } from "./viewing.ts"
 import { statusOf } from "./witnesses.ts"
@@ -55,6 +57,10 @@ export interface Inside extends ConditionRequests {
   readonly loads: () => Readonly<Record<string, number>>
   /** Processes of this node. */
   readonly processes: () => ReadonlyArray<SeenProcesses>
+  /** Pending sends of this node's processes. */
+  readonly sends: () => ReadonlyArray<SendTotals>
+  /** Names of the whole cluster that nodes of earlier releases can't run, for their stored sends. */
+  readonly marked: Effect.Effect<ReadonlyArray<MarkedNames>>
   /** Memory use, relative to the limit: at 1 the node accepts no more processes. */
   readonly memoryFull: () => number
   /** What all nodes have recorded. */
@@ -98,7 +104,9 @@ export const insideOf = (engine: InspectedParts): Inside => {
   const { ended, parts: { directory, dispatch, members, memory, processes, timings } } = core
   return {
     outside: () => members.outside?.(),
-    ...makeConditions(core),
+    ...makeConditions(engine),
+    marked: makeMarkedNames(engine),
+    sends: () => sendTotals(engine.sends),
     record: makeClusterRecord(core, recorder),
     details: makeDetails(engine),
     restart: makeRestart(engine),

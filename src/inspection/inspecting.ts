@@ -1,10 +1,11 @@
 /**
- * What a node that hosts a sworm knows about a process and others don't: the reason for its place, its mailbox and its
- * views. Members answer members only.
+ * What a node that hosts a sworm knows about a process and others don't: the reason for its place, its mailbox, its
+ * views and its sends. Members answer members only.
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
 import { Method } from "../requests/table.ts"
+import type { SeenSends } from "./pendingSends.ts"
 
 const ASK_MS = 1000
 
@@ -23,6 +24,7 @@ export interface Inspection {
   readonly mailbox: ReadonlyArray<WaitingMessage>
   /** Names of the views that its type declares. */
   readonly views: ReadonlyArray<string>
+  readonly sends?: SeenSends | undefined
 }
 
 /** `undefined` if the node doesn't answer, runs an earlier release, or if the caller can't wait (`Effect.runSync`). */

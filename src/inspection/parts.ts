@@ -1,14 +1,18 @@
 /** The parts of other rooms that inspection reads. */
+import type { DurableNames } from "../durable/durableNames.ts"
 import type { NamesInStore } from "../durable/namesInStore.ts"
 import type { Redistribution } from "../handoff/redistribution.ts"
 import type { Core } from "../node/core.ts"
+import type { StoredSends } from "../sends/storedSends.ts"
 import type { Takeovers } from "../supervision/takeover.ts"
 import type { Recorder } from "./recorder.ts"
 import type { Witnesses } from "./witnesses.ts"
 
 export interface InspectedParts {
   readonly core: Core
+  readonly durable: DurableNames
   readonly names: NamesInStore
+  readonly sends: StoredSends
   readonly redistribution: Redistribution
   readonly takeovers: Takeovers
   readonly recorder: Recorder

@@ -2,8 +2,9 @@
 import { keptTimersOf } from "../process/timerRetries.ts"
 import { storeTrouble } from "../supervision/unreadable.ts"
 import { lastWarnings, type Warning } from "../util/log.ts"
-import type { Core } from "../node/core.ts"
 import { MAX_WARNINGS } from "../requests/messages/reports.ts"
+import type { InspectedParts } from "./parts.ts"
+import { longSends } from "./pendingSends.ts"
 
 /** How long a warning of the log is shown. */
 const WARNINGS_MS = 10 * 60_000
@@ -17,8 +18,9 @@ export type ObstacleKind =
   | "crashed timer"
   | "unreadable timer"
   | "pause"
+  | "pending send"
 
-/** All obstacles of one kind: a store that fails, or processes and timers that don't run. */
+/** All obstacles of one kind: a store that fails, processes and timers that don't run, or sends that wait. */
 export interface Obstacle {
   /** An `ObstacleKind`; later releases may add others. */
   readonly kind: string
@@ -37,7 +39,9 @@ export interface Problems {
 export const recentWarnings = (warnings: ReadonlyArray<Warning>, nowMs: number): ReadonlyArray<string> =>
   [...new Set(warnings.filter(({ atMs }) => nowMs - atMs < WARNINGS_MS).map(({ text }) => text))].slice(-MAX_WARNINGS)
 
-const obstaclesOf = ({ parts: { directory, processes }, reports }: Core): ReadonlyArray<Obstacle> => {
+const obstaclesOf = (
+  { core: { parts: { directory, processes }, reports }, sends }: InspectedParts
+): ReadonlyArray<Obstacle> => {
   const found = new Map<ObstacleKind, Obstacle>()
   const add = (kind: ObstacleKind, text: string): void => {
     const before = found.get(kind)
@@ -60,10 +64,12 @@ const obstaclesOf = ({ parts: { directory, processes }, reports }: Core): Readon
       else add("unreadable timer", `${timer}: its message can't be read`)
     }
   }
+  const long = longSends(sends)
+  if (long !== undefined) found.set("pending send", { kind: "pending send", ...long })
   return [...found.values()]
 }
 
-export const problemsOf = (core: Core): Problems => ({
-  obstacles: obstaclesOf(core),
-  warnings: recentWarnings(lastWarnings(), core.parts.wallMs())
+export const problemsOf = (engine: InspectedParts): Problems => ({
+  obstacles: obstaclesOf(engine),
+  warnings: recentWarnings(lastWarnings(), engine.core.parts.wallMs())
 })

@@ -31,11 +31,18 @@ export const timersDropped = Metric.counter("sworm_timers_dropped", {
   incremental: true
 })
 
+export const sendsDropped = Metric.counter("sworm_sends_dropped", {
+  description:
+    "Times that the pending sends of a process were dropped: by a reset, or with a name that was ended by force",
+  incremental: true
+})
+
 const counters: Partial<Record<SupervisorEvent["_tag"], Metric.Counter<number>>> = {
   StateLost: statesLost,
   StateDropped: statesDropped,
   TimerFailed: timersFailed,
-  TimerDropped: timersDropped
+  TimerDropped: timersDropped,
+  SendsDropped: sendsDropped
 }
 
 export class Reports {

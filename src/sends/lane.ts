@@ -73,6 +73,11 @@ export class SendLane {
       `is pending: ${attempts.why}`
   }
 
+  /** Why the last attempt with this send has failed. */
+  whyPending(send: Rules.SendId): string | undefined {
+    return this.#attempts !== undefined && Rules.isSameSend(this.#attempts.send, send) ? this.#attempts.why : undefined
+  }
+
   get #sends(): ReadonlyArray<Rules.StoredSend> {
     return this.#outbox.deliverable.filter((send) => Rules.isTo(send, this.#to))
   }

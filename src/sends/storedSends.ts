@@ -74,10 +74,8 @@ export interface StoredSendsParts extends PostParts {
 export interface SendsOfProcess {
   readonly process: LocalProcess
   readonly pending: ReadonlyArray<StoredSend>
-  /** Number of senders that it remembers. */
-  readonly senders: number
-  /** Describes each send that has waited for long. */
-  readonly troubles: ReadonlyArray<string>
+  /** Why the first send to a receiver waits; `undefined` until an attempt has failed. */
+  readonly why: (send: StoredSend) => string | undefined
 }
 
 export class StoredSends implements SendsOwner<LocalProcess> {
@@ -106,11 +104,19 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   /** The processes of this node that have sends or senders. */
   get all(): ReadonlyArray<SendsOfProcess> {
-    return [...this.#tended].map((process) => {
-      const { lanes, outbox } = this.#officeOf(process)
-      const troubles = [...lanes.values()].flatMap(({ trouble }) => trouble ?? [])
-      return { process, pending: outbox.pending, senders: ledgerOf(process)?.senders.length ?? 0, troubles }
-    })
+    return [...this.#tended].flatMap((process) => this.of(process) ?? [])
+  }
+
+  /** Returns `undefined` for a process that is not tended. */
+  of(process: LocalProcess): SendsOfProcess | undefined {
+    if (!this.#tended.has(process) || process.status === "closed") return undefined
+    const { lanes, outbox } = this.#officeOf(process)
+    const why = (send: StoredSend): string | undefined =>
+      whyUnfit(process, this.#parts.isFenced) ??
+        (process.isServing
+          ? lanes.get(keyOf(send.sworm, send.name))?.whyPending(send)
+          : "its sender doesn't run now: it moves, restarts or pauses")
+    return { process, pending: outbox.pending, why }
   }
 
   #officeOf(process: LocalProcess): Office {

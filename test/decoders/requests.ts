@@ -98,7 +98,16 @@ export const onTheWire: Readonly<Record<keyof typeof Method, readonly [number: n
     ""
   ]]]]],
   recordedMessages: [38, [[1, 5], [["S", "T", "Get", 2, 0, parts, [3, 2]]]]],
-  inspect: [39, [name, ["why", "a", null, 2, [["Get", null], ["Do", "other"]], ["view"]]]],
+  inspect: [39, [name, ["why", "a", null, 2, [["Get", null], ["Do", "other"]], ["view"]]], [name, [
+    "why",
+    null,
+    null,
+    0,
+    [],
+    [],
+    [2, [[...name, "Credit", 900, "why"]], 1, [name]]
+  ]]],
   wanted: [40, [["S", "one", "two"], null]],
-  reset: [41, [[...name, true], "restarts"]]
+  reset: [41, [[...name, true], "restarts"]],
+  marked: [42, ["S", [2, "name"]], ["S", [0, null]], ["S", "why"]]
 }

@@ -37,6 +37,27 @@ tests:
             }
       - { expr: "count(ALERTS) or vector(0)", eval_time: 25m, exp_samples: [{ labels: "{}", value: 0 }] }
 
+  - name: a send that waits for long, and one whose outcome is unknown
+    interval: 1m
+    input_series:
+      - { series: 'sworm_ready{job="sworm",instance="a"}', values: "1x60" }
+      - { series: 'sworm_oldest_send_seconds{job="sworm",instance="a",sworm="S"}', values: "0+60x9 0x50" }
+      - { series: 'sworm_process_events_total{job="sworm",instance="a",sworm="S",event="SendsDropped"}', values: "0x44 1x15" }
+      - { series: 'sworm_sends_returned_total{job="sworm",instance="a",sworm="S",reason="Failed"}', values: "0+9x60" }
+      - { series: 'sworm_sends_returned_total{job="sworm",instance="a",sworm="S",reason="OutcomeUnknown"}', values: "0x19 1x40" }
+    promql_expr_test:
+      - { expr: "count(ALERTS) or vector(0)", eval_time: 4m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - expr: ALERTS
+        eval_time: 7m
+        exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsWait",alertstate="firing",sworm="S"}', value: 1 }]
+      - expr: ALERTS
+        eval_time: 22m
+        exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsInDoubt",alertstate="firing",sworm="S"}', value: 1 }]
+      - { expr: "count(ALERTS) or vector(0)", eval_time: 40m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - expr: ALERTS
+        eval_time: 47m
+        exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsInDoubt",alertstate="firing",sworm="S"}', value: 1 }]
+
   - name: a node that has crashed, until another is there in its place
     interval: 1m
     input_series:

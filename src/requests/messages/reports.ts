@@ -105,7 +105,13 @@ export const inspection = fields({
   pendingMove: maybe(text),
   waiting: count,
   mailbox: list(fields({ message: text, from: nullable(text) })),
-  views: texts
+  views: texts,
+  sends: omissible(fields({
+    pending: count,
+    oldest: list(fields({ ...named, message: text, ageMs: count, why: text })),
+    senders: count,
+    firstSenders: list(fields(named))
+  }))
 })
 
 // ---- records

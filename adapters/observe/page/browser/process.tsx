@@ -10,6 +10,7 @@ import { useLive, useView } from "./live.ts"
 import type { Level } from "./nodes.ts"
 import { Loaded, NodeLink, Status, Time } from "./parts.tsx"
 import { request } from "./requests.ts"
+import { Sends } from "./sends.tsx"
 
 const REFRESH_MS = 2000
 
@@ -156,6 +157,7 @@ export const Process = ({ name, sworm }: Name) => {
             {found.holder === undefined
               ? null
               : <Actions {...found} name={name} sworm={sworm} onDone={() => setVersion((last) => last + 1)} />}
+            {found.sends === undefined ? null : <Sends {...found.sends} />}
             <div class="columns">
               <div>
                 <h3>What happened to it</h3>

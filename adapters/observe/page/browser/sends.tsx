@@ -1,0 +1,41 @@
+/** The stored sends of a process that are pending, and the senders that it remembers. */
+import type { SeenSend, SeenSends } from "../../../../src/inspection/pendingSends.ts"
+import { countOf, formatMs } from "./format.ts"
+import { ProcessLink } from "./parts.tsx"
+
+const PendingSend = ({ ageMs, message, name, sworm, why }: SeenSend) => (
+  <li>
+    <strong>{message}</strong> to <ProcessLink sworm={sworm} name={name} />{" "}
+    <span class="hint">in {sworm}, for {formatMs(ageMs)}</span>
+    <div>{why}</div>
+  </li>
+)
+
+const More = ({ count }: { readonly count: number }) => count === 0 ? null : <li class="hint">and {count} more</li>
+
+export const Sends = ({ firstSenders, oldest, pending, senders }: SeenSends) => (
+  <div class="columns sends">
+    {pending === 0 ? null : (
+      <div>
+        <h3>{countOf(pending, "pending send")}</h3>
+        <ol class="list">
+          {oldest.map((send, at) => <PendingSend key={at} {...send} />)}
+          <More count={pending - oldest.length} />
+        </ol>
+      </div>
+    )}
+    {senders === 0 ? null : (
+      <div>
+        <h3>{countOf(senders, "sender")} on record</h3>
+        <ol class="list">
+          {firstSenders.map(({ name, sworm }, at) => (
+            <li key={at}>
+              <ProcessLink sworm={sworm} name={name} /> <span class="hint">in {sworm}</span>
+            </li>
+          ))}
+          <More count={senders - firstSenders.length} />
+        </ol>
+      </div>
+    )}
+  </div>
+)
