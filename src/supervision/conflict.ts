@@ -15,6 +15,7 @@
  * - The response is lost: the state is sent again, and merged once.
  * - The nodes can't connect: a third node relays the state (H18).
  * - The surviving copy can't read the state: the superseded one raises its epoch, and survives instead.
+ * - The superseded copy has stored sends, and the surviving one runs on a node of an earlier release: the same.
  * - The state could not be sent within `settleTimeout`, or doesn't encode: the surviving copy merges its last snapshot instead.
  *   Without one, the copy closes all the same, and reports `StateLost`.
  *
@@ -29,6 +30,8 @@ import { answersOf, attachmentsOf, capture } from "../image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import { encodeHandled, type Floors } from "../image/handled.ts"
+import { takesSends } from "../placement/earlierHosts.ts"
+import { isInUse } from "../protocol/rules/sends.ts"
 import type { NoAnswer } from "../requests/requests.ts"
 import { Method } from "../requests/table.ts"
 import type { MergeReply, SupersededImage } from "../requests/messages/images.ts"
@@ -142,6 +145,10 @@ export class ConflictResolver {
     const sent: Array<SupersededState> = []
     const bodies: Array<SupersededImage> = []
     for (const copy of copies) {
+      if (copy.process !== undefined && this.#wouldLoseSends(copy.process, survivor)) {
+        this.#rise(copy.process, survivor)
+        continue
+      }
       const body = this.#pack(copy, isAlone ? floors : [])
       if (body === undefined) continue
       sent.push(copy)
@@ -160,6 +167,13 @@ export class ConflictResolver {
       const what = isAlone ? `"${copies[0]!.slot.name}"` : `${sent.length} names`
       return Effect.as(sections.have(survivor, version, `settle ${what}`), !versions.includes(undefined))
     })
+  }
+
+  /** Whether a copy has stored sends or senders, which the node of the surviving one would erase. */
+  #wouldLoseSends({ snapshots, sworm }: LocalProcess, survivor: SectionId): boolean {
+    const { directory, node } = this.#core.parts
+    return isInUse(snapshots?.lastImage?.ledger) && takesSends(directory, sworm, node.section) &&
+      directory.offer(sworm, survivor) !== undefined && !takesSends(directory, sworm, survivor)
   }
 
   /** Sends a single copy, directly or else through a third node. */
@@ -277,7 +291,7 @@ export class ConflictResolver {
     return nowMs() - sinceMs < options.settleTimeoutMs * ANSWERS_SHARE
   }
 
-  /** The other node can't read this copy's state. This copy becomes the surviving one: it may be able to read the other's. */
+  /** The other node can't read this copy's image. This copy becomes the surviving one: it may be able to read the other's. */
   #rise(process: LocalProcess, survivor: SectionId): void {
     const { name, sworm } = process
     const { names } = this.#core
