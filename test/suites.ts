@@ -56,7 +56,8 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("services/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
     ...within("services/handoff/", "constantLoad", "largeStates", "manyMoves"),
     ...within("services/placement/", "scarceRoom", "vouchingForSilence"),
-    ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories")
+    ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
+    ...within("services/sends/", "operating")
   ],
   always: [
     ...["released/latest/", "snapshots/"],

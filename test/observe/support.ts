@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Discovery, Membership, NameStore, Process, Sworm } from "@sworm/sworm"
+import { Discovery, Membership, NameStore, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as Observe from "@sworm/sworm/observe"
@@ -36,6 +36,8 @@ const Strict = Etcd.layerClient({ leaseTtl: "1 minute", shutdownTimeout: "200 mi
   Layer.orDie
 )
 
+const States = Layer.sync(SnapshotStore.SnapshotStore)(() => SnapshotStore.makeMemory())
+
 export interface StartOptions extends Observe.ServeOptions {
   readonly id?: string
   readonly join?: ReadonlyArray<string>
@@ -44,13 +46,16 @@ export interface StartOptions extends Observe.ServeOptions {
   readonly comesIn?: boolean
   /** Further sworms. Their names may be durable: the node has a store for them. */
   readonly also?: Layer.Layer<never, never, Sworm.Backend>
+  /** Whether the node has a snapshot store, in memory. Default `false`. */
+  readonly storesStates?: boolean
   /** Whether the backend is etcd, in memory and for this node alone. Default: gossip. */
   readonly isStrict?: boolean
 }
 
 export const start = Effect.fnUntraced(
   function* (
-    { also = Layer.empty, comesIn = true, id = "here", isStrict, join = [], secret, ...options }: StartOptions = {}
+    { also = Layer.empty, comesIn = true, id = "here", isStrict, join = [], secret, storesStates, ...options }:
+      StartOptions = {}
   ) {
     let nodeAddress = ""
     const services = yield* Layer.build(
@@ -59,7 +64,7 @@ export const start = Effect.fnUntraced(
         Layer.provideMerge(
           isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout: "200 millis" })
         ),
-        Layer.provide(NameStore.layerMemory),
+        Layer.provide([NameStore.layerMemory, storesStates === true ? States : Layer.empty]),
         Layer.provide(
           WebSocketTransport.layer({ id, secret, listen: "127.0.0.1:0", discovery: Discovery.seeds(join) })
         ),
