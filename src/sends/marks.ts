@@ -5,6 +5,10 @@
  *
  * No transaction spans the stores of names and of snapshots. So the mark is stored before the first such snapshot, and removed
  * after the last one.
+ *
+ * Limit: on gossip without a quorum, a split can keep the mark from an earlier node that shares the store. Its copy then
+ * replaces the snapshot without the ledger. A snapshot that it can't read would be no remedy: it overwrites such a one, too,
+ * when its copy is outdated and gets a higher epoch, and the state would be lost as well.
  */
 import { Effect, Exit } from "effect"
 import type { DurableNames } from "../durable/durableNames.ts"
