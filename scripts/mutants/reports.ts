@@ -76,7 +76,11 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "problems-not-requested",
     what: "`doctor` shows the problems of the asked node only",
     rule: "reports",
-    edits: edit("src/inspection/conditions.ts", "condition: own(core, withProblems)", "condition: own(core, false)"),
+    edits: edit(
+      "src/inspection/conditions.ts",
+      "condition: own(engine, withProblems)",
+      "condition: own(engine, false)"
+    ),
     test: ["test/services/turns/operating.test.ts", "is reported by another node"]
   },
   {

@@ -24,8 +24,7 @@ class Payers extends Sworm.Service<Payers>()("Payers", { processes: [Payer], nam
 const EVIL = `<img src=x onerror="document.title='broken'">`
 const PIN = "the pin of the card"
 
-/** "ada" has two sends to a receiver that never answers, and one has come back to it. */
-const withSends = Effect.gen(function* () {
+const withPayers = Effect.suspend(() => {
   const payer = Payers.toLayer(Sends.from(Payer, [Payer]), {
     init: () => Effect.succeed(0),
     handlers: {
@@ -35,7 +34,12 @@ const withSends = Effect.gen(function* () {
     },
     returned: () => Effect.void
   })
-  const node = yield* start({ also: Layer.provide(Payers.layer, payer), storesStates: true })
+  return start({ also: Layer.provide(Payers.layer, payer), storesStates: true })
+})
+
+/** "ada" has two sends to a receiver that never answers, and one has come back to it. */
+const withSends = Effect.gen(function* () {
+  const node = yield* withPayers
   const payers = Context.getUnsafe(node.services, Payers)
   for (const name of ["ada", EVIL]) yield* payers.register(name, Payer, {})
   yield* payers.client(Payer, "ada").Pay({ to: ["nobody", EVIL, EVIL] })
@@ -68,6 +72,15 @@ it.live("the metrics and the command show pending, returned and dropped sends", 
 
     yield* payers.reset("ada", { dropState: true })
     yield* shows(/^sworm_sends_dropped_total 1$/m, /^sworm_pending_sends\{sworm="Payers"\} 0$/m)
+  }), timeout_ms)
+
+it.live("the doctor of a node that doesn't host a sworm has a host search its store", () =>
+  Effect.gen(function* () {
+    const { nodeAddress } = yield* withPayers
+    const { read } = yield* start({ id: "other", join: [nodeAddress] })
+    const isSafe = Effect.map(read("/doctor"), (found) =>
+      /is safe now: no process of \\"Payers/.test(JSON.stringify(found)))
+    yield* waitUntil("it has the answer", isSafe)
   }), timeout_ms)
 
 needing(withChromium).live("the page of a process lists its sends, with names as text", () =>

@@ -36,8 +36,6 @@ const Strict = Etcd.layerClient({ leaseTtl: "1 minute", shutdownTimeout: "200 mi
   Layer.orDie
 )
 
-const States = Layer.sync(SnapshotStore.SnapshotStore)(() => SnapshotStore.makeMemory())
-
 export interface StartOptions extends Observe.ServeOptions {
   readonly id?: string
   readonly join?: ReadonlyArray<string>
@@ -64,7 +62,7 @@ export const start = Effect.fnUntraced(
         Layer.provideMerge(
           isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout: "200 millis" })
         ),
-        Layer.provide([NameStore.layerMemory, storesStates === true ? States : Layer.empty]),
+        Layer.provide([NameStore.layerMemory, storesStates === true ? SnapshotStore.layerFencedMemory : Layer.empty]),
         Layer.provide(
           WebSocketTransport.layer({ id, secret, listen: "127.0.0.1:0", discovery: Discovery.seeds(join) })
         ),
