@@ -1,6 +1,7 @@
 /** What really happened in a bank, recorded outside its nodes. The checkers read nothing else. */
 import type { Books } from "./entries.ts"
-import type { Payment, Timer } from "./plan.ts"
+import type { Payment } from "./payments.ts"
+import type { Timer } from "./plan.ts"
 
 export interface Deposit {
   /** When a client first sent it. */

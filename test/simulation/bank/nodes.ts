@@ -6,19 +6,11 @@ import { Engine } from "@sworm/sworm/backend"
 import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import { type Books, entryOf, runOf, subjectOf, subjects, turnsOf } from "./entries.ts"
 import type { Ledger } from "./ledger.ts"
-import { type Manner, type Payment, type Setup, TILLS } from "./plan.ts"
+import { Credit, type Manner, manner, type Payment, Till, TILLS, transferOrder } from "./payments.ts"
+import type { Setup } from "./plan.ts"
 
 const Entries = Schema.Array(Schema.String)
-const manner = { id: Schema.Int, slowMs: Schema.Int, diesOnce: Schema.Boolean }
 const timer = { ...manner, afterMs: Schema.Int, turns: Schema.Int }
-const payment = Schema.Struct({
-  ...manner,
-  to: Schema.String,
-  cents: Schema.Int,
-  ending: Schema.Literals(["succeeds", "fails", "dies", "stops"]),
-  onward: Schema.NullOr(Schema.String)
-})
-const Credit = Rpc.make("Credit", { payload: { transfer: Schema.Int, payment }, error: Schema.Literal("declined") })
 
 export const Account = Process.make("Account", {
   state: Entries,
@@ -28,23 +20,12 @@ export const Account = Process.make("Account", {
     Rpc.make("Arm", { payload: timer, success: Entries, primaryKey: ({ id }) => `${id}` }),
     Rpc.make("Fire", { payload: timer }),
     Rpc.make("Spoil", { payload: { id: Schema.Int, arms: Schema.Boolean } }),
-    Rpc.make("Transfer", {
-      payload: { ...manner, payments: Schema.Array(payment) },
-      success: Entries,
-      primaryKey: ({ id }) => `${id}`
-    }),
+    Rpc.make("Transfer", { payload: transferOrder, success: Entries, primaryKey: ({ id }) => `${id}` }),
     Credit,
     Rpc.make("Read", { success: Entries }).annotate(Process.Reads, true),
     Rpc.make("Audit", { success: Entries }),
     Rpc.make("Close")
   ]
-})
-
-const Till = Process.make("Till", {
-  args: { opener: Schema.Int },
-  state: Entries,
-  snapshot: "eachCall",
-  protocol: [Credit]
 })
 
 export const Statement = View.of(Account, "Statement", Entries, (books) => books)

@@ -2,29 +2,13 @@
 import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-
-/** What a handler does after it has changed the state: it waits, and its first run may die. */
-export interface Manner {
-  readonly slowMs: number
-  readonly diesOnce: boolean
-}
+import { type Manner, mannerOf, type Payment, paymentsOf } from "./payments.ts"
 
 /** A timer with `turns` above 1 is repeated, and its last turn cancels it. */
 export interface Timer extends Manner {
   readonly id: number
   readonly afterMs: number
   readonly turns: number
-}
-
-/** A transfer, as its sender is told to make it. `diesOnce` is for its receiver's handler and for `returned`. */
-export interface Payment extends Manner {
-  readonly id: number
-  readonly to: string
-  readonly cents: number
-  /** How the receiver's handler ends, after it has changed the state. Only tills stop. */
-  readonly ending: "succeeds" | "fails" | "dies" | "stops"
-  /** The account to which an account passes the money on, in the turn that gets it. */
-  readonly onward: string | null
 }
 
 export type Operation =
@@ -96,10 +80,6 @@ export interface Shape {
 }
 
 const ACCOUNTS = ["ada", "bob", "cyd", "dee", "eve", "fay"]
-/** Processes that no client registers: the transfers to them have args. */
-export const TILLS: ReadonlyArray<string> = ["till1", "till2"]
-/** A name that nobody ever has. */
-const MISSING = "nobody"
 const OPEN_MS = 2000
 const BOOT_MS = 3000
 const STORM_MS = 14_000
@@ -199,31 +179,13 @@ const FIRST_TRANSFER = 100_000
 
 /** Some seeds have few transfers, so that marks are removed and senders forgotten between them. */
 const transfersOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, steps: number, has: Has): Array<Step> => {
-  const sometimes = (share: number, feature: Feature): boolean => dice.chance(share) && has(feature)
-  const mannerOf = (): Manner => {
-    const slowMs = dice.pick([300, 900])
-    return { slowMs: sometimes(0.15, "slow") ? slowMs : 0, diesOnce: sometimes(0.1, "deaths") }
-  }
   const accounts = ACCOUNTS.slice(0, dice.pick([3, ACCOUNTS.length]))
   let lastId = FIRST_TRANSFER
-  const paymentOf = (): Payment => {
-    const [account, till, next] = [dice.pick(accounts), dice.pick(TILLS), dice.pick(accounts)]
-    const [isToTill, isToMissing, goesOn] = [sometimes(0.2, "tills"), dice.chance(0.08), dice.chance(0.2)]
-    const [fails, dies, stops] = [dice.chance(0.15), sometimes(0.04, "deaths"), sometimes(0.4, "closes")]
-    return {
-      id: ++lastId,
-      to: isToTill ? till : isToMissing ? MISSING : account,
-      cents: 1 + dice.below(1000),
-      ending: fails ? "fails" : dies ? "dies" : stops && isToTill ? "stops" : "succeeds",
-      onward: goesOn ? next : null,
-      ...mannerOf()
-    }
-  }
   return Array.from({ length: Math.ceil(steps * dice.pick([0.1, 0.25, 0.5])) }, (): Step => {
     const [atMs, node, account] = [BOOT_MS + dice.below(STORM_MS), dice.pick(nodes), dice.pick(accounts)]
-    const manner = mannerOf()
-    const impatient = sometimes(0.5, "impatience") && manner.slowMs > 0
-    const payments = Array.from({ length: dice.pick([1, 1, 2, 4]) }, paymentOf)
+    const manner = mannerOf(dice, has)
+    const impatient = dice.chance(0.5) && has("impatience") && manner.slowMs > 0
+    const payments = paymentsOf(dice, accounts, () => ++lastId, has)
     return { atMs, node, operation: { _tag: "Transfer", account, id: ++lastId, impatient, payments, ...manner } }
   })
 }

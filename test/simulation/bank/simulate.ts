@@ -12,7 +12,7 @@ import { entriesIn, subjectOf, subjects } from "./entries.ts"
 import { Ledger } from "./ledger.ts"
 import { type Bank, nodesOf, type World } from "./nodes.ts"
 import type { Plan, Setup } from "./plan.ts"
-import { StoredSends } from "./storedSends.ts"
+import { SETTLE_MS, StoredSends } from "./storedSends.ts"
 import { transferCheckers } from "./transferCheckers.ts"
 
 const SILENCE_MS = 4000
@@ -23,8 +23,6 @@ const LOOK_MS = 100
 const BOOT_MS = 3000
 /** The time by which a timer may be late after the calm: as long as the longest pause of a process, and more. */
 const LATE_MS = 75_000
-/** The time in which sends have to be settled after the calm: a receiver asks a sender that was away once a minute. */
-const SETTLE_MS = 180_000
 
 export const simulate = async (plan: Plan, verbose = false): Promise<Result> => {
   const history = new History(plan, verbose)

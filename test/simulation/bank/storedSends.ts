@@ -13,22 +13,51 @@ import { nameKey } from "../../../src/protocol/wire/wire.ts"
 import { isEndMarker } from "../../../src/snapshots/endMarker.ts"
 import { decodeEntry } from "../../../src/store/layout.ts"
 import type { Books } from "./entries.ts"
+import { LastBooks } from "./lastBooks.ts"
 import type { Ledger, Remains } from "./ledger.ts"
 import type { World } from "./nodes.ts"
-import { type Setup, TILLS } from "./plan.ts"
+import { TILLS } from "./payments.ts"
+import type { Setup } from "./plan.ts"
 
+/** The time in which sends have to be settled after the calm: a receiver asks a sender that was away once a minute. */
+export const SETTLE_MS = 180_000
 const READ_MS = 1000
+
+export interface Content {
+  readonly state: unknown
+  readonly sends: SendsLedger | undefined
+  readonly takenMs: number
+}
+
+/** Decodes a stored snapshot; returns `undefined` for the marker of an end. */
+export const contentOf = (bytes: Uint8Array): Content | undefined => {
+  const snapshot = decodeSnapshot(msgpack.decode(bytes))
+  if (isEndMarker(snapshot)) return undefined
+  const { answers, state } = unpack(joinedBytes(snapshot.state))
+  const { ledger } = decodeAttachments(undefined, answers, { nowMs: 0, wallMs: 0 })
+  return { state, sends: ledger, takenMs: snapshot.takenMs }
+}
+
+/** Whether a record of the store of names has the mark of sends. */
+export const isMarked = (record: Uint8Array): boolean => decodeDurableName(record).claim?.extras?.hasSends === true
+
+export const remainsOf = (name: string, sends: SendsLedger | undefined, hasMark: boolean): ReadonlyArray<Remains> => [
+  ...isInUse(sends)
+    ? [{ name, what: `${sends!.pending.length} pending sends and ${sends!.senders.length} senders` }]
+    : [],
+  ...hasMark ? [{ name, what: "hasSends in its record" }] : []
+]
 
 export class StoredSends {
   readonly #ledger: Ledger
   readonly #ledgers = new Map<string, SendsLedger | undefined>()
   /** Names whose record in the store of names has the mark. */
   readonly #marked = new Set<string>()
-  /** Accounts whose state was removed. A copy behind a split may store an empty one before it learns of the end. */
-  readonly #ended = new Set<string>()
+  readonly #lastBooks: LastBooks
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger
+    this.#lastBooks = new LastBooks(ledger)
   }
 
   onArrival({ args, method, outcome, result, store }: Simulation.StoreArrival): void {
@@ -36,7 +65,7 @@ export class StoredSends {
     if (store === "names" && method === "write") {
       const written = (args[0] as ReadonlyArray<StoredName>).filter((_, at) => (result as ReadonlyArray<boolean>)[at])
       for (const { data, name } of written) {
-        if (decodeDurableName(data).claim?.extras?.hasSends === true) this.#marked.add(name)
+        if (isMarked(data)) this.#marked.add(name)
         else this.#marked.delete(name)
       }
     }
@@ -52,31 +81,20 @@ export class StoredSends {
 
   #onEnd(name: string): void {
     this.#ledgers.delete(name)
-    if (!TILLS.includes(name) && this.#ledger.storedBooks.has(name)) this.#ended.add(name)
+    this.#lastBooks.onEnd(name)
   }
 
   #onSnapshot(name: string, bytes: Uint8Array): void {
-    const snapshot = decodeSnapshot(msgpack.decode(bytes))
-    if (isEndMarker(snapshot)) return this.#onEnd(name)
-    const { answers, state } = unpack(joinedBytes(snapshot.state))
-    this.#ledgers.set(name, decodeAttachments(undefined, answers, { nowMs: 0, wallMs: 0 }).ledger)
-    const books = state as Books
-    if (this.#ended.has(name) && books.length === 0) return
-    const lives = this.#ledger.storedBooks.get(name) ?? new Map<string, Books>()
-    const life = TILLS.includes(name) ? books[0]! : ""
-    // the life that was written last comes last
-    lives.delete(life)
-    this.#ledger.storedBooks.set(name, lives.set(life, books))
+    const content = contentOf(bytes)
+    if (content === undefined) return this.#onEnd(name)
+    this.#ledgers.set(name, content.sends)
+    this.#lastBooks.onStored(name, content.state as Books)
   }
 
   async remains(world: World, backend: Setup["backend"]): Promise<ReadonlyArray<Remains>> {
     const claims = backend === "strict" ? await this.#markedInBackend(world) : []
     return [
-      ...[...this.#ledgers].filter(([, ledger]) => isInUse(ledger)).map(([name, ledger]) => ({
-        name,
-        what: `${ledger!.pending.length} pending sends and ${ledger!.senders.length} senders`
-      })),
-      ...[...this.#marked].map((name) => ({ name, what: "hasSends in its record" })),
+      ...this.#names.flatMap((name) => remainsOf(name, this.#ledgers.get(name), this.#marked.has(name))),
       ...claims.map((name) => ({ name, what: "hasSends in its claim" }))
     ]
   }

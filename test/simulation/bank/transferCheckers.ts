@@ -2,7 +2,7 @@
 import type { Judge } from "../tally.ts"
 import { type Books, runOf, subjectOf, subjects, timeOf, withSubject } from "./entries.ts"
 import type { Ledger, Transfer } from "./ledger.ts"
-import { TILLS } from "./plan.ts"
+import { TILLS } from "./payments.ts"
 
 export interface TransferChecker {
   readonly name: string
@@ -22,16 +22,16 @@ export const excuses = {
 const booksOf = ({ accounts, storedBooks, transfers }: Ledger, name: string): Books => {
   const found = accounts.get(name)?.audits.at(-1)?.found
   if (Array.isArray(found)) return found
-  const stops = [...transfers].filter(([, { ending }]) => ending === "stops").map(([number]) =>
-    subjects.credited(number)
+  const stops = new Set(
+    [...transfers].filter(([, { ending }]) => ending === "stops").map(([number]) => subjects.credited(number))
   )
   const lives = [...storedBooks.get(name)?.values() ?? []]
-  return lives.filter((books) => books === lives.at(-1) || books.some((entry) => stops.includes(subjectOf(entry))))
+  return lives.filter((books) => books === lives.at(-1) || books.some((entry) => stops.has(subjectOf(entry))))
     .flat()
 }
 
 /** A transfer, with its entries in the last books. */
-interface Outcome {
+export interface Outcome {
   readonly number: number
   readonly transfer: Transfer
   readonly what: string
@@ -44,7 +44,7 @@ interface Outcome {
   readonly excuse: string | undefined
 }
 
-const outcomesOf = (ledger: Ledger): ReadonlyArray<Outcome> =>
+export const outcomesOf = (ledger: Ledger): ReadonlyArray<Outcome> =>
   [...ledger.transfers].map(([number, transfer]) => {
     const { entry, from, to } = transfer
     const books = booksOf(ledger, from)
@@ -151,18 +151,22 @@ const order: TransferChecker = {
   }
 }
 
+/** Returns the amount by which an entry changes the balance of its books. */
+export const centsOf = ({ reasons, transfers }: Ledger, entry: string): number => {
+  const [, kind, id] = /^<([a-z]+)(\d+)/.exec(entry)!
+  if (kind === "sent") return -transfers.get(runOf(entry))!.cents
+  const isPaid = kind === "credited" || (kind === "returned" && reasons.get(entry) !== "OutcomeUnknown")
+  return isPaid ? transfers.get(Number(id))!.cents : 0
+}
+
 /** The balances of all books add up to nothing, apart from transfers whose loss was reported. */
 const sum: TransferChecker = {
   name: "sum",
   check: (ledger, judge) => {
-    const centsOf = (entry: string): number => {
-      const [, kind, id] = /^<([a-z]+)(\d+)/.exec(entry)!
-      if (kind === "sent") return -ledger.transfers.get(runOf(entry))!.cents
-      const isPaid = kind === "credited" || (kind === "returned" && ledger.reasons.get(entry) !== "OutcomeUnknown")
-      return isPaid ? ledger.transfers.get(Number(id))!.cents : 0
-    }
     const total = [
-      ...[...ledger.accounts.keys(), ...TILLS].flatMap((name) => booksOf(ledger, name)).map(centsOf),
+      ...[...ledger.accounts.keys(), ...TILLS].flatMap((name) => booksOf(ledger, name)).map((one) =>
+        centsOf(ledger, one)
+      ),
       ...outcomesOf(ledger).map(({ excuse, transfer }) => excuse === undefined ? 0 : transfer.cents)
     ].reduce((a, b) => a + b, 0)
     return judge({ unit: "banks", id: 0, violations: total === 0 ? [] : [`sum: it has changed by ${total} cents`] })
