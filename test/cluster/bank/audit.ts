@@ -38,6 +38,6 @@ export const audit = Effect.fnUntraced(function* (
     }
   })
 
-  const accounts = new Set(clients.log.map(({ order }) => order.account))
-  return { when, sinceMs, accounts: Object.fromEntries(yield* Effect.forEach(accounts, auditOne, { concurrency: 32 })) }
+  const found = yield* Effect.forEach(clients.accounts, auditOne, { concurrency: 32 })
+  return { when, sinceMs, accounts: Object.fromEntries(found) }
 })

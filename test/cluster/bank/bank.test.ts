@@ -11,7 +11,7 @@ needing(onNode).live(
   "a bank on three runtimes and SQLite loses nothing, doubles nothing and fires every timer under faults",
   () =>
     Effect.map(runBank({ setup: "sqlite", seed: 0, forMs: 5000, pace: brief }), (run) => {
-      const { violations } = judge(run, { deposits: 20, timers: 1 })
+      const { violations } = judge(run, { deposits: 20, timers: 1, transfers: 5 })
       // "overslept" needs a longer time without calls than this test has
       assert.deepStrictEqual(violations.filter(({ kind }) => kind !== "overslept"), [], `see ${run.journal}`)
     }),

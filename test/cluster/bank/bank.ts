@@ -1,7 +1,7 @@
 /**
- * A run of the bank on three operating-system processes. Clients make deposits, set timers and close accounts under faults.
- * Then nobody calls, and timers have to fire by themselves. Then all accounts are audited, and again after all nodes
- * were killed.
+ * A run of the bank on three operating-system processes. Clients make deposits and transfers, set timers and close accounts
+ * under faults. Then nobody calls: timers have to fire and sends have to be settled by themselves. Then all accounts are
+ * audited, and again after all nodes were killed.
  */
 import { Effect } from "effect"
 import { diceOf } from "../../linearizability/support.ts"
@@ -10,11 +10,13 @@ import { audit } from "./audit.ts"
 import { Clients } from "./clients.ts"
 import type { Setup } from "./commands.ts"
 import { startDatabase } from "./database.ts"
+import { factsIn } from "./facts.ts"
 import { causeFaults } from "./faults.ts"
 import { openJournal } from "./journal.ts"
-import type { Run } from "./judge.ts"
+import type { Run } from "./log.ts"
 import { IDS, startNodes } from "./nodes.ts"
 import type { Pace } from "./pace.ts"
+import { settle } from "./settle.ts"
 import { Workload } from "./workload.ts"
 
 export interface BankOptions {
@@ -43,12 +45,16 @@ export const runBank = (
     yield* nodes.allReady
 
     journal.note("nobody calls")
+    const calmMs = Date.now()
     yield* Effect.sleep(pace.timerMs[1] + pace.quietMs)
+    const remains = yield* settle(clients, calmMs)
     journal.note("the first audit begins")
     const first = yield* audit(clients, workload, "after the faults")
     yield* nodes.kill(IDS, 0)
     yield* nodes.allReady
     journal.note("the second audit begins")
     const second = yield* audit(clients, workload, "after a last kill of all nodes")
-    return { log: clients.log, audits: [first, second], faults, crashes: nodes.crashes, journal: journal.file }
+    const facts = factsIn(journal.read())
+    const { crashes } = nodes
+    return { log: clients.log, audits: [first, second], faults, crashes, facts, remains, journal: journal.file }
   }))

@@ -1,6 +1,7 @@
 /** The clients of a bank. They send orders through any node that is ready, repeat them, and log each attempt. */
 import { Effect } from "effect"
 import type { Simulation } from "@sworm/sworm/testing"
+import type { Remains } from "../../simulation/bank/ledger.ts"
 import { CommandFailed, type NodeGone } from "../harness.ts"
 import type { BankCommands } from "./commands.ts"
 import type { Journal } from "./journal.ts"
@@ -46,6 +47,15 @@ export class Clients {
 
   read(account: string): Effect.Effect<Statement, Failure> {
     return Effect.suspend(() => this.#ask(this.#anyNode(), "read", { account }))
+  }
+
+  remains(names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Remains>, Failure> {
+    return Effect.suspend(() => this.#ask(this.#anyNode(), "remains", { names }))
+  }
+
+  /** The accounts of all orders so far. */
+  get accounts(): ReadonlyArray<string> {
+    return [...new Set(this.log.map(({ order }) => order.account))]
   }
 
   #anyNode(): string {

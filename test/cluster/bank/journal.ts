@@ -1,11 +1,12 @@
-/** The file in which a run's faults, attempts and the nodes' logs stand in the order of time, to find a violation's cause. */
-import { appendFileSync, mkdirSync, writeFileSync } from "node:fs"
+/** The file in which a run's faults and attempts, and the nodes' logs and facts, stand in the order of time. */
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { root } from "../../../scripts/run.ts"
 
 export interface Journal {
   readonly file: string
   readonly note: (text: string) => void
+  readonly read: () => string
 }
 
 /** Replaces the journal of an earlier run with this name. */
@@ -14,5 +15,9 @@ export const openJournal = (name: string): Journal => {
   const file = join(folder, `${name}.log`)
   mkdirSync(folder, { recursive: true })
   writeFileSync(file, "")
-  return { file, note: (text) => appendFileSync(file, `${Date.now()} test ${text}\n`) }
+  return {
+    file,
+    note: (text) => appendFileSync(file, `${Date.now()} test ${text}\n`),
+    read: () => readFileSync(file, "utf8")
+  }
 }

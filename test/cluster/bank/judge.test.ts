@@ -1,7 +1,10 @@
 // The judge of the bank finds each kind of violation in a small log, and none in logs that are right.
 import { describe, expect, it } from "vitest"
-import { judge, type Kind, type Run } from "./judge.ts"
-import type { Attempt, Audit, Entry, Order, Outcome, Statement } from "./log.ts"
+import { entryOf, subjects } from "../../simulation/bank/entries.ts"
+import type { Payment } from "../../simulation/bank/payments.ts"
+import type { Fact } from "./facts.ts"
+import { judge, type Kind } from "./judge.ts"
+import type { Attempt, Audit, Entry, Order, Outcome, Run, Statement } from "./log.ts"
 
 type Found = Audit["accounts"][string]
 
@@ -29,7 +32,7 @@ const DEPOSIT: Entry = ["deposit", 1]
 const OTHER: Entry = ["deposit", 2]
 const ARM: Entry = ["arm", 3]
 const FIRE: Entry = ["fire", 3, 500]
-const has = (balance: number, ...entries: ReadonlyArray<Entry>): Statement => ({ balance, entries })
+const has = (balance: number, ...entries: ReadonlyArray<Entry>): Statement => ({ balance, entries, books: [] })
 
 const opened = at(0, open, ok())
 const deposited = [opened, at(10, deposit, ok(0))]
@@ -41,7 +44,9 @@ const runOf = (log: ReadonlyArray<Attempt>, ...found: ReadonlyArray<Found>): Run
   log,
   audits: found.map((one, at) => ({ when: `audit ${at}`, sinceMs: AUDIT_MS * (at + 1), accounts: { [account]: one } })),
   faults: { nodeKilled: 1 },
-  crashes: []
+  crashes: [],
+  facts: [],
+  remains: []
 })
 const right = runOf(deposited, has(100, DEPOSIT))
 
@@ -105,11 +110,57 @@ describe("the judge of the bank", () => {
       ...[at(60, close, ok()), at(AUDIT_MS, { ...deposit, id: 4 }, unknown)]
     ]
     expect(judge(runOf(log, "NotRegistered"), {}).counts)
-      .toEqual({ deposits: 1, timers: 1, closed: 1, retried: 1, unknown: 1 })
+      .toMatchObject({ deposits: 1, timers: 1, closed: 1, retried: 1, unknown: 1 })
   })
 
   it("refuses a run in which too little was acknowledged", () => {
     expect(judge(right, { deposits: 1 }).violations).toEqual([])
     expect(judge(right, { deposits: 2 }).violations).toEqual([{ kind: "idle", detail: "deposits: 1, fewer than 2" }])
+  })
+})
+
+describe("the judge of the bank's transfers", () => {
+  const manner = { slowMs: 0, diesOnce: false }
+  const payment: Payment = { id: 7, to: "till1", cents: 5, ending: "succeeds", onward: null, ...manner }
+  const transfer: Order = { what: "transfer", account, id: 8, payments: [payment], ...manner }
+  const DEBIT = entryOf(subjects.sent(7), 1, 11)
+  const OPENED = entryOf(subjects.opened(7), 2, 20)
+
+  const sent: Fact = { is: "sent", entry: DEBIT, from: account, payment }
+  const writing: Fact = { is: "writing", write: 9, debits: [DEBIT], atMs: 12 }
+  const written = (atMs: number, isAccepted = true): Fact => ({ is: "written", write: 9, isAccepted, atMs })
+  const arrived: Fact = { is: "arrived", transfer: 1, atMs: 30 }
+  const empty: Fact = { is: "stored", name: "till1", books: [OPENED], atMs: 20 }
+  const credited: Fact = { ...empty, books: [OPENED, entryOf(subjects.credited(1), 3, 30)], atMs: 31 }
+  const debited: Statement = { balance: -5, entries: [["transfer", 8]], books: [DEBIT] }
+
+  const ordered = [opened, at(10, transfer, ok(0))]
+  const withFacts = (...facts: ReadonlyArray<Fact>): Run => ({ ...runOf(ordered, debited), facts: [sent, ...facts] })
+  const paid = withFacts(writing, written(13), arrived, empty, credited)
+  const withAudit = (found: Found): Run => ({ ...paid, audits: runOf([], found).audits })
+  const ofClosed = (...facts: ReadonlyArray<Fact>): Run => ({
+    ...runOf([...ordered, at(20, close, ok())], "NotRegistered"),
+    facts: [sent, writing, { is: "stored", name: account, books: [DEBIT], atMs: 12 }, ...facts]
+  })
+  const dropped: Fact = { is: "dropped", name: account }
+
+  it.each<readonly [string, ReadonlyArray<Kind>, Run]>([
+    ["a credited transfer", [], paid],
+    ["a write whose node was killed", [], withFacts(writing, arrived, credited)],
+    ["books that a frozen node records late", [], withFacts(writing, arrived, credited, empty)],
+    ["a credited transfer of a closed account", [], ofClosed(arrived, credited)],
+    ["a reported loss with a closed account", [], ofClosed(dropped)],
+    ["a silent loss with a closed account", ["undelivered", "sum"], ofClosed()],
+    ["a credit that was never stored", ["undelivered", "sum"], withFacts(writing, arrived, empty)],
+    ["a delivery before the store's answer", ["premature"], withFacts(writing, arrived, written(40), credited)],
+    ["a delivery after a refused write", ["premature"], withFacts(writing, written(13, false), arrived, credited)],
+    ["an acknowledged transfer that is missing", ["lost", "made up", "sum"], withAudit(has(0))],
+    ["a debit that the balance lacks", ["balance"], withAudit({ ...debited, balance: 0 })],
+    ["a mark that stays", ["unsettled"], { ...paid, remains: [{ name: account, what: "hasSends in its record" }] }]
+  ])("for %s, finds %j", (_, kinds, run) => expect(judge(run, {}).violations.map(({ kind }) => kind)).toEqual(kinds))
+
+  it("counts stored transfers, the tills that they have started, and excuses", () => {
+    expect(judge(paid, {}).counts).toMatchObject({ transfers: 1, returns: 0, tills: 1, excused: 0 })
+    expect(judge(ofClosed(dropped), {}).counts).toMatchObject({ transfers: 1, tills: 0, excused: 1 })
   })
 })

@@ -1,14 +1,18 @@
-/** The judge of a bank: pure functions of the clients' log and the audits. No fault excuses anything. */
-import type { Attempt, Audit, Entry, Order, Statement } from "./log.ts"
+/** The judge of a bank: pure functions of the clients' log, the audits and the nodes' facts. No fault excuses anything. */
+import type { Ledger } from "../../simulation/bank/ledger.ts"
+import { centsOf } from "../../simulation/bank/transferCheckers.ts"
+import { countTransfers, judgeTransfers, type TransferCounts, type TransferKind } from "./judgeTransfers.ts"
+import { ledgerOf } from "./ledger.ts"
+import type { Attempt, Audit, Entry, Order, Run, Statement } from "./log.ts"
 
 export type Kind =
-  /** An acknowledged deposit or timer is missing, or not at the position that was acknowledged. */
+  /** An acknowledged deposit, timer or transfer is missing, or not at the position that was acknowledged. */
   | "lost"
   /** A message with one key, or a timer, has changed the state twice. */
   | "doubled"
   /** An entry that no client has ordered, or the turn of a timer that was never set. */
   | "stray"
-  /** The balance is not the sum of the entries' amounts. */
+  /** The balance is not the sum of the amounts in the entries and the books. */
   | "balance"
   | "unfired"
   /** A timer has fired only after an audit had woken its account. */
@@ -23,23 +27,15 @@ export type Kind =
   | "crashed"
   /** The run proves too little. */
   | "idle"
+  | TransferKind
 
 export interface Violation {
   readonly kind: Kind
   readonly detail: string
 }
 
-export interface Run {
-  readonly log: ReadonlyArray<Attempt>
-  /** In the order of time. The first one begins long after the last timer has come due. */
-  readonly audits: ReadonlyArray<Audit>
-  /** How often each kind of fault has happened. */
-  readonly faults: Readonly<Record<string, number>>
-  readonly crashes: ReadonlyArray<string>
-}
-
 /** The numbers of orders before the first audit; an order counts once, however often it was repeated. */
-export interface Counts {
+interface OrderCounts {
   /** Acknowledged deposits. */
   readonly deposits: number
   /** Acknowledged timers. */
@@ -50,6 +46,8 @@ export interface Counts {
   /** Deposits and timers that no attempt has got an answer for. */
   readonly unknown: number
 }
+
+export interface Counts extends OrderCounts, TransferCounts {}
 
 export interface Verdict {
   readonly counts: Counts
@@ -70,8 +68,8 @@ const earliest = (times: ReadonlyArray<number>): number => times.reduce((a, b) =
 /** Compares an account's statement with the attempts on it that were sent before the next audit. */
 function* judgeStatement(
   attempts: ReadonlyArray<Attempt>,
-  { balance, entries }: Statement,
-  wokenMs: number
+  { balance, books, entries }: Statement,
+  ledger: Ledger
 ): Generator<readonly [Kind, string]> {
   const booked = groupBy(entries, keyOfEntry)
   const orders = new Map(attempts.map(({ order }) => [keyOf(order), order]))
@@ -84,15 +82,15 @@ function* judgeStatement(
     }
   }
   for (const [key, { length }] of booked) if (length > 1) yield ["doubled", `${key} is booked ${length} times`]
-  let sum = 0
+  let sum = books.reduce((cents, entry) => cents + centsOf(ledger, entry), 0)
   for (const entry of entries) {
     const [what, id] = entry
     const cause = `${what === "fire" ? "arm" : what} ${id}`
     const order = orders.get(cause)
-    if (order === undefined || !("cents" in order) || !booked.has(cause)) yield ["stray", keyOfEntry(entry)]
+    if (order === undefined || !booked.has(cause)) yield ["stray", keyOfEntry(entry)]
     if (order !== undefined && "cents" in order && what !== "arm") sum += order.cents
     if (what === "arm" && !booked.has(`fire ${id}`)) yield ["unfired", `timer ${id}`]
-    if (what === "fire" && entry[2] >= wokenMs) yield ["overslept", `timer ${id}`]
+    if (what === "fire" && entry[2] >= ledger.auditMs) yield ["overslept", `timer ${id}`]
   }
   if (sum !== balance) yield ["balance", `${balance} instead of ${sum}`]
 }
@@ -100,7 +98,8 @@ function* judgeStatement(
 function* judgeAccount(
   account: string,
   attempts: ReadonlyArray<Attempt>,
-  audits: ReadonlyArray<Audit>
+  audits: ReadonlyArray<Audit>,
+  ledger: Ledger
 ): Generator<readonly [Kind, string]> {
   const closes = attempts.filter(({ order }) => order.what === "close")
   const openedMs = earliest(attempts.filter(isAcknowledged).map(({ endedMs }) => endedMs))
@@ -124,12 +123,12 @@ function* judgeAccount(
     else if (closedMs < Infinity) yield ["returned", `${when} it answers`]
     else {
       const before = attempts.filter(({ sentMs }) => sentMs < (audits[at + 1]?.sinceMs ?? Infinity))
-      yield* judgeStatement(before, found, audits[0]!.sinceMs)
+      yield* judgeStatement(before, found, ledger)
     }
   }
 }
 
-const count = (log: ReadonlyArray<Attempt>): Counts => {
+const count = (log: ReadonlyArray<Attempt>): OrderCounts => {
   const orders = [...groupBy(log, ({ order }) => keyOf(order)).values()]
   const of = (...kinds: ReadonlyArray<Order["what"]>) => orders.filter(([first]) => kinds.includes(first!.order.what))
   const acknowledged = (...kinds: ReadonlyArray<Order["what"]>) =>
@@ -144,14 +143,17 @@ const count = (log: ReadonlyArray<Attempt>): Counts => {
 }
 
 /** Finds all violations of a run. A run with counts below `least`, or without a kind of fault, is one as well. */
-export const judge = ({ audits, crashes, faults, log }: Run, least: Partial<Counts>): Verdict => {
-  const counts = count(log.filter(({ sentMs }) => sentMs < (audits[0]?.sinceMs ?? Infinity)))
+export const judge = (run: Run, least: Partial<Counts>): Verdict => {
+  const { audits, crashes, faults, log } = run
+  const ledger = ledgerOf(run)
+  const counts = { ...count(log.filter(({ sentMs }) => sentMs < ledger.auditMs)), ...countTransfers(ledger) }
   // by their text, since each audit finds them again
   const violations = new Map<string, Violation>()
   const add = (kind: Kind, detail: string): void => void violations.set(`${kind} ${detail}`, { kind, detail })
   for (const [account, attempts] of groupBy(log, ({ order }) => order.account)) {
-    for (const [kind, detail] of judgeAccount(account, attempts, audits)) add(kind, `${account}: ${detail}`)
+    for (const [kind, detail] of judgeAccount(account, attempts, audits, ledger)) add(kind, `${account}: ${detail}`)
   }
+  for (const [kind, detail] of judgeTransfers(ledger)) add(kind, detail)
   for (const crash of crashes) add("crashed", crash)
   if (audits.length === 0) add("idle", "no audit")
   for (const [kind, times] of Object.entries(faults)) if (times === 0) add("idle", `no fault ${kind}`)

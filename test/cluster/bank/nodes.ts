@@ -38,15 +38,16 @@ export const startNodes = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Nodes, NeverCame, Scope.Scope> {
   const network = yield* makeNetwork(IDS)
   const join = IDS.map((id) => network.optionsOf(id).advertise)
-  const args = ["--setup", setup, "--database", database, "--log", journal.file]
   const running = new Map<string, BankNode>()
   /** The nodes that the test has ended, and how long each stays down. */
   const doomed = new WeakMap<BankNode, number>()
   const crashes: Array<string> = []
+  let starts = 0
 
   const runOnce = (id: string, runtime: Runtime): Effect.Effect<void> =>
     Effect.scoped(Effect.gen(function* () {
       const options = { id, cluster: "bank", join, ...network.optionsOf(id) }
+      const args = ["--setup", setup, "--database", database, "--log", journal.file, "--start", `${++starts}`]
       const node = yield* Effect.orDie(launch<BankCommands>(runtime, options, { program, args }))
       running.set(id, node)
       journal.note(`${id} starts on ${runtime.name}`)

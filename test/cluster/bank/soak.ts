@@ -37,7 +37,11 @@ if (Exit.isFailure(exit)) {
 }
 
 // about a seventh of what clients order without faults: PostgreSQL alone is away for up to four of ten minutes
-const least = { deposits: 150 * minutes, timers: 30 * minutes, closed: 3 * minutes, retried: minutes }
+const least = {
+  ...{ deposits: 150 * minutes, timers: 30 * minutes, closed: 3 * minutes, retried: minutes },
+  ...{ transfers: 50 * minutes, tills: 2 * minutes },
+  ...{ returnsFailed: 5 * minutes, returnsCrashed: minutes, returnsNotRegistered: 5 * minutes }
+}
 const { counts, violations } = judge(exit.value, least)
 for (const { detail, kind } of violations.slice(0, MAX_SHOWN)) console.error(`${kind}: ${detail}`)
 if (violations.length > 0) console.error(`The journal of the run is ${exit.value.journal}`)

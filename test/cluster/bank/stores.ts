@@ -1,0 +1,60 @@
+/** Watches the stores of a bank's node: records what they get of transfers, and finds what they still have of sends. */
+import { Effect, Layer } from "effect"
+import { NameStore } from "../../../src/NameStore.ts"
+import { SnapshotStore } from "../../../src/SnapshotStore.ts"
+import type { SnapshotStoreError } from "../../../src/SwormError.ts"
+import { entriesIn } from "../../simulation/bank/entries.ts"
+import type { Remains } from "../../simulation/bank/ledger.ts"
+import { contentOf, isMarked, remainsOf } from "../../simulation/bank/storedSends.ts"
+import { mayEnd } from "./commands.ts"
+import type { Witness } from "./facts.ts"
+
+const watched = (store: SnapshotStore, { nextNumber, record }: Witness): SnapshotStore => {
+  const fenced = store.fenced!
+  const storedDebits = new Set<string>()
+  const noteEnd = (name: string): void => record({ is: "ended", name, atMs: Date.now() })
+  const noteBooks = (name: string, bytes: Uint8Array | undefined): void => {
+    const content = bytes !== undefined && mayEnd(name) ? contentOf(bytes) : undefined
+    if (content !== undefined) record({ is: "stored", name, books: entriesIn(bytes!), atMs: content.takenMs })
+  }
+  // only a read shows the outcome of a write whose node was killed
+  const noteRead = (name: string) => (bytes: Uint8Array | undefined) => Effect.sync(() => noteBooks(name, bytes))
+  return {
+    ...store,
+    get: (sworm, name) => Effect.tap(store.get(sworm, name), noteRead(name)),
+    remove: (sworm, name) => Effect.andThen(Effect.sync(() => noteEnd(name)), store.remove(sworm, name)),
+    fenced: {
+      ...fenced,
+      fence: (sworm, name, epoch) => Effect.tap(fenced.fence(sworm, name, epoch), noteRead(name)),
+      put: Effect.fnUntraced(function* (sworm, name, bytes, writer) {
+        const write = nextNumber()
+        const debits = entriesIn(bytes).filter((entry) => entry.startsWith("<sent") && !storedDebits.has(entry))
+        if (debits.length > 0) record({ is: "writing", write, debits, atMs: Date.now() })
+        if (mayEnd(name) && contentOf(bytes) === undefined) noteEnd(name)
+        const isAccepted = yield* fenced.put(sworm, name, bytes, writer)
+        if (debits.length > 0) record({ is: "written", write, isAccepted, atMs: Date.now() })
+        if (!isAccepted) return false
+        for (const debit of debits) storedDebits.add(debit)
+        noteBooks(name, bytes)
+        return true
+      })
+    }
+  }
+}
+
+export const layerWatched = (witness: Witness): Layer.Layer<SnapshotStore, never, SnapshotStore> =>
+  Layer.effect(SnapshotStore)(Effect.map(SnapshotStore, (store) => watched(store, witness)))
+
+/** Reads the stores themselves, and so wakes no process. */
+export const remainsIn = Effect.fnUntraced(function* (
+  sworm: string,
+  names: ReadonlyArray<string>
+): Effect.fn.Return<ReadonlyArray<Remains>, SnapshotStoreError, NameStore | SnapshotStore> {
+  const snapshots = yield* SnapshotStore
+  const records = yield* (yield* NameStore).read(sworm, names)
+  const stored = yield* Effect.forEach(names, (name) => snapshots.get(sworm, name), { concurrency: 16 })
+  return names.flatMap((name, at) => {
+    const [bytes, record] = [stored[at], records[at]]
+    return remainsOf(name, bytes && contentOf(bytes)?.sends, record !== undefined && isMarked(record.data))
+  })
+})
