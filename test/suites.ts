@@ -36,7 +36,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ),
     ...["protocol/", "gossip/", "decoders/", "store/"],
     ...within("etcd/", "backDuringTakeover", "doubts", "endedNames", "groups", "handoff", "leaseLost"),
-    ...within("etcd/", "finalEnds", "leaseLostTwice"),
+    ...within("etcd/", "finalEnds", "leaseLostTwice", "leaseRenewedLate"),
     ...within("etcd/", "leaseRegained", "listing", "memory", "options", "outage", "ownClient", "renewals"),
     ...within("etcd/", "restarted", "sameId", "silentwatch", "stored", "versions"),
     ...within("examples/", "dynamic-supervisor", "fenced", "my-processes", "workers"),

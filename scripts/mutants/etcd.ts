@@ -3,6 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const names = "src/store/authority.ts"
 const restated = "test/store/whatANodeSaysAgain.test.ts"
+const renewedLate = "test/etcd/leaseRenewedLate.test.ts"
 
 export const etcdMutants: ReadonlyArray<Mutant> = [
   {
@@ -84,5 +85,23 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
       "this.#parts.onTrouble(read.failure)\n        return yield* backOff(times)\n"
     ),
     test: ["test/store/commits.test.ts", "aren't refused because of the mirror alone while etcd is unavailable"]
+  },
+  {
+    id: "etcd-writer-parked",
+    what: "a node whose lease is renewed just after it has run out by its clock never writes again",
+    rule: "etcd",
+    edits: edit(
+      "src/store/commits.ts",
+      "if (own === undefined) continue",
+      "if (own === undefined) return yield* Effect.never"
+    ),
+    test: [renewedLate, "writes the change that has waited meanwhile"]
+  },
+  {
+    id: "etcd-never-admitted",
+    what: "a process that has resumed just before such a renewal never serves",
+    rule: "etcd",
+    edits: edit("src/store/session.ts", "authority.renewed()", "void authority"),
+    test: [renewedLate, "lets a process serve that has resumed meanwhile"]
   }
 ]

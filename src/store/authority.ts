@@ -276,6 +276,11 @@ export class StoreAuthority implements Authority {
     waiting.process.serve(waiting.epoch)
   }
 
+  /** The lease is renewed: processes that became ready while it had run out by this node's clocks may serve. */
+  renewed(): void {
+    for (const name of [...this.#waiting.keys()]) this.changed(name)
+  }
+
   /** Drops what waits for a name, because another node owns it. */
   lost(name: string): void {
     this.#waiting.delete(name)

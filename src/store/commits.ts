@@ -52,7 +52,7 @@ export interface CommitsParts {
   readonly layout: Layout
   readonly mirror: Mirror
   readonly self: SectionId
-  /** `undefined` while this node may not write. */
+  /** `undefined` while this node may not write. A late renewal of its lease can bring the key back within the session. */
   readonly memberKey: () => MemberKey | undefined
   /** The member key is gone, and with it the lease. */
   readonly onLost: () => void
@@ -274,7 +274,7 @@ export class Commits {
     return Effect.gen({ self: this }, function* () {
       for (let times = 0;; yield* backOff(times++)) {
         const own = memberKey()
-        if (own === undefined) return yield* Effect.never
+        if (own === undefined) continue
         const when = [{ key: member, createRevision: own.revision }, ...prepared.flatMap(({ when }) => when)]
         const response = yield* Effect.result(store.txn({ when, then, otherwise: [{ range: { key: member } }] }))
         if (response._tag === "Failure") {
@@ -319,7 +319,7 @@ export class Commits {
     const names = [...new Set(changes.flatMap(({ requests }) => requests.map(([name]) => name)))]
     return Effect.gen({ self: this }, function* () {
       for (let times = 0;; yield* backOff(times++)) {
-        if (this.#parts.memberKey() === undefined) return yield* Effect.never
+        if (this.#parts.memberKey() === undefined) continue
         const read = yield* Effect.result(this.#refreshNames(names))
         if (read._tag === "Success") return
         this.#parts.onTrouble(read.failure)

@@ -164,15 +164,23 @@ export class StoreSession {
     this.#isHeld = isHeld
   }
 
-  /** Renews the lease. A failed renewal is repeated at once, as long as the lease lasts. */
+  /**
+   * Renews the lease. A failed renewal is repeated at once, as long as the lease lasts.
+   *
+   * After a stall, or a jump of the wall clock, a renewal can succeed between the end of the lease by this node's clocks and
+   * the timer that ends the session. The store has kept the lease then, so the session continues, with all that has waited.
+   */
   #renew(lease: string): Effect.Effect<never, StoreError> {
-    const { store, onTrouble, leaseClock, ttlSeconds } = this.#parts
+    const { store, authority, onChange, onTrouble, leaseClock, ttlSeconds } = this.#parts
     const everyMs = ttlSeconds * 1000 * RENEW_SHARE
     const renewal = Effect.suspend(() => {
       const asked = leaseClock.now()
       return Effect.matchEffect(store.keepAlive(lease), {
         onSuccess: (kept) => {
+          const wasValid = leaseClock.holds()
           leaseClock.renewed(asked, Math.min(kept.ttlSeconds, ttlSeconds))
+          authority.renewed()
+          if (!wasValid && leaseClock.holds()) onChange()
           // measured from the request, since the renewed lease may begin then
           return Effect.sleep(Math.max(0, asked.steadyMs + everyMs - leaseClock.now().steadyMs))
         },
