@@ -1,20 +1,18 @@
 /**
- * A process that is called by the benchmarks: `--as sworm|echo|entities|moleculer`. Prints its address as one JSON
- * line, and ends with its stdin.
+ * A process that is called by the benchmarks: `--as KIND`, a key of `serving`. Prints its address as one JSON line, and
+ * ends with its stdin.
  */
 import { Effect, Layer } from "effect"
 import process from "node:process"
 import { parseArgs } from "node:util"
 import { Membership } from "@sworm/sworm"
 import { hosting, nodeLayer, start } from "./counters.ts"
-import { serveEntities } from "./yardsticks/remoteEntities.ts"
-import { serveMoleculer } from "./yardsticks/moleculer.ts"
-import { serveEcho } from "./yardsticks/rawWs.ts"
 
 const { values: flags } = parseArgs({
   options: {
     as: { type: "string", default: "" },
     urls: { type: "string", default: "" },
+    file: { type: "string", default: "" },
     // certificates as JSON
     tls: { type: "string" }
   }
@@ -35,9 +33,12 @@ const serveSworm = async (): Promise<string> => {
 
 const serving: Readonly<Record<string, () => Promise<unknown>>> = {
   sworm: serveSworm,
-  echo: serveEcho,
-  entities: serveEntities,
-  moleculer: () => serveMoleculer(flags.urls.split(","))
+  stored: async () => (await import("./stored/httpServer.ts")).serveStored(flags.file),
+  web: async () => (await import("./web.ts")).serveWeb(),
+  rpc: async () => (await import("./web.ts")).serveRpc(),
+  echo: async () => (await import("./yardsticks/rawWs.ts")).serveEcho(),
+  entities: async () => (await import("./yardsticks/remoteEntities.ts")).serveEntities(),
+  moleculer: async () => (await import("./yardsticks/moleculer.ts")).serveMoleculer(flags.urls.split(","))
 }
 
 process.stdin.on("end", () => process.exit(0)).resume()

@@ -3,8 +3,10 @@
  * high load affects no other.
  */
 import { existsSync } from "node:fs"
+import process from "node:process"
 import { fileURLToPath } from "node:url"
 import type { Figures } from "./measure.ts"
+import type { Kind } from "./stored/databases.ts"
 
 export interface Family {
   readonly name: string
@@ -29,7 +31,46 @@ const cluster = (module: string, name: string, ids: ReadonlyArray<string>, limit
   return [{ name: `cluster.${module}`, ids, limitSeconds, isLong: true, load }]
 }
 
+/** Loads figures of a database. Those of PostgreSQL are left out without its programs. */
+const loadOn = (kind: Kind, load: () => Promise<(kind: Kind) => Figures>) => async (): Promise<Figures> => {
+  const { withPostgres } = await import("../test/postgres/servers.ts")
+  if (kind === "sqlite" || withPostgres.isMet) return (await load())(kind)
+  const reason = `The figures of PostgreSQL are left out: ${withPostgres.otherwise}\n`
+  return () => Promise.resolve(void process.stderr.write(reason))
+}
+
+const storedCalls = (kind: Kind): Family => ({
+  name: `stored.${kind}`,
+  ids: ["call", "call.100", "first", "wake", "send"].map((name) => `stored.${kind}.${name}`),
+  limitSeconds: 300,
+  load: loadOn(kind, async () => (await import("./stored/calls.ts")).storedCallFigures)
+})
+
+const crowds = (kind: Kind): Family => ({
+  name: `crowds.${kind}`,
+  ids: [`stored.${kind}.timers`, `stored.${kind}.group`],
+  limitSeconds: 1800,
+  isLong: true,
+  load: loadOn(kind, async () => (await import("./stored/crowds.ts")).crowdFigures)
+})
+
 export const families: ReadonlyArray<Family> = [
+  storedCalls("sqlite"),
+  storedCalls("postgres"),
+  {
+    name: "stored.http",
+    ids: ["stored.http", "stored.http.100"],
+    limitSeconds: 300,
+    load: async () => (await import("./stored/http.ts")).storedHttpFigures
+  },
+  {
+    name: "web",
+    ids: ["web.websocket", "web.http"],
+    limitSeconds: 300,
+    load: async () => (await import("./web.ts")).webFigures
+  },
+  crowds("sqlite"),
+  crowds("postgres"),
   {
     name: "local",
     ids: ["lookup.10k", "lookup.100k", "call.local", "call.local.100"],

@@ -1,4 +1,7 @@
-/** The figures of one family, on the runtime that runs this file: `--family NAME`, `--only ID[,ID]`, `--quick`. */
+/**
+ * The figures of one family, on the runtime that runs this file: `--family NAME`, `--only ID[,ID]`, `--quick`,
+ * `--round-ms MS`.
+ */
 import process from "node:process"
 import { parseArgs } from "node:util"
 import { families } from "./families.ts"
@@ -8,6 +11,7 @@ const { values: flags } = parseArgs({
   options: {
     family: { type: "string", default: "local" },
     only: { type: "string" },
+    "round-ms": { type: "string" },
     quick: { type: "boolean", default: false }
   }
 })
@@ -17,11 +21,15 @@ if (family === undefined) {
   process.stderr.write(`There is no family "${flags.family}": ${families.map(({ name }) => name).join(", ")}\n`)
   process.exit(2)
 }
+// listeners of "exit" end the servers and remove their folders
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(130))
+
+const roundMs = flags["round-ms"] === undefined ? undefined : Number(flags["round-ms"])
 const only = flags.only?.split(",")
 await eachWanted(() => true, {
   [family.name]: async () => {
     const figures = await family.load()
-    await figures((id) => only === undefined || only.includes(id), { quick: flags.quick })
+    await figures((id) => only === undefined || only.includes(id), { quick: flags.quick, roundMs })
   }
 })
 process.exit()

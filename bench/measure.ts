@@ -27,6 +27,8 @@ export interface Line {
 /** How much is done. `quick` is for a look, in a fraction of the time: fewer rounds of less. */
 export interface Options {
   readonly quick: boolean
+  /** The length of rounds that end by time, in place of their default. */
+  readonly roundMs?: number | undefined
 }
 
 /** Measures those of a family's figures that are wanted, and prints a line each. */

@@ -20,6 +20,7 @@ const { values: flags } = parseArgs({
     json: { type: "boolean", default: false },
     quick: { type: "boolean", default: false },
     only: { type: "string" },
+    "round-ms": { type: "string" },
     runtime: { type: "string" },
     compare: { type: "string" }
   }
@@ -38,6 +39,11 @@ const ids = families.flatMap((family) => family.ids)
 for (const id of only ?? []) if (!ids.includes(id)) refuse(`There is no figure "${id}": ${ids.join(", ")}`)
 if (flags.runtime !== undefined && !runtimeNames.some((name) => name === flags.runtime)) {
   refuse(`There is no runtime "${flags.runtime}": ${runtimeNames.join(", ")}`)
+}
+
+const roundMs = flags["round-ms"]
+if (roundMs !== undefined && !/^[1-9]\d*$/.test(roundMs)) {
+  refuse(`--round-ms needs a whole number above 0: "${roundMs}"`)
 }
 
 const readStored = (path: string): Array<Line> => {
@@ -65,13 +71,24 @@ const take = (text: string): void => {
 /** Limit for all runtimes together. */
 const QUICK_LIMIT_MS = 180_000
 
+/** The time that a family gets to end its servers. */
+const CLEAN_UP_MS = 5000
+
 /** Runs a family in a program of its own; whatever becomes of it, the others are measured. */
 const measured = (family: Family, runtime: Runtime, limitMs: number): Promise<void> =>
   new Promise((resolve) => {
-    const args = ["--family", family.name, ...flags.quick ? ["--quick"] : [], ...only ? ["--only", only.join(",")] : []]
+    const args = [
+      ...["--family", family.name],
+      ...flags.quick ? ["--quick"] : [],
+      ...only === undefined ? [] : ["--only", only.join(",")],
+      ...roundMs === undefined ? [] : ["--round-ms", roundMs]
+    ]
     // children of this program end when their stdin closes, so killing it ends them as well
     const child = spawn(runtime.command, runtime.argsFor(script, args), { stdio: ["ignore", "pipe", "inherit"] })
-    const end = (): boolean => child.kill("SIGKILL")
+    const end = (): void => {
+      child.kill("SIGTERM")
+      setTimeout(() => child.kill("SIGKILL"), CLEAN_UP_MS).unref()
+    }
     const limit = setTimeout(() => {
       warn(`${family.name} took longer than ${Math.round(limitMs / 1000)} s on ${runtime.name} and is ended`)
       end()

@@ -21,7 +21,7 @@ export const leanConfig: Parameters<typeof ShardingConfig.layer>[0] = {
   entityMaxIdleTime: "1 hour"
 }
 
-const runner = Sharding.layer.pipe(
+export const runner = Sharding.layer.pipe(
   Layer.provideMerge(Runners.layerNoop),
   Layer.provideMerge(MessageStorage.layerNoop),
   Layer.provide([RunnerStorage.layerMemory, RunnerHealth.layerNoop]),

@@ -6,7 +6,13 @@ import { fileURLToPath } from "node:url"
 
 const manifest = fileURLToPath(new URL("../peers/package.json", import.meta.url))
 
-export const peers: ReadonlyArray<string> = ["moleculer", "nact"]
+export const peers: ReadonlyArray<string> = [
+  "moleculer",
+  "nact",
+  "workerd",
+  "@effect/sql-sqlite-node",
+  "@effect/sql-sqlite-bun"
+]
 
 export const HOW_TO_INSTALL = "npm ci --prefix bench/peers"
 

@@ -1,0 +1,90 @@
+/** The load on counters, the same for Sworm and for each yardstick: rounds that end by time, with every answer checked. */
+import type { Options } from "../measure.ts"
+
+/** Adds one to the counter of a name, which is created if it is new, and returns the count. */
+export type Increment = (name: string) => Promise<number>
+
+export const CALLERS = 100
+export const NAMES = 1000
+/** Callers of names that are new. */
+export const FIRST_CALLERS = 20
+
+export const roundMsOf = ({ quick, roundMs }: Options): number => roundMs ?? (quick ? 100 : 250)
+
+export interface Round {
+  readonly calls: number
+  readonly perSecond: number
+}
+
+/**
+ * Lets each caller work in sequence until the time is over, or `limit` calls have begun. Calls that are under way then are
+ * awaited, and their time counts.
+ */
+export const timedRound = async (
+  callers: number,
+  ms: number,
+  call: (caller: number) => Promise<unknown>,
+  limit: number = Infinity
+): Promise<Round> => {
+  const since = performance.now()
+  let calls = 0
+  await Promise.all(Array.from({ length: callers }, async (_, caller) => {
+    while (calls < limit && performance.now() - since < ms) {
+      calls++
+      await call(caller)
+    }
+  }))
+  return { calls, perSecond: 1000 * calls / (performance.now() - since) }
+}
+
+export const expectAnswer = (name: string, answer: unknown, expected: number): void => {
+  if (answer !== expected) throw new Error(`${name} has answered ${answer}, not ${expected}`)
+}
+
+/** Gives each caller its own share of `NAMES` in turn, so that the order of a name's answers is known. */
+export const takingTurns = (): (caller: number) => number => {
+  const share = NAMES / CALLERS
+  const turns = new Array<number>(CALLERS).fill(0)
+  return (caller) => caller * share + turns[caller]!++ % share
+}
+
+export class Load {
+  readonly #increment: Increment
+  readonly #counts = new Map<string, number>()
+  readonly #next = takingTurns()
+  #newNames = 0
+
+  constructor(increment: Increment) {
+    this.#increment = increment
+  }
+
+  async #call(name: string): Promise<void> {
+    const expected = (this.#counts.get(name) ?? 0) + 1
+    this.#counts.set(name, expected)
+    expectAnswer(name, await this.#increment(name), expected)
+  }
+
+  /** Creates the names of `one` and `many`, so that no round pays for that. */
+  async prepare(): Promise<this> {
+    let at = 0
+    await timedRound(FIRST_CALLERS, Infinity, () => this.#call(`name-${at++}`), NAMES)
+    return this
+  }
+
+  /** One caller of one name. */
+  one(ms: number): Promise<Round> {
+    return timedRound(1, ms, () => this.#call("name-0"))
+  }
+
+  /** `CALLERS` callers of `NAMES` names. */
+  many(ms: number): Promise<Round> {
+    return timedRound(CALLERS, ms, (caller) => this.#call(`name-${this.#next(caller)}`))
+  }
+
+  /** `FIRST_CALLERS` callers of names that don't exist yet. */
+  first(ms: number): Promise<Round> {
+    return timedRound(FIRST_CALLERS, ms, () => this.#call(`new-${this.#newNames++}`))
+  }
+}
+
+export const rate = async (round: Promise<Round>): Promise<number> => (await round).perSecond

@@ -1,0 +1,75 @@
+/** The sworm of the stored figures, on one node: durable names, and each call stored before it is answered. */
+import { Context, Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Memory, Process, Sends, Sworm } from "@sworm/sworm"
+import { type Program, start } from "../counters.ts"
+import type { Stores } from "./databases.ts"
+import type { Increment } from "./load.ts"
+
+export const Counter = Process.make("Counter", {
+  state: Schema.Int,
+  snapshot: "eachCall",
+  protocol: [Rpc.make("Increment", { success: Schema.Int }), Rpc.make("SetTimer"), Rpc.make("Ring")]
+})
+
+const Transfers = Schema.Struct({ sent: Schema.Int, received: Schema.Int })
+
+export const Account = Process.make("Account", {
+  state: Transfers,
+  snapshot: "eachCall",
+  protocol: [
+    Rpc.make("Transfer", { payload: { to: Schema.String }, success: Schema.Int }),
+    Rpc.make("Credit"),
+    Rpc.make("Get", { success: Transfers })
+  ]
+})
+
+export class Stored extends Sworm.Service<Stored>()("Stored", { processes: [Counter, Account], names: "durable" }) {}
+
+export const TIMER_MS = 3_600_000
+
+/** Notified by the handlers of messages that no caller waits for. */
+export interface Listeners {
+  readonly onRing?: (name: string, count: number) => void
+  readonly onCredit?: (name: string) => void
+}
+
+export const storedLayer = (stores: Stores, { onCredit, onRing }: Listeners = {}): Layer.Layer<Stored, unknown> => {
+  const counter = Stored.toLayer(Counter, {
+    init: () => Effect.succeed(0),
+    handlers: {
+      Increment: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1),
+      SetTimer: (_, { timers }) => timers.after("Ring", TIMER_MS),
+      Ring: (_, { name, state }) => Effect.map(Ref.updateAndGet(state, (n) => n + 1), (n) => onRing?.(name, n))
+    }
+  })
+  const account = Stored.toLayer(Sends.from(Account, [Account]), {
+    init: () => Effect.succeed({ sent: 0, received: 0 }),
+    handlers: {
+      Transfer: ({ to }, { send, state }) =>
+        Effect.andThen(
+          send(Account, to, "Credit"),
+          Ref.modify(state, ({ received, sent }) => [sent + 1, { received, sent: sent + 1 }])
+        ),
+      Credit: (_, { name, state }) =>
+        Effect.map(
+          Ref.update(state, ({ received, sent }) => ({ received: received + 1, sent })),
+          () => onCredit?.(name)
+        ),
+      Get: (_, { state }) => Ref.get(state)
+    },
+    returned: ({ detail }) => Effect.logError(`A transfer has come back: ${detail}`)
+  })
+  return Stored.layer.pipe(Layer.provide([counter, account]), Layer.provide(Memory.layer), Layer.provide(stores))
+}
+
+export interface StoredProgram extends Program<Stored> {
+  readonly sworm: typeof Stored.Service
+  readonly increment: Increment
+}
+
+export const startStored = async (layer: Layer.Layer<Stored, unknown>): Promise<StoredProgram> => {
+  const program = await start(layer)
+  const sworm = Context.get(program.context, Stored)
+  return { ...program, sworm, increment: (name) => program.run(sworm.ensure(Counter, name, {}).Increment()) }
+}
