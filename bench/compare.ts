@@ -1,5 +1,5 @@
 /** Compares a run with a stored one: lists figures that are worse by more than the spread of either. */
-import { goals } from "./goals.ts"
+import { goalOf } from "./goals.ts"
 import { type Line, readLine } from "./measure.ts"
 
 export interface Worse {
@@ -24,23 +24,29 @@ const lossOf = (unit: Line["unit"], before: number, now: number): number => {
   return before === 0 ? (more > 0 ? Infinity : 0) : more / Math.abs(before)
 }
 
+/** The spread that is assumed for a figure of a single round. */
+const SINGLE_ROUND_SPREAD = 0.2
+
+const noiseOf = ({ rounds, spread }: Line): number => rounds === 1 ? SINGLE_ROUND_SPREAD : spread
+
 /**
  * Returns `undefined` unless the figure is worse by more than the spread. If the goal is a ratio, the ratios are
  * compared.
  */
 export const worse = (before: Line, now: Line): Worse | undefined => {
-  const ratios = goals[now.id]?.of === "ratio" && before.ratio !== undefined && now.ratio !== undefined
+  const ratios = goalOf(now)?.of === "ratio" && before.ratio !== undefined && now.ratio !== undefined
     ? [before.ratio, now.ratio] as const
     : undefined
   const [was, is] = ratios ?? [before.value, now.value]
   const by = lossOf(now.unit, was, is)
-  const spread = Math.max(before.spread, now.spread)
+  const spread = Math.max(noiseOf(before), noiseOf(now))
   const { id, runtime } = now
   return by > spread ? { id, runtime, before: was, now: is, of: ratios ? "ratio" : "value", by, spread } : undefined
 }
 
-/** Whether the line repeats the figure of another one, with a further yardstick. */
+/** Whether the line repeats the figure of another one, with a further yardstick for which it has no goal. */
 const isRepeated = (line: Line, lines: ReadonlyArray<Line>): boolean =>
+  goalOf(line) === undefined &&
   lines.some(({ id, runtime, value }) =>
     line.id.startsWith(`${id}.`) && line.runtime === runtime && line.value === value && line.yardstick !== undefined
   )

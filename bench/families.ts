@@ -43,6 +43,7 @@ const storedCalls = (kind: Kind): Family => ({
   name: `stored.${kind}`,
   ids: ["call", "call.100", "first", "wake", "send"].map((name) => `stored.${kind}.${name}`),
   limitSeconds: 300,
+  isLong: true,
   load: loadOn(kind, async () => (await import("./stored/calls.ts")).storedCallFigures)
 })
 
@@ -61,12 +62,14 @@ export const families: ReadonlyArray<Family> = [
     name: "stored.http",
     ids: ["stored.http", "stored.http.100"],
     limitSeconds: 300,
+    isLong: true,
     load: async () => (await import("./stored/http.ts")).storedHttpFigures
   },
   {
     name: "web",
     ids: ["web.websocket", "web.http"],
     limitSeconds: 300,
+    isLong: true,
     load: async () => (await import("./web.ts")).webFigures
   },
   crowds("sqlite"),
@@ -128,4 +131,12 @@ export const families: ReadonlyArray<Family> = [
     load: async () => (await import("./postgres.ts")).postgresFigures
   },
   ...cluster("rest", "restFigures", ["rest", "rest.50"], 1200)
+]
+
+/** The figures of a run without `--all`, which has to end within ten minutes on two cores, for all runtimes together. */
+export const headlines: ReadonlyArray<string> = [
+  ...storedCalls("sqlite").ids,
+  ...storedCalls("postgres").ids,
+  ...["stored.http", "stored.http.100", "web.websocket", "web.http"],
+  ...["call.local", "call.remote.100", "failover.1k", "memory.million"]
 ]

@@ -54,6 +54,26 @@ export interface Figure {
 
 export const roundsOf = ({ quick }: Options): number => quick ? 3 : 7
 
+/** The length of rounds that end by time. */
+export const roundMsOf = ({ quick, roundMs }: Options): number => roundMs ?? (quick ? 100 : 200)
+
+/**
+ * Makes rounds of about `ms` of a workload that takes a number of calls and returns their rate. The first round has
+ * `firstCalls`, and each further one as many as fit at the last rate, in hundreds.
+ */
+export const lasting = (
+  ms: number,
+  firstCalls: number,
+  round: (calls: number) => Promise<number>
+): () => Promise<number> => {
+  let calls = firstCalls
+  return async () => {
+    const perSecond = await round(calls)
+    calls = 100 * Math.ceil(perSecond * ms / 1000 / 100)
+    return perSecond
+  }
+}
+
 export const median = (values: ReadonlyArray<number>): number => {
   const sorted = [...values].sort((a, b) => a - b)
   const middle = sorted.length >> 1
@@ -120,6 +140,7 @@ export const linesOf = async (figure: Figure, options: Options): Promise<Array<L
   const values: Array<number> = []
   const shares: Array<number> = []
   let yardsticks = (figure.yardsticks ?? []).map((yardstick) => ({ ...yardstick, values: new Array<number>() }))
+  const [first] = yardsticks
   const rounds = roundsOf(options)
   for (let round = -1; round < rounds; round++) {
     const [value, share] = await withCpu(figure.round)
@@ -138,9 +159,10 @@ export const linesOf = async (figure: Figure, options: Options): Promise<Array<L
     }
   }
   const main = { ...figure, params: { ...figure.params, ...figure.seen?.(), cpu: rounded(median(shares)) } }
-  const [first, ...others] = yardsticks
+  const others = yardsticks.filter((one) => one !== first)
   return [
-    lineOf(main, values, first),
+    // no other yardstick replaces a first one that has failed, since the figure's goal refers to that
+    lineOf(main, values, yardsticks.find((one) => one === first)),
     ...others.map((other) => lineOf({ ...main, id: `${figure.id}.${other.suffix ?? other.name}` }, values, other))
   ]
 }

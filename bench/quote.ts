@@ -1,94 +1,44 @@
 /**
- * Writes figures of the stored run, `bench/results/reference.jsonl`, into the pages that quote it: `node bench/quote.ts`.
- * A test compares the two.
+ * Writes figures of the stored runs into the pages that quote them: `node bench/quote.ts`. Each table is of one run, and each
+ * figure is quoted from one run only. A test compares the pages with the runs.
  */
 import { readFileSync, writeFileSync } from "node:fs"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
-import { runtimeNames } from "../scripts/runtimes.ts"
-import { readRun } from "./compare.ts"
-import { goalOf, goals, goalText } from "./goals.ts"
+import { type RuntimeName, runtimeNames } from "../scripts/runtimes.ts"
+import { families, headlines } from "./families.ts"
+import { goalOf, goalText, verdictOf, workloads } from "./goals.ts"
 import type { Line } from "./measure.ts"
-import { summaries, type Summary } from "./table.ts"
+import { crowdRows, otherRows, referenceRows, type Row } from "./quoted.ts"
+import { hasRun, loadRun, type Run, type RunName } from "./results.ts"
+import { bestOf } from "./table.ts"
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
 
-/** Where the stored run was made. */
-interface About {
-  readonly machine: string
-  readonly versions: string
+/** The run from which a line is quoted: that of the figure with the longest id that begins the line's. */
+export const runOf = (id: string): RunName => {
+  const [figure = id] = families.flatMap(({ ids }) => ids).filter((one) => `${id}.`.startsWith(`${one}.`))
+    .sort((one, other) => other.length - one.length)
+  return headlines.includes(figure) ? "reference" : crowdRows.some((row) => row.id === figure) ? "crowds" : "all"
 }
-
-type Figure = readonly [id: string, what: string]
-
-/** The figures of the README: both kinds of call, a failover and memory. */
-const headlines: ReadonlyArray<Figure> = [
-  ["call.local", "calls on the same node, one caller"],
-  ["call.remote.100", "calls to another node, 100 callers"],
-  ["failover.1k", "1,000 names on three gossip nodes, one is killed: until all answer"],
-  ["memory.million", "memory of a node with a million processes"]
-]
-
-/** The figures of `docs/performance.md`. */
-const figures: ReadonlyArray<Figure> = [
-  ["lookup.10k", "look-ups among 10,000 names"],
-  ["call.local", "calls on the same node, one caller"],
-  ["call.local.100", "the same, 100 callers of 10,000 names"],
-  ["call.remote", "a call to another node"],
-  ["call.remote.100", "calls to another node, 100 callers"],
-  ["start.local", "starts on one node"],
-  ["start.cluster", "starts on three nodes, 100 callers"],
-  ["start.cluster.cold", "the same, on nodes that have just started"],
-  ["etcd.register", "starts through etcd, 64 callers"],
-  ["postgres.register", "starts through PostgreSQL, 100 callers"],
-  ["failover.1k", "1,000 names on three nodes, one is killed: until all answer"],
-  ["failover.10k", "the same, 10,000 names"],
-  ["etcd.failover", "the same, 3,000 names on etcd with a node's lease of 2 s"],
-  ["handoff.leave10k", "10,000 names on three nodes, one leaves: until all answer, with their states"],
-  ["handoff.pause", "what a caller of a moving process waits, p99"],
-  ["heal", "a split heals: until 1,000 names have one copy each"],
-  ["follow.1000", "1,000 followers on another node, 10 changes a second: share of a core"],
-  ["memory.million", "memory of a node with a million processes"]
-]
-
-/** The comparisons of `docs/performance.md`: id of the line, description, and the yardstick beside it. */
-const comparisons: ReadonlyArray<readonly [id: string, what: string, beside: string]> = [
-  ["call.local", "calls on the same node", "effect/cluster"],
-  ["call.local.moleculer", "", "moleculer, which has no mailbox or state"],
-  ["call.local.100.moleculer", "the same, 100 callers", "moleculer"],
-  ["call.remote.effect-cluster", "a call to another node", "effect/cluster"],
-  ["call.remote", "", "a round trip over raw `ws`"],
-  ["call.remote.100.effect-cluster", "the same, 100 callers", "effect/cluster"],
-  ["call.remote.100.moleculer", "", "moleculer"],
-  ["call.remote.100", "", "round trips over raw `ws`"],
-  ["call.remote.100.tls", "the same, over TLS", "Sworm without TLS"],
-  ["start.local.effect-cluster", "starts on one node", "effect/cluster"],
-  ["start.local.nact", "", "nact"],
-  ["start.cluster", "starts on three nodes", "round trips over raw `ws`"],
-  ["etcd.register", "starts through etcd", "transactions of etcd alone"],
-  ["postgres.register", "starts through PostgreSQL", "ordered transactions of one name each"]
-]
 
 /** How many times as fast as its yardstick: of rates the ratio, of times its reciprocal. */
-export const timesAsFast = ({ ratio, unit }: Line): string | undefined => {
-  if (ratio === undefined || ratio === 0) return undefined
-  const times = unit === "ops/s" ? ratio : 1 / ratio
-  return times >= 10 ? times.toFixed(0) : times.toPrecision(2)
+const speedOf = ({ ratio, unit }: Line): number | undefined =>
+  ratio === undefined || ratio === 0 ? undefined : unit === "ops/s" ? ratio : 1 / ratio
+
+export const timesAsFast = (line: Line): string | undefined => {
+  const times = speedOf(line)
+  return times === undefined ? undefined : times >= 10 ? times.toFixed(0) : times.toPrecision(2)
 }
 
-const tableRow = (cells: ReadonlyArray<string>): string => `| ${cells.join(" | ")} |`
+const titleOf = (name: RuntimeName): string => name[0]!.toUpperCase() + name.slice(1)
 
-const RUNTIME_TITLES = runtimeNames.map((name) => name[0]!.toUpperCase() + name.slice(1))
-const RUNTIME_ALIGNMENTS = runtimeNames.map(() => "---:")
+const runtimesOf = ({ versions }: Run): Array<RuntimeName> => runtimeNames.filter((name) => name in versions)
 
-/** A cell for each runtime. A missing figure is an error, since an empty cell would hide a runtime's failure. */
-export const cellsOf = (
-  lines: ReadonlyArray<Line>,
-  id: string,
-  show: (line: Line) => string | undefined
-): Array<string> =>
-  runtimeNames.map((runtime) => {
-    const line = lines.find((one) => one.id === id && one.runtime === runtime)
+/** A cell for each runtime of a run. A missing figure is an error, since an empty cell would hide a runtime's failure. */
+export const cellsOf = (run: Run, id: string, show: (line: Line) => string | undefined): Array<string> =>
+  runtimesOf(run).map((runtime) => {
+    const line = run.lines.find((one) => one.id === id && one.runtime === runtime)
     const cell = line === undefined ? undefined : show(line)
     if (cell === undefined) throw new Error(`The stored run has no ${id} on ${runtime}`)
     return cell
@@ -114,73 +64,105 @@ export const besideText = (lines: ReadonlyArray<Line>, { id, runtime, unit }: Li
     return isBeside && yardstickValue !== undefined ? [`${yardstick}: ${amount(yardstickValue, unit)}`] : []
   }).join("; ")
 
-const figureTable = (lines: ReadonlyArray<Line>, rows: ReadonlyArray<Figure>): string =>
-  [
-    `| | ${RUNTIME_TITLES.join(" | ")} |`,
-    tableRow(["---", ...RUNTIME_ALIGNMENTS]),
-    ...rows.map(([id, what]) => tableRow([what, ...cellsOf(lines, id, ({ unit, value }) => amount(value, unit))]))
-  ].join("\n")
+type Cells = ReadonlyArray<string>
 
-const comparisonTable = (lines: ReadonlyArray<Line>): string =>
-  [
-    `| | beside | ${RUNTIME_TITLES.join(" | ")} |`,
-    tableRow(["---", "---", ...RUNTIME_ALIGNMENTS]),
-    ...comparisons.map(([id, what, beside]) => tableRow([what, beside, ...cellsOf(lines, id, timesAsFast)]))
-  ].join("\n")
+/** A table whose columns of runtimes are aligned to the right. */
+const table = (head: Cells, rows: ReadonlyArray<Cells>): string =>
+  [head, head.map((title) => runtimeNames.map(titleOf).includes(title) ? "---:" : "---"), ...rows]
+    .map((cells) => `| ${cells.join(" | ")} |`).join("\n")
 
-const goalTable = (lines: ReadonlyArray<Line>): string => {
-  const row = ({ best, verdict }: Summary): string => {
-    const { id } = best
-    return tableRow([
-      `\`${id}\``,
-      goalText(goals[id]!),
-      verdict,
-      ...cellsOf(lines, id, valueText),
-      besideText(lines, best)
+/** A figure with several yardsticks has its description and value in the first of its rows only. */
+export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
+  table(
+    ["", "beside", ...runtimesOf(run).map(titleOf)],
+    rows.map(({ beside, id, what }, index) => {
+      const isFurther = rows[index - 1]?.what === what
+      const show = (line: Line): string | undefined => {
+        const [value, times] = [amount(line.value, line.unit), timesAsFast(line)]
+        if (beside === undefined) return value
+        return times === undefined ? undefined : isFurther ? `(${times} ×)` : `${value} (${times} ×)`
+      }
+      return [isFurther ? "" : what, beside ?? "", ...cellsOf(run, id, show)]
+    })
+  )
+
+export const readmeRows = ({ lines }: Run): Array<Row> =>
+  referenceRows.filter(({ id, inReadme }) =>
+    inReadme === "always" || (inReadme === "ifAhead" && lines.some((line) => line.id === id && speedOf(line)! < 1))
+  )
+
+const goalTable = (run: Run, name: RunName): string =>
+  table(
+    ["figure", "goal", "verdict", ...runtimesOf(run).map(titleOf), "beside the best of these"],
+    Object.keys(workloads).filter((id) => runOf(id) === name).map((id) => {
+      const cells = cellsOf(run, id, valueText)
+      const best = bestOf(run.lines.filter((line) => line.id === id))
+      return [`\`${id}\``, goalText(best), verdictOf(best) ?? "", ...cells, besideText(run.lines, best)]
+    })
+  )
+
+/** Figures of PostgreSQL have no rows of their own, since they are those of SQLite. */
+const workloadTable = (): string =>
+  table(
+    ["id", "what is measured", "unit", "yardstick", "goal", "needs `--all`"],
+    Object.entries(workloads).filter(([id]) => !id.startsWith("stored.postgres.")).map(([id, workload]) => [
+      `\`${id.replace("sqlite", "DB")}\``,
+      workload.what,
+      workload.unit,
+      workload.yardstick ?? "",
+      goalText({ id, unit: workload.unit }),
+      runOf(id) === "reference" ? "" : "yes"
     ])
-  }
-  return [
-    tableRow(["figure", "goal", "verdict", ...RUNTIME_TITLES, "beside the best of these"]),
-    tableRow(["---", "---", "---", ...RUNTIME_ALIGNMENTS, "---"]),
-    ...summaries(lines.filter(({ id }) => id in goals)).map(row)
-  ].join("\n")
+  )
+
+const runText = ({ command, machine }: Run): string => `One run of \`${command}\`, on ${machine}`
+
+const runDetails = (run: Run): string => {
+  const runtimes = runtimesOf(run).map((name) => `${titleOf(name)} ${run.versions[name]}`)
+  const server = run.lines.map(({ params }) => `${params["database"]}`).find((one) => one.startsWith("PostgreSQL"))
+  return `${runText(run)}; ${[...runtimes, ...server === undefined ? [] : [server]].join(", ")}:`
 }
 
-const stored = (file: string): string => readFileSync(at(`bench/results/${file}`), "utf8")
+const RUNS: ReadonlyArray<readonly [name: RunName, heading: string, rows: ReadonlyArray<Row>]> = [
+  ["reference", "Headline figures", referenceRows],
+  ["crowds", "Many names that wake at once", crowdRows],
+  ["all", "Other figures", otherRows]
+]
+
+/** A section for each run that is stored. */
+const sections = (tableOf: (run: Run, name: RunName, rows: ReadonlyArray<Row>) => string): string =>
+  RUNS.filter(([name]) => hasRun(name)).flatMap(([name, heading, rows]) => {
+    const run = loadRun(name)
+    return [`### ${heading}`, runDetails(run), tableOf(run, name, rows)]
+  }).join("\n\n")
 
 /** The pages that quote figures, and the text between their marks. */
 export const readQuotes = (): Readonly<Record<string, string>> => {
-  const lines = readRun(stored("reference.jsonl"))
-  const { machine, versions } = JSON.parse(stored("reference.json")) as About
-  const run = `One run of \`npm run bench\`, on ${machine}`
+  const reference = loadRun("reference")
   return {
-    "README.md": [
-      figureTable(lines, headlines),
-      `${run}.\n[Performance](docs/performance.md) has the rest, also where Sworm is slower than other libraries.`
-    ].join("\n\n"),
-    "docs/performance.md": [
-      `${run} (${versions}):`,
-      figureTable(lines, figures),
-      "How many times as fast Sworm is as something else in the same rounds. Below 1, Sworm is slower:",
-      comparisonTable(lines)
-    ].join("\n\n"),
-    "bench/README.md": goalTable(lines)
+    "README.md": `${figureTable(reference, readmeRows(reference))}\n\n${runText(reference)}.`,
+    "docs/performance.md": sections((run, _, rows) => figureTable(run, rows)),
+    "bench/README.md": `${sections(goalTable)}\n\n## What is measured\n\n${workloadTable()}`
   }
 }
 
 const MARKS = ["<!-- figures -->", "<!-- end of figures -->"] as const
 
-/** Returns the text between a page's marks. */
-export const quotedIn = (page: string): string => {
+const marksIn = (page: string): readonly [from: number, to: number] => {
   const [from, to] = MARKS.map((mark) => page.indexOf(mark)) as [number, number]
   if (from < 0 || to < from) throw new Error(`The page has no ${MARKS.join(" … ")}`)
-  return page.slice(from + MARKS[0].length, to).trim()
+  return [from + MARKS[0].length, to]
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+/** Returns the text between a page's marks. */
+export const quotedIn = (page: string): string => page.slice(...marksIn(page)).trim()
+
+export const writeQuotes = (): void => {
   for (const [path, text] of Object.entries(readQuotes())) {
     const page = readFileSync(at(path), "utf8")
-    const [from, to] = MARKS.map((mark) => page.indexOf(mark)) as [number, number]
-    writeFileSync(at(path), `${page.slice(0, from)}${MARKS[0]}\n${text}\n${page.slice(to)}`)
+    const [from, to] = marksIn(page)
+    writeFileSync(at(path), `${page.slice(0, from)}\n${text}\n${page.slice(to)}`)
   }
 }
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) writeQuotes()

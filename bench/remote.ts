@@ -12,9 +12,11 @@ import {
   eachWanted,
   type Figure,
   type Figures,
+  lasting,
   measure,
   median,
   type Options,
+  roundMsOf,
   seconds,
   type Yardstick
 } from "./measure.ts"
@@ -100,20 +102,27 @@ const inSequence = (caller: Caller, echo: Echo, peers: Peers, options: Options):
 }
 
 const concurrent = (caller: Caller, echo: Echo, peers: Peers, options: Options): Promise<void> => {
-  const calls = options.quick ? 10_000 : 100_000
+  const roundMs = roundMsOf(options)
+  const warmUp = options.quick ? 10_000 : 50_000
   const figure: Figure = {
     id: "call.remote.100",
     unit: "ops/s",
-    params: { calls, callers: CALLERS },
-    round: () => caller.concurrently(CALLERS, calls),
+    params: { callers: CALLERS, roundMs },
+    round: lasting(roundMs, warmUp, (calls) => caller.concurrently(CALLERS, calls)),
     yardsticks: [
-      { name: "raw ws, 100-byte messages, 100 under way", round: () => echo.underWay(calls, CALLERS) },
+      {
+        name: "raw ws, 100-byte messages, 100 under way",
+        round: lasting(roundMs, warmUp, (calls) => echo.underWay(calls, CALLERS))
+      },
       {
         name: "raw ws, 100-byte messages in frames of 64 KiB",
         suffix: "frames",
-        round: () => echo.inFrames(calls * 10)
+        round: lasting(roundMs, warmUp * 10, echo.inFrames)
       },
-      ...peers.map(([name, peer]): Yardstick => ({ name, round: () => peer.concurrently(CALLERS, calls / 5) }))
+      ...peers.map(([name, peer]): Yardstick => ({
+        name,
+        round: lasting(roundMs, warmUp / 5, (calls) => peer.concurrently(CALLERS, calls))
+      }))
     ]
   }
   return measure(figure, options)

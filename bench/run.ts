@@ -1,5 +1,5 @@
 /**
- * `npm run bench`: measures every figure and its yardstick on each runtime, and prints a table or JSON lines.
+ * `npm run bench`: measures figures and their yardsticks on each runtime, and prints a table or JSON lines.
  * bench/README.md describes the options and the figures.
  */
 import { spawn } from "node:child_process"
@@ -10,19 +10,23 @@ import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { findRuntimes, type Runtime, runtimeNames } from "../scripts/runtimes.ts"
 import { compare, readRun, worseText } from "./compare.ts"
-import { families, type Family } from "./families.ts"
+import { families, type Family, headlines } from "./families.ts"
 import { type Line, readLine } from "./measure.ts"
+import { writeQuotes } from "./quote.ts"
+import { aboutRun, isRunName, RUN_NAMES, type RunName, saveRun } from "./results.ts"
 import { header, row, summaries, summaryText } from "./table.ts"
 import { HOW_TO_INSTALL, isInstalled, peers } from "./yardsticks/packages.ts"
 
 const { values: flags } = parseArgs({
   options: {
+    all: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
     quick: { type: "boolean", default: false },
     only: { type: "string" },
     "round-ms": { type: "string" },
     runtime: { type: "string" },
-    compare: { type: "string" }
+    compare: { type: "string" },
+    save: { type: "string" }
   }
 })
 
@@ -34,7 +38,7 @@ const refuse = (text: string): never => {
   process.exit(2)
 }
 
-const only = flags.only?.split(",")
+const only = flags.only?.split(",") ?? (flags.all ? undefined : headlines)
 const ids = families.flatMap((family) => family.ids)
 for (const id of only ?? []) if (!ids.includes(id)) refuse(`There is no figure "${id}": ${ids.join(", ")}`)
 if (flags.runtime !== undefined && !runtimeNames.some((name) => name === flags.runtime)) {
@@ -44,6 +48,13 @@ if (flags.runtime !== undefined && !runtimeNames.some((name) => name === flags.r
 const roundMs = flags["round-ms"]
 if (roundMs !== undefined && !/^[1-9]\d*$/.test(roundMs)) {
   refuse(`--round-ms needs a whole number above 0: "${roundMs}"`)
+}
+
+if (flags.save !== undefined && !isRunName(flags.save)) {
+  refuse(`There is no stored run "${flags.save}": ${RUN_NAMES.join(", ")}`)
+}
+if (flags.save !== undefined && flags.quick) {
+  refuse("A run with --quick can't be stored, since its workloads are smaller")
 }
 
 const readStored = (path: string): Array<Line> => {
@@ -124,8 +135,9 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () =>
 
 const missing = peers.filter((name) => !isInstalled(name))
 if (missing.length > 0) {
-  warn(`${missing.join(" and ")} are not installed, their yardsticks are left out: ${HOW_TO_INSTALL}`)
+  warn(`Yardsticks are left out, since these are not installed: ${missing.join(", ")}. Run: ${HOW_TO_INSTALL}`)
 }
+if (missing.length > 0 && flags.save !== undefined) refuse("A stored run needs all yardsticks")
 if (!flags.json) say(header)
 
 const runtimesToRun = (): Array<Runtime> => {
@@ -156,12 +168,29 @@ const planOf = (runtimes: ReadonlyArray<Runtime>, isQuick: boolean): Array<reado
   ]
 }
 
+/** Stores the run, also one in which a figure has failed, and writes the pages if it has all that they quote. */
+const save = (name: RunName, runtimes: ReadonlyArray<Runtime>, minutes: number): void => {
+  const given = [
+    ...flags.all ? ["--all"] : [],
+    ...(["only", "runtime", "round-ms"] as const).flatMap((flag) => flags[flag] ? [`--${flag}`, flags[flag]] : [])
+  ]
+  saveRun(name, { ...aboutRun(given, runtimes, minutes), lines })
+  try {
+    writeQuotes()
+  } catch (error) {
+    failed = true
+    warn(`The run is stored, but the pages are unchanged: ${error instanceof Error ? error.message : error}`)
+  }
+}
+
 const startedAt = performance.now()
-for (const [family, runtime] of planOf(runtimesToRun(), flags.quick)) {
+const runtimes = runtimesToRun()
+for (const [family, runtime] of planOf(runtimes, flags.quick)) {
   const leftMs = flags.quick ? QUICK_LIMIT_MS - (performance.now() - startedAt) : Infinity
   if (leftMs > 0) await measured(family, runtime, Math.min(leftMs, family.limitSeconds * 1000))
   else warn(`${family.name} is left out on ${runtime.name}: the time of --quick is over`)
 }
 if (!flags.json) say(`\n${summaryText(summaries(lines))}`)
 if (stored !== undefined) compareWith(stored)
+if (isRunName(flags.save)) save(flags.save, runtimes, (performance.now() - startedAt) / 60_000)
 process.exit(failed ? 1 : 0)

@@ -3,7 +3,7 @@ import { goalOf, goalText, verdictOf } from "./goals.ts"
 import type { Line } from "./measure.ts"
 
 const columns: ReadonlyArray<readonly [title: string, width: number, isNumber: boolean]> = [
-  ["figure", 30, false],
+  ["figure", 32, false],
   ["runtime", 8, false],
   ["value", 14, true],
   ["unit", 8, false],
@@ -25,7 +25,6 @@ export const header: string = rowOf(columns.map(([title]) => title))
 const shown = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 4 })
 
 export const row = (line: Line): string => {
-  const goal = goalOf(line)
   const beside = line.yardstick === undefined ? "" : `${line.yardstick}: ${shown(line.yardstickValue ?? 0)}`
   return rowOf([
     line.id,
@@ -34,7 +33,7 @@ export const row = (line: Line): string => {
     line.unit,
     `${(line.spread * 100).toFixed(0)} %`,
     line.ratio === undefined ? "" : shown(line.ratio),
-    goal === undefined ? "" : goalText(goal),
+    goalText(line),
     verdictOf(line) ?? "",
     beside
   ])
@@ -48,6 +47,10 @@ const betterThan = (one: Line, other: Line): number => {
   return one.unit === "ops/s" ? by : 1 / by
 }
 
+/** The best of the lines of one figure. */
+export const bestOf = (same: ReadonlyArray<Line>): Line =>
+  same.reduce((one, other) => betterThan(other, one) > 1 ? other : one)
+
 export interface Summary {
   readonly best: Line
   readonly verdict: "met" | "missed"
@@ -60,7 +63,7 @@ export const summaries = (lines: ReadonlyArray<Line>): Array<Summary> => {
   const ids = [...new Set(lines.map(({ id }) => id))]
   return ids.flatMap((id) => {
     const same = lines.filter((line) => line.id === id)
-    const best = same.reduce((one, other) => betterThan(other, one) > 1 ? other : one)
+    const best = bestOf(same)
     const verdict = verdictOf(best)
     if (verdict === undefined) return []
     return [{ best, verdict, behind: same.filter((line) => betterThan(best, line) > 2) }]

@@ -8,8 +8,8 @@ import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
 import { Callees } from "./callees.ts"
 import { Counter, Counters, namesOf, registerAll, start, startAlone } from "./counters.ts"
-import { eachWanted, type Figures, measure } from "./measure.ts"
-import { CALLERS, type Increment, Load, NAMES, rate, roundMsOf } from "./stored/load.ts"
+import { eachWanted, type Figures, measure, roundMsOf } from "./measure.ts"
+import { CALLERS, type Increment, Load, NAMES, rate } from "./stored/load.ts"
 import { connectRpc, type Protocol, rpcRoutes } from "./yardsticks/rpcServer.ts"
 
 const CounterApi = Remote.expose(Counter, ["Increment"])

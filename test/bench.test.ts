@@ -1,13 +1,39 @@
 // The output of the benchmarks, their comparison with a stored run, and a goal for every figure.
-import { readdirSync, readFileSync } from "node:fs"
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
 import process from "node:process"
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest"
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest"
 import { compare, readRun, worse } from "../bench/compare.ts"
-import { families } from "../bench/families.ts"
-import { goalOf, goals, verdictOf } from "../bench/goals.ts"
-import { eachWanted, type Line, lineOf, linesOf, median, randomIndexes, readLine, spreadOf } from "../bench/measure.ts"
+import { families, headlines } from "../bench/families.ts"
+import { goalOf, verdictOf, workloads } from "../bench/goals.ts"
+import {
+  eachWanted,
+  lasting,
+  type Line,
+  lineOf,
+  linesOf,
+  median,
+  randomIndexes,
+  readLine,
+  spreadOf
+} from "../bench/measure.ts"
 import { drawPictures } from "../bench/plot.ts"
-import { besideText, cellsOf, quotedIn, readQuotes, timesAsFast, valueText } from "../bench/quote.ts"
+import {
+  besideText,
+  cellsOf,
+  figureTable,
+  quotedIn,
+  readmeRows,
+  readQuotes,
+  runOf,
+  timesAsFast,
+  valueText
+} from "../bench/quote.ts"
+import { crowdRows, otherRows, referenceRows } from "../bench/quoted.ts"
+import type { Run } from "../bench/results.ts"
+import { openDatabases } from "../bench/stored/databases.ts"
+import { CALLERS, Load, NAMES, timedRound } from "../bench/stored/load.ts"
 import { row, summaries, summaryText } from "../bench/table.ts"
 import { currentRuntimeName } from "../scripts/runtimes.ts"
 
@@ -23,6 +49,15 @@ const line = (change: Partial<Line> = {}): Line => ({
   spread: 0.1,
   params: { names: 10_000 },
   ...change
+})
+
+const runWith = (lines: ReadonlyArray<Line>, versions: Run["versions"] = { bun: "1" }): Run => ({
+  date: "2026-01-01",
+  command: "npm run bench",
+  minutes: 1,
+  machine: "a machine",
+  versions,
+  lines
 })
 
 /** Lines written to stderr. The exit code is kept apart from that of the tests. */
@@ -71,11 +106,8 @@ describe("a line of results", () => {
       params: {},
       round: () => Promise.resolve(++round * 100),
       yardsticks: [
-        {
-          name: "broken",
-          round: () => Promise.reject(new Error("out of order"))
-        },
         { name: "one", round: () => Promise.resolve(++other * 10) },
+        { name: "broken", round: () => Promise.reject(new Error("out of order")) },
         { name: "other yardstick", suffix: "other", round: () => Promise.resolve(1) }
       ]
     }, { quick: true })
@@ -84,6 +116,16 @@ describe("a line of results", () => {
       { id: "call.local", value: 300, yardstick: "one", yardstickValue: 30, ratio: 10, rounds: 3 },
       { id: "call.local.other", value: 300, yardstick: "other yardstick", yardstickValue: 1, ratio: 300 }
     ])
+  })
+
+  it("has no ratio if its first yardstick fails, so that its goal isn't applied to another one", async () => {
+    const yardsticks = [
+      { name: "broken", round: () => Promise.reject(new Error("out of order")) },
+      { name: "nact", round: () => Promise.resolve(1) }
+    ]
+    const round = () => Promise.resolve(100)
+    const lines = await linesOf({ id: "call.local", unit: "ops/s", params: {}, round, yardsticks }, { quick: true })
+    expect(lines.map(({ id, ratio }) => [id, ratio])).toEqual([["call.local", undefined], ["call.local.nact", 100]])
   })
 
   it("has the median of its rounds, whatever their order", () => {
@@ -113,42 +155,113 @@ it("random names are the same in every run, and all of them are used", () => {
   expect(Math.max(...indexes)).toBe(99)
 })
 
+describe("rounds that end by time", () => {
+  it("have as many calls as fit at the last rate, in hundreds", async () => {
+    const made: Array<number> = []
+    const round = lasting(250, 7000, (calls) => Promise.resolve(made.push(calls) * 1000))
+    for (let i = 0; i < 3; i++) await round()
+    expect(made).toEqual([7000, 300, 500])
+  })
+
+  it("begin no call after their time, and count the time of those under way", async () => {
+    let now = 0
+    vi.spyOn(performance, "now").mockImplementation(() => now)
+    expect(await timedRound(1, 250, () => Promise.resolve(now += 100))).toEqual({ calls: 3, perSecond: 10 })
+  })
+
+  it("call all names, as many at a time as there are callers, and fail at a wrong answer", async () => {
+    const counts = new Map<string, number>()
+    const underWay = new Set<string>()
+    let [calls, most, step] = [0, 0, 1]
+    vi.spyOn(performance, "now").mockImplementation(() => calls)
+    const load = new Load(async (name) => {
+      calls++
+      most = Math.max(most, underWay.add(name).size)
+      await Promise.resolve()
+      underWay.delete(name)
+      return counts.set(name, (counts.get(name) ?? 0) + step).get(name)!
+    })
+    await load.many(2 * NAMES)
+    expect([counts.size, most]).toEqual([NAMES, CALLERS])
+    step = 2
+    await expect(load.one(10)).rejects.toThrow("name-0 has answered 4, not 3")
+  })
+})
+
+it("SQLite's transactions are counted only if they write, and are flushed", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "sworm-bench-test-"))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const { query, transactions } = (await openDatabases("sqlite", folder))()
+  await query("CREATE TABLE counts (n INTEGER)")
+  const before = await transactions()
+  await query("INSERT INTO counts VALUES (1), (2)")
+  await query("SELECT * FROM counts")
+  await query("DELETE FROM counts")
+  expect(await transactions() - before).toBe(2)
+  expect(await query("PRAGMA synchronous")).toEqual([{ synchronous: 2 }])
+})
+
 describe("the comparison with a stored run", () => {
+  /** A line of a figure that has no goal. */
+  const unrated = (change: Partial<Line> = {}): Line => line({ id: "start.local.many", ...change })
+
   it("finds no change within the spread of either run", () => {
-    expect(worse(line(), line({ value: 905 }))).toBeUndefined()
-    expect(worse(line(), line({ value: 750, spread: 0.3 }))).toBeUndefined()
-    expect(worse(line({ spread: 0.3 }), line({ value: 750 }))).toBeUndefined()
+    expect(worse(unrated(), unrated({ value: 905 }))).toBeUndefined()
+    expect(worse(unrated(), unrated({ value: 750, spread: 0.3 }))).toBeUndefined()
+    expect(worse(unrated({ spread: 0.3 }), unrated({ value: 750 }))).toBeUndefined()
   })
 
   it("finds a lower rate or a longer time beyond the spread", () => {
-    expect(worse(line(), line({ value: 890 }))).toMatchObject({ id: "call.local", of: "value", before: 1000, now: 890 })
+    expect(worse(unrated(), unrated({ value: 890 }))).toMatchObject({
+      id: "start.local.many",
+      of: "value",
+      before: 1000,
+      now: 890
+    })
     const slow = { id: "boot", unit: "ms" } as const
-    expect(worse(line(slow), line({ ...slow, value: 1200 }))?.by).toBeCloseTo(0.2)
-    expect(worse(line(slow), line({ ...slow, value: 800 }))).toBeUndefined()
-    expect(worse(line(), line({ value: 2000 }))).toBeUndefined()
+    expect(worse(unrated(slow), unrated({ ...slow, value: 1200 }))?.by).toBeCloseTo(0.2)
+    expect(worse(unrated(slow), unrated({ ...slow, value: 800 }))).toBeUndefined()
+    expect(worse(unrated(), unrated({ value: 2000 }))).toBeUndefined()
+  })
+
+  it("allows a figure of a single round to change by a fifth", () => {
+    const once = { rounds: 1, spread: 0 }
+    expect(worse(unrated(once), unrated({ ...once, value: 810 }))).toBeUndefined()
+    expect(worse(unrated(once), unrated({ ...once, value: 790 }))).toBeDefined()
+  })
+
+  it("uses a further yardstick if the figure has a goal for it", () => {
+    const both = (
+      ratio: number
+    ) => [line({ id: "stored.sqlite.call" }), line({ id: "stored.sqlite.call.entity", ratio })]
+    expect(compare(both(2), both(1))).toMatchObject({ compared: 2, worse: [{ id: "stored.sqlite.call.entity" }] })
   })
 
   it("finds the first lost name", () => {
     const lost = { id: "handoff.leave10k.lost", unit: "names", value: 0, spread: 0 } as const
-    expect(worse(line(lost), line(lost))).toBeUndefined()
-    expect(worse(line(lost), line({ ...lost, value: 1 }))?.by).toBe(Infinity)
+    expect(worse(unrated(lost), unrated(lost))).toBeUndefined()
+    expect(worse(unrated(lost), unrated({ ...lost, value: 1 }))?.by).toBe(Infinity)
   })
 
   it("uses the ratio if that is the goal, since machines differ in speed", () => {
     const remote = { id: "call.remote", unit: "us", value: 100, ratio: 1.1 } as const
-    expect(worse(line(remote), line({ ...remote, value: 200, ratio: 1.15 }))).toBeUndefined()
-    expect(worse(line(remote), line({ ...remote, ratio: 1.5 }))).toMatchObject({ of: "ratio", before: 1.1, now: 1.5 })
+    expect(worse(unrated(remote), unrated({ ...remote, value: 200, ratio: 1.15 }))).toBeUndefined()
+    expect(worse(unrated(remote), unrated({ ...remote, ratio: 1.5 }))).toMatchObject({
+      of: "ratio",
+      before: 1.1,
+      now: 1.5
+    })
   })
 
   it("uses the same figure on the same runtime once, and ignores quick runs", () => {
     const run = [
-      line({ value: 500 }),
-      line({ id: "call.local.nact", value: 500 }),
-      line({ runtime: "deno", value: 500 })
+      unrated({ value: 500 }),
+      unrated({ id: "start.local.many.nact", value: 500 }),
+      unrated({ runtime: "deno", value: 500 })
     ]
-    const before = [line(), line({ id: "call.local.nact" })]
+    const before = [unrated(), unrated({ id: "start.local.many.nact" })]
     expect(compare(before, run)).toMatchObject({ compared: 1, incomparable: 0, worse: [{ runtime: "bun" }] })
-    const quick = [line({ value: 500, params: { quick: 1 } })]
+    const quick = [unrated({ value: 500, params: { quick: 1 } })]
     expect(compare(before, quick)).toEqual({ compared: 0, incomparable: 1, worse: [] })
   })
 })
@@ -168,8 +281,36 @@ describe("the docs", () => {
 
   it("quote a figure only if each runtime has it", () => {
     const lines = [line({ runtime: "node", value: 1 }), line({ runtime: "deno", value: 2 }), line({ value: 3 })]
-    expect(cellsOf(lines, "call.local", valueText)).toEqual(["1/s", "2/s", "3/s"])
-    expect(() => cellsOf(lines.slice(1), "call.local", valueText)).toThrow("no call.local on node")
+    const versions = { node: "1", deno: "1", bun: "1" }
+    const show = ({ value }: Line): string => `${value}`
+    expect(cellsOf(runWith(lines, versions), "call.local", show)).toEqual(["1", "2", "3"])
+    expect(() => cellsOf(runWith(lines.slice(1), versions), "call.local", show)).toThrow("no call.local on node")
+  })
+
+  it("quote each figure from one run only", () => {
+    const runsOf = (rows: typeof referenceRows) => [...new Set(rows.map(({ id }) => runOf(id)))]
+    expect([referenceRows, crowdRows, otherRows].map(runsOf)).toEqual([["reference"], ["crowds"], ["all"]])
+    expect(headlines.filter((id) => !referenceRows.some((row) => row.id === id))).toEqual([])
+  })
+
+  it("have a row in the README for a peer that is ahead on any runtime", () => {
+    const hasRow = (ratio: number): boolean =>
+      readmeRows(runWith([line({ id: "web.http" }), line({ id: "web.http", runtime: "deno", ratio })]))
+        .some(({ id }) => id === "web.http")
+    expect([hasRow(0.99), hasRow(1.01)]).toEqual([true, false])
+  })
+
+  it("give a figure's value once, and a factor for each of its yardsticks", () => {
+    const rows = [
+      { id: "call.local", what: "calls", beside: "one" },
+      { id: "call.local.nact", what: "calls", beside: "other" }
+    ]
+    expect(figureTable(runWith([line(), line({ id: "call.local.nact", ratio: 0.5 })]), rows).split("\n")).toEqual([
+      "|  | beside | Bun |",
+      "| --- | --- | ---: |",
+      "| calls | one | 1,000/s (10 ×) |",
+      "|  | other | (0.50 ×) |"
+    ])
   })
 
   it("show the pictures of the stored curves, and have no others", () => {
@@ -189,7 +330,7 @@ describe("the docs", () => {
   })
 
   it("round a value, and add the ratio if the goal is one", () => {
-    expect(valueText(line({ value: 1_066_966 }))).toBe("1,100,000/s")
+    expect(valueText(line({ id: "start.local.many", value: 1_066_966 }))).toBe("1,100,000/s")
     expect(valueText(line({ id: "call.remote", unit: "us", value: 153, ratio: 1.68 }))).toBe("150 µs (1.7 ×)")
   })
 
@@ -205,40 +346,39 @@ describe("the docs", () => {
 })
 
 describe("the goals of the benchmarks", () => {
-  it("exist for every figure of the contract", () => {
-    expect(contract.filter((id) => goals[id] === undefined)).toEqual([])
+  it("are described for every figure of the contract, and every headline figure", () => {
+    expect([...contract, ...headlines].filter((id) => workloads[id] === undefined)).toEqual([])
   })
 
-  it("each have an explanation", () => {
-    const readme = readFileSync(new URL("../bench/README.md", import.meta.url), "utf8")
-    expect(Object.values(goals).filter((goal) => !readme.includes(goal.workload))).toEqual([])
-    expect(Object.keys(goals).filter((id) => !readme.includes(`\`${id}\``))).toEqual([])
+  it("don't depend on the machine's speed", () => {
+    const isRelative = ({ goal, unit, yardstick }: typeof workloads[string]): boolean =>
+      goal === undefined || (goal.of === "ratio" ? yardstick !== undefined : ["names", "%"].includes(unit))
+    expect(Object.keys(workloads).filter((id) => !isRelative(workloads[id]!))).toEqual([])
   })
 
-  it("apply to the value, the ratio, or every round", () => {
-    expect(verdictOf(line({ value: 2.5e6 }))).toBe("met")
-    expect(verdictOf(line({ value: 2.4e6 }))).toBe("missed")
+  it("apply to the ratio, and not without a yardstick", () => {
+    expect(verdictOf(line({ id: "stored.sqlite.call", value: 1, ratio: 0.8 }))).toBe("met")
+    expect(verdictOf(line({ id: "stored.sqlite.call", value: 1e9, ratio: 0.79 }))).toBe("missed")
     expect(verdictOf(line({ id: "call.remote", unit: "us", value: 1, ratio: 1.3 }))).toBe("missed")
     expect(verdictOf(line({ id: "call.remote", unit: "us", value: 900, ratio: 1.2 }))).toBe("met")
-    const boot = { id: "boot", unit: "ms", value: 400 } as const
-    expect(verdictOf(line(boot))).toBe("met")
-    expect(verdictOf(line({ ...boot, params: { max: 501 } }))).toBe("missed")
-    expect(verdictOf(line({ id: "memory.million.start", unit: "ms", value: 9000 }))).toBe("missed")
+    expect(verdictOf(lineOf({ id: "stored.http", unit: "ops/s", params: {} }, [1000]))).toBeUndefined()
+    expect(verdictOf(line({ id: "boot", unit: "ms", value: 9000 }))).toBeUndefined()
   })
 
   it("allow no lost name in any figure, and say nothing about other figures", () => {
     expect(verdictOf(line({ id: "handoff.join10k.lost", unit: "names", value: 1 }))).toBe("missed")
     expect(verdictOf(line({ id: "handoff.join10k.lost", unit: "names", value: 0 }))).toBe("met")
+    expect(verdictOf(line({ id: "blip", unit: "names", value: 0, params: { max: 1 } }))).toBe("missed")
     expect(goalOf(line({ id: "call.local.nact" }))).toBeUndefined()
     expect(verdictOf(line({ id: "call.local.nact" }))).toBeUndefined()
   })
 
   it("apply to the fastest runtime, and the others reach at least half of it", () => {
-    const all = [line({ value: 3e6 }), line({ runtime: "deno", value: 1.4e6 }), line({ runtime: "node", value: 1.6e6 })]
+    const all = [line({ ratio: 30 }), line({ runtime: "deno", ratio: 14 }), line({ runtime: "node", ratio: 16 })]
     const [summary] = summaries(all)
     expect(summary).toMatchObject({ verdict: "met", best: { runtime: "bun" }, behind: [{ runtime: "deno" }] })
     expect(summaryText(summaries(all))).toContain("under half of the best: call.local on deno")
-    expect(row(all[0] ?? line())).toMatch(/call\.local +bun +3,000,000 ops\/s .*≥ 2,500,000 ops\/s +met/)
+    expect(row(all[0] ?? line())).toMatch(/call\.local +bun +1,000 ops\/s .* 30 ≥ 28 × its yardstick +met/)
   })
 })
 
@@ -246,4 +386,5 @@ it("every figure belongs to one family, and every family has its figures", async
   for (const family of families) expect(await family.load(), family.name).toBeTypeOf("function")
   const ids = families.flatMap((family) => family.ids)
   expect(new Set(ids).size).toBe(ids.length)
+  expect(headlines.filter((id) => !ids.includes(id))).toEqual([])
 }, 120_000)

@@ -7,8 +7,6 @@ const START_LIMIT_MS = 300_000
 export interface Hoarded {
   /** Resident, for each process. */
   readonly bytesEach: number
-  /** Memory of plain objects under the same names, for comparison. */
-  readonly plainEach: number
   readonly heapEach: number
   readonly rssBytes: number
   readonly startMs: number
@@ -28,7 +26,6 @@ const plainEach = async (names: number): Promise<number> => {
 }
 
 export const hoard = async (names: number): Promise<Hoarded> => {
-  const plain = await plainEach(names)
   await using round = cluster()
   const node = round.spawn(["--id", "a"], true)
   await node.heard("ready")
@@ -38,7 +35,6 @@ export const hoard = async (names: number): Promise<Hoarded> => {
   return {
     bytesEach: (after.rssBytes - before.rssBytes) / names,
     heapEach: (after.heapBytes - before.heapBytes) / names,
-    plainEach: plain,
     rssBytes: after.rssBytes,
     startMs,
     startCpuMs: after.cpuMs - before.cpuMs
@@ -48,18 +44,19 @@ export const hoard = async (names: number): Promise<Hoarded> => {
 export const memoryFigures: Figures = async (wanted, { quick }) => {
   if (wanted("memory.process")) {
     const names = quick ? 20_000 : 100_000
-    const rounds = await repeated(quick ? 1 : 5, () => hoard(names))
+    const rounds = await repeated(quick ? 1 : 5, async () => ({ plain: await plainEach(names), ...await hoard(names) }))
     printLine({
       id: "memory.process",
       unit: "bytes",
       values: rounds.map(({ bytesEach }) => bytesEach),
-      yardstick: ["Map of plain objects", rounds.map(({ plainEach }) => plainEach)],
+      yardstick: ["Map of plain objects", rounds.map(({ plain }) => plain)],
       params: { names, heapEach: Math.round(rounds[0]!.heapEach) }
     })
   }
   if (wanted("memory.million")) {
     const names = quick ? 50_000 : 1_000_000
-    const rounds = await repeated(quick ? 1 : 3, () => hoard(names))
+    // a single round, since it takes up to 20 seconds, and memory varies little
+    const rounds = [await hoard(names)]
     printLine({
       id: "memory.million",
       unit: "GB",

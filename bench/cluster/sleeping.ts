@@ -9,6 +9,7 @@ import process from "node:process"
 import { DatabaseSync } from "node:sqlite"
 import { fileURLToPath } from "node:url"
 import { startServer } from "../../test/postgres/servers.ts"
+import { folderOnDisk } from "../stored/disk.ts"
 
 export interface SleepingCalls {
   /** From the end of the program's imports to the first answer. */
@@ -65,7 +66,7 @@ export const callSleeping = (names: number): SleepingCalls & { readonly fileByte
 
 export const callSleepingOnPostgres = (names: number): Promise<SleepingCalls> =>
   Effect.runPromise(Effect.scoped(Effect.gen(function* () {
-    const { url } = yield* startServer({ under: tmpdir() })
+    const { url } = yield* startServer({ under: folderOnDisk() })
     run("make", url)
     const name = "convert_to('device ' || i, 'UTF8')"
     const copies = { sworm_names: "revision, data, keys, due, ended, writer", sworm_snapshots: "data, epoch, copy" }

@@ -1,12 +1,25 @@
 /** Calls that are stored before they are answered, on SQLite or on PostgreSQL. */
 import { setTimeout as pause } from "node:timers/promises"
-import { cpuSeconds, eachWanted, type Figures, linesOf, median, type Params, print, rounded } from "../measure.ts"
-import { type Options, roundsOf, type Yardstick } from "../measure.ts"
+import {
+  cpuSeconds,
+  eachWanted,
+  type Figures,
+  linesOf,
+  median,
+  type Options,
+  type Params,
+  print,
+  rounded,
+  roundMsOf,
+  roundsOf,
+  type Yardstick
+} from "../measure.ts"
 import { startStoredEntities } from "../yardsticks/storedEntities.ts"
 import { startUpserts } from "../yardsticks/upserts.ts"
 import { type Database, type Kind, openDatabases } from "./databases.ts"
-import { CALLERS, expectAnswer, FIRST_CALLERS, Load, NAMES, rate, type Round, roundMsOf, timedRound } from "./load.ts"
+import { CALLERS, expectAnswer, FIRST_CALLERS, Load, NAMES, rate, type Round, timedRound } from "./load.ts"
 import { startStored, storedLayer } from "./program.ts"
+import { roundTripsOf } from "./roundTrips.ts"
 import { COUNT, sleeperName, storeSleepers } from "./sleepers.ts"
 import { TransferLoad } from "./transfers.ts"
 
@@ -46,6 +59,7 @@ const measureOn = async (database: Database, figure: StoredFigure, options: Opti
     return made.perSecond
   }
   const seen = (): Params => ({
+    database: database.version,
     roundMs: roundMsOf(options),
     transactionsEach: rounded(median(transactions.slice(1))),
     cpuUsEach: rounded(median(cpuUs.slice(1)))
@@ -96,9 +110,9 @@ export const storedCallFigures = (kind: Kind): Figures => async (wanted, options
           ...entity((peer) => peer.many(ms))
         ]
       }),
-    [id("call")]: () =>
-      figure("call", {
-        params: { callers: 1 },
+    [id("call")]: async () =>
+      await figure("call", {
+        params: { callers: 1, ...await roundTripsOf(newDatabase()) },
         round: () => load.one(ms),
         yardsticks: [{ name: "one upsert", round: () => upserts.singly(ms) }, ...entity((peer) => peer.one(ms))]
       }),

@@ -35,6 +35,7 @@ const wakeAll = async (database: Database, count: number, how: Sleeping): Promis
 
 export const crowdFigures = (kind: Kind): Figures => async (wanted, { quick }) => {
   const newDatabase = await openDatabases(kind)
+  const { version } = newDatabase()
   const many = quick ? 5000 : 100_000
   const few = many / 10
   const figure = (name: string, how: Sleeping): Record<string, () => Promise<void>> => {
@@ -45,7 +46,7 @@ export const crowdFigures = (kind: Kind): Figures => async (wanted, { quick }) =
       await wake(few)
       const [before, value, after] = [await wake(few), await wake(many), await wake(few)]
       const yardstick = { name: `each of ${few.toLocaleString("en")}`, values: [before, after] }
-      print(lineOf({ id, unit: "ops/s", params: { names: many } }, [value], yardstick))
+      print(lineOf({ id, unit: "ops/s", params: { names: many, database: version } }, [value], yardstick))
     }
     return { [id]: run }
   }

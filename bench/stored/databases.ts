@@ -24,6 +24,10 @@ export type Stores = Layer.Layer<SnapshotStore.SnapshotStore | NameStore.NameSto
 /** An empty place for the tables of one program: a file, or a prefix of table names. */
 export interface Database {
   readonly kind: Kind
+  /** Like "PostgreSQL 15.4". */
+  readonly version: string
+  /** The address of the server, if there is one. */
+  readonly url?: string
   readonly prefix: string
   /** Sworm's stores. */
   readonly stores: Stores
@@ -77,17 +81,26 @@ interface SqliteClientPackage {
 
 export const sqliteStores = (file: string): Stores => Layer.orDie(Sql.layerSqlite({ file }))
 
-const sqliteDatabase = (file: string): Database => {
+export const postgresStores = (url: string, prefix: string): Stores =>
+  Layer.orDie(Layer.provide(Sql.layer({ prefix }), Postgres.layerSqlClient({ url })))
+
+const sqliteDatabase = (file: string, version: string): Database => {
   let connected: Promise<Query> | undefined
   const clientPackage = `@effect/sql-sqlite-${currentRuntimeName === "bun" ? "bun" : "node"}`
   return {
     kind: "sqlite",
+    version,
     prefix: "sworm_",
     stores: sqliteStores(file),
     client: () => load<SqliteClientPackage>(clientPackage)?.SqliteClient.layer({ filename: file }),
     query: async (sql, params) => (await (connected ??= connectSqlite(file)))(sql, params),
     transactions: sqliteTransactions(file)
   }
+}
+
+const startSqlite = async (folder: string): Promise<(id: number) => Database> => {
+  const [row] = await (await connectSqlite(":memory:"))("SELECT sqlite_version() AS version")
+  return (id) => sqliteDatabase(join(folder, `${id}.db`), `SQLite ${row!["version"]}`)
 }
 
 const numbered = (sql: string): string => {
@@ -110,19 +123,17 @@ const startPostgres = async (folder: string): Promise<(id: number) => Database> 
   }
   const transactions = async (): Promise<number> =>
     Number((await query("SELECT pg_snapshot_xmax(pg_current_snapshot())::text AS next"))[0]!["next"])
+  const [row] = await query("SELECT split_part(current_setting('server_version'), ' ', 1) AS version")
+  const version = `PostgreSQL ${row!["version"]}`
   return (id) => {
     const prefix = `bench${id}_`
-    const stores = Layer.orDie(Layer.provide(Sql.layer({ prefix }), Postgres.layerSqlClient({ url })))
-    return { kind: "postgres", prefix, stores, client, query, transactions }
+    return { kind: "postgres", version, url, prefix, stores: postgresStores(url, prefix), client, query, transactions }
   }
 }
 
 /** Returns a function that gives a new database each time. All of them end with this program. */
-export const openDatabases = async (kind: Kind): Promise<() => Database> => {
-  const folder = folderOnDisk()
-  const create = kind === "postgres"
-    ? await startPostgres(folder)
-    : (id: number) => sqliteDatabase(join(folder, `${id}.db`))
+export const openDatabases = async (kind: Kind, folder: string = folderOnDisk()): Promise<() => Database> => {
+  const create = await (kind === "postgres" ? startPostgres : startSqlite)(folder)
   let count = 0
   return () => create(++count)
 }

@@ -1,11 +1,11 @@
 /** Stored calls behind HTTP, beside Durable Objects. Each server is a program of its own, on SQLite. */
 import { join } from "node:path"
 import { Callees } from "../callees.ts"
-import { eachWanted, type Figures, measure } from "../measure.ts"
+import { eachWanted, type Figures, measure, roundMsOf } from "../measure.ts"
 import { startWorkerd } from "../yardsticks/workerd.ts"
 import { endAtExit, folderOnDisk } from "./disk.ts"
 import { HttpCounters } from "./httpClient.ts"
-import { CALLERS, FIRST_CALLERS, Load, NAMES, rate, roundMsOf } from "./load.ts"
+import { CALLERS, FIRST_CALLERS, Load, NAMES, rate } from "./load.ts"
 
 /** Returns a function that makes a round of one caller, or of `CALLERS`. */
 const loadOn = async (port: number, ms: number): Promise<(callers: number) => Promise<number>> => {

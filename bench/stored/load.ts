@@ -1,5 +1,4 @@
 /** The load on counters, the same for Sworm and for each yardstick: rounds that end by time, with every answer checked. */
-import type { Options } from "../measure.ts"
 
 /** Adds one to the counter of a name, which is created if it is new, and returns the count. */
 export type Increment = (name: string) => Promise<number>
@@ -8,8 +7,6 @@ export const CALLERS = 100
 export const NAMES = 1000
 /** Callers of names that are new. */
 export const FIRST_CALLERS = 20
-
-export const roundMsOf = ({ quick, roundMs }: Options): number => roundMs ?? (quick ? 100 : 250)
 
 export interface Round {
   readonly calls: number

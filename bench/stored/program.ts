@@ -2,6 +2,7 @@
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sends, Sworm } from "@sworm/sworm"
+import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import { type Program, start } from "../counters.ts"
 import type { Stores } from "./databases.ts"
 import type { Increment } from "./load.ts"
@@ -25,6 +26,11 @@ export const Account = Process.make("Account", {
 })
 
 export class Stored extends Sworm.Service<Stored>()("Stored", { processes: [Counter, Account], names: "durable" }) {}
+
+/** The same as `Memory.layer`, which warns if a program builds it several times. */
+const alone = Memory.layerNode({ id: "memory", formDelay: 0, redialInterval: "1 day" }).pipe(
+  Layer.provide(VirtualNetwork.layer())
+)
 
 export const TIMER_MS = 3_600_000
 
@@ -60,7 +66,7 @@ export const storedLayer = (stores: Stores, { onCredit, onRing }: Listeners = {}
     },
     returned: ({ detail }) => Effect.logError(`A transfer has come back: ${detail}`)
   })
-  return Stored.layer.pipe(Layer.provide([counter, account]), Layer.provide(Memory.layer), Layer.provide(stores))
+  return Stored.layer.pipe(Layer.provide([counter, account]), Layer.provide(alone), Layer.provide(stores))
 }
 
 export interface StoredProgram extends Program<Stored> {

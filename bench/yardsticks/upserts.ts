@@ -20,7 +20,8 @@ export const startUpserts = async ({ prefix, query }: Database): Promise<Upserts
   const table = `${prefix}counters`
   await query(createTable(table))
   const [one, many] = [upsert(table, 1), upsert(table, CALLERS)]
-  const load = new Load(async (name) => Number((await query(one, [name]))[0]!["n"]))
+  // preparing also fills SQLite's log once: until it is reused, each flush has to grow the file, which is slower
+  const load = await new Load(async (name) => Number((await query(one, [name]))[0]!["n"])).prepare()
   const share = NAMES / CALLERS
   const batches = Array.from(
     { length: share },

@@ -1,0 +1,102 @@
+/** The rows that the README and `docs/performance.md` quote, by the stored run that they come from. */
+import type { Kind } from "./stored/databases.ts"
+
+export interface Row {
+  /** The id of the line. */
+  readonly id: string
+  readonly what: string
+  /** The yardstick of that line; without it the row has only the value. */
+  readonly beside?: string
+  /** Whether the README has the row always, or only if its yardstick is ahead on a runtime. */
+  readonly inReadme?: "always" | "ifAhead"
+}
+
+type Beside = readonly [suffix: string, beside: string, inReadme?: Row["inReadme"]]
+
+/** A row for each yardstick of a figure. The suffix of its first one is empty. */
+const rows = (id: string, what: string, ...besides: ReadonlyArray<Beside>): Array<Row> =>
+  besides.length === 0 ? [{ id, what }] : besides.map(([suffix, beside, inReadme]) => ({
+    id: suffix === "" ? id : `${id}.${suffix}`,
+    what,
+    beside,
+    ...inReadme !== undefined && { inReadme }
+  }))
+
+const TITLES: Readonly<Record<Kind, string>> = { sqlite: "SQLite", postgres: "PostgreSQL" }
+const KINDS = Object.keys(TITLES) as ReadonlyArray<Kind>
+
+const ENTITY = "effect/cluster with an upsert"
+const OBJECTS = "Durable Objects on `workerd`"
+const RPC = "effect's `RpcServer` alone"
+
+const storedOn = (kind: Kind): Array<Row> => {
+  const [id, on] = [`stored.${kind}`, TITLES[kind]]
+  return [
+    ...rows(`${id}.call`, `${on}: stored calls, one caller`, ["", "a bare upsert", "always"], [
+      "entity",
+      ENTITY,
+      "ifAhead"
+    ]),
+    ...rows(`${id}.call.100`, `${on}: stored calls, 100 callers`, ["", "bare upserts, 100 to a transaction"], [
+      "entity",
+      ENTITY,
+      "always"
+    ]),
+    ...rows(`${id}.first`, `${on}: new names with a first call`, ["", ENTITY, "ifAhead"]),
+    ...rows(`${id}.wake`, `${on}: calls that wake a name`, ["", "Sworm's stored calls"]),
+    ...rows(`${id}.send`, `${on}: transfers by \`send\``, ["", "Sworm's stored calls"])
+  ]
+}
+
+export const referenceRows: ReadonlyArray<Row> = [
+  ...KINDS.flatMap(storedOn),
+  ...rows("stored.http", "SQLite behind HTTP, one caller", ["", OBJECTS, "ifAhead"]),
+  ...rows("stored.http.100", "SQLite behind HTTP, 100 callers", ["", OBJECTS, "always"]),
+  ...rows("web.websocket", "`Web.layer` on a WebSocket, 100 callers", ["", RPC, "ifAhead"]),
+  ...rows("web.http", "`Web.layer` over HTTP, 100 callers", ["", RPC, "ifAhead"]),
+  ...rows(
+    "call.local",
+    "calls in memory, one caller",
+    ["", "effect/cluster", "always"],
+    ["moleculer", "moleculer, which has no mailbox or state", "ifAhead"],
+    ["nact", "nact", "ifAhead"]
+  ),
+  ...rows(
+    "call.remote.100",
+    "calls to another node, 100 callers",
+    ["effect-cluster", "effect/cluster", "always"],
+    ["moleculer", "moleculer", "ifAhead"],
+    ["", "round trips over raw `ws`"]
+  ),
+  { id: "failover.1k", what: "1,000 names on three gossip nodes, one is killed: until all answer", inReadme: "always" },
+  { id: "memory.million", what: "memory of a node with a million processes", inReadme: "always" }
+]
+
+export const crowdRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
+  ...rows(`stored.${kind}.timers`, `${TITLES[kind]}: 100,000 due timers of sleeping names`, ["", "10,000"]),
+  ...rows(`stored.${kind}.group`, `${TITLES[kind]}: a message to 100,000 sleeping members`, ["", "10,000"])
+])
+
+export const otherRows: ReadonlyArray<Row> = [
+  ...rows("lookup.10k", "look-ups among 10,000 names"),
+  ...rows("call.local.100", "calls in memory, 100 callers of 10,000 names", ["", "effect/cluster"], [
+    "moleculer",
+    "moleculer"
+  ]),
+  ...rows("call.remote", "a call to another node", ["effect-cluster", "effect/cluster"], [
+    "",
+    "a round trip over raw `ws`"
+  ]),
+  ...rows("call.remote.100.tls", "calls to another node over TLS, 100 callers", ["", "Sworm without TLS"]),
+  ...rows("start.local", "starts on one node", ["effect-cluster", "effect/cluster"], ["nact", "nact"]),
+  ...rows("start.cluster", "starts on three nodes, 100 callers", ["", "round trips over raw `ws`"]),
+  ...rows("start.cluster.cold", "the same, on nodes that have just started"),
+  ...rows("etcd.register", "starts through etcd, 64 callers", ["", "transactions of etcd alone"]),
+  ...rows("postgres.register", "starts through PostgreSQL, 100 callers", ["", "ordered transactions of one name each"]),
+  ...rows("failover.10k", "10,000 names on three nodes, one is killed: until all answer"),
+  ...rows("etcd.failover", "the same, 3,000 names on etcd with a node's lease of 2 s"),
+  ...rows("handoff.leave10k", "10,000 names on three nodes, one leaves: until all answer, with their states"),
+  ...rows("handoff.pause", "what a caller of a moving process waits, p99"),
+  ...rows("heal", "a split heals: until 1,000 names have one copy each"),
+  ...rows("follow.1000", "1,000 followers on another node, 10 changes a second: share of a core")
+]
