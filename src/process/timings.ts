@@ -183,9 +183,9 @@ export class Timings {
     this.#samples.set(message, sample)
     const parts = this.#count(weight, sample, now)
     const { processes } = this.#current(now)
-    const process = processes.get(`${sworm}\n${name}`) ?? summing({ sworm, type, name })
-    add(process, weight, tookMs, parts)
-    keep(processes, process)
+    const key = `${sworm}\n${name}`
+    const process = processes.get(key) ?? admitted(processes, key, of, weight * tookMs)
+    if (process !== undefined) add(process, weight, tookMs, parts)
   }
 
   /** Adds calls like this one; returns their total times. */
@@ -275,15 +275,20 @@ const timeNext = (message: Message): void => {
   message.untimed = 0
 }
 
-/** Adds the totals of a process. If there are too many, the process with the smallest total time is dropped. */
-const keep = (processes: Map<string, Summing>, process: Summing): void => {
-  const key = `${process.sworm}\n${process.name}`
-  if (processes.has(key)) return
+/** Begins the totals of a process. If there are too many, the process with the smallest total time is dropped, or left out. */
+const admitted = (
+  processes: Map<string, Summing>,
+  key: string,
+  { name, sworm, type }: TimedTarget,
+  totalMs: number
+): Summing | undefined => {
   if (processes.size >= MAX_PROCESSES) {
-    let [least, leastMs] = [key, process.totalMs]
-    for (const [other, { totalMs }] of processes) if (totalMs < leastMs) [least, leastMs] = [other, totalMs]
-    if (least === key) return
-    processes.delete(least)
+    let least: Summing | undefined
+    for (const other of processes.values()) if (other.totalMs < (least?.totalMs ?? totalMs)) least = other
+    if (least === undefined) return undefined
+    processes.delete(`${least.sworm}\n${least.name}`)
   }
+  const process = summing({ sworm, type, name })
   processes.set(key, process)
+  return process
 }

@@ -105,13 +105,8 @@ export class Snapshots {
         })
       }
       const wanted = this.#replicasOf(process)
-      const sending = sendingOf(process, snapshot, taken)
-      const all = Effect.forEach(wanted, (at) => this.#keepAt(process, at, sending), { concurrency: "unbounded" })
-      const sent = Effect.andThen(noteSent(wanted.length, taken.state.byteLength), all)
-      return Effect.flatMap(sent, (outcomes): Effect.Effect<StorageOutcome> => {
-        const failed = outcomes.find((outcome) => outcome === "superseded") ??
-          outcomes.find((outcome) => outcome !== "kept")
-        if (failed !== undefined) return Effect.as(Metric.update(notKept, 1), failed)
+      return Effect.flatMapEager(this.#replicate(process, wanted, snapshot, taken), (replicated) => {
+        if (replicated !== "kept") return Effect.as(Metric.update(notKept, 1), replicated)
         if (taken.isVoid()) return Effect.succeed("not kept")
         const { timings } = this.#core.parts
         const beganMs = this.#stored.isThere ? timings.unblockedMs : 0
@@ -127,6 +122,23 @@ export class Snapshots {
         })
       })
     })
+  }
+
+  /** Sends a snapshot to these replicas; `"kept"` if all have it. */
+  #replicate(
+    process: LocalProcess,
+    replicas: ReadonlyArray<SectionId>,
+    snapshot: Snapshot,
+    taken: Taken
+  ): Effect.Effect<StorageOutcome> {
+    if (replicas.length === 0) return Effect.succeed("kept")
+    const sending = sendingOf(process, snapshot, taken)
+    const all = Effect.forEach(replicas, (at) => this.#keepAt(process, at, sending), { concurrency: "unbounded" })
+    return Effect.map(
+      Effect.andThen(noteSent(replicas.length, taken.state.byteLength), all),
+      (outcomes) =>
+        outcomes.find((outcome) => outcome === "superseded") ?? outcomes.find((outcome) => outcome !== "kept") ?? "kept"
+    )
   }
 
   /** Writes a snapshot that the replicas have into the store. */
@@ -150,8 +162,13 @@ export class Snapshots {
     return isHolder && claim?.mode === "live" && claim.epoch === process.epoch ? claim : undefined
   }
 
-  /** Selects the replicas: the next nodes in placement order. */
   #replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
+    const selected = this.#select(process)
+    return selected.length < (process.snapshots?.plan.replicas ?? 0) ? this.#besides(process, selected) : selected
+  }
+
+  /** Selects the replicas: the next nodes in placement order. */
+  #select(process: LocalProcess): ReadonlyArray<SectionId> {
     const { hosted, name, snapshots, type } = process
     const hosts = this.#core.hosts.of(hosted.id, type.name)
     const known = this.#wanted.get(process)
@@ -170,7 +187,6 @@ export class Snapshots {
         rest = rest.filter((other) => other !== next)
       }
     }
-    if (wanted.length < (snapshots?.plan.replicas ?? 0)) return this.#besides(process, wanted)
     if (this.#avoided.size === 0) this.#wanted.set(process, [hosts, wanted])
     return wanted
   }
@@ -268,4 +284,4 @@ export class Snapshots {
 }
 
 const noteSent = (count: number, bytes: number): Effect.Effect<void> =>
-  count === 0 ? Effect.void : Effect.andThen(Metric.update(sent, count), Metric.update(sentBytes, count * bytes))
+  Effect.andThen(Metric.update(sent, count), Metric.update(sentBytes, count * bytes))

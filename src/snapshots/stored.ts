@@ -1,6 +1,8 @@
 /** Snapshots in the program's `SnapshotStore`, if it provides one: they outlive the cluster. */
 import { Cause, Effect, Exit } from "effect"
+import { later } from "../util/alarms.ts"
 import { describe } from "../util/describe.ts"
+import { TimeLimit } from "../util/timeLimit.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { nodeOf, sectionOfClaim } from "../protocol/rules/ids.ts"
@@ -18,6 +20,7 @@ import { type NamedProcess, StoredAnswers } from "./storedAnswers.ts"
 import { StoreUse } from "./storeUse.ts"
 
 const TIMEOUT_MS = 2000
+const TOO_LATE = Effect.fail(`no answer within ${TIMEOUT_MS} ms`)
 /** How often a snapshot is read again, if another one replaces it meanwhile. */
 const READS = 3
 
@@ -44,11 +47,13 @@ export class Stored {
   readonly #use: StoreUse | undefined
   readonly #answers: StoredAnswers<Unstored> | undefined
   readonly #removals: Removals
+  readonly #limit: TimeLimit
   #onRefusal: ((process: NamedProcess, stored: Snapshot) => void) | undefined
 
   constructor(core: Core, store: SnapshotStore | undefined, isFinal: IsFinal) {
     this.#core = core
     this.#store = store
+    this.#limit = new TimeLimit(TIMEOUT_MS, core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
     this.#removals = new Removals(core, isFinal, (...drop) => this.drop(...drop), store?.fenced !== undefined)
     this.#use = store === undefined ? undefined : new StoreUse(core, store)
     this.#answers = store === undefined ? undefined : new StoredAnswers({
@@ -60,7 +65,7 @@ export class Stored {
 
   /** Finishes removals, and lets other clusters use the store if this is the last node of its own. */
   get end(): Effect.Effect<void> {
-    return Effect.andThen(this.#removals.finish, this.#use?.end ?? Effect.void)
+    return Effect.all([this.#removals.finish, this.#limit.outlive, this.#use?.end ?? Effect.void], { discard: true })
   }
 
   /** Whether the store has conditional writes. */
@@ -74,17 +79,14 @@ export class Stored {
 
   /** Runs a store operation with a timeout; logs a warning if it fails. */
   #trying<A, E>(what: string, ask: () => Effect.Effect<A, E>): Effect.Effect<A, Unstored> {
-    return Effect.suspend(ask).pipe(
-      Effect.timeoutOrElse({ duration: TIMEOUT_MS, orElse: () => Effect.fail(`no answer within ${TIMEOUT_MS} ms`) }),
-      Effect.catchCause((cause) => {
-        const detail = `The snapshot store failed to ${what}: ${describe(Exit.failCause(cause))}`
-        const error = Cause.squash(cause)
-        const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
-        if (isDamaged) this.#core.reports.warn(detail)
-        else this.#core.reports.storeFailures.report("snapshots", detail)
-        return Effect.fail({ detail, isDamaged })
-      })
-    )
+    return Effect.catchCause(this.#limit.run(Effect.suspend(ask), TOO_LATE), (cause) => {
+      const detail = `The snapshot store failed to ${what}: ${describe(Exit.failCause(cause))}`
+      const error = Cause.squash(cause)
+      const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
+      if (isDamaged) this.#core.reports.warn(detail)
+      else this.#core.reports.storeFailures.report("snapshots", detail)
+      return Effect.fail({ detail, isDamaged })
+    })
   }
 
   /** Writes a record, conditionally if the store can; returns `false` if a later writer has been there. */
@@ -179,16 +181,15 @@ export class Stored {
   put(process: NamedProcess, snapshot: Snapshot, state: PackedState): Effect.Effect<StorageOutcome | "fenced"> {
     if (this.#store === undefined) return Effect.succeed("kept")
     const { name, sworm } = process
-    return this.#removals.watch(process, this.#write(process, snapshot, state)).pipe(
-      Effect.tap(() =>
-        Effect.sync(() => {
-          // the name ended during the write, perhaps on the node that the process had moved to
-          const { endedEpoch, endReason } = this.#core.parts.directory.view(sworm, name)
-          if (endedEpoch >= snapshot.epoch && endReason !== "GivenUp") this.#removals.begin(sworm, name, endedEpoch)
-        })
-      ),
-      Effect.catch((failure) => Effect.succeed(outcomeOf(failure)))
-    )
+    return Effect.match(this.#removals.watch(process, this.#write(process, snapshot, state)), {
+      onFailure: outcomeOf,
+      onSuccess: (outcome) => {
+        // the name ended during the write, perhaps on the node that the process had moved to
+        const { endedEpoch, endReason } = this.#core.parts.directory.view(sworm, name)
+        if (endedEpoch >= snapshot.epoch && endReason !== "GivenUp") this.#removals.begin(sworm, name, endedEpoch)
+        return outcome
+      }
+    })
   }
 
   /** `"fenced"`: nobody has written a later snapshot, but a failover has read the last one. */
@@ -199,20 +200,21 @@ export class Stored {
   ): Effect.Effect<StorageOutcome | "fenced", Unstored> {
     const { name, sworm } = process
     const writer = writerOf(snapshot)
-    const read = this.#get(sworm, name)
+    const read = Effect.suspend(() => this.#get(sworm, name))
     const write = (state: Uint8Array) =>
       this.#put(`write "${name}"`, process, writer, () => encode({ ...snapshot, state }))
     const writeAfter = (last: typeof read) =>
       this.#answers!.put(process, state, { writer, last: Effect.map(last, stateIn), write })
-    return Effect.gen({ self: this }, function* () {
-      if (this.isFenced && (yield* this.#unlessRefused(writeAfter(read)))) return "kept"
-      const stored = yield* read
-      if (stored !== undefined && !isAfter(snapshot, stored)) return yield* this.#outdated(process, stored)
-      if (this.isFenced) return "fenced"
-      // a store without conditional writes is read first
-      yield* writeAfter(Effect.succeed(stored))
-      return "kept"
+    const compared = Effect.flatMap(read, (stored): Effect.Effect<StorageOutcome | "fenced", Unstored> => {
+      if (stored !== undefined && !isAfter(snapshot, stored)) return this.#outdated(process, stored)
+      return this.isFenced ? Effect.succeed("fenced") : Effect.as(writeAfter(Effect.succeed(stored)), "kept")
     })
+    // a store without conditional writes is read first, the others only after a refusal
+    if (!this.isFenced) return compared
+    return Effect.flatMap(
+      this.#unlessRefused(writeAfter(read)),
+      (isWritten): typeof compared => isWritten ? Effect.succeed("kept") : compared
+    )
   }
 
   /** Sets the listener that learns of each write which another copy's snapshot has refused. */

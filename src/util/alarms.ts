@@ -80,6 +80,7 @@ export class Alarms {
   /** Replaces the function that ran the timers and has stopped, so that remaining callers time out. */
   outlive(after: After): void {
     this.#after = after
+    this.#timerMs = Infinity
     this.#startTimer(this.#nowMs())
   }
 

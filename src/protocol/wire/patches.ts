@@ -39,9 +39,10 @@ const commonTail = (before: DataView, after: DataView): number => {
   return tail
 }
 
-/** Whether two arrays of bytes are equal. */
+/** Whether two arrays of bytes are equal. V8 keeps short ones in its heap, and a view would move them out. */
 export const areSame = (a: Uint8Array, b: Uint8Array): boolean =>
-  a.byteLength === b.byteLength && isSame(viewOf(a), viewOf(b), 0, a.byteLength)
+  a.byteLength === b.byteLength &&
+  (a.byteLength < BLOCK_BYTES ? a.every((byte, at) => byte === b[at]) : isSame(viewOf(a), viewOf(b), 0, a.byteLength))
 
 const isSame = (before: DataView, after: DataView, from: number, to: number): boolean => {
   if (to > before.byteLength) return false
