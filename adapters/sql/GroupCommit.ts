@@ -140,6 +140,7 @@ export class GroupCommit {
   #commit(batch: ReadonlyArray<Write>): Effect.Effect<void> {
     // PostgreSQL commits transactions side by side; and each locks its rows in order only if it has one kind
     const transactions = this.#database.dialect === "sqlite" ? [batch] : byKind(batch)
+    if (transactions.length === 1) return this.#transact(batch)
     return Effect.forEach(transactions, (writes) => this.#transact(writes), { concurrency: "unbounded", discard: true })
   }
 

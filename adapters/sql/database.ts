@@ -53,8 +53,11 @@ export const filledUp = <A>(rows: ReadonlyArray<A>): ReadonlyArray<A> => {
   return [...rows, ...Array.from({ length: length - rows.length }, () => rows.at(-1)!)]
 }
 
-/** A table of parameters, whose columns are `column1`, `column2` and so on. */
-export const valuesOf = (types: ReadonlyArray<string>, rows: number): string => {
+/** Rows of parameters. */
+export const rowsOf = (types: ReadonlyArray<string>, rows: number): string => {
   const row = `(${types.map((type) => `CAST(? AS ${type})`).join(", ")})`
-  return `(VALUES ${Array.from({ length: rows }, () => row).join(", ")}) AS v`
+  return `VALUES ${row}${`, ${row}`.repeat(rows - 1)}`
 }
+
+/** A table of parameters, whose columns are `column1`, `column2` and so on. */
+export const valuesOf = (types: ReadonlyArray<string>, rows: number): string => `(${rowsOf(types, rows)}) AS v`

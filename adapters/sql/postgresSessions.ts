@@ -14,7 +14,7 @@ const LOST_CONNECTIONS_MAX = 32
 const ROLLBACK_MS_MAX = 5_000
 
 /** The conditions of all writes are checked again after a wait for a row, so a stricter level would only add conflicts. */
-const BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED"
+const BEGIN: Statement = { sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: [] }
 
 /** A database may be set to answer before a change is durable. */
 const DURABLE: Statement = {
@@ -28,6 +28,10 @@ export const readInPostgres = (
   statement: Statement
 ): Effect.Effect<SqlRows, SqlError.SqlError> => onLiveConnection(client, (connection) => run(connection, statement))
 
+/**
+ * `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed, and a transaction that is
+ * given up can't arrive after the next one, and overwrite it.
+ */
 export const writeInPostgres = (
   client: SqlClient.SqlClient,
   statements: ReadonlyArray<Statement>
@@ -36,11 +40,10 @@ export const writeInPostgres = (
     const control = (sql: string) => connection.executeUnprepared(sql, [], undefined)
     const rollback = Effect.ignore(Effect.timeout(Effect.interruptible(control("ROLLBACK")), ROLLBACK_MS_MAX))
     return Effect.gen(function* () {
-      yield* control(BEGIN)
-      const returned = yield* runAll(connection, [DURABLE, ...statements])
+      const returned = yield* runAll(connection, [BEGIN, DURABLE, ...statements])
       committing()
       yield* control("COMMIT")
-      return returned.slice(1)
+      return returned.slice(2)
     }).pipe(Effect.onError(() => rollback))
   })
 

@@ -1,5 +1,6 @@
 /** The `SnapshotStore` in SQL. */
 import { Effect } from "effect"
+import { allocate } from "../../src/protocol/wire/slabs.ts"
 import type { SnapshotStore, SnapshotWriter } from "../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import {
@@ -8,19 +9,22 @@ import {
   type Dialect,
   filledUp,
   partsOf,
+  rowsOf,
   type SqlRow,
   type Statement,
   valuesOf
 } from "./database.ts"
 import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { compareBytes, placeOf, toBytes } from "./text.ts"
+import { compareBytes, PLACE, placeOf, toBytes } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 
 interface Place {
   readonly sworm: Uint8Array
   readonly name: Uint8Array
+  /** Identifies the record among all that a transaction may change. */
+  readonly key: string
 }
 
 interface Put extends Place {
@@ -32,15 +36,25 @@ interface Fence extends Place {
   readonly epoch: number
 }
 
-const at = (sworm: string, name: string): Place => ({ sworm: toBytes(sworm), name: toBytes(name) })
+const at = (sworm: string, name: string): Place => ({
+  sworm: toBytes(sworm),
+  name: toBytes(name),
+  key: `snapshot ${sworm.length}/${sworm}${name}`
+})
+
+const putOf = ({ key, name, sworm }: Place, snapshot: Uint8Array, writer: SnapshotWriter | undefined): Put => {
+  // the caller may change its buffer meanwhile, which may also be part of a much larger one
+  const data = allocate(snapshot.length)
+  data.set(snapshot)
+  return { sworm, name, key, data, writer }
+}
 
 export const makeSnapshots = (database: Database, queue: GroupCommit, tables: Tables): SnapshotStore => {
   const { snapshots } = tables
   const { dialect } = database
   const [putting, fencing, removing] = [puts(tables, dialect), fences(tables, dialect), removals(tables, dialect)]
   const put = (sworm: string, name: string, data: Uint8Array, writer?: SnapshotWriter) =>
-    // the caller may change its buffer meanwhile, which may also be part of a much larger one
-    Effect.suspend(() => queue.write(putting, [{ ...at(sworm, name), data: new Uint8Array(data), writer }]))
+    Effect.suspend(() => queue.write(putting, [putOf(at(sworm, name), data, writer)]))
   const reading = new GroupRead((places: ReadonlyArray<Place>) => readAll(database, snapshots, places))
   return {
     put: (sworm, name, snapshot) => Effect.asVoid(put(sworm, name, snapshot)),
@@ -77,7 +91,7 @@ const dataIn = ({ data }: SqlRow): Uint8Array | undefined =>
 
 const placeIn = ({ name, sworm }: SqlRow): string => placeOf(sworm as Uint8Array, name as Uint8Array)
 
-const isSnapshot = ({ name, sworm }: Place): string => `snapshot ${placeOf(sworm, name)}`
+const isSnapshot = ({ key }: Place): string => key
 
 const sorted = <A extends Place>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
   rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
@@ -86,27 +100,30 @@ const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Put, boolean> 
   placeOf: isSnapshot,
   bytesOf: ({ data, name }) => 200 + name.length + data.length,
   plan: (rows) => ({
-    statements: partsOf(sorted(rows)).map((part): Statement => {
+    // PostgreSQL gets no prepared statements, and locks the rows of `VALUES` in their order
+    statements: (dialect === "pg" ? [sorted(rows)] : partsOf(rows)).map((part): Statement => {
       const bytes = BYTES[dialect]
       return {
         // a write without an epoch is one of `put`, and leaves the last writer as it is
         sql: `INSERT INTO ${snapshots} AS s (sworm, name, data, epoch, copy)
-          SELECT * FROM ${valuesOf([bytes, bytes, bytes, "BIGINT", bytes], part.length)}
-          WHERE v.column1 IS NOT NULL ORDER BY v.column1, v.column2
+          ${rowsOf([bytes, bytes, bytes, "BIGINT", bytes], part.length)}
           ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data,
             epoch = coalesce(excluded.epoch, s.epoch), copy = coalesce(excluded.copy, s.copy)
           WHERE excluded.epoch IS NULL OR s.epoch IS NULL OR excluded.epoch > s.epoch
             OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))
-          RETURNING sworm, name`,
-        params: part.flatMap(({ data, name, sworm, writer }) => [
-          ...[sworm, name, data],
-          ...writer === undefined ? [null, null] : [writer.epoch, toBytes(writer.copy)]
-        ])
+          RETURNING ${PLACE[dialect]}`,
+        params: part.flatMap(({ data, name, sworm, writer }) =>
+          writer === undefined
+            ? [sworm, name, data, null, null]
+            : [sworm, name, data, writer.epoch, toBytes(writer.copy)]
+        )
       }
     }),
     results: (returned) => {
-      const written = new Set(returned.flat().map(placeIn))
-      return rows.map(({ name, sworm }) => written.has(placeOf(sworm, name)))
+      const written = returned.flat()
+      if (written.length === rows.length) return rows.map(() => true)
+      const places = new Set(written.map(({ place }) => place))
+      return rows.map(({ name, sworm }) => places.has(placeOf(sworm, name)))
     }
   })
 })

@@ -6,9 +6,9 @@ import { link, mkdir, rm, writeFile } from "node:fs/promises"
 import { dirname, join, resolve } from "node:path"
 import { Worker } from "node:worker_threads"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
-import type { Database, SqlRows, Statement } from "./database.ts"
+import type { Database, SqlRows } from "./database.ts"
 import { type Failure, storeError } from "./errors.ts"
-import { program } from "./thread.ts"
+import { type PackedStatements, packStatements, program } from "./thread.ts"
 
 const RESPONSE_MS_MAX = 15_000
 
@@ -31,8 +31,8 @@ const NO_MODULE = "this runtime has no SQLite of its own. Use Node 22.13 or late
 
 type ThreadRequest =
   | { readonly open: { readonly file: string; readonly setup: ReadonlyArray<string> } }
-  | { readonly read: Statement }
-  | { readonly write: { readonly statements: ReadonlyArray<Statement>; readonly isFlushed: boolean } }
+  | { readonly read: PackedStatements }
+  | { readonly write: PackedStatements & { readonly isFlushed: boolean } }
   | { readonly close: true }
 
 type ThreadResponse =
@@ -70,9 +70,9 @@ export const openExisting = (
     yield* request({ open: { file, setup } })
     return {
       dialect: "sqlite",
-      read: (read) => request({ read }) as Effect.Effect<SqlRows, SnapshotStoreError>,
+      read: (statement) => request({ read: packStatements([statement]) }) as Effect.Effect<SqlRows, SnapshotStoreError>,
       write: (statements, isForPrograms = false) =>
-        request({ write: { statements, isFlushed: !isForPrograms } }) as Effect.Effect<
+        request({ write: { ...packStatements(statements), isFlushed: !isForPrograms } }) as Effect.Effect<
           ReadonlyArray<SqlRows>,
           SnapshotStoreError
         >
@@ -114,9 +114,9 @@ class SqliteThread {
     this.#limitMs = limitMs
     this.#worker.unref()
     this.#worker.on("message", (response: ThreadResponse) => {
-      const resume = this.#waiting.get(response.id)
-      this.#waiting.delete(response.id)
-      resume?.("error" in response ? Effect.fail(response.error) : Effect.succeed(response.value))
+      this.#waiting.get(response.id)?.(
+        "error" in response ? Effect.fail(response.error) : Effect.succeed(response.value)
+      )
     })
     this.#worker.on("error", (error) => this.#end(String(error)))
     this.#worker.on("exit", () => this.#end("it was ended"))
@@ -124,23 +124,30 @@ class SqliteThread {
 
   #end(why: string): void {
     this.#ended ??= { message: `the thread that writes it has ended, restart this program: ${why}` }
-    for (const resume of this.#waiting.values()) resume(Effect.fail(this.#ended))
-    this.#waiting.clear()
+    for (const respond of this.#waiting.values()) respond(Effect.fail(this.#ended))
   }
 
   /** A request that is interrupted is executed nevertheless. */
   request(request: ThreadRequest): Effect.Effect<unknown, Failure> {
-    const response = Effect.callback<unknown, Failure>((resume) => {
+    return Effect.callback<unknown, Failure>((resume) => {
       if (this.#ended !== undefined) return resume(Effect.fail(this.#ended))
       const id = ++this.#lastId
-      this.#waiting.set(id, resume)
       this.#worker.postMessage({ id, ...request })
-      return Effect.sync(() => void this.#waiting.delete(id))
-    })
-    const message = `the disk has not responded for ${this.#limitMs / 1000} seconds`
-    return Effect.timeoutOrElse(response, {
-      duration: this.#limitMs,
-      orElse: () => Effect.fail<Failure>({ message })
+      const forget = (): void => {
+        clearTimeout(timer)
+        this.#waiting.delete(id)
+      }
+      const respond = (response: Effect.Effect<unknown, Failure>): void => {
+        forget()
+        resume(response)
+      }
+      // the timer keeps the program running, too
+      const timer = setTimeout(
+        () => respond(Effect.fail({ message: `the disk has not responded for ${this.#limitMs / 1000} seconds` })),
+        this.#limitMs
+      )
+      this.#waiting.set(id, respond)
+      return Effect.sync(forget)
     })
   }
 

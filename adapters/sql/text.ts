@@ -1,31 +1,57 @@
 /** Names as bytes, in UTF-8. */
-import { Buffer } from "node:buffer"
+import type { Dialect } from "./database.ts"
 
 // a name may begin with the character that a decoder drops by default
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
+const encoder = new TextEncoder()
+
+/** V8 keeps this many bytes in its heap, unless native code gets them: they then take ten times as long to allocate. */
+const SHORT_BYTES = 64
+
 /** Text that is not well-formed Unicode gets bytes of its own, too: lone surrogates are encoded like other characters. */
 export const toBytes = (text: string): Uint8Array =>
-  text.isWellFormed() ? new TextEncoder().encode(text) : Uint8Array.from(
+  shortAscii(text) ?? (text.isWellFormed() ? encoder.encode(text) : Uint8Array.from(
     Array.from(text, (char) => {
       const code = char.charCodeAt(0)
       return char.length === 1 && code >= 0xd800 && code < 0xe000
         ? [0xe0 | code >> 12, 0x80 | code >> 6 & 0x3f, 0x80 | code & 0x3f]
-        : [...new TextEncoder().encode(char)]
+        : [...encoder.encode(char)]
     }).flat()
-  )
+  ))
+
+const shortAscii = (text: string): Uint8Array | undefined => {
+  if (text.length > SHORT_BYTES) return undefined
+  const bytes = new Uint8Array(text.length)
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    if (code >= 0x80) return undefined
+    bytes[at] = code
+  }
+  return bytes
+}
 
 export const toText = (bytes: unknown): string => decoder.decode(bytes as Uint8Array)
 
 /** A key for maps: different for different pairs of names. */
-export const placeOf = (sworm: Uint8Array, name: Uint8Array): string =>
-  `${sworm.length}/${latin1(sworm)}${latin1(name)}`
+export const placeOf = (sworm: Uint8Array, name: Uint8Array): string => `${hexOf(sworm)}/${hexOf(name)}`
 
-const latin1 = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1")
+/** The same key for the columns `sworm` and `name`, in SQL. Drivers return one text faster than two arrays of bytes. */
+export const PLACE: Readonly<Record<Dialect, string>> = {
+  sqlite: "lower(hex(sworm) || '/' || hex(name)) AS place",
+  pg: "encode(sworm, 'hex') || '/' || encode(name, 'hex') AS place"
+}
+
+const HEX: ReadonlyArray<string> = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"))
+
+const hexOf = (bytes: Uint8Array): string => bytes.reduce((hex, byte) => hex + HEX[byte]!, "")
 
 /** Orders bytes as databases do. All transactions lock rows in this order, so that none wait for each other. */
-export const compareBytes = (a: Uint8Array, b: Uint8Array): number => Buffer.compare(a, b)
+export const compareBytes = (a: Uint8Array, b: Uint8Array): number => {
+  const common = Math.min(a.length, b.length)
+  for (let at = 0; at < common; at++) if (a[at] !== b[at]) return a[at]! - b[at]!
+  return a.length - b.length
+}
 
 /** The first bytes after all that begin with `prefix`; `undefined` if there are none. */
 export const afterPrefix = (prefix: Uint8Array): Uint8Array | undefined => {

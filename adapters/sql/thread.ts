@@ -1,7 +1,29 @@
+import { joined } from "../../src/protocol/rules/keyedAnswers.ts"
+import type { Statement } from "./database.ts"
 import { SQLITE_BUSY } from "./errors.ts"
 
 /** How long a transaction waits for those of other programs. */
 const LOCKED_MS_MAX = 5_000
+
+/** Statements as the thread gets them. Each array of bytes in a message takes longer to clone than to store, so they share one. */
+export interface PackedStatements {
+  /** A parameter `true` stands for the next of `lengths`, and as many of `bytes`. */
+  readonly statements: ReadonlyArray<
+    { readonly sql: string; readonly params: ReadonlyArray<string | number | null | true> }
+  >
+  readonly lengths: ReadonlyArray<number>
+  readonly bytes: Uint8Array
+}
+
+export const packStatements = (given: ReadonlyArray<Statement>): PackedStatements => {
+  const parts: Array<Uint8Array> = []
+  const statements = given.map(({ params, sql }) => ({
+    sql,
+    params: params.map((param) => param instanceof Uint8Array ? parts.push(param) > 0 as true : param)
+  }))
+  const lengths = parts.map(({ length }) => length)
+  return { statements, lengths, bytes: joined(parts, lengths.reduce((sum, length) => sum + length, 0)) }
+}
 
 /**
  * The program of the thread that works on a SQLite file, as text: it needs no file of its own, which bundlers would leave
@@ -17,6 +39,7 @@ import("node:worker_threads").then(({ parentPort }) => {
   const isBun = "Bun" in globalThis
   const prepared = new Map()
   let database
+  let flushes
 
   // SQLite's own way to wait for a lock takes ever longer naps, so that a busy program leaves nothing to the others
   const sleeping = new Int32Array(new SharedArrayBuffer(4))
@@ -32,13 +55,17 @@ import("node:worker_threads").then(({ parentPort }) => {
     }
   }
 
-  // Node 22 makes NULL of empty bytes; empty text is cast to them, and sorts before all bytes
-  const valueOf = (param) => param instanceof Uint8Array && param.length === 0 ? "" : param
+  const unpacked = ({ statements, lengths, bytes }) => {
+    let [part, at] = [0, 0]
+    // Node 22 makes NULL of empty bytes; empty text is cast to them, and sorts before all bytes
+    const next = (length) => length === 0 ? "" : bytes.subarray(at, at += length)
+    return statements.map(({ sql, params }) => ({ sql, params: params.map((one) => one === true ? next(lengths[part++]) : one) }))
+  }
 
   // Deno's errors have a code only for prepared statements
   const run = ({ sql, params }) => {
     if (!prepared.has(sql)) prepared.set(sql, database.prepare(sql))
-    return prepared.get(sql).all(...params.map(valueOf))
+    return prepared.get(sql).all(...params)
   }
 
   const operations = {
@@ -49,13 +76,14 @@ import("node:worker_threads").then(({ parentPort }) => {
       database = isBun ? new module.Database(file) : new module.DatabaseSync(file)
       for (const sql of setup) patiently(() => run({ sql, params: [] }))
     },
-    read: (statement) => patiently(() => run(statement)),
-    write: ({ statements, isFlushed }) => {
+    read: (packed) => patiently(() => run(unpacked(packed)[0])),
+    write: ({ isFlushed, ...packed }) => {
       // FULL flushes with each transaction, and NORMAL leaves that to a later one; prepared, it would work only once
-      database.exec("PRAGMA synchronous = " + (isFlushed ? "FULL" : "NORMAL"))
+      if (isFlushed !== flushes) database.exec("PRAGMA synchronous = " + (isFlushed ? "FULL" : "NORMAL"))
+      flushes = isFlushed
       patiently(() => run({ sql: "BEGIN IMMEDIATE", params: [] }))
       try {
-        const rows = statements.map(run)
+        const rows = unpacked(packed).map(run)
         run({ sql: "COMMIT", params: [] })
         return rows
       } catch (error) {
