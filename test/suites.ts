@@ -41,7 +41,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("etcd/", "restarted", "sameId", "silentwatch", "stored", "versions"),
     ...within("examples/", "dynamic-supervisor", "fenced", "my-processes", "workers"),
     ...within("conformance/", "memory", "withoutStores"),
-    ...within("", "sql/groupCommit", "postgres/address", "postgres/checks", "postgres/lostAnswers"),
+    ...within("", "sql/groupCommit", "sql/statements", "postgres/address", "postgres/checks", "postgres/lostAnswers"),
     ...within("cluster/", "bank/judge"),
     "web/virtual/",
     ...within("web/", "events", "leaving", "origins", "plain"),

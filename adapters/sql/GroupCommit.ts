@@ -14,6 +14,8 @@ export interface WriteKind<In, Out> {
   readonly placeOf: (row: In) => string
   readonly bytesOf: (row: In) => number
   readonly plan: (rows: ReadonlyArray<In>) => PlannedWrites<Out>
+  /** Writes a row that is alone without a transaction, if it can; otherwise the result is `undefined`. */
+  readonly shortcut?: ((row: In) => Effect.Effect<Out | undefined>) | undefined
   /** Whether it matters only as long as a program uses the database. */
   readonly isForPrograms?: boolean
 }
@@ -138,6 +140,13 @@ export class GroupCommit {
   }
 
   #commit(batch: ReadonlyArray<Write>): Effect.Effect<void> {
+    const first = batch[0]!
+    if (batch.length === 1 && first.kind.shortcut !== undefined) {
+      return Effect.flatMap(
+        first.kind.shortcut(first.row),
+        (result) => result === undefined ? this.#transact(batch) : Effect.sync(() => succeed(first, result))
+      )
+    }
     // PostgreSQL commits transactions side by side; and each locks its rows in order only if it has one kind
     const transactions = this.#database.dialect === "sqlite" ? [batch] : byKind(batch)
     if (transactions.length === 1) return this.#transact(batch)

@@ -4,7 +4,7 @@ import { type SqlClient, type SqlError } from "effect/sql"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database, Dialect, SqlRows, Statement } from "./database.ts"
 import { failureOf, SQLITE_BUSY, storeError } from "./errors.ts"
-import { readInPostgres, writeInPostgres } from "./postgresSessions.ts"
+import { readInPostgres, sendToPostgres, writeInPostgres } from "./postgresSessions.ts"
 
 const RESPONSE_MS_MAX = 15_000
 
@@ -34,14 +34,7 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
         times: RETRIES,
         schedule: Schedule.jittered(Schedule.exponential("5 millis"))
       }),
-      Effect.mapError((error) => storeError("the database", failureOf(error))),
-      Effect.timeoutOrElse({
-        duration: RESPONSE_MS_MAX,
-        orElse: () =>
-          Effect.fail(
-            new SnapshotStoreError({ detail: `the database has not responded for ${RESPONSE_MS_MAX / 1000} seconds` })
-          )
-      }),
+      inTime,
       Effect.updateContext((context: Context.Context<never>) =>
         Context.omit(sql.transactionService)(context as Context.Context<SqlClient.TransactionConnection>)
       )
@@ -51,7 +44,8 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
     return Effect.succeed({
       dialect,
       read: (statement) => alone(readInPostgres(sql, statement)),
-      write: (statements) => alone(writeInPostgres(sql, statements))
+      write: (statements) => alone(writeInPostgres(sql, statements)),
+      send: (statement) => inTime(sendToPostgres(sql, statement))
     })
   }
   // as in thread.ts: drivers on Node 22 make NULL of empty bytes
@@ -68,6 +62,15 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
     }
   })
 }
+
+const inTime = <A>(effect: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SnapshotStoreError> =>
+  Effect.timeoutOrElse(Effect.mapError(effect, (error) => storeError("the database", failureOf(error))), {
+    duration: RESPONSE_MS_MAX,
+    orElse: () =>
+      Effect.fail(
+        new SnapshotStoreError({ detail: `the database has not responded for ${RESPONSE_MS_MAX / 1000} seconds` })
+      )
+  })
 
 const isConflict = (error: SqlError.SqlError): boolean => {
   const { code } = failureOf(error)

@@ -26,6 +26,11 @@ export interface Database {
     statements: ReadonlyArray<Statement>,
     isForPrograms?: boolean
   ) => Effect.Effect<ReadonlyArray<SqlRows>, SnapshotStoreError>
+  /**
+   * Runs a statement that ends with `RETURNING` as a durable transaction, in one round trip. If this fails, the statement may
+   * still be executed, even after later writes. Only in PostgreSQL.
+   */
+  readonly send?: (statement: Statement) => Effect.Effect<SqlRows, SnapshotStoreError>
 }
 
 /** The column type for bytes. Names are bytes, too: PostgreSQL's `text` can't hold NUL, and bytes sort as UTF-8 does. */

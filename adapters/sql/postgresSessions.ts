@@ -17,16 +17,23 @@ const ROLLBACK_MS_MAX = 5_000
 const BEGIN: Statement = { sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: [] }
 
 /** A database may be set to answer before a change is durable. */
-const DURABLE: Statement = {
-  sql: `SELECT set_config('synchronous_commit', 'on', true)
-    WHERE current_setting('synchronous_commit') IN ('off', 'local', 'remote_write')`,
-  params: []
-}
+const WAIT_FOR_DISK = `CASE WHEN current_setting('synchronous_commit') IN ('off', 'local', 'remote_write')
+  THEN set_config('synchronous_commit', 'on', true) END`
+const DURABLE: Statement = { sql: `SELECT ${WAIT_FOR_DISK}`, params: [] }
 
 export const readInPostgres = (
   client: SqlClient.SqlClient,
   statement: Statement
 ): Effect.Effect<SqlRows, SqlError.SqlError> => onLiveConnection(client, (connection) => run(connection, statement))
+
+/** Runs a statement that ends with `RETURNING`, and commits by itself. It is never repeated. */
+export const sendToPostgres = (
+  client: SqlClient.SqlClient,
+  { params, sql }: Statement
+): Effect.Effect<SqlRows, SqlError.SqlError> =>
+  Effect.scoped(
+    Effect.flatMap(client.reserve, (connection) => run(connection, { sql: `${sql}, ${WAIT_FOR_DISK}`, params }))
+  )
 
 /**
  * `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed, and a transaction that is

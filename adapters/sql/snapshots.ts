@@ -19,17 +19,13 @@ import type { Tables } from "./tables.ts"
 import { compareBytes, PLACE, placeOf, toBytes } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
+import { Rewrites, type SnapshotRow, VERSION } from "./Rewrites.ts"
 
 interface Place {
   readonly sworm: Uint8Array
   readonly name: Uint8Array
   /** Identifies the record among all that a transaction may change. */
   readonly key: string
-}
-
-interface Put extends Place {
-  readonly data: Uint8Array
-  readonly writer: SnapshotWriter | undefined
 }
 
 interface Fence extends Place {
@@ -42,19 +38,27 @@ const at = (sworm: string, name: string): Place => ({
   key: `snapshot ${sworm.length}/${sworm}${name}`
 })
 
-const putOf = ({ key, name, sworm }: Place, snapshot: Uint8Array, writer: SnapshotWriter | undefined): Put => {
+const putOf = ({ key, name, sworm }: Place, snapshot: Uint8Array, writer: SnapshotWriter | undefined): SnapshotRow => {
   // the caller may change its buffer meanwhile, which may also be part of a much larger one
   const data = allocate(snapshot.length)
   data.set(snapshot)
-  return { sworm, name, key, data, writer }
+  return { sworm, name, key, data, writer, doubt: undefined }
 }
 
 export const makeSnapshots = (database: Database, queue: GroupCommit, tables: Tables): SnapshotStore => {
   const { snapshots } = tables
   const { dialect } = database
-  const [putting, fencing, removing] = [puts(tables, dialect), fences(tables, dialect), removals(tables, dialect)]
+  const rewrites = database.send && new Rewrites(database.send, snapshots)
+  const putting = puts(tables, dialect, rewrites)
+  const [fencing, removing] = [fences(tables, dialect), removals(tables, dialect)]
   const put = (sworm: string, name: string, data: Uint8Array, writer?: SnapshotWriter) =>
-    Effect.suspend(() => queue.write(putting, [putOf(at(sworm, name), data, writer)]))
+    Effect.suspend(() => {
+      const row = putOf(at(sworm, name), data, writer)
+      return Effect.flatMap(
+        queue.write(putting, [row]),
+        ([isWritten]) => isWritten! || row.doubt === undefined ? Effect.succeed(isWritten!) : Effect.fail(row.doubt)
+      )
+    })
   const reading = new GroupRead((places: ReadonlyArray<Place>) => readAll(database, snapshots, places))
   return {
     put: (sworm, name, snapshot) => Effect.asVoid(put(sworm, name, snapshot)),
@@ -63,8 +67,7 @@ export const makeSnapshots = (database: Database, queue: GroupCommit, tables: Ta
     fenced: {
       fence: (sworm, name, epoch) =>
         Effect.andThen(queue.write(fencing, [{ ...at(sworm, name), epoch }]), reading.get(at(sworm, name))),
-      put: (sworm, name, snapshot, writer) =>
-        Effect.map(put(sworm, name, snapshot, writer), ([isWritten]) => isWritten!)
+      put
     }
   }
 }
@@ -96,7 +99,12 @@ const isSnapshot = ({ key }: Place): string => key
 const sorted = <A extends Place>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
   rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
 
-const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Put, boolean> => ({
+const puts = (
+  { snapshots }: Tables,
+  dialect: Dialect,
+  rewrites: Rewrites | undefined
+): WriteKind<SnapshotRow, boolean> => ({
+  shortcut: rewrites && ((row) => rewrites.attempt(row)),
   placeOf: isSnapshot,
   bytesOf: ({ data, name }) => 200 + name.length + data.length,
   plan: (rows) => ({
@@ -111,7 +119,7 @@ const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Put, boolean> 
             epoch = coalesce(excluded.epoch, s.epoch), copy = coalesce(excluded.copy, s.copy)
           WHERE excluded.epoch IS NULL OR s.epoch IS NULL OR excluded.epoch > s.epoch
             OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))
-          RETURNING ${PLACE[dialect]}`,
+          RETURNING ${PLACE[dialect]}${rewrites === undefined ? "" : `, ${VERSION}`}`,
         params: part.flatMap(({ data, name, sworm, writer }) =>
           writer === undefined
             ? [sworm, name, data, null, null]
@@ -121,7 +129,10 @@ const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Put, boolean> 
     }),
     results: (returned) => {
       const written = returned.flat()
-      if (written.length === rows.length) return rows.map(() => true)
+      if (written.length === rows.length) {
+        for (const row of rows) rewrites?.note(row, written[0]!)
+        return rows.map(() => true)
+      }
       const places = new Set(written.map(({ place }) => place))
       return rows.map(({ name, sworm }) => places.has(placeOf(sworm, name)))
     }

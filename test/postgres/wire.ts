@@ -14,11 +14,13 @@ export type WireFault = "unreachable" | "silent" | "answerLost" | { readonly slo
 class WireStream extends Duplex {
   readonly #socket: Socket
   readonly #fault: () => WireFault | undefined
+  readonly #onRequest: () => void
   #isSilent = false
 
-  constructor(port: number, fault: () => WireFault | undefined) {
+  constructor(port: number, fault: () => WireFault | undefined, onRequest: () => void) {
     super({ emitClose: true })
     this.#fault = fault
+    this.#onRequest = onRequest
     this.#socket = connect({ host: "127.0.0.1", port, noDelay: true })
     this.#socket.on("data", (data) => {
       if (this.#fault() === "silent") this.#isSilent = true
@@ -33,6 +35,7 @@ class WireStream extends Duplex {
   override _read(): void {}
 
   override _write(data: Uint8Array, _: string, done: (error?: Error | null) => void): void {
+    this.#onRequest()
     const fault = this.#fault()
     if (fault === "silent") this.#isSilent = true
     if (fault === "unreachable") return void this.destroy(new Error("a fault of the test"))
@@ -55,6 +58,8 @@ class WireStream extends Duplex {
 export interface Wire {
   /** For the option `stream` of `@effect/sql-pg`. */
   readonly stream: () => Duplex
+  /** The number of writes so far. The client sends all that it can in one, and then waits for the answer. */
+  readonly requests: () => number
   /** Sets the fault of all connections; `undefined` ends it. */
   readonly fault: (fault: WireFault | undefined) => Effect.Effect<void>
 }
@@ -62,9 +67,11 @@ export interface Wire {
 export const wireTo = (port: number): Wire => {
   const open = new Set<WireStream>()
   let now: WireFault | undefined
+  let requests = 0
   return {
+    requests: () => requests,
     stream: () => {
-      const stream = new WireStream(port, () => now)
+      const stream = new WireStream(port, () => now, () => requests++)
       open.add(stream)
       stream.once("close", () => open.delete(stream))
       return stream

@@ -1,0 +1,87 @@
+// The statements and transactions that stored calls take. Each transaction is one flush of the disk.
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { DatabaseSync, type SQLInputValue } from "node:sqlite"
+import { Memory, NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
+import type { Database, SqlRows, Statement } from "../../adapters/sql/database.ts"
+import { GroupCommit } from "../../adapters/sql/GroupCommit.ts"
+import { makeNames } from "../../adapters/sql/names.ts"
+import { makeSnapshots } from "../../adapters/sql/snapshots.ts"
+import { prepareTables, tablesOf } from "../../adapters/sql/tables.ts"
+
+const Counter = Process.make("Counter", {
+  state: Schema.Int,
+  protocol: [Rpc.make("Add", { payload: { amount: Schema.Int }, success: Schema.Int })],
+  snapshot: "eachCall"
+})
+class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], names: "durable" }) {}
+
+const CounterLayer = Counters.toLayer(Counter, {
+  init: () => Effect.succeed(0),
+  handlers: { Add: ({ amount }, { state }) => Ref.updateAndGet(state, (count) => count + amount) }
+})
+
+/** Starts a node with these counters, each of which has had a call. */
+const start = (names: ReadonlyArray<string>) =>
+  Effect.gen(function* () {
+    const sqlite = new DatabaseSync(":memory:")
+    const run = ({ params, sql }: Statement): SqlRows =>
+      sqlite.prepare(sql).all(...params as ReadonlyArray<SQLInputValue>)
+    let counts = { reads: 0, transactions: 0, statements: 0 }
+    const database: Database = {
+      dialect: "sqlite",
+      read: (statement) =>
+        Effect.try({
+          try: () => {
+            counts.reads++
+            return run(statement)
+          },
+          catch: (error) => new SwormError.SnapshotStoreError({ detail: String(error) })
+        }),
+      write: (statements) =>
+        Effect.sync(() => {
+          counts.transactions++
+          counts.statements += statements.length
+          return statements.map(run)
+        })
+    }
+    const tables = tablesOf("t_")
+    const id = yield* prepareTables(database, tables)
+    const queue = new GroupCommit(database)
+    yield* queue.run
+    const services = yield* Layer.build(Counters.layer.pipe(
+      Layer.provide(CounterLayer),
+      Layer.provide(Memory.layer),
+      Layer.provide([
+        Layer.succeed(SnapshotStore.SnapshotStore)(makeSnapshots(database, queue, tables)),
+        Layer.succeed(NameStore.NameStore)(makeNames(database, queue, tables, id))
+      ])
+    ))
+    const add = (name: string, amount = 1) => Context.get(services, Counters).ensure(Counter, name, {}).Add({ amount })
+    yield* Effect.forEach(names, (name) => add(name), { concurrency: "unbounded" })
+    const countsOf = <A, E>(work: Effect.Effect<A, E>) =>
+      Effect.suspend(() => {
+        counts = { reads: 0, transactions: 0, statements: 0 }
+        return Effect.map(work, () => ({ ...counts }))
+      })
+    return { add, countsOf }
+  })
+
+describe("a call to a durable process with a snapshot after each call", () => {
+  it.effect("takes one statement, and none if it changes nothing", () =>
+    Effect.gen(function* () {
+      const { add, countsOf } = yield* start(["a"])
+      const tenCalls = Effect.replicateEffect(add("a"), 10)
+      assert.deepStrictEqual(yield* countsOf(tenCalls), { reads: 0, transactions: 10, statements: 10 })
+      assert.deepStrictEqual(yield* countsOf(add("a", 0)), { reads: 0, transactions: 0, statements: 0 })
+    }))
+
+  it.effect("shares that statement with concurrent calls", () =>
+    Effect.gen(function* () {
+      const names = Array.from({ length: 32 }, (_, at) => `${at}`)
+      const { add, countsOf } = yield* start(names)
+      const calls = Effect.forEach(names, (name) => add(name), { concurrency: "unbounded" })
+      assert.deepStrictEqual(yield* countsOf(calls), { reads: 0, transactions: 1, statements: 1 })
+    }))
+})
