@@ -92,7 +92,7 @@ export interface Sender<Receivers> {
    * that it changes its receiver once, in order with the other sends to that name, or comes back to `returned`.
    *
    * A process can have 1,000 pending sends of 1 MiB together, each of 256 KiB at most. A turn that exceeds the first two limits
-   * is undone, and its caller gets `Overloaded`.
+   * is undone, and its caller gets `Overloaded`; a timer or a send that has caused it waits for room. `returned` has twice the room.
    */
   readonly send: <To extends Receivers | TypeOf<Receivers>, Tag extends Process.EffectTags<MessagesOf<To>>>(
     to: To,
@@ -109,7 +109,7 @@ export interface Sender<Receivers> {
 export type Reason<Error> =
   /** The handler has failed with an error that its message declares. */
   | { readonly reason: "Failed"; readonly error: Error }
-  /** The handler has died seven times. */
+  /** The handler has died seven times, or has no room for its own sends and can't get any. */
   | { readonly reason: "Crashed" }
   /** No process of that type has the name, or it has called `stop`, or it can't be started. */
   | { readonly reason: "NotRegistered" }
@@ -118,7 +118,7 @@ export type Reason<Error> =
 
 /** A send that has come back. */
 export type Returned<Receivers> = Receivers extends Receiver<infer Type, infer Key>
-  ? ReturnedMessage<Type["name"], Key, Type["protocol"][number]>
+  ? ReturnedMessage<Type["name"], Key, Process.Tagged<MessagesOf<Type>, Process.EffectTags<MessagesOf<Type>>>>
   : never
 
 type ReturnedMessage<Type, Key, Message extends Rpc.Any> = Message extends unknown ?
@@ -131,6 +131,11 @@ type ReturnedMessage<Type, Key, Message extends Rpc.Any> = Message extends unkno
       readonly payload: Rpc.Payload<Message>
       /** The reason in words. */
       readonly detail: string
+      /**
+       * Whether the sender has called `stop`, or is being unregistered, so that its state is about to be deleted. Pass a refund on
+       * by another send then: a change of the state is reported as `SendsDropped`.
+       */
+      readonly isEnding: boolean
     }
     & Reason<Rpc.Error<Message>>
   : never

@@ -95,7 +95,7 @@ export type SupervisorEvent =
     readonly reason: "Failed" | "Crashed" | "NotRegistered" | "OutcomeUnknown"
     readonly detail: string
   }
-  /** Pending sends of the process will not be delivered, and don't come back. */
+  /** Pending sends of the process will not be delivered, and don't come back; or have come back into a state that is deleted. */
   | { readonly _tag: "SendsDropped"; readonly ref: ProcessRef; readonly detail: string }
   /** The process ran twice during a split, and the merge has dropped this timer of one copy. */
   | { readonly _tag: "TimerDropped"; readonly ref: ProcessRef; readonly timer: string; readonly detail: string }

@@ -3,6 +3,7 @@ import { type Cause, Metric } from "effect"
 import type { Dropped } from "../calls/droppedCasts.ts"
 import type { Move } from "../Handoff.ts"
 import type { SupervisorEvent } from "../Supervisor.ts"
+import type { ProcessRef } from "../SwormError.ts"
 import { rareWarnings } from "../util/log.ts"
 import { EventLog } from "./eventLog.ts"
 import { historyLineOf, lineOf } from "./logging.ts"
@@ -90,6 +91,15 @@ export class Reports {
     const { node, processes } = this.#parts
     const ref = { sworm, name, node: node.id, epoch: processes.get(sworm, name)?.epoch ?? 0 }
     this.emit({ _tag: "CastDropped", ref, ...dropped })
+  }
+
+  /** Reports the pending sends of a state that `reset` drops. `count` is `undefined` if that state can't be read. */
+  sendsReset(ref: ProcessRef, count: number | undefined): void {
+    if (count === 0) return
+    const detail = count === undefined
+      ? "its state was reset, and may have had pending sends"
+      : `its state was reset, with ${count} pending ${count === 1 ? "send" : "sends"}`
+    this.emit({ _tag: "SendsDropped", ref, detail })
   }
 
   /** Publishes an event, and logs it if it has a log line. */

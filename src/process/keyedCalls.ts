@@ -117,7 +117,8 @@ const handleFor = (
     Effect.sync(() => {
       known.running.delete(scoped)
       const given = plainAnswer(message, exit)
-      if (given === undefined) return
+      // a handler may go on after a send that had no room, but its turn is undone
+      if (given === undefined || envelope.turn?.isOverloaded === true) return
       remember(process, known, id, given, origin)
       if (known.size === 1) process.remembers()
     }))

@@ -430,9 +430,8 @@ export class LocalProcess extends Arriving {
 
   /** Drops the pending sends and the senders of a state that is reset. */
   #dropSends(): void {
-    const ledger = ledgerOf(this)
-    if (ledger === undefined) return
-    if (ledger.pending.length > 0) this.#owner.sends?.dropped(this, ledger.pending.length)
+    if (ledgerOf(this) === undefined) return
+    this.#owner.sends?.dropped(this)
     changeLedger(this, emptied)
     this.drain(false)
   }

@@ -34,7 +34,8 @@ export interface SendsOwner<P> {
   delaysEnd(process: P): boolean
   /** Drains the process for a limited time, and returns whether it may end now; `undefined` if it may anyway. */
   settle(process: P): Effect.Effect<boolean> | undefined
-  dropped(process: P, count: number): void
+  /** Reports the pending sends of a state that is about to be reset. */
+  dropped(process: P): void
 }
 
 /** `P` is `LocalProcess`, whose file imports this one. */

@@ -98,6 +98,10 @@ export class Turn {
     this.#overload ??= error
   }
 
+  get isOverloaded(): boolean {
+    return this.#overload !== undefined
+  }
+
   takeOverload(): Overloaded | undefined {
     const error = this.#overload
     this.#overload = undefined

@@ -82,12 +82,15 @@ export class Leases {
   /** Ends expired leases periodically. */
   drive(
     { parts }: Core,
-    expire: (sworm: string, name: string) => Effect.Effect<void>
+    expire: (sworm: string, name: string, isExpired: () => boolean) => Effect.Effect<void>
   ): Effect.Effect<void, never, Scope.Scope> {
     return this.#ticker.drive({
       everyMs: LOOK_EVERY_MS,
       tick: () => {
-        for (const { name, sworm } of [...this.expired()]) parts.fork(expire(sworm, name))
+        for (const { name, sworm } of [...this.expired()]) {
+          const isExpired = () => (this.#leases.get(keyOf(sworm, name))?.endsAtMs ?? Infinity) <= this.#nowMs()
+          parts.fork(expire(sworm, name, isExpired))
+        }
       },
       isIdle: () => this.size === 0 && parts.members.everyone().length <= 1,
       // a time without leases, in which nothing was checked, was no suspension

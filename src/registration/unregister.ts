@@ -179,14 +179,20 @@ export class Ends {
     return section === undefined ? AGAIN : yield* this.#endAt(section, ending)
   })
 
-  /** Ends a registration whose lease has expired. */
-  expire(sworm: string, name: string): Effect.Effect<void> {
+  /** Ends a registration whose lease has expired. `isExpired` is asked again after a wait for its sends. */
+  expire(sworm: string, name: string, isExpired: () => boolean): Effect.Effect<void> {
     return Effect.suspend(() => {
       if (this.#core.operations.isUnderWay(sworm, name) || this.#held(sworm, name).length === 0) return Effect.void
-      // an expired lease is looked at again
-      return Effect.asVoid<unknown, never, never>(
-        this.#settleSends(sworm, name) ?? this.#endClosed(sworm, name, () => this.#end(sworm, name, "LeaseExpired"))
-      )
+      const process = this.#core.parts.processes.get(sworm, name)
+      // it waits for its sends already, and an expired lease is looked at again
+      if (process?.isDraining === true) return Effect.void
+      const settled = this.#settleSends(sworm, name)
+      if (settled === undefined) {
+        return Effect.asVoid(this.#endClosed(sworm, name, () => this.#end(sworm, name, "LeaseExpired")))
+      }
+      // goes on at once: a call before the next look could make new sends
+      const goOn = () => process !== undefined && isExpired() ? this.expire(sworm, name, isExpired) : Effect.void
+      return Effect.flatMap(settled, goOn)
     })
   }
 

@@ -7,6 +7,7 @@
  * - No receipt comes: the delivery is repeated with growing pauses, for as long as it takes. A fenced write goes before each
  *   repetition, so an outdated copy repeats nothing.
  * - The handler fails, or dies `MAX_TRIES` times, or nobody has the name: the send comes back, in a turn of the sender.
+ * - The receiver's own outbox is full: the send waits, unless full outboxes wait for each other in a circle.
  * - The receiver can't read the send, or `returned` dies: the send is kept and reported, and those after it wait.
  */
 import { Effect, Exit } from "effect"
@@ -36,6 +37,8 @@ class Attempts {
   deaths = 0
   starts = 0
   failedStarts = 0
+  /** From the last receipt; 0 unless that was `Full`. */
+  depth = 0
   why: string | undefined
 
   constructor(send: Rules.StoredSend, sinceMs: number) {
@@ -76,6 +79,11 @@ export class SendLane {
   /** Why the last attempt with this send has failed. */
   whyPending(send: Rules.SendId): string | undefined {
     return this.#attempts !== undefined && Rules.isSameSend(this.#attempts.send, send) ? this.#attempts.why : undefined
+  }
+
+  /** Number of full outboxes that this lane waits for, in a row. */
+  get depth(): number {
+    return this.#attempts?.depth ?? 0
   }
 
   get #sends(): ReadonlyArray<Rules.StoredSend> {
@@ -131,6 +139,7 @@ export class SendLane {
     }
     const called = this.#parts.post.call({ sworm: first.sworm, name: delivery.name }, Deliver, delivery)
     return Effect.flatMap(called, (reached) => {
+      attempts.depth = 0
       switch (reached._tag) {
         case "Absent":
           return this.#absent(attempts, first, copy, reached.isAdopted)
@@ -163,6 +172,9 @@ export class SendLane {
         return wait(`its handler has died: ${obstacle.detail}`)
       case "Later":
         return wait(obstacle.detail)
+      case "Full":
+        attempts.depth = obstacle.depth
+        return wait("its receiver has no room for the sends that its handler makes")
       case "Doubted": {
         const isAgain = this.#proof !== undefined
         this.#parts.post.noteLineage({ sworm: send.sworm, name: send.pinned ?? send.name }, obstacle.proof.continuity)

@@ -2,15 +2,16 @@
  * The sends of one copy of a process: adds them to its turns, and keeps what it has learnt about them since. A receipt is
  * stored with the next change of the process, so it costs no write of its own: a repetition after a crash changes nothing.
  */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Ref } from "effect"
 import type { DoneQuery, Pin, Return } from "../calls/sendMessages.ts"
 import { changeLedger, ledgerOf } from "../image/image.ts"
+import { equal } from "../image/packedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Turn } from "../process/turn.ts"
 import * as Rules from "../protocol/rules/sends.ts"
 import { Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
-import { decodeReturned } from "./payloads.ts"
+import { decodeReturned, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
 
 /** What this copy knows of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
@@ -32,6 +33,8 @@ export class Outbox {
   readonly #own = new Map<number, OwnSend>()
   /** Sends with a receipt, which the stored image still has. */
   readonly #handled = new Set<string>()
+  /** The turns of `returned`. */
+  readonly #returning = new WeakSet<Turn>()
 
   constructor(process: LocalProcess, life: string) {
     this.process = process
@@ -44,13 +47,17 @@ export class Outbox {
   }
 
   /** Adds a send to the running turn; returns the error if there is no room for it. */
-  add(made: Omit<Rules.StoredSend, "life" | "number">, continuity: number | undefined): Overloaded | undefined {
+  add(
+    turn: Turn,
+    made: Omit<Rules.StoredSend, "life" | "number">,
+    continuity: number | undefined
+  ): Overloaded | undefined {
     const { process } = this
     this.applyReceipts()
     const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
     const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
     const send = { ...made, life: this.#life, number }
-    if (!Rules.hasRoomFor(ledger, send)) return overloaded(process.name, ledger)
+    if (!Rules.hasRoomFor(ledger, send, this.#returning.has(turn))) return overloaded(process.name, ledger)
     this.#own.set(number, { epoch: process.epoch, continuity, isTried: false, mayHaveArrived: false })
     changeLedger(process, () => Rules.withSend(ledger, send))
     return undefined
@@ -111,25 +118,44 @@ export class Outbox {
     changeLedger(this.process, (ledger) => Rules.withPin(ledger, alias, pinned))
   }
 
-  /** Runs `returned`, and removes the send in the same turn. Returns why it has not. */
-  takeBack(turn: Turn, { copy, refusal, ...id }: Return): Effect.Effect<string | undefined> {
+  /**
+   * Runs `returned`, and removes the send in the same turn. Returns why it has not. `onRefund` is given for a process that is
+   * ending, and is called if `returned` has changed its state.
+   */
+  takeBack(
+    turn: Turn,
+    { copy, refusal, ...id }: Return,
+    onRefund: ((send: Rules.StoredSend) => void) | undefined
+  ): Effect.Effect<string | undefined> {
     const { process } = this
     const send = ledgerOf(process)?.pending.find((other) => Rules.isSameSend(other, id))
     if (send === undefined || copy !== this.copy) return Exit.succeed("another copy of the sender has it")
     const returned = process.type.implementation?.returned
     const decoded = returned === undefined
       ? Exit.fail("this program has none")
-      : decodeReturned(process.type, send, refusal)
+      : decodeReturned(process.type, send, refusal, onRefund !== undefined)
     if (decoded._tag === "Failure") {
       return Exit.succeed(
         `it has come back, and is kept for a program whose returned can read it: ${describe(decoded)}`
       )
     }
+    const before = onRefund === undefined ? undefined : stateBytesOf(process)
+    this.#returning.add(turn)
     return new TurnSteps(process, turn).run(() => {
       changeLedger(process, (ledger) => Rules.withoutRefused(ledger, send))
       return returned!(decoded.value, process)
-    }, (exit) => exit._tag === "Success" ? undefined : `it has come back, and returned has died: ${describe(exit)}`)
+    }, (exit) => {
+      if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
+      if (before !== undefined && !equal(before, stateBytesOf(process))) onRefund!(send)
+      return undefined
+    })
   }
+}
+
+/** Encodes the state for a comparison, since a handler may change it in place. */
+const stateBytesOf = ({ state, type }: LocalProcess): Uint8Array => {
+  const bytes = toBytes(type.state, Ref.getUnsafe(state))
+  return bytes._tag === "Success" ? bytes.value : new Uint8Array()
 }
 
 const overloaded = (name: string, { pending }: Rules.Ledger): Overloaded => {

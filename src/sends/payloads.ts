@@ -85,7 +85,8 @@ export const encodeSend = (
 export const decodeReturned = (
   { receivers = [] }: HostedType,
   { name, payload: bytes, sworm, tag, type }: StoredSend,
-  { detail, error: errorBytes, reason }: Refusal
+  { detail, error: errorBytes, reason }: Refusal,
+  isEnding: boolean
 ): Exit.Exit<unknown, unknown> => {
   const receiver = receivers.find((one) => one.sworm === sworm && one.type.name === type)
   const message = receiver?.type.messages.get(tag)
@@ -95,7 +96,7 @@ export const decodeReturned = (
   const error = errorBytes === undefined ? undefined : fromBytes(message.error, errorBytes)
   if (error?._tag === "Failure") return error
   try {
-    const returned = { sworm, type, name: receiver!.keyOf(name), tag, payload: payload.value, reason, detail }
+    const returned = { sworm, type, name: receiver!.keyOf(name), tag, payload: payload.value, reason, detail, isEnding }
     return Exit.succeed(error === undefined ? returned : { ...returned, error: error.value })
   } catch (unfit) {
     return Exit.fail(unfit)

@@ -23,6 +23,8 @@ export interface ReceiverFacts {
   readonly continuity: number
   /** Why the process can't take part in sends. */
   readonly unfit: string | undefined
+  /** For each of its own pending sends, the number of full outboxes that it waits for. */
+  readonly depths: () => ReadonlyArray<number>
 }
 
 const later = (detail: string): Rules.SendObstacle => ({ _tag: "Later", detail })
@@ -72,6 +74,7 @@ const failureOf = (message: Message, exit: Exit.Failure<unknown, unknown>, isLas
 
 const handleOne = (
   process: LocalProcess,
+  { depths }: ReceiverFacts,
   envelope: Envelope,
   steps: TurnSteps,
   { from, isLastTry, life, sends, to }: Rules.SendBatch,
@@ -86,8 +89,12 @@ const handleOne = (
   }
   const span = decodeSpan(send.span)
   const handle = (): Effect.Effect<unknown, unknown> => process.invokeSent(envelope, message, payload.value)
-  return steps.run(span === undefined ? handle : () => receiving(process, message, span, handle), (exit) => {
-    const obstacle = exit._tag === "Success" ? undefined : failureOf(message, exit, isLastTry && send === sends[0])
+  const traced = span === undefined ? handle : () => receiving(process, message, span, handle)
+  return steps.run(traced, (exit, isOverloaded) => {
+    const full = isOverloaded ? Rules.whenFull(depths()) : undefined
+    const obstacle = exit._tag === "Success"
+      ? undefined
+      : full ?? failureOf(message, exit, isLastTry && send === sends[0])
     if (obstacle?._tag === "Died") {
       const text =
         `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is undone`
@@ -119,7 +126,7 @@ export const receive = Effect.fnUntraced(function* (
   const steps = new TurnSteps(process, envelope.turn!)
   const untilMs = process.nowMs() + TURN_MS
   for (const send of sends) {
-    const obstacle = yield* handleOne(process, envelope, steps, delivery, send)
+    const obstacle = yield* handleOne(process, facts, envelope, steps, delivery, send)
     if (obstacle !== undefined) return { handled, obstacle }
     handled++
     if (process.isEnding || process.status !== "running" || process.nowMs() > untilMs) break

@@ -23,25 +23,29 @@ export class TurnSteps {
     if (!process.hasRun && lastImage?.state === Ref.getUnsafe(process.state)) this.#before = packed
   }
 
-  /** Runs one step. `conclude` gets its exit in the same moment, so that the ledger changes together with the state. */
+  /**
+   * Runs one step. `conclude` gets its exit in the same moment, so that the ledger changes together with the state.
+   * `isOverloaded`: the step has had no room for a send, and its exit is a defect that says so.
+   */
   run<A>(
     code: () => Effect.Effect<unknown, unknown>,
-    conclude: (exit: Exit.Exit<unknown, unknown>) => A
+    conclude: (exit: Exit.Exit<unknown, unknown>, isOverloaded: boolean) => A
   ): Effect.Effect<A> {
     return Effect.suspend(() => {
       const before = this.#before ?? this.#pack()
-      if (typeof before === "string") return Effect.succeed(conclude(Exit.die(before)))
+      if (typeof before === "string") return Effect.succeed(conclude(Exit.die(before), false))
       this.#turn.advance()
-      return Effect.flatMap(
-        Effect.exit(Effect.suspend(code)),
-        (exit) => this.#turn.isVoid ? Effect.interrupt : Effect.succeed(conclude(this.#end(before, exit)))
-      )
+      return Effect.flatMap(Effect.exit(Effect.suspend(code)), (exit) => {
+        if (this.#turn.isVoid) return Effect.interrupt
+        const overload = this.#turn.takeOverload()
+        const ended = this.#end(before, overload === undefined ? exit : Exit.die(overload.detail))
+        return Effect.succeed(conclude(ended, overload !== undefined))
+      })
     })
   }
 
   #end(before: PackedState, exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> {
-    const overload = this.#turn.takeOverload()
-    const after = overload?.detail ?? (exit._tag === "Success" ? this.#pack() : undefined)
+    const after = exit._tag === "Success" ? this.#pack() : undefined
     if (typeof after === "object") {
       this.#before = after
       return exit

@@ -56,11 +56,27 @@ class Office {
   isUnmarking = false
   /** Number of attempts to unregister the process that wait for its sends. */
   settling = 0
+  /** When the last of them gave up. Another may follow within `SETTLE_MS`. */
+  settledMs = -Infinity
+  /** Sends whose `returned` has changed the state since the process began to end. */
+  refunds: { readonly first: StoredSend; readonly count: number } | undefined
 
   constructor(process: LocalProcess, post: Post, life: string) {
     this.outbox = new Outbox(process, life)
     this.senders = new Senders(process, post)
     this.storedMs = process.nowMs()
+  }
+
+  get isEnding(): boolean {
+    const { process } = this.outbox
+    return process.isDraining || process.nowMs() < this.settledMs + SETTLE_MS
+  }
+
+  /** The `depth` of the lane of each pending send. */
+  get depths(): ReadonlyArray<number> {
+    this.outbox.applyReceipts()
+    const { pending } = ledgerOf(this.outbox.process) ?? EMPTY_LEDGER
+    return pending.map(({ name, sworm }) => this.lanes.get(keyOf(sworm, name))?.depth ?? 0)
   }
 }
 
@@ -141,11 +157,15 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       const at = this.#parts.core.parts.directory.find(made.sworm, made.name)
       const pinned = at?.name === made.name ? undefined : at?.name
       const overload = this.#officeOf(process).outbox.add(
+        turn,
         { ...made, pinned, span: Option.match(span, { onNone: () => null, onSome: encodeSpan }) },
         this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
       )
       if (overload === undefined) return
       turn.overload(overload)
+      // a cast has no caller that would get the error
+      const text = `A turn of "${process.name}" of "${process.sworm}" is undone: ${overload.detail}`
+      process.warn(text, `full outbox ${process.sworm}`)
       return yield* Effect.interrupt
     })
   }
@@ -155,7 +175,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const unfit = whyUnfit(process, this.#parts.isFenced)
     if (message === Deliver) {
       const continuity = this.#parts.core.names.entry(process.sworm, process.name)?.claim?.continuity ?? 0
-      return receive(process, { continuity, unfit }, envelope, payload as SendBatch)
+      const depths = (): ReadonlyArray<number> => this.#officeOf(process).depths
+      return receive(process, { continuity, unfit, depths }, envelope, payload as SendBatch)
     }
     if (message === IsDone) {
       const query = payload as DoneQuery
@@ -166,10 +187,12 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       )
     }
     if (unfit !== undefined) return Exit.succeed(`the sender can't take part in sends: ${unfit}`)
-    const { outbox } = this.#officeOf(process)
-    return Effect.suspend(() =>
-      message === PinAlias ? Exit.succeed(outbox.pin(payload as Pin)) : outbox.takeBack(turn!, payload as Return)
-    )
+    const office = this.#officeOf(process)
+    return Effect.suspend(() => {
+      if (message === PinAlias) return Exit.succeed(office.outbox.pin(payload as Pin))
+      const onRefund = (send: StoredSend): void => this.#noteRefund(office, send)
+      return office.outbox.takeBack(turn!, payload as Return, office.isEnding ? onRefund : undefined)
+    })
   }
 
   beforeCommit(process: LocalProcess): void {
@@ -198,9 +221,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (this.#hasWork(process)) this.#beginTending(process)
   }
 
-  dropped({ ref }: LocalProcess, count: number): void {
-    const detail = `its state was reset, with ${count} pending ${count === 1 ? "send" : "sends"}`
-    this.#parts.core.reports.emit({ _tag: "SendsDropped", ref, detail })
+  dropped(process: LocalProcess): void {
+    this.#offices.get(process)?.outbox.applyReceipts()
+    this.#parts.core.reports.sendsReset(process.ref, ledgerOf(process)?.pending.length ?? 0)
   }
 
   #deliver({ lanes, outbox }: Office): void {
@@ -236,17 +259,36 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   settle(process: LocalProcess): Effect.Effect<boolean> | undefined {
-    if (!this.#isBound(process)) return undefined
+    if (!this.#isBound(process)) return void this.#reportRefunds(this.#offices.get(process))
     const office = this.#officeOf(process)
     return Effect.suspend(() => {
+      if (!office.isEnding) office.refunds = undefined
       office.settling++
       process.drain(true)
       this.#beginTending(process)
       const resume = Effect.sync(() => {
+        office.settledMs = process.nowMs()
         if (--office.settling === 0 && agendaOf(process)?.isStopping !== true) process.drain(false)
       })
       return Effect.map(Effect.ensuring(this.#hurry(process), resume), () => !this.#isBound(process))
     })
+  }
+
+  /** A `stop` is final, so its loss is reported before the turn is stored. An `unregister` may yet fail. */
+  #noteRefund(office: Office, send: StoredSend): void {
+    office.refunds = { first: office.refunds?.first ?? send, count: (office.refunds?.count ?? 0) + 1 }
+    if (agendaOf(office.outbox.process)?.isStopping === true) this.#reportRefunds(office)
+  }
+
+  /** Reports the refunds of a process that ends for certain. */
+  #reportRefunds(office: Office | undefined): void {
+    if (office?.refunds === undefined || !office.isEnding) return
+    const { count, first: { name, sworm, tag } } = office.refunds
+    office.refunds = undefined
+    const detail =
+      `"${tag}" to "${name}" of "${sworm}"${count === 1 ? "" : ` and ${count - 1} more`} came back while ` +
+      "it was ending, and the changes of returned are deleted with its state. Let returned pass them on if isEnding is set"
+    this.#parts.core.reports.emit({ _tag: "SendsDropped", ref: office.outbox.process.ref, detail })
   }
 
   /** Tends a process often, until that is over or for `SETTLE_MS`. */

@@ -117,7 +117,7 @@ const drive = Effect.fnUntraced(function* (
 ): Effect.fn.Return<void, never, Scope.Scope> {
   const { isAlone, memory, options } = core.parts
   yield* residency.drive(isAlone)
-  yield* leases.drive(core, (sworm, name) => ends.expire(sworm, name))
+  yield* leases.drive(core, (sworm, name, isExpired) => ends.expire(sworm, name, isExpired))
   yield* redistribution.drive
   yield* core.quorum.drive
   if (memory.isWatched) yield* Effect.forkScoped(memory.watch)

@@ -297,7 +297,7 @@ export class Takeovers {
     const hosted = core.parts.processes.hosted(sworm)
     const unseen = hosted !== undefined && Quorum.usesQuorum(hosted) ? UNSEEN_RESTARTS : 0
     const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name)) + unseen
-    let dropped: Pick<Recalled, "after" | "epoch"> | undefined
+    let dropped: Pick<Recalled, "after" | "epoch" | "ledger"> | undefined
     const start = (decided: TakeOver, recalled?: Recalled, missing?: MissingState): Effect.Effect<Unreadable> => {
       const taken = (process: LocalProcess, latest: TakeOver): Effect.Effect<undefined> => {
         if (this.#delays.size > 0) this.#delays.delete(keyOf(sworm, name))
@@ -305,6 +305,10 @@ export class Takeovers {
         // a dropped state counts as merged: otherwise it would come back as that of a dead duplicate
         if (dropped !== undefined) process.snapshots?.ancestry.comesAfter(dropped.after, true)
         this.#taken(process, { ...latest, epoch: least }, recalled, { missing, isAnew })
+        const isDropped = dropsState || (missing !== undefined && "undecodable" in missing)
+        if (isDropped && latest.from.extras?.hasSends === true) {
+          core.reports.sendsReset(process.ref, dropped?.ledger?.pending.length)
+        }
         return Effect.undefined
       }
       const { changes } = slot

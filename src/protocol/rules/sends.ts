@@ -27,6 +27,8 @@ export const MAX_PENDING_BYTES = 1024 * 1024
 export const MAX_SEND_BYTES = 256 * 1024
 /** Limit of the senders that a receiver remembers. Further ones wait until it has forgotten some. */
 export const MAX_SENDERS = 1000
+/** Limit of the full outboxes that wait for each other in a row. A circle of them counts up to it, as in distance-vector routing. */
+export const MAX_WAITING_OUTBOXES = 8
 const MAX_DELIVERED = 100
 
 const NUMBERS_PER_MS = 1000
@@ -116,9 +118,12 @@ export const isTo = (send: SendAddress, to: SendAddress): boolean => send.name =
 export const bytesOfSend = ({ payload, start }: Pick<StoredSend, "payload" | "start">): number =>
   payload.byteLength + (start?.args.byteLength ?? 0)
 
-export const hasRoomFor = ({ pending }: Ledger, send: StoredSend): boolean =>
-  pending.length < MAX_PENDING_SENDS &&
-  pending.reduce((sum, other) => sum + bytesOfSend(other), bytesOfSend(send)) <= MAX_PENDING_BYTES
+/** `returned` has twice the room: the sends that fill the outbox may all be waiting behind the one that it handles. */
+export const hasRoomFor = ({ pending }: Ledger, send: StoredSend, isOfReturned: boolean): boolean => {
+  const factor = isOfReturned ? 2 : 1
+  return pending.length < factor * MAX_PENDING_SENDS &&
+    pending.reduce((sum, other) => sum + bytesOfSend(other), bytesOfSend(send)) <= factor * MAX_PENDING_BYTES
+}
 
 export const withSend = (ledger: Ledger, send: StoredSend): Ledger => ({
   ...ledger,
@@ -198,6 +203,18 @@ export const withoutRecords = (ledger: Ledger, isDone: (record: KnownSender) => 
   }
 }
 
+/**
+ * Returns the obstacle of a send whose handler has had no room for its own; `undefined` if they exceed an empty outbox. `depths`:
+ * for each pending send of the receiver, the number of full outboxes that it waits for. Any of them may make room.
+ */
+export const whenFull = (depths: ReadonlyArray<number>): SendObstacle | undefined => {
+  if (depths.length === 0) return undefined
+  const depth = Math.min(...depths)
+  if (depth < MAX_WAITING_OUTBOXES) return { _tag: "Full", depth: depth + 1 }
+  const detail = "its handler has no room for its own sends, and their receivers wait for room as well, in a circle"
+  return { _tag: "Refused", refusal: { reason: "Crashed", detail } }
+}
+
 /** The ledger of a state that is dropped. */
 export const emptied = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, pending: [] }, () => true)
 
@@ -223,6 +240,8 @@ export type SendObstacle =
   /** Its handler has died, and may be tried again. */
   | { readonly _tag: "Died"; readonly detail: string }
   | { readonly _tag: "Later"; readonly detail: string }
+  /** Its handler has no room for its own sends. `depth`: how many full outboxes, this one first, wait for each other. */
+  | { readonly _tag: "Full"; readonly depth: number }
   /** It may have come before: the sender has to make a fenced write, and to deliver it with this proof. */
   | { readonly _tag: "Doubted"; readonly proof: Proof }
   | { readonly _tag: "Alias"; readonly name: string }

@@ -161,6 +161,8 @@ const encodeObstacle = (obstacle: SendObstacle): SendFields => {
       return [4, obstacle.name]
     case "Ending":
       return [5, null]
+    case "Full":
+      return [6, obstacle.depth]
   }
 }
 
@@ -179,6 +181,8 @@ const decodeObstacle = (u: unknown): SendObstacle => {
       return { _tag: "Alias", name: asText(value) }
     case 5:
       return { _tag: "Ending" }
+    case 6:
+      return { _tag: "Full", depth: asCount(value) }
     default:
       return fail("an obstacle of a send")
   }
