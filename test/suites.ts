@@ -55,6 +55,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("protocol/", "keyedAnswers", "largeMap", "packedEntries"),
     ...within("services/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
     ...within("services/handoff/", "constantLoad", "largeStates", "manyMoves"),
+    ...within("services/sends/", "faults", "kills", "otherSworm", "uncertain"),
     ...within("services/placement/", "scarceRoom", "vouchingForSilence"),
     ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
     ...within("services/sends/", "operating")

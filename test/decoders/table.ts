@@ -13,10 +13,12 @@ import { decodeHandled } from "../../src/image/handled.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { checkPatch, decodePatch, encodePatch } from "../../src/protocol/wire/patches.ts"
 import { decodeRelay, encodeRelay } from "../../src/protocol/wire/relayFrames.ts"
+import * as Sends from "../../src/protocol/wire/sends.ts"
 import { decodeSettings, encodeSettings } from "../../src/protocol/rules/settings.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
 import { asArray, decodeChange, encodeChange } from "../../src/protocol/wire/wire.ts"
 import { decodeEntry, decodeMember, decodeName, decodeState } from "../../src/store/layout.ts"
+import { delivery, ledger, receipts } from "../protocol/sendSamples.ts"
 import { claim, entry, tombstone } from "../protocol/support.ts"
 import { onTheWire } from "./requests.ts"
 import { Method } from "../../src/requests/table.ts"
@@ -213,6 +215,9 @@ export const decoders: Readonly<Record<string, Decoder>> = {
   ),
   "a name in a store": bytes(decodeName, msgpack.encode(["5/a", 3, true]), msgpack.encode(["name"])),
   "a state in a store": bytes(decodeState, msgpack.encode([3, { count: 1 }])),
+  "a ledger of sends": frame(Sends.decodeLedger, Sends.encodeLedger(ledger)),
+  "a delivery of sends": frame(Sends.decodeDelivery, Sends.encodeDelivery(delivery)),
+  "a receipt of sends": frame(Sends.decodeReceipt, ...receipts.map(Sends.encodeReceipt)),
   "a file of a snapshot": bytes((given) => decodeFile("S", "name", given), encodeFile("S", "name", new Uint8Array(20))),
   ...Object.fromEntries(
     Object.entries(onTheWire).map(([name, [, ...examples]]) => {

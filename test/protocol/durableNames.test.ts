@@ -55,6 +55,11 @@ describe("a name with the mark hasSends", () => {
   ])("counts as ended by force if %s: %s", (_, isForced, writes, tombed) => {
     assert.strictEqual(hasEndedByForce(after(...writes), tombed, -1), isForced)
   })
+
+  it.each([true, false])("keeps it until the next holder has stored a snapshot: %s", (keepsMark) => {
+    const { claim } = after(marked, { ...running(B, 6, "1"), keepsMark })
+    assert.strictEqual(claim?.extras?.hasSends === true, keepsMark)
+  })
 })
 
 describe("a write of a durable name", () => {

@@ -1,150 +1,154 @@
-// A stored send changes its receiver once, or comes back once.
+// A stored send is part of its turn, and changes its receiver once or comes back once.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { crashAll } from "../durable/rooms.ts"
+import { Effect, Tracer } from "effect"
 import { textOf } from "../turns/accounts.ts"
-import { Account, backends, Tellers } from "./tellers.ts"
+import { Account, ADA, BO, openAlone, openBank, type Self } from "./tellers.ts"
 
-const [ADA, BO] = ["ada@a", "bo@b"]
-
-describe.each(backends)("on %s, a send", (backend) => {
-  const open = (seed = 1) => new Tellers(backend, seed).open(["a", "b", "c"], ADA, BO)
-
+describe("a send", () => {
   it("changes its receiver once, and in order", async () => {
-    const bank = await open()
-    await bank.do("c", ADA, `>${BO} +1`, `>${BO} +2`, `>${ADA} +own`)
-    await bank.do("c", ADA, `>${BO} +3`)
-    await bank.town.pass(30_000)
-    assert.deepStrictEqual([await bank.lines("c", BO), await bank.lines("c", ADA)], [["1", "2", "3"], ["own"]])
+    const bank = await openBank()
+    await bank.done("a", ADA, `>${BO} +1`, `>${BO} +2`, `>${ADA} +own`)
+    await bank.done("a", ADA, `>${BO} +3`)
+    await bank.settled()
+    assert.deepStrictEqual([await bank.lines("a", BO), await bank.lines("a", ADA)], [["1", "2", "3"], ["own"]])
   })
 
   it("is gone with a turn that dies or is interrupted, and stays with one that fails", async () => {
-    const bank = await open()
-    await bank.do("c", ADA, `>${BO} +died`, "die")
-    await bank.do("c", ADA, `>${BO} +interrupted`, "sleep 6000")
-    await bank.do("c", ADA, `>${BO} +failed`, "fail")
-    await bank.town.pass(10_000)
-    assert.deepStrictEqual(await bank.lines("c", BO), ["failed"])
-  })
-
-  it.each([
-    [BO, "+half;fail", "Failed", 1],
-    [BO, "+half;die", "Crashed", 7],
-    ["nobody", "+half", "NotRegistered", 0]
-  ])("to %s with %s comes back once as %s, and has changed nothing", async (to, steps, reason, tries) => {
-    const bank = await open()
-    await bank.do("c", ADA, `>${BO} +before`, `>${to} ${steps}`, `>${BO} +after`)
-    await bank.town.pass(30_000)
-    assert.deepStrictEqual(await bank.lines("c", BO), ["before", "after"])
-    assert.deepStrictEqual(await bank.lines("c", ADA), [`${reason}: ${steps}`])
-    assert.deepStrictEqual([bank.count("+half"), bank.told("Crashed"), bank.told("SendReturned")], [tries, 0, 1])
+    const bank = await openAlone()
+    await bank.done("a", ADA, `>${BO} +first`)
+    await bank.do("a", ADA, `>${BO} +died`, "sleep 1000", "die")
+    await bank.do("a", ADA, `>${BO} +interrupted`, "interrupt")
+    await bank.do("a", ADA, `>${BO} +abandoned`, "sleep 6000")
+    await bank.do("a", ADA, `>${BO} +failed`, "fail")
+    await bank.settled()
+    assert.deepStrictEqual(await bank.lines("a", BO), ["first", "failed"])
   })
 
   it("starts its receiver, again after each stop", async () => {
-    const bank = await open()
-    await bank.do("c", ADA, ">>job +1;stop", ">>job +2")
-    await bank.town.pass(30_000)
-    assert.deepStrictEqual([bank.count("+1"), await bank.lines("c", "job")], [1, ["2"]])
+    const bank = await openAlone()
+    await bank.done("a", ADA, ">>job +1;stop", ">>job +2")
+    await bank.settled([ADA])
+    assert.deepStrictEqual([bank.count("+1"), await bank.lines("a", "job")], [1, ["2"]])
   })
 
   it("outlasts the timeout of its delivery", async () => {
-    const bank = await open()
-    await bank.do("c", ADA, `>${BO} sleep 12000;+slow`)
-    await bank.town.pass(30_000)
-    assert.deepStrictEqual([bank.count("sleep 12000"), await bank.lines("c", BO)], [1, ["slow"]])
+    const bank = await openAlone()
+    await bank.done("a", ADA, `>${BO} sleep 7000;+slow`)
+    await bank.settled([ADA])
+    assert.deepStrictEqual([bank.count("sleep 7000"), await bank.lines("a", BO)], [1, ["slow"]])
   })
 
-  it("reaches the process of an alias", async () => {
-    const bank = await open()
-    await bank.do("c", ADA, "sleep 1")
-    await bank.town.get("c", (names) => names.alias("robert", BO))
-    await bank.do("c", ADA, ">robert +1")
-    await bank.town.pass(10_000)
-    assert.deepStrictEqual(await bank.lines("c", BO), ["1"])
+  it("may be made by a timer, by the handler of another send, and by returned", async () => {
+    const bank = await openAlone()
+    bank.onReturn = (line) => [`>${BO} +${line}`]
+    await bank.done("a", ADA, `after 100 >${BO} >${ADA} >nobody +x`)
+    await bank.begins("+NotRegistered: +x")
+    await bank.settled()
+    assert.deepStrictEqual(await bank.lines("a", BO), ["NotRegistered: +x"])
   })
 
-  it("is delivered before its sender ends, by stop or by unregister", async () => {
-    const bank = await new Tellers(backend).open(["a", "b", "c"], ADA, BO, "cy@c")
-    assert.strictEqual(textOf(await bank.do("c", ADA, `>${BO} sleep 500;+1`, "stop")), "")
-    await bank.do("c", "cy@c", `>${BO} sleep 500;+2`)
-    await bank.town.get("c", (names) => names.unregister("cy@c"))
-    await bank.town.pass(3000)
-    assert.deepStrictEqual([await bank.lines("c", BO), bank.town.names("c")], [["1", "2"], [BO]])
-    assert.strictEqual(bank.told("SendsDropped"), 0)
+  it("is made once by a keyed call that is repeated, also after the loss of all nodes", async () => {
+    const bank = await openAlone()
+    const pay = (id: string) =>
+      bank.town.get(id, (names) => names.client(Account, ADA).Pay({ steps: ["+debit", `>${BO} +credit`] }))
+    await pay("a")
+    await pay("a")
+    await bank.restart("c")
+    await pay("c")
+    await bank.settled()
+    assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [["debit"], ["credit"]])
   })
 
-  it("keeps its sender registered while it can't be delivered, until a reset drops it", async () => {
-    const bank = await open()
-    await bank.do("c", ADA, `>${BO} sleep 600000`)
-    assert.match(textOf(await bank.town.ask("c", (names) => names.unregister(ADA))), /has pending sends/)
-    await bank.town.pass(3000)
-    await bank.town.get("c", (names) => names.reset(ADA, { dropState: true }))
-    await bank.town.get("c", (names) => names.unregister(ADA))
-    assert.strictEqual(bank.told("SendsDropped"), 1)
+  it("continues the trace of its turn, also from the store", async () => {
+    const spans: Array<Tracer.Span> = []
+    const tracer = Tracer.make({ span: (options) => spans[spans.push(new Tracer.NativeSpan(options)) - 1]! })
+    const bank = await openAlone("gossip", { tracer })
+    const steps = ["wait door", "code credit"]
+    bank.code.set("transfer", (self) => Effect.withSpan(self.send(Account, BO, "Do", { steps }), "transfer"))
+    bank.code.set("credit", () => Effect.withSpan(Effect.void, "credit"))
+    await bank.done("a", ADA, "code transfer")
+    await bank.restart("c")
+    bank.opened.add("door")
+    await bank.begins("code credit")
+    const named = (name: string) => spans.findLast((span) => span.name === name)!
+    const parentOf = ({ parent }: Tracer.Span) => parent._tag === "Some" ? parent.value.spanId : undefined
+    const handler = spans.find(({ spanId }) => spanId === parentOf(named("credit")))
+    assert.deepStrictEqual(
+      [handler?.name, handler?.kind, handler?.traceId, handler && parentOf(handler)],
+      ["Account/Do", "consumer", named("transfer").traceId, named("transfer").spanId]
+    )
   })
 
-  it("beyond the limit undoes its turn, and crashes nobody", async () => {
-    const bank = await open()
-    await bank.do("c", ADA, ...Array.from({ length: 1000 }, () => `>${BO} sleep 600000`))
-    assert.match(textOf(await bank.do("c", ADA, "+debit", `>${BO} +1`)), /1000 pending sends/)
-    assert.deepStrictEqual([await bank.lines("c", ADA), bank.told("Crashed")], [[], 0])
-  })
-
-  it("costs two writes in steady traffic", async () => {
-    const bank = await open()
-    const transfer = async (): Promise<void> => {
-      await bank.do("c", ADA, "+debit", `>${BO} +credit`)
-      await bank.town.pass(100)
+  it("is a defect of its handler if it can't be sent", async () => {
+    const bank = await openAlone()
+    const Other = { ...Account, name: "Other" } as never
+    const cases: ReadonlyArray<readonly [(self: Self) => Effect.Effect<unknown>, RegExp]> = [
+      [({ send }) => send(Other as typeof Account, BO, "Do", { steps: [] }), /doesn't declare "Other"/],
+      [({ send }) => send(Account, BO, "Undo" as "Do", { steps: [] }), /has no message "Undo"/],
+      [({ send }) => send(Account, BO, "Read"), /only reads or streams/],
+      [({ send }) => send(Account, BO, "Do", { steps: 1 as never }), /steps/],
+      [({ send }) => send(Account, "", "Do", { steps: [] }), /name of a receiver/]
+    ]
+    for (const [send, expected] of cases) {
+      let text = ""
+      bank.code.set("send", (self) => Effect.map(Effect.exit(send(self)), (exit) => text = textOf(exit)))
+      await bank.done("a", ADA, "code send")
+      assert.match(text, expected)
     }
-    await transfer()
-    const before = bank.writes
-    for (let count = 0; count < 100; count++) await transfer()
-    assert.strictEqual(bank.writes - before, 200)
+    assert.deepStrictEqual(bank.ledger(ADA).pending, [])
   })
 
-  it("survives moves of both ends", async () => {
-    const bank = await open()
-    for (let count = 0; count < 6; count++) {
-      await bank.do("c", ADA, `>${BO} sleep 20;+${count}`)
-      await bank.town.ended(bank.town.moving(count % 2 === 0 ? ADA : BO, ["c", "a", "b"][count % 3]!, "c"))
-    }
-    await bank.town.pass(20_000)
-    assert.deepStrictEqual(await bank.lines("c", BO), ["0", "1", "2", "3", "4", "5"])
-  })
-
-  it.each(["all", "a", "b"])("is whole or absent, at whichever moment %s is lost", async (lost) => {
-    const outcomes = new Set<string>()
-    for (let atMs = 0; atMs < 100; atMs += 4) {
-      const bank = await open(atMs + 1)
-      const steps = ["+debit", `>${BO} +credit`, `>${BO} +half;fail`]
-      bank.town.begin(lost === "all" ? "c" : lost, (names) => Effect.exit(names.client(Account, ADA).Do({ steps })))
-      await bank.town.pass(atMs)
-      if (lost === "all") crashAll(bank.town as never)
-      else bank.town.world.crash(lost)
-      await bank.town.pass(100)
-      if (lost === "all") await bank.town.form("c")
-      // nobody calls the sender meanwhile
-      await bank.town.pass(40_000)
-      outcomes.add(JSON.stringify([await bank.lines("c", BO), await bank.lines("c", ADA)]))
-    }
-    outcomes.delete(JSON.stringify([[], []]))
-    assert.deepStrictEqual([...outcomes], [JSON.stringify([["credit"], ["debit", "Failed: +half;fail"]])])
+  it("is refused from a fiber that has outlived its handler", async () => {
+    const bank = await openAlone()
+    let text: string | undefined
+    bank.code.set(
+      "fork",
+      ({ send }) =>
+        Effect.exit(Effect.delay(send(Account, BO, "Do", { steps: ["+late"] }), 100)).pipe(
+          Effect.map((exit) => text = textOf(exit)),
+          Effect.forkDetach
+        )
+    )
+    await bank.done("a", ADA, "code fork")
+    await bank.town.until("it has tried", () => text !== undefined)
+    assert.match(text!, /only until it ends/)
   })
 })
 
-describe("in a split with traffic on both sides", () => {
-  it.each([1, 2, 3, 4])("each stored send is handled once, with seed %i", async (seed) => {
-    const bank = await new Tellers("gossip", seed).open(["a", "b", "c", "d"], ADA, BO)
-    await bank.do("a", ADA, "+0", `>${BO} +0`)
-    await bank.town.pass(seed * 3)
-    bank.town.world.network.partition(["a", "c"], ["b", "d"])
-    for (let count = 1; count < 12; count++) {
-      await bank.do(count % 2 === 0 ? "a" : "b", ADA, `+${count}`, `>${BO} +${count}`)
-    }
-    await bank.town.heal()
-    await bank.town.pass(60_000)
-    const sent = await bank.lines("a", ADA)
-    assert.isAbove(sent.length, 1)
-    assert.deepStrictEqual(await bank.lines("a", BO), sent)
+describe("a send that can't be delivered", () => {
+  it.each([
+    [BO, "+half;fail", "Failed", 1],
+    [BO, "+half;die", "Crashed", 7],
+    [BO, "+half;interrupt", "Crashed", 7],
+    ["nobody", "+half", "NotRegistered", 0]
+  ])("to %s with %s comes back once as %s, and has changed nothing", async (to, steps, reason, tries) => {
+    const bank = await openAlone()
+    await bank.done("a", ADA, `>${BO} +before`, `>${to} ${steps}`, `>${BO} +after`)
+    await bank.settled([ADA])
+    assert.deepStrictEqual(await bank.lines("a", BO), ["before", "after"])
+    assert.deepStrictEqual(await bank.lines("a", ADA), [`${reason}: ${steps}`])
+    assert.deepStrictEqual([bank.count("+half"), bank.told("Crashed"), bank.told("SendReturned")], [tries, 0, 1])
+  })
+
+  it("leaves no change in place, no timer, no send and no stop behind, and brings the error", async () => {
+    const bank = await openAlone()
+    bank.onReturn = (_, send) => [`+${send.reason === "Failed" && send.error} by ${send.name} of ${send.sworm}`]
+    await bank.done("a", ADA, `>${BO} +before`, `>${BO} !half;after 10 +timer;>${ADA} +sent;stop;fail`)
+    await bank.settled([ADA, BO], 10_000)
+    assert.deepStrictEqual(await bank.lines("a", BO), ["before"])
+    assert.deepStrictEqual(await bank.lines("a", ADA), [`declined by ${BO} of Bank`])
+  })
+
+  it("is kept while returned dies, and so are its refusal and the sends behind it", async () => {
+    const bank = await openAlone()
+    let isBroken = true
+    bank.onReturn = (line) => [`+${line}`, ...isBroken ? ["die"] : []]
+    await bank.done("a", ADA, `>${BO} fail`, `>${BO} +after`)
+    await bank.warns("a", "returned has died")
+    assert.deepStrictEqual([await bank.lines("a", ADA), await bank.lines("a", BO)], [[], []])
+    isBroken = false
+    await bank.settled([ADA])
+    assert.deepStrictEqual([await bank.lines("a", ADA), await bank.lines("a", BO)], [["Failed: fail"], ["after"]])
+    assert.deepStrictEqual([bank.count("fail"), bank.told("Crashed"), bank.told("SendReturned")], [1, 0, 1])
   })
 })

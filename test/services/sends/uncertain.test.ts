@@ -3,9 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { decodeDurableName } from "../../../src/protocol/rules/durableNames.ts"
 import { textOf } from "../turns/accounts.ts"
-import { Account, backends, Tellers } from "./tellers.ts"
-
-const [ADA, BO] = ["ada@a", "bo@b"]
+import { Account, ADA, backends, BO, Tellers } from "./tellers.ts"
 
 describe("a send to a process whose name is not stored yet", () => {
   it("is not handled there while a later copy of its sender finds the name absent", async () => {
@@ -40,7 +38,8 @@ describe.each(backends)("on %s, a send with args", (backend) => {
   })
 
   it("pauses between the starts of a receiver that ends at once", async () => {
-    const bank = await new Tellers(backend, 1, true).open(["a", "b", "c"], ADA)
+    const bank = await new Tellers(backend, 1, { run: ({ name, stop }) => name === "fleeting" ? stop : Effect.void })
+      .open(["a", "b", "c"], ADA)
     await bank.do("a", ADA, ">>fleeting +1")
     await bank.town.pass(3000)
     assert.isAbove(bank.told("Stopped"), 1)

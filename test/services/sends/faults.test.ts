@@ -1,0 +1,144 @@
+// Sends under moves, splits, frozen nodes and a store that is away.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Account, ADA, backends, BO, CY, openBank, Tellers } from "./tellers.ts"
+
+const numbers = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, at) => `${at}`)
+
+describe.each(backends)("on %s, sends", (backend) => {
+  const open = (seed = 1) => new Tellers(backend, seed).open(["a", "b", "c"], ADA, BO)
+
+  it("arrive in order or come back once, while both ends move", async () => {
+    const bank = await open()
+    for (const line of numbers(8)) {
+      await bank.done("c", ADA, `>${BO} sleep 20;+${line}`, `>${BO} +${line};fail`)
+      const moves = [[ADA], [BO], [ADA, BO]][Number(line) % 3]!
+        .map((name) => bank.town.moving(name, "abc".replace(bank.town.whereis("c", name)!, "")[0]!, "c"))
+      for (const move of moves) assert.strictEqual((await bank.town.ended(move))._tag, "Success")
+    }
+    await bank.settled()
+    assert.deepStrictEqual(await bank.lines("c", BO), numbers(8))
+    assert.deepStrictEqual(await bank.lines("c", ADA), numbers(8).map((line) => `Failed: +${line};fail`))
+  })
+
+  it("follow an alias that is made while their turn runs", async () => {
+    const bank = await open()
+    const call = bank.town.begin("a", (names) => names.client(Account, ADA).Do({ steps: [">robert +1", "wait door"] }))
+    await bank.town.get("c", (names) => names.alias("robert", BO))
+    await bank.town.until("the alias is known", () => bank.town.whereis("a", "robert") === "b")
+    bank.opened.add("door")
+    await bank.town.ended(call)
+    await bank.done("c", ADA, ">robert +2")
+    await bank.settled()
+    assert.deepStrictEqual([await bank.lines("c", BO), await bank.lines("c", ADA)], [["1", "2"], []])
+  })
+
+  it("don't leave while the store is away, and arrive once when it is back", async () => {
+    const bank = await open()
+    bank.stores.cut.add("all")
+    await bank.do("c", ADA, "+1", `>${BO} +credit`)
+    await bank.town.always("nothing leaves", () => bank.count("+credit") === 0, 10_000)
+    bank.stores.cut.clear()
+    await bank.begins("+credit")
+    await bank.settled()
+    assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [["1"], ["credit"]])
+  })
+
+  it.each([0, 6, 20])("are not delivered again by a copy that was frozen %i ms after its turn", async (afterMs) => {
+    const bank = await open(afterMs + 1)
+    await bank.done("a", ADA, `>${BO} +1`, `>${CY} +early`)
+    await bank.town.pass(afterMs)
+    bank.town.world.hold("a", true)
+    await bank.until("another copy runs", () => !["a", undefined].includes(bank.town.whereis("c", ADA)))
+    await bank.settled()
+    await bank.town.get("c", (names) => names.register(CY, Account, {}))
+    bank.town.world.hold("a", false)
+    await bank.town.pass(15_000)
+    const all = [await bank.lines("c", ADA), await bank.lines("c", BO), await bank.lines("c", CY)]
+    assert.deepStrictEqual(all, [["NotRegistered: +early"], ["1"], []])
+  })
+
+  it.each([1, 2])(
+    "in both directions are handled once in a split with traffic on both sides, seed %i",
+    async (seed) => {
+      const bank = await new Tellers(backend, seed).open(["a", "b", "c", "d"], ADA, BO)
+      const transfer = (id: string, from: string, to: string, line: string) =>
+        bank.town.begin(
+          id,
+          (names) => Effect.exit(names.client(Account, from).Do({ steps: [`+out ${line}`, `>${to} +in ${line}`] }))
+        )
+      for (const line of numbers(16)) {
+        if (line === "2") {
+          bank.town.world.network.partition(["a", "c"], ["b", "d"])
+        }
+        for (const id of ["a", "b"]) {
+          transfer(id, ADA, BO, `${line}${id}`)
+          transfer(id, BO, ADA, `${line}${id}`)
+        }
+        await bank.town.pass(line === "1" ? seed * 7 : 1000)
+      }
+      await bank.town.heal()
+      await bank.town.pass(15_000)
+      await bank.settled()
+      const [ada, bo] = [await bank.lines("a", ADA), await bank.lines("a", BO)]
+      const only = (lines: ReadonlyArray<string>, kind: string) =>
+        lines.filter((line) => line.startsWith(kind)).map((line) => line.slice(kind.length))
+      assert.isAbove(Math.min(only(ada, "out").length, only(bo, "out").length), 2)
+      assert.deepStrictEqual([only(bo, "in"), only(ada, "in")], [only(ada, "out"), only(bo, "out")])
+      assert.strictEqual(bank.told("SendReturned"), 0)
+    }
+  )
+
+  it("of two full outboxes to each other all arrive or come back", async () => {
+    const bank = await openBank(backend)
+    const padding = `0* ${"x".repeat(250 * 1024)}`
+    bank.onReturn = () => ["+back"]
+    const fill = (from: string, to: string) =>
+      bank.town.begin("a", (names) => {
+        const steps = [`4* >${to} +handled;>${from} ${padding}`, "sleep 100"]
+        return names.client(Account, from).Do({ steps })
+      })
+    for (const call of [fill(ADA, BO), fill(BO, ADA)]) assert.strictEqual((await bank.town.ended(call))._tag, "Success")
+    await bank.settled([ADA, BO], 300_000)
+    const lines = [...await bank.lines("a", ADA), ...await bank.lines("a", BO)]
+    assert.lengthOf(lines, 8)
+    assert.includeMembers(lines, ["back", "handled"])
+  })
+
+  it("of two processes that stop don't wait for each other", async () => {
+    const bank = await open()
+    for (const [from, to] of [[ADA, BO], [BO, ADA]] as const) {
+      bank.town.begin("c", (names) => names.client(Account, from).Do({ steps: [`>>${to} +1`, "sleep 100", "stop"] }))
+    }
+    await bank.town.until("both are settled", () => bank.count("+1") + bank.told("SendReturned") === 2)
+    await bank.town.until("both have ended", () => bank.told("Stopped") === 2)
+  })
+
+  it("stay with a permanent process that stops, and come back to its new state", async () => {
+    const bank = await new Tellers(backend).open(["a", "b"], BO)
+    await bank.town.get("a", (names) => names.register(ADA, Account, {}, { restart: "permanent" }))
+    await bank.done("a", ADA, "+old", `>${BO} +1`, `>${BO} fail`, "stop")
+    await bank.settled()
+    assert.deepStrictEqual([await bank.lines("a", ADA), await bank.lines("a", BO)], [["Failed: fail"], ["1"]])
+    assert.strictEqual(bank.told("SendsDropped"), 0)
+  })
+
+  it("wait for a receiver that pauses after too many crashes", async () => {
+    const bank = await open()
+    while (bank.told("GivenUp") === 0) await bank.do("c", BO, "die")
+    await bank.done("c", ADA, `>${BO} +1`)
+    await bank.settled([ADA, BO], 300_000)
+    assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [[], ["1"]])
+  })
+
+  it("wake a receiver that has left memory, and their sender stays until they are settled", async () => {
+    const bank = await new Tellers(backend).open(["a", "b"])
+    for (const name of [ADA, BO]) {
+      await bank.town.get("a", (names) => names.register(name, Account, {}, { idleTimeout: 1000 }))
+    }
+    await bank.town.pass(10_000)
+    await bank.done("a", ADA, `>${BO} sleep 8000;+1`, `>${BO} fail`)
+    await bank.settled()
+    assert.deepStrictEqual([await bank.lines("a", ADA), await bank.lines("a", BO)], [["Failed: fail"], ["1"]])
+  })
+})

@@ -1,0 +1,70 @@
+// A transfer is whole or absent, whenever its nodes are killed. Nobody calls the sender until all is settled.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Account, ADA, type Backend, backends, BO, Tellers, type Write } from "./tellers.ts"
+
+const steps = ["+debit", `>${BO} +credit`, `>${BO} +half;fail`]
+const WHOLE = JSON.stringify([["credit"], ["debit", "Failed: +half;fail"]])
+const ABSENT = JSON.stringify([[], []])
+
+const opened = (backend: Backend, seed: number) => new Tellers(backend, seed).open(["a", "b"], ADA, BO)
+
+const begin = (bank: Tellers) => bank.town.begin("a", (names) => Effect.exit(names.client(Account, ADA).Do({ steps })))
+
+/** Kills a node or all, and returns what both accounts have in the end. */
+const outcomeAfter = async (bank: Tellers, lost: string): Promise<string> => {
+  if (lost === "all") await bank.restart("c")
+  else bank.town.world.crash(lost)
+  const left = bank.town.world.running[0]!.id
+  // a replica may have a turn that the store lacks
+  await bank.until(
+    "no claim of a dead node is left",
+    () => [ADA, BO].every((name) => !bank.town.isRegistered(left, name) || bank.town.whereis(left, name) === left)
+  )
+  await bank.town.pass(500)
+  await bank.settled()
+  return JSON.stringify([await bank.lines(left, BO), await bank.lines(left, ADA)])
+}
+
+describe.each(backends)("on %s, a transfer", (backend) => {
+  it.each(["before", "after"])("is whole or absent if the writer or all are killed %s each write", async (when) => {
+    const calm = await opened(backend, 1)
+    const first = calm.written.length
+    begin(calm)
+    await calm.town.pass(20_000)
+    const count = calm.written.length - first
+    assert.isAtLeast(count, 6)
+    const outcomes = new Set<string>()
+    for (let at = 1; at <= count; at++) {
+      for (const isAll of [true, false]) {
+        const bank = await opened(backend, 1)
+        let reached: Write | undefined
+        bank.onWrite = (write, apply) =>
+          bank.written.length !== first + at ? apply : Effect.andThen(
+            when === "after" ? apply : Effect.void,
+            Effect.suspend(() => (reached = write, Effect.never))
+          )
+        const call = begin(bank)
+        await bank.town.world.timeline.pass(bank.town.nowMs + 20_000, () => reached !== undefined)
+        const isAcknowledged = call.exit?._tag === "Success" && call.exit.value._tag === "Success"
+        const outcome = await outcomeAfter(bank, isAll ? "all" : reached!.node)
+        assert.oneOf(outcome, isAcknowledged ? [WHOLE] : [WHOLE, ABSENT], `write ${at}: ${JSON.stringify(reached)}`)
+        outcomes.add(outcome)
+      }
+    }
+    assert.include([...outcomes], WHOLE)
+  })
+
+  // the strict backend's writes of names, and the frames between the writes
+  it.each(["all", "a", "b"])("is whole or absent, at whichever moment %s is lost", async (lost) => {
+    const outcomes = new Set<string>()
+    for (let atMs = 0; atMs < 100; atMs += 11) {
+      const bank = await opened(backend, atMs + 1)
+      begin(bank)
+      await bank.town.pass(atMs)
+      outcomes.add(await outcomeAfter(bank, lost))
+    }
+    outcomes.delete(ABSENT)
+    assert.deepStrictEqual([...outcomes], [WHOLE])
+  })
+})
