@@ -15,6 +15,7 @@ import { pacingMutants } from "./pacing.ts"
 import { registrationMutants } from "./registration.ts"
 import { replicationMutants } from "./replication.ts"
 import { reportMutants } from "./reports.ts"
+import { sendMutants } from "./sends.ts"
 import { snapshotMutants } from "./snapshots.ts"
 import { storedMutants } from "./stored.ts"
 import { strictNameMutants } from "./strictNames.ts"
@@ -33,6 +34,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...castMutants,
   ...snapshotMutants,
   ...turnMutants,
+  ...sendMutants,
   ...storedMutants,
   ...extraMutants,
   ...pacingMutants,
