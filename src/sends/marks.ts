@@ -6,15 +6,16 @@
  * No transaction spans the stores of names and of snapshots. So the mark is stored before the first such snapshot, and removed
  * after the last one.
  *
- * Limit: on gossip without a quorum, a split can keep the mark from an earlier node that shares the store. Its copy then
- * replaces the snapshot without the ledger. A snapshot that it can't read would be no remedy: it overwrites such a one, too,
- * when its copy is outdated and gets a higher epoch, and the state would be lost as well.
+ * An earlier node that shares the store and lacks the mark would replace the snapshot without the ledger. A snapshot that it
+ * can't read is no remedy, since it overwrites such a one, too. So no mark is set while such a node may be behind a split.
  */
 import { Effect, Exit } from "effect"
+import { sectionOf } from "../backend/views.ts"
 import type { DurableNames } from "../durable/durableNames.ts"
 import { ledgerOf } from "../image/image.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
+import { takesSends } from "../placement/earlierHosts.ts"
 import type { ClaimOutcome } from "../process/commits.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { markedType } from "../protocol/rules/claimExtras.ts"
@@ -46,9 +47,24 @@ export class Marks {
       this.#removed.get(process) !== process.epoch
   }
 
+  /** Returns why a process can't get the mark for now. */
+  whyNotYet(process: LocalProcess): string | undefined {
+    const { quorum, parts: { directory, members } } = this.#core
+    const { hosted, sworm } = process
+    if (this.has(process) || quorum.needsCheck(hosted)) return undefined
+    const absent = members.everyone().find((member) =>
+      member.status === "dead" && directory.storeOf(sworm, sectionOf(member)) !== undefined &&
+      directory.offer(sworm, sectionOf(member)) !== undefined && !takesSends(directory, sworm, sectionOf(member))
+    )
+    return absent === undefined
+      ? undefined
+      : `"${absent.id}" runs an earlier release and counts as dead. Behind a split it ` +
+        "would erase sends, so they wait until it is back, or a node of this release has started with its id"
+  }
+
   set(process: LocalProcess): Effect.Effect<ClaimOutcome> {
     if (this.#stored.has(process) && this.has(process)) return Exit.succeed("kept")
-    const version = this.#write(process, true)
+    const version = this.whyNotYet(process) === undefined ? this.#write(process, true) : undefined
     if (version === undefined) return Exit.succeed("not kept")
     return Effect.gen({ self: this }, function* () {
       if (!(yield* this.#core.accepted(version)) || !(yield* this.#reachesOlder(process, version))) return "not kept"

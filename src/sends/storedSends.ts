@@ -16,15 +16,22 @@ import { Effect, Exit, Option, Tracer } from "effect"
 import { Deliver, type DoneQuery, IsDone, type Pin, PinAlias, type Return } from "../calls/sendMessages.ts"
 import type { DurableNames } from "../durable/durableNames.ts"
 import type { Hosted } from "../hosted/hosted.ts"
-import { agendaOf, ledgerOf } from "../image/image.ts"
+import { agendaOf, changeLedger, ledgerOf } from "../image/image.ts"
 import type { ClaimOutcome } from "../process/commits.ts"
 import type { Envelope } from "../process/envelope.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { SendArguments, SendsOwner } from "../process/owner.ts"
 import { encodeSpan } from "../process/tracing.ts"
 import { CurrentTurn } from "../process/turn.ts"
-import { EMPTY_LEDGER, isDoneWith, isInUse, type SendBatch, type StoredSend } from "../protocol/rules/sends.ts"
-import { InvalidInput } from "../SwormError.ts"
+import {
+  EMPTY_LEDGER,
+  firstLedger,
+  isDoneWith,
+  isInUse,
+  type SendBatch,
+  type StoredSend
+} from "../protocol/rules/sends.ts"
+import { InvalidInput, Overloaded } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { SendLane } from "./lane.ts"
 import { Marks } from "./marks.ts"
@@ -44,6 +51,13 @@ const WRITE_AFTER_MS = 3000
 const UNMARK_AFTER_MS = 5000
 /** How long one attempt to unregister waits for the sends of the process. */
 const SETTLE_MS = 2000
+
+const beginLedger = (process: LocalProcess): void => {
+  if (ledgerOf(process) === undefined) changeLedger(process, () => firstLedger(process.wallMs()))
+}
+
+const overloadedBy = ({ name }: LocalProcess, why: string): Overloaded =>
+  new Overloaded({ name, reason: "MailboxFull", detail: `${why}. This message has changed nothing` })
 
 /** The parts that handle the sends of one process. */
 class Office {
@@ -156,7 +170,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       const made = encodeSend(process.type, request)
       const at = this.#parts.core.parts.directory.find(made.sworm, made.name)
       const pinned = at?.name === made.name ? undefined : at?.name
-      const overload = this.#officeOf(process).outbox.add(
+      const hindrance = this.#marks.whyNotYet(process)
+      beginLedger(process)
+      const overload = hindrance !== undefined ? overloadedBy(process, hindrance) : this.#officeOf(process).outbox.add(
         turn,
         { ...made, pinned, span: Option.match(span, { onNone: () => null, onSome: encodeSpan }) },
         this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
@@ -173,7 +189,10 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   handle(process: LocalProcess, envelope: Envelope): Effect.Effect<unknown> {
     const { message, payload, turn } = envelope
     const unfit = whyUnfit(process, this.#parts.isFenced)
+    if (unfit === undefined) beginLedger(process)
     if (message === Deliver) {
+      const hindrance = this.#marks.whyNotYet(process)
+      if (hindrance !== undefined) return Exit.succeed({ handled: 0, obstacle: { _tag: "Later", detail: hindrance } })
       const continuity = this.#parts.core.names.entry(process.sworm, process.name)?.claim?.continuity ?? 0
       const depths = (): ReadonlyArray<number> => this.#officeOf(process).depths
       return receive(process, { continuity, unfit, depths }, envelope, payload as SendBatch)

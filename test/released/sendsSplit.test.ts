@@ -78,7 +78,6 @@ describe.each(releases)("beside a node of %s, a pending send arrives once", (rel
     }).pipe(Effect.scoped, quietly), TIMEOUT_MS)
 })
 
-// a released node that shares the store replaces the snapshot during the split: see `src/sends/marks.ts`
 describe.each(releases.filter((release) => !hasStores(release)))(
   "beside a node of %s, a sender keeps its sends",
   (release) => {
@@ -92,3 +91,19 @@ describe.each(releases.filter((release) => !hasStores(release)))(
       }).pipe(Effect.scoped, quietly), TIMEOUT_MS)
   }
 )
+
+describe.each(releases.filter(hasStores))("while a node of %s may be behind a split", (release) => {
+  it.live("a first send is refused, and succeeds after the split", () =>
+    Effect.gen(function* () {
+      const { a, arrivesOn, network, x } = yield* mixed(release)
+      network.partition(["a"], ["x"])
+      yield* until("they are apart", allAre([a, x], "dead"))
+      const refusal = yield* Effect.flip(x.account("ada").Pay({ to: "bo", cents: 7 }))
+      assert.match(refusal.message, /"a" runs an earlier release and counts as dead/)
+      network.heal()
+      yield* until("they are together", allAre([a, x], "alive"))
+      yield* until("the sender is on the node of today", Effect.isSuccess(x.handoff.move("Bank", "ada", "x")))
+      yield* x.account("ada").Pay({ to: "bo", cents: 7 })
+      yield* arrivesOn(x, [10, 20, -7])
+    }).pipe(Effect.scoped, quietly), TIMEOUT_MS)
+})

@@ -96,6 +96,15 @@ export const EMPTY_LEDGER: Ledger = {
   forgottenSerial: 0
 }
 
+/**
+ * The first ledger of a process. It counts all earlier sends and tickets as forgotten: the process may have had a ledger before,
+ * which a node of an earlier release has erased.
+ */
+export const firstLedger = (wallMs: number): Ledger => {
+  const now = Math.floor(wallMs) * NUMBERS_PER_MS
+  return { ...EMPTY_LEDGER, lastSerial: now, forgottenNumber: now, forgottenSerial: now }
+}
+
 /** Whether a ledger has anything that must not be erased. */
 export const isInUse = (ledger: Ledger | undefined): boolean =>
   ledger !== undefined && ledger.pending.length + ledger.senders.length > 0
