@@ -6,7 +6,9 @@ import { Effect, Exit, FiberSet } from "effect"
 import type { Core } from "../node/core.ts"
 import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import type { WakeOutcome } from "../Registry.ts"
+import { later } from "../util/alarms.ts"
 import { Places } from "../util/places.ts"
+import { TimeLimit } from "../util/timeLimit.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
 import type { Waking } from "./waking.ts"
 
@@ -25,11 +27,13 @@ export class PacedWaking {
   readonly #core: Core
   readonly #waking: Waking
   readonly #places: Places
+  readonly #look: TimeLimit
 
   constructor(core: Core, waking: Waking) {
     this.#core = core
     this.#waking = waking
     this.#places = new Places(PLACES, STALL_MS, core.parts.nowMs)
+    this.#look = new TimeLimit(LOOK_MS, core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
   }
 
   /**
@@ -69,7 +73,7 @@ export class PacedWaking {
     const { hosts, parts: { directory }, wanted } = this.#core
     if (directory.find(sworm, name) !== undefined) return RUNNING
     const again = Effect.suspend(() => this.#wake(sworm, name, isUrgent))
-    const changed = Effect.andThen(Effect.timeoutOption(directory.changed(sworm, name), LOOK_MS), again)
+    const changed = Effect.andThen(this.#look.run(directory.changed(sworm, name), Effect.void), again)
     const arrived = Effect.suspend(() => {
       if (directory.find(sworm, name) !== undefined) return RUNNING
       const why = whyNameHasNoHost(hosts, directory, sworm, name)

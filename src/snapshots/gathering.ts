@@ -69,15 +69,17 @@ export class Gathering {
     const untilMs = nowMs() + options.handoffTimeoutMs
     return Effect.suspend(() => {
       const own = this.#table.promise(keyOf(sworm, name), epoch)
+      const others = asked.filter((other) => other !== node.section)
       const answers = Effect.forEach(
-        asked.filter((other) => other !== node.section),
+        others,
         (other) => this.#ask(other, { sworm, name, epoch }, listed.has(other) ? untilMs : 0),
         { concurrency: "unbounded" }
       )
       const read = Effect.result(
         mustFence ? this.#stored.fence(sworm, name, epoch) : this.#readStored(sworm, name, epoch)
       )
-      return Effect.map(Effect.all([answers, read], { concurrency: 2 }), ([answered, result]): Gathered => {
+      const both = Effect.all([answers, read], { concurrency: others.length === 0 ? 1 : 2 })
+      return Effect.map(both, ([answered, result]): Gathered => {
         const found = [...own, ...answered.flat()]
         if (result._tag === "Failure") return { found, failure: result.failure }
         return { found: result.success === undefined ? found : [...found, result.success], stored: result.success }

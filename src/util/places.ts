@@ -23,7 +23,7 @@ export class Places {
   readonly take: Effect.Effect<() => void> = Effect.suspend(() => {
     const leftMs = this.#movedMs + this.#stallMs - this.#nowMs()
     if (this.#taken.size >= this.#max) {
-      if (leftMs > 0) return Effect.andThen(Effect.timeoutOption(this.#freed, leftMs), this.take)
+      if (leftMs > 0) return Effect.andThen(Effect.timeoutOption(this.#freed, leftMs), this.#takeSoon)
       this.#taken.clear()
     }
     const free = (): void => {
@@ -36,6 +36,9 @@ export class Places {
     this.#movedMs = this.#nowMs()
     return Effect.succeed(free)
   })
+
+  /** Takes a place after a break: places are mostly returned together, and then need no further wait. */
+  readonly #takeSoon: Effect.Effect<() => void> = Effect.andThen(Effect.yieldNow, this.take)
 
   readonly #freed = Effect.callback<void>((resume) => {
     const wake = (): void => {

@@ -5,6 +5,38 @@
 import { Effect, Fiber } from "effect"
 import { type After, Alarms, later } from "./alarms.ts"
 
+/** Runs an effect. If it takes longer than `limitMs`, it is interrupted, and `late` runs instead. */
+export const within = <A, E, L>(
+  alarms: Alarms,
+  limitMs: number,
+  effect: Effect.Effect<A, E>,
+  late: Effect.Effect<A, L>
+): Effect.Effect<A, E | L> =>
+  Effect.withFiber(({ context }) =>
+    Effect.callback<A, E | L>((resume) => {
+      const fiber = Effect.runForkWith(context)(effect)
+      const early = fiber.pollUnsafe()
+      if (early !== undefined) return resume(early)
+      let isLate = false
+      const alarm = alarms.in(limitMs, () => {
+        isLate = true
+        fiber.interruptUnsafe()
+      })
+      fiber.addObserver((exit) => {
+        alarms.cancel(alarm)
+        resume(isLate ? late : exit)
+      })
+      return Fiber.interrupt(fiber)
+    })
+  )
+
+/** Keeps alarms running after the scope of their timer has closed. */
+export const outlive = (alarms: Alarms): Effect.Effect<void> =>
+  Effect.map(
+    Effect.context<never>(),
+    (context) => alarms.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
+  )
+
 export class TimeLimit {
   readonly #limitMs: number
   readonly #alarms: Alarms
@@ -14,30 +46,10 @@ export class TimeLimit {
     this.#alarms = new Alarms(nowMs, after)
   }
 
-  /** Runs an effect. If it takes too long, it is interrupted, and `late` runs instead. */
   run<A, E, L>(effect: Effect.Effect<A, E>, late: Effect.Effect<A, L>): Effect.Effect<A, E | L> {
-    return Effect.withFiber(({ context }) =>
-      Effect.callback<A, E | L>((resume) => {
-        const fiber = Effect.runForkWith(context)(effect)
-        const early = fiber.pollUnsafe()
-        if (early !== undefined) return resume(early)
-        let isLate = false
-        const alarm = this.#alarms.in(this.#limitMs, () => {
-          isLate = true
-          fiber.interruptUnsafe()
-        })
-        fiber.addObserver((exit) => {
-          this.#alarms.cancel(alarm)
-          resume(isLate ? late : exit)
-        })
-        return Fiber.interrupt(fiber)
-      })
-    )
+    return within(this.#alarms, this.#limitMs, effect, late)
   }
 
   /** Keeps the limit after the scope of `after` has closed. */
-  readonly outlive: Effect.Effect<void> = Effect.map(
-    Effect.context<never>(),
-    (context) => this.#alarms.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
-  )
+  readonly outlive: Effect.Effect<void> = Effect.suspend(() => outlive(this.#alarms))
 }
