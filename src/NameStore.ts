@@ -29,6 +29,12 @@ export interface StoredName {
   readonly endedMs: number | undefined
 }
 
+/** A record that is to be written. */
+export interface WrittenName extends StoredName {
+  /** Set if its aliases and groups are those of the revision before, so that a store may leave their index as it is. */
+  readonly hasSameKeys?: boolean | undefined
+}
+
 /** Selects records of a sworm, in the order of their names' UTF-8. */
 export interface NameQuery {
   /** Only names after this one: the last of the previous page. */
@@ -60,7 +66,7 @@ export interface NameStore {
    * Writes records, each only if the stored one has the revision before it, or is missing for revision 1. Returns which
    * were written; these are durable by then. A list has each name once.
    */
-  readonly write: (records: ReadonlyArray<StoredName>) => Effect.Effect<ReadonlyArray<boolean>, SnapshotStoreError>
+  readonly write: (records: ReadonlyArray<WrittenName>) => Effect.Effect<ReadonlyArray<boolean>, SnapshotStoreError>
   readonly list: (sworm: string, query: NameQuery) => Effect.Effect<ReadonlyArray<StoredName>, SnapshotStoreError>
   /** Finds names by the time when they are due, earliest first. */
   readonly due: (sworm: string, query: DueQuery) => Effect.Effect<ReadonlyArray<StoredName>, SnapshotStoreError>
@@ -81,7 +87,7 @@ export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
     withAlias: (sworm, alias) => Effect.sync(() => living(sworm).find(({ aliases }) => aliases.includes(alias))),
     write: (written) =>
       Effect.sync(() =>
-        written.map((record) => {
+        written.map(({ hasSameKeys: _, ...record }) => {
           const key = storageKey(record.sworm, record.name)
           if (record.revision !== (records.get(key)?.revision ?? 0) + 1) return false
           records.set(key, { ...record, data: record.data.slice() })

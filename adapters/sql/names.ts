@@ -1,6 +1,7 @@
 /** The `NameStore` in SQL. */
 import { Effect } from "effect"
-import type { NameStore, StoredName } from "../../src/NameStore.ts"
+import type { NameStore, StoredName, WrittenName } from "../../src/NameStore.ts"
+import { compareUtf8 } from "../../src/util/compareUtf8.ts"
 import {
   BYTES,
   type Database,
@@ -8,14 +9,14 @@ import {
   filledUp,
   partsOf,
   type SqlRow,
-  type SqlRows,
   type Statement,
   valuesOf
 } from "./database.ts"
 import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { afterPrefix, compareBytes, placeOf, toAsciiJson, toBytes, toText } from "./text.ts"
+import { afterPrefix, compareBytes, PLACE, placeOf, toAsciiJson, toBytes, toText } from "./text.ts"
 import type { GroupCommit, WriteKind } from "./GroupCommit.ts"
+import { GroupRead } from "./GroupRead.ts"
 
 const READ_AT_ONCE = 256
 
@@ -30,6 +31,17 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       selectWithData(database, { columns: ["n.name", "n.revision", "n.keys", "n.due", "n.ended"], from: rest, params }),
       (rows) => rows.map((row) => recordOf(sworm, row))
     )
+  const withAliases = (sworm: string, aliases: ReadonlyArray<string>) => {
+    const asked = filledUp(aliases)
+    const rest = `${keys} k JOIN ${names} n ON n.sworm = k.sworm AND n.name = k.name
+      WHERE k.sworm = ? AND k.key IN (${marksFor(asked)})`
+    return Effect.map(select(sworm, rest, toBytes(sworm), ...asked.map((alias) => toBytes(ALIAS + alias))), (found) => {
+      found.sort((a, b) => compareUtf8(a.name, b.name))
+      return aliases.map((alias) => found.find((record) => record.aliases.includes(alias)))
+    })
+  }
+  /** Each new name is looked for among the aliases of its sworm. */
+  const aliasReads = new Map<string, GroupRead<string, StoredName | undefined>>()
   return {
     id,
     read: (sworm, wanted) =>
@@ -38,24 +50,17 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
         const all = [...new Set(wanted)]
         for (let at = 0; at < all.length; at += READ_AT_ONCE) {
           const part = filledUp(all.slice(at, at + READ_AT_ONCE))
-          const rest = `${names} n WHERE n.sworm = ? AND n.name IN (${part.map(() => "?").join(", ")})`
+          const rest = `${names} n WHERE n.sworm = ? AND n.name IN (${marksFor(part)})`
           for (const record of yield* select(sworm, rest, toBytes(sworm), ...part.map(toBytes))) {
             found.set(record.name, record)
           }
         }
         return wanted.map((name) => found.get(name))
       }),
-    withAlias: (sworm, alias) =>
-      Effect.map(
-        select(
-          sworm,
-          `${keys} k JOIN ${names} n ON n.sworm = k.sworm AND n.name = k.name
-           WHERE k.sworm = ? AND k.key = ? ORDER BY k.name LIMIT 1`,
-          toBytes(sworm),
-          toBytes(ALIAS + alias)
-        ),
-        ([record]) => record
-      ),
+    withAlias: (sworm, alias) => {
+      if (!aliasReads.has(sworm)) aliasReads.set(sworm, new GroupRead((aliases) => withAliases(sworm, aliases)))
+      return aliasReads.get(sworm)!.get(alias)
+    },
     write: (records) => Effect.suspend(() => queue.write(writing, records.map(encoded))),
     list: (sworm, { after, group, limit, prefix = "" }) => {
       const [column, from, params] = group === undefined
@@ -100,6 +105,8 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
   }
 }
 
+const marksFor = (values: ReadonlyArray<unknown>): string => values.map(() => "?").join(", ")
+
 // ---- rows
 
 /** The first character of a key says what it is. */
@@ -109,11 +116,11 @@ const GROUP = "g"
 interface EncodedName {
   readonly sworm: Uint8Array
   readonly name: Uint8Array
-  readonly record: StoredName
+  readonly record: WrittenName
 }
 
 // the caller may change its buffer meanwhile, which may also be part of a much larger one
-const encoded = (record: StoredName): EncodedName => ({
+const encoded = (record: WrittenName): EncodedName => ({
   sworm: toBytes(record.sworm),
   name: toBytes(record.name),
   record: { ...record, data: new Uint8Array(record.data) }
@@ -149,31 +156,31 @@ const recordOf = (sworm: string, row: SqlRow): StoredName => {
 // ---- writing
 
 const writeNames = (tables: Tables, dialect: Dialect): WriteKind<EncodedName, boolean> => ({
-  placeOf: ({ name, sworm }) => `name ${placeOf(sworm, name)}`,
+  placeOf: ({ record: { name, sworm } }) => `name ${sworm.length}/${sworm}${name}`,
   bytesOf: ({ name, record: { data } }) => 200 + name.length + data.length,
   plan: (rows) => {
     // marks the rows that this transaction has written
     const writer = Math.floor(Math.random() * Number.MAX_SAFE_INTEGER)
     const sorted = rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
-    const upserts = partsOf(sorted).map((part) => upsert(tables, dialect, part, writer))
+    // PostgreSQL gets no prepared statements
+    const upserts = (dialect === "pg" ? [sorted] : partsOf(sorted)).map((part) => upsert(tables, dialect, part, writer))
+    const rekeyed = sorted.filter(({ record }) => record.hasSameKeys !== true)
     // the first record of a name has no keys to replace
-    const replacing = sorted.filter(({ record }) => record.revision > 1)
+    const replacing = rekeyed.filter(({ record }) => record.revision > 1)
     const removals = partsOf(replacing).map((part) => removeKeys(tables, dialect, part, writer))
-    const added = sorted.flatMap((row) => row.record.endedMs === undefined ? keyRows(row) : [])
+    const added = rekeyed.flatMap((row) => row.record.endedMs === undefined ? keyRows(row) : [])
     const additions = partsOf(added).map((part) => addKeys(tables, dialect, part, writer))
     return {
       statements: [...upserts, ...removals, ...additions],
       results: (returned) => {
-        const written = new Set(
-          returned.slice(0, upserts.length).flat().map((row) => placeOf(bytesIn(row, "sworm"), bytesIn(row, "name")))
-        )
-        return rows.map(({ name, sworm }) => written.has(placeOf(sworm, name)))
+        const written = returned.slice(0, upserts.length).flat()
+        if (written.length === rows.length) return rows.map(() => true)
+        const places = new Set(written.map(({ place }) => place))
+        return rows.map(({ name, sworm }) => places.has(placeOf(sworm, name)))
       }
     }
   }
 })
-
-const bytesIn = (row: SqlRows[number], column: string): Uint8Array => row[column] as Uint8Array
 
 /** Writes records whose revision is the next one. PostgreSQL compares again after it has waited for a row's lock. */
 const upsert = (
@@ -192,11 +199,11 @@ const upsert = (
       ORDER BY v.column1, v.column2
       ON CONFLICT (sworm, name) DO UPDATE SET ${columns.map((column) => `${column} = excluded.${column}`).join(", ")}
       WHERE n.revision = excluded.revision - 1
-      RETURNING sworm, name`,
-    params: rows.flatMap(({ name, record, sworm }) => [
-      ...[sworm, name, record.revision, record.data, keysOf(record)],
-      ...[integerOrNull(record.dueMs), integerOrNull(record.endedMs), writer]
-    ])
+      RETURNING ${PLACE[dialect]}`,
+    params: rows.flatMap(({ name, record, sworm }) => {
+      const { data, dueMs, endedMs, revision } = record
+      return [sworm, name, revision, data, keysOf(record), integerOrNull(dueMs), integerOrNull(endedMs), writer]
+    })
   }
 }
 

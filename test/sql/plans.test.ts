@@ -40,6 +40,7 @@ it.live("all statements of a store in SQLite search by an index, whatever the nu
     yield* names.write(records.map((record) => ({ ...record, revision: 2 })))
     yield* names.read("S", all)
     yield* names.withAlias("S", "a1")
+    yield* each((name) => names.withAlias("S", `a${name}`))
     for (const group of [undefined, "g"]) {
       for (const prefix of [undefined, "1"]) {
         for (const after of [undefined, "1"]) yield* names.list("S", { group, prefix, after, limit: 10 })

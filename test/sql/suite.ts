@@ -140,6 +140,27 @@ export const suite = (where: string, make: Effect.Effect<Open, SwormError.Snapsh
         }
       }))
 
+    given(
+      "finds aliases that are asked for at once, also after a write that leaves them as they are",
+      (open) =>
+        Effect.gen(function* () {
+          const { names } = yield* open
+          const aliased = (revision: number) =>
+            NAMES.map((name) => nameOf(name, revision, { aliases: [`>${name}`], groups: ["g"] }))
+          yield* names.write(aliased(1))
+          yield* names.write(aliased(2).map((record) => ({ ...record, hasSameKeys: true })))
+          const found = SWORMS.map((sworm) =>
+            Effect.forEach([...NAMES, "none"], (name) => names.withAlias(sworm, `>${name}`), {
+              concurrency: "unbounded"
+            })
+          )
+          const [own, others] = yield* Effect.all(found, { concurrency: "unbounded" })
+          assert.deepStrictEqual(own, [...aliased(2), undefined])
+          assert.deepStrictEqual(new Set(others), new Set([undefined]))
+          assert.lengthOf(yield* names.list("S", { group: "g", limit: 100 }), NAMES.length)
+        })
+    )
+
     given("is created once, however many programs start at the same time", (open) =>
       Effect.gen(function* () {
         const stores = yield* Effect.all(Array.from({ length: 6 }, () => open), { concurrency: "unbounded" })
