@@ -111,5 +111,19 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       'return stored === undefined || access.decode(stored) === "undecodable" ? undefined'
     ),
     test: ["test/services/durable/unreadable.test.ts", "whose record does not decode is reported and kept"]
+  },
+  {
+    id: "recent-record-trusted",
+    what: "a claim that equals the recent record counts as written",
+    rule: "durable names",
+    edits: edit("src/durable/nameWriter.ts", "!isChanged && !isRead", "false"),
+    test: ["test/services/durable/recentRecords.test.ts", "is still compared with the store's"]
+  },
+  {
+    id: "recent-record-ended",
+    what: "an ended record is replaced by its revision, which may have been used again",
+    rule: "durable names",
+    edits: edit("src/durable/recentRecords.ts", "stored.endedMs !== undefined || ", ""),
+    test: ["test/services/durable/recentRecords.test.ts", "with the same revision"]
   }
 ]

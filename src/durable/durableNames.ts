@@ -14,8 +14,11 @@ import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import { storeKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 import { Unavailable } from "../SwormError.ts"
+import { Alarms, later } from "../util/alarms.ts"
+import { outlive, within } from "../util/timeLimit.ts"
 import { NameReader } from "./nameReader.ts"
 import { NameWriter, type NameWriterParts } from "./nameWriter.ts"
+import { RecentRecords } from "./recentRecords.ts"
 import { StoreAccess } from "./storeAccess.ts"
 
 /** How long a registration or an end waits for the store. */
@@ -29,18 +32,22 @@ export class DurableNames {
   readonly #access: StoreAccess | undefined
   readonly #writer: NameWriter | undefined
   readonly #reader: NameReader | undefined
+  readonly #deadlines: Alarms
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
   #onRefusal: NameWriterParts["refused"] | undefined
 
   constructor(core: Core, store: NameStore | undefined) {
-    const { fork } = core.parts
+    const { fork, nowMs } = core.parts
     this.#core = core
     this.#store = store
+    this.#deadlines = new Alarms(nowMs, (millis, run) => fork(later(millis, run)))
     if (store === undefined) return
-    this.#access = new StoreAccess(store, core.reports)
+    this.#access = new StoreAccess(store, core.reports, this.#deadlines)
+    const recent = new RecentRecords(nowMs)
     this.#writer = new NameWriter({
       access: this.#access,
+      recent,
       fork,
       refused: (...refusal) => this.#onRefusal?.(...refusal),
       endedByForce: (sworm, name, epoch) => {
@@ -48,7 +55,7 @@ export class DurableNames {
         core.reports.emit({ _tag: "SendsDropped", ref: { sworm, name, node: core.parts.node.id, epoch }, detail })
       }
     })
-    this.#reader = new NameReader(this.#access, fork)
+    this.#reader = new NameReader(this.#access, recent, fork)
   }
 
   /** Sets the listener that learns of each claim which the store has refused. */
@@ -125,9 +132,10 @@ export class DurableNames {
   }
 
   #settled(sworm: string, name: string): Effect.Effect<WriteOutcome, string> {
-    if (this.#writer === undefined || this.#writer.size === 0) return Exit.succeed("written")
-    const orElse = () => Effect.fail(this.#access?.trouble ?? "the store of names has not answered yet")
-    return Effect.timeoutOrElse(this.#writer.settled(sworm, name), { duration: SETTLE_MS, orElse })
+    const outcome = this.#writer?.settled(sworm, name)
+    if (outcome === undefined) return Exit.succeed("written")
+    const late = Effect.failSync(() => this.#access?.trouble ?? "the store of names has not answered yet")
+    return within(this.#deadlines, SETTLE_MS, outcome, late)
   }
 
   /** Writes what is left when the node ends. */
@@ -135,7 +143,7 @@ export class DurableNames {
     this.#writer === undefined || this.#writer.size === 0
       ? Effect.void
       : Effect.timeoutOrElse(this.#writer.close, { duration: SETTLE_MS, orElse: () => Effect.void })
-  )
+  ).pipe(Effect.andThen(() => outlive(this.#deadlines)))
 
   /** Reads the record of a name. What this node has written before is in it. */
   read(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {

@@ -3,6 +3,7 @@ import { Deferred, Effect, Exit } from "effect"
 import type { StoredName } from "../NameStore.ts"
 import type { DurableName } from "../protocol/rules/durableNames.ts"
 import { inGroups } from "../util/slices.ts"
+import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
 
 const MAX_BATCH = 1000
@@ -11,12 +12,14 @@ type RecordAnswer = Deferred.Deferred<DurableName | undefined, string>
 
 export class NameReader {
   readonly #access: StoreAccess
+  readonly #recent: RecentRecords
   readonly #fork: (effect: Effect.Effect<unknown>) => void
   /** Names to read next, by sworm. */
   #asked = new Map<string, Map<string, RecordAnswer>>()
 
-  constructor(access: StoreAccess, fork: (effect: Effect.Effect<unknown>) => void) {
+  constructor(access: StoreAccess, recent: RecentRecords, fork: (effect: Effect.Effect<unknown>) => void) {
     this.#access = access
+    this.#recent = recent
     this.#fork = fork
   }
 
@@ -45,7 +48,8 @@ export class NameReader {
     const decoded = (stored: StoredName | undefined) =>
       stored === undefined ? Exit.succeed(undefined) : this.#access.decodeFound(stored)
     return Effect.map(Effect.exit(read), (exit) => {
-      for (const [at, [, answer]] of batch.entries()) {
+      for (const [at, [name, answer]] of batch.entries()) {
+        if (exit._tag === "Success") this.#recent.note(sworm, name, exit.value[at])
         Deferred.doneUnsafe(answer, exit._tag === "Failure" ? Exit.failCause(exit.cause) : decoded(exit.value[at]))
       }
     })

@@ -1,6 +1,7 @@
 /**
  * Writes this node's durable names into the store, in batches: all that is noted while one batch is written goes into
- * the next. A record is read before it is replaced, and `protocol/rules/durableNames.ts` decides what it becomes.
+ * the next. A record is read before it is replaced, unless it is recent (`recentRecords.ts`), and
+ * `protocol/rules/durableNames.ts` decides what it becomes.
  *
  * Faults:
  * - The store fails or does not answer: the names are tried again, with growing pauses, until they are written.
@@ -19,8 +20,9 @@ import {
   written
 } from "../protocol/rules/durableNames.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
-import type { StoredName } from "../NameStore.ts"
+import type { StoredName, WrittenName } from "../NameStore.ts"
 import { keyOf } from "../util/keyOf.ts"
+import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
 
 const MAX_BATCH = 1000
@@ -36,10 +38,19 @@ interface UnwrittenName {
   outcomes: ReadonlyArray<Deferred.Deferred<WriteOutcome>>
 }
 
+/** A write, and the record that it replaces. */
+interface Replacement {
+  readonly pending: UnwrittenName
+  stored: StoredName | undefined
+  /** Whether the record was read for this write. */
+  readonly isRead: boolean
+}
+
 export interface NameWriterParts {
   /** Called when an end is stored over a claim with the mark `hasSends`. */
   readonly endedByForce?: ((sworm: string, name: string, epoch: number) => void) | undefined
   readonly access: StoreAccess
+  readonly recent: RecentRecords
   readonly fork: (effect: Effect.Effect<unknown>) => void
   /** Called if the store keeps another claim than that of this node. */
   readonly refused: (sworm: string, name: string, outcome: Exclude<WriteOutcome, "written">, now: DurableName) => void
@@ -71,12 +82,12 @@ export class NameWriter {
     this.#parts.fork(Effect.andThen(Effect.yieldNow, this.#writeAll))
   }
 
-  /** Waits until everything that was put of a name before is durable. */
-  settled(sworm: string, name: string): Effect.Effect<WriteOutcome> {
-    if (this.size === 0) return Exit.succeed("written")
+  /** Waits until everything that was put of a name before is durable; `undefined` if that is so already. */
+  settled(sworm: string, name: string): Effect.Effect<WriteOutcome> | undefined {
+    if (this.size === 0) return undefined
     const key = keyOf(sworm, name)
     const pending = this.#waiting.get(key) ?? this.#writing.get(key)
-    return pending === undefined ? Exit.succeed("written") : Deferred.await(pending.outcomes[0]!)
+    return pending === undefined ? undefined : Deferred.await(pending.outcomes[0]!)
   }
 
   /** Writes what is left when the node ends, and its other fibers have ended. */
@@ -114,8 +125,11 @@ export class NameWriter {
       this.#waiting = new Map()
       return all
     }
-    const some = new Map([...this.#waiting].slice(0, MAX_BATCH))
-    for (const key of some.keys()) this.#waiting.delete(key)
+    const some = new Map<string, UnwrittenName>()
+    for (const [key, pending] of this.#waiting) {
+      this.#waiting.delete(key)
+      if (some.set(key, pending).size === MAX_BATCH) break
+    }
     return some
   }
 
@@ -133,10 +147,11 @@ export class NameWriter {
   #write(batch: ReadonlyArray<UnwrittenName>): Effect.Effect<ReadonlyArray<UnwrittenName>> {
     if (batch.length === 0) return Exit.succeed(batch)
     return Effect.gen({ self: this }, function* () {
-      const before = yield* Effect.option(this.#read(batch))
-      if (before._tag === "None") return batch
-      const conflicts = yield* Effect.exit(this.#attempt(batch, before.value))
-      if (conflicts._tag === "Success") return yield* this.#write(conflicts.value)
+      const replacements = yield* Effect.option(this.#withRecords(batch))
+      if (replacements._tag === "None") return batch
+      const unsure = yield* Effect.exit(this.#attempt(replacements.value))
+      if (unsure._tag === "Success") return yield* this.#write(unsure.value)
+      if (replacements.value.some(({ isRead }) => !isRead)) return yield* this.#write(batch)
       const half = batch.length >> 1
       return half === 0
         ? batch
@@ -144,52 +159,61 @@ export class NameWriter {
     })
   }
 
-  /** Writes what it can, and returns the names whose records another node has replaced meanwhile. */
-  #attempt(
-    batch: ReadonlyArray<UnwrittenName>,
-    before: ReadonlyArray<StoredName | undefined>
-  ): Effect.Effect<ReadonlyArray<UnwrittenName>, string> {
-    return Effect.gen({ self: this }, function* () {
-      const decided = batch.flatMap((pending, at) => {
-        const stored = before[at]
-        const known = stored === undefined ? undefined : this.#parts.access.decode(stored)
+  /** Writes what it can, and returns the names whose records have to be read: another node may have replaced them. */
+  #attempt(replacements: ReadonlyArray<Replacement>): Effect.Effect<ReadonlyArray<UnwrittenName>, string> {
+    const { access, endedByForce, recent, refused } = this.#parts
+    return Effect.gen(function* () {
+      const unsure = new Set<UnwrittenName>()
+      const decided = replacements.flatMap(({ isRead, pending, stored }) => {
+        const known = stored === undefined ? undefined : access.decode(stored)
         if (known === "undecodable") {
           // a later release has written it, and is the one to continue the name
-          settle(pending, "outdated")
+          if (isRead) settle(pending, "outdated")
+          else unsure.add(pending)
           return []
         }
         const [after, outcome] = written(known, pending.write)
         const isForced = after.forcedEndMs !== undefined && after.forcedEndMs !== known?.forcedEndMs
-        return [{ pending, after, outcome, stored, isForced, record: recordOf(pending, after, stored) }]
+        const record = recordOf(pending, after, stored)
+        const isChanged = stored === undefined || !isSame(record, stored)
+        // only a write or a read confirms a recent record
+        if (!isChanged && !isRead) unsure.add(pending)
+        return [{ pending, after, outcome, isForced, isChanged, record }]
       })
-      const changed = decided.filter(({ record, stored }) => stored === undefined || !isSame(record, stored))
-      const isWritten = changed.length === 0 ? [] : yield* this.#parts.access.use(
-        "write names",
-        (store) => store.write(changed.map(({ record }) => record))
-      )
-      const conflicts = new Set(changed.filter((_, at) => isWritten[at] !== true))
-      for (const one of decided) {
-        if (conflicts.has(one)) continue
-        const { after, outcome, pending } = one
-        settle(pending, outcome)
-        if (one.isForced) this.#parts.endedByForce?.(pending.sworm, pending.name, after.epoch)
-        if (outcome !== "written") this.#parts.refused(pending.sworm, pending.name, outcome, after)
+      const changed = decided.filter(({ isChanged }) => isChanged)
+      const isWritten = changed.length === 0
+        ? []
+        : yield* access.use("write names", (store) => store.write(changed.map(({ record }) => record)))
+      for (const [at, { pending, record }] of changed.entries()) {
+        if (isWritten[at] === true) recent.note(record.sworm, record.name, record)
+        else unsure.add(pending)
       }
-      return [...conflicts].map(({ pending }) => pending)
+      for (const { after, isForced, outcome, pending } of decided) {
+        if (unsure.has(pending)) continue
+        settle(pending, outcome)
+        if (isForced) endedByForce?.(pending.sworm, pending.name, after.epoch)
+        if (outcome !== "written") refused(pending.sworm, pending.name, outcome, after)
+      }
+      return [...unsure]
     })
   }
 
-  /** Reads the records of a batch, in its order: one request for each sworm. */
-  #read(batch: ReadonlyArray<UnwrittenName>): Effect.Effect<ReadonlyArray<StoredName | undefined>, string> {
-    const records = new Map<UnwrittenName, StoredName | undefined>()
-    const read = Effect.forEach(new Set(batch.map(({ sworm }) => sworm)), (sworm) => {
-      const some = batch.filter((pending) => pending.sworm === sworm)
+  /** Finds the records that a batch replaces. Those that are not recent are read, by one request for each sworm. */
+  #withRecords(batch: ReadonlyArray<UnwrittenName>): Effect.Effect<ReadonlyArray<Replacement>, string> {
+    const { access, recent } = this.#parts
+    const replacements = batch.map((pending): Replacement => {
+      const known = recent.take(pending.sworm, pending.name)
+      return { pending, stored: known?.stored, isRead: known === undefined }
+    })
+    const unknown = replacements.filter(({ isRead }) => isRead)
+    const read = Effect.forEach(new Set(unknown.map(({ pending }) => pending.sworm)), (sworm) => {
+      const some = unknown.filter(({ pending }) => pending.sworm === sworm)
       return Effect.map(
-        this.#parts.access.use("read names", (store) => store.read(sworm, some.map(({ name }) => name))),
-        (found) => some.forEach((pending, at) => records.set(pending, found[at]))
+        access.use("read names", (store) => store.read(sworm, some.map(({ pending }) => pending.name))),
+        (found) => some.forEach((one, at) => one.stored = found[at])
       )
     }, { discard: true })
-    return Effect.map(read, () => batch.map((pending) => records.get(pending)))
+    return Effect.as(read, replacements)
   }
 }
 
@@ -203,18 +227,28 @@ const recordOf = (
   { name, sworm, write: { atMs } }: UnwrittenName,
   after: DurableName,
   before: StoredName | undefined
-): StoredName => ({
-  sworm,
-  name,
-  revision: (before?.revision ?? 0) + 1,
-  data: encodeDurableName(after),
-  aliases: after.claim === undefined ? NONE : extrasOf(after.claim).aliases,
-  groups: after.claim?.groups ?? NONE,
-  dueMs: after.claim === undefined ? undefined : dueAt(after.claim, atMs),
-  endedMs: after.claim === undefined ? atMs : undefined
-})
+): WrittenName => {
+  const aliases = after.claim === undefined ? NONE : extrasOf(after.claim).aliases
+  const groups = after.claim?.groups ?? NONE
+  return {
+    sworm,
+    name,
+    revision: (before?.revision ?? 0) + 1,
+    data: encodeDurableName(after),
+    aliases,
+    groups,
+    dueMs: after.claim === undefined ? undefined : dueAt(after.claim, atMs),
+    endedMs: after.claim === undefined ? atMs : undefined,
+    hasSameKeys: before !== undefined && areSame(aliases, before.aliases) && areSame(groups, before.groups)
+  }
+}
+
+const areSame = <A>(a: ArrayLike<A>, b: ArrayLike<A>): boolean => {
+  if (a.length !== b.length) return false
+  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
+  return true
+}
 
 /** Whether a record would be replaced by an equal one. */
 const isSame = ({ data, dueMs }: StoredName, before: StoredName): boolean =>
-  dueMs === before.dueMs && data.byteLength === before.data.byteLength &&
-  data.every((byte, at) => byte === before.data[at])
+  dueMs === before.dueMs && areSame(data, before.data)

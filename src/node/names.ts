@@ -119,7 +119,7 @@ export class Names {
         this.tombs.add(key, { sworm, name, sinceMs: this.#parts.nowMs(), last: tombstone.registrations.at(-1) })
       }
     }
-    this.#parts.listener.part.claimed(sworm, name, claim)
+    this.#parts.listener.part.claimed(sworm, name, claim, before?.claim)
     const version = before === undefined ? this.#writeCold(sworm, name, entry) : undefined
     return version ?? this.#parts.sections.write(nameKey(sworm, name), value)
   }

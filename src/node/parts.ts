@@ -25,7 +25,7 @@ export interface NameListener {
   /** An operation on a name has ended, and the reconciler may look at it. */
   readonly free: (sworm: string, name: string) => void
   /** Called before this node's claim of a name is written or erased. */
-  readonly claimed: (sworm: string, name: string, claim: Claim | undefined) => void
+  readonly claimed: (sworm: string, name: string, claim: Claim | undefined, before: Claim | undefined) => void
   /** Called before a tombstone is written, with the registrations that end. */
   readonly ended: (
     sworm: string,

@@ -11,6 +11,7 @@ import type { Core } from "../node/core.ts"
 import type { BackendListener, CallsListener, CoreListeners } from "../node/makeCore.ts"
 import type { NameListener } from "../node/parts.ts"
 import { whyNameHasNoHost } from "../placement/missingTypes.ts"
+import { isRelisted } from "../protocol/rules/durableNames.ts"
 import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
 import type { RegistrationParts } from "../registration/parts.ts"
 import type { DirectoryListener } from "../registry/directory.ts"
@@ -149,9 +150,9 @@ const nameListener = ({ budget, durable, leases, reconciler, stored }: RoomParts
     reconciler.line.free(process.sworm, process.name)
   },
   free: (sworm, name) => reconciler.free(sworm, name),
-  claimed: (sworm, name, claim) => {
+  claimed: (sworm, name, claim, before) => {
     leases.note(sworm, name, claim)
-    durable.claimed(sworm, name, claim)
+    if (!isRelisted(before, claim)) durable.claimed(sworm, name, claim)
   },
   ended: (sworm, name, epoch, registrations, reason) => {
     if (reason !== "GivenUp") stored.remove(sworm, name, epoch)

@@ -23,9 +23,8 @@ const CounterLayer = Counters.toLayer(Counter, {
 })
 
 /** Starts a node with these counters, each of which has had a call. */
-const start = (names: ReadonlyArray<string>) =>
+const start = (names: ReadonlyArray<string>, sqlite = new DatabaseSync(":memory:")) =>
   Effect.gen(function* () {
-    const sqlite = new DatabaseSync(":memory:")
     const run = ({ params, sql }: Statement): SqlRows =>
       sqlite.prepare(sql).all(...params as ReadonlyArray<SQLInputValue>)
     let counts = { reads: 0, transactions: 0, statements: 0 }
@@ -58,14 +57,15 @@ const start = (names: ReadonlyArray<string>) =>
         Layer.succeed(NameStore.NameStore)(makeNames(database, queue, tables, id))
       ])
     ))
-    const add = (name: string, amount = 1) => Context.get(services, Counters).ensure(Counter, name, {}).Add({ amount })
+    const counters = Context.get(services, Counters)
+    const add = (name: string, amount = 1) => counters.ensure(Counter, name, {}).Add({ amount })
     yield* Effect.forEach(names, (name) => add(name), { concurrency: "unbounded" })
     const countsOf = <A, E>(work: Effect.Effect<A, E>) =>
       Effect.suspend(() => {
         counts = { reads: 0, transactions: 0, statements: 0 }
         return Effect.map(work, () => ({ ...counts }))
       })
-    return { add, countsOf }
+    return { add, counters, countsOf }
   })
 
 describe("a call to a durable process with a snapshot after each call", () => {
@@ -83,5 +83,31 @@ describe("a call to a durable process with a snapshot after each call", () => {
       const { add, countsOf } = yield* start(names)
       const calls = Effect.forEach(names, (name) => add(name), { concurrency: "unbounded" })
       assert.deepStrictEqual(yield* countsOf(calls), { reads: 0, transactions: 1, statements: 1 })
+    }))
+})
+
+describe.for([1, 32])("%i callers at once", (callers) => {
+  const names = Array.from({ length: callers }, (_, at) => `${at}`)
+  const each = <A, E>(call: (name: string) => Effect.Effect<A, E>) =>
+    Effect.forEach(names, (name) => call(name), { concurrency: "unbounded" })
+
+  it.effect("of new names share four reads and three transactions", () =>
+    Effect.gen(function* () {
+      const { add, countsOf } = yield* start(["first"])
+      // record, alias, record under the registrar's lock, snapshot; then record, snapshot, record that has a snapshot
+      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 4, transactions: 3, statements: 3 })
+    }))
+
+  it.effect("of sleeping names share two reads and three statements, whatever their groups", () =>
+    Effect.gen(function* () {
+      const sqlite = new DatabaseSync(":memory:")
+      yield* Effect.scoped(Effect.flatMap(
+        start([...names, "first"], sqlite),
+        ({ counters }) => each((name) => counters.join("all", name))
+      ))
+      const { add, countsOf } = yield* start(["first"], sqlite)
+      // record, fence, snapshot; then record and snapshot
+      assert.deepInclude(yield* countsOf(each(add)), { reads: 2, statements: 3 })
+      assert.deepStrictEqual(yield* each((name) => add(name, 0)), names.map(() => 2))
     }))
 })

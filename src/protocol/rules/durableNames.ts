@@ -82,6 +82,11 @@ export const claimToStore = (claim: Claim, wallMs = 0, dueMs = Infinity): Claim 
   })
 }
 
+/** Whether a claim only lists the first replicas of its epoch, in place of earlier ones: its record stays as it is. */
+export const isRelisted = (before: Claim | undefined, after: Claim | undefined): boolean =>
+  before?.mode === "live" && after?.epoch === before.epoch &&
+  (before.extras?.replicas?.epoch ?? Infinity) < after.epoch && after.extras?.replicas?.epoch === after.epoch
+
 /** The claim with which a stored name wakes: with a message for each repeated timer that was due while it slept. */
 export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: number): Claim => {
   const { timers } = extrasOf(claim)

@@ -13,6 +13,7 @@ import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import type { Directory } from "../../../src/registry/directory.ts"
 import type { Exchange, RequestHandler } from "../../../src/requests/exchange.ts"
 import { makeRequests } from "../../../src/requests/requests.ts"
+import { Alarms } from "../../../src/util/alarms.ts"
 import { itVirtual } from "../../virtualTime.ts"
 
 const claimOf = (metadata: string, groups: ReadonlyArray<string>): Claim => ({
@@ -44,10 +45,14 @@ const makeCluster = () => {
     storeOf: () => store.id,
     isStored: () => events.isStored
   }
-  const access = new StoreAccess({
-    ...store,
-    list: (...args) => Effect.tap(store.list(...args), () => events.afterRead)
-  }, { warn: () => {}, storeFailures: { report: () => {} } } as never)
+  const access = new StoreAccess(
+    {
+      ...store,
+      list: (...args) => Effect.tap(store.list(...args), () => events.afterRead)
+    },
+    { warn: () => {}, storeFailures: { report: () => {} } } as never,
+    new Alarms(() => 0, () => {})
+  )
   let answer: RequestHandler | undefined
   const exchange: Exchange = {
     answer: (_, handler) => void (answer ??= handler),
