@@ -44,7 +44,11 @@ const typeClient = (link: ClientLink, exposed: AnyExposed, isShared: boolean): T
     decode: conversionOf("decode", schema, `view "${name}": `)
   }]))
   return {
-    methods: (method) => Object.fromEntries(exposed.tags.map((tag) => [tag, method(...messages.get(tag)!)])),
+    methods: (method) => {
+      const methods: Record<string, unknown> = {}
+      for (const tag of exposed.tags) methods[tag] = method(...messages.get(tag)!)
+      return methods
+    },
     view: ({ name }) => {
       const source = views.get(name)
       if (source !== undefined) return source

@@ -1,5 +1,5 @@
 /** The connection of a client, which all its process types share. */
-import { type Context, Deferred, Duration, Effect, type Scope } from "effect"
+import { type Context, Deferred, Duration, Effect, Fiber, type Scope } from "effect"
 import type { Headers } from "effect/http"
 import { makeHttpTransport } from "./http.ts"
 import { noAnswer, type RemoteTransport } from "./requests.ts"
@@ -64,10 +64,25 @@ export const makeLink = (
       ? yield* makeWebSocketTransport(address, connectMs, open)
       : makeHttpTransport(address, connectMs)
     const ended = Deferred.makeUnsafe<never>()
-    yield* Effect.addFinalizer(() => Deferred.interrupt(ended))
+    const running = new Set<Fiber.Fiber<unknown, unknown>>()
+    yield* Effect.addFinalizer(() =>
+      Effect.map(Deferred.interrupt(ended), () => running.forEach((fiber) => fiber.interruptUnsafe()))
+    )
     const closed = Deferred.await(ended)
+    // a race with `closed` would take twice as many fibers
+    const untilClosed: RemoteTransport = (request) =>
+      Effect.callback((resume) => {
+        if (Deferred.isDoneUnsafe(ended)) return resume(closed)
+        const fiber = Effect.runForkWith(Fiber.getCurrent()!.context)(transport(request))
+        running.add(fiber)
+        fiber.addObserver((exit) => {
+          running.delete(fiber)
+          resume(exit)
+        })
+        return Fiber.interrupt(fiber)
+      })
     return {
-      transport: (request) => Deferred.isDoneUnsafe(ended) ? closed : Effect.raceFirst(transport(request), closed),
+      transport: untilClosed,
       isWebSocket,
       connectMs,
       headers: Effect.isEffect(headers) ? headers : Effect.succeed(headers),

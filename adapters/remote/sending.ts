@@ -1,5 +1,5 @@
 /** Sends one message of the typed client: checks its payload, runs its middleware, encodes it, and decodes the response. */
-import { Cause, Context, Effect, Exit, Schema, Tracer } from "effect"
+import { Cause, Context, Effect, Exit, Fiber, Schema, Tracer } from "effect"
 import type { Rpc, RpcMessage } from "effect/rpc"
 // by name, since esbuild keeps all of a module that is imported through an index
 import { fromInput, merge } from "effect/http/Headers"
@@ -13,6 +13,7 @@ import { type AnyExposed, errorsOf, hasKey, isRepeatable, streamOf } from "./exp
 import { type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./frames.ts"
 import type { ClientLink } from "./link.ts"
 import type { RemoteRequest } from "./requests.ts"
+import type { CallTurn } from "./turns.ts"
 
 /** Sends a message to a name. Returns its reply, or ends with its stream, whose elements go to `onElements`. */
 export type SendMessage = (
@@ -20,6 +21,12 @@ export type SendMessage = (
   input: unknown,
   onElements?: (values: ReadonlyArray<unknown>) => Effect.Effect<void, unknown>
 ) => Effect.Effect<unknown, unknown>
+
+interface SentCall {
+  readonly name: string
+  readonly turn: CallTurn
+  readonly onElements: (values: ReadonlyArray<unknown>) => Effect.Effect<void, unknown>
+}
 
 type Conversion = (name: string, value: unknown) => Exit.Exit<unknown, CallError>
 type OutgoingRequest = RpcMessage.Request<Rpc.Any>
@@ -59,6 +66,10 @@ const isRefusal = ({ errorSchema }: Rpc.AnyWithProps, error: unknown): boolean =
     ? !(error instanceof KeyReused || ["Timeout", "OutcomeUnknown", "Crashed"].includes(error.reason))
     : !Schema.is(errorSchema)(error)
 
+/** Whether a span would be of use: the program has a tracer, or the call is part of a trace. */
+const isTraced = ({ cache }: Fiber.Fiber<unknown, unknown>): boolean =>
+  cache.tracer !== undefined || cache.span !== undefined
+
 /** The trace context of a request, as effect's `RpcClient` sends it. */
 const traceOf = ({ annotations, sampled, spanId, traceId }: Tracer.AnySpan): object =>
   Context.get(annotations, Tracer.DisablePropagation) ? {} : { traceId, spanId, sampled }
@@ -76,6 +87,7 @@ export const makeSender = (
   const { _tag: tag } = rpc
   const stream = streamOf(rpc)
   const isKeyed = hasKey(rpc)
+  const mayRepeat = isRepeatable(rpc)
   const encode = conversionOf("encode", rpc.payloadSchema, `payload of "${tag}": `)
   const decode = stream === undefined
     ? conversionOf("decode", rpc.successSchema, `reply to "${tag}": `)
@@ -99,53 +111,65 @@ export const makeSender = (
     })
   }
 
+  const transmit = Effect.fnUntraced(function* (call: SentCall, message: OutgoingRequest) {
+    const { name, onElements, turn } = call
+    const id = ++lastId
+    const frame = JSON.stringify({
+      ...message,
+      id,
+      tag: isShared ? qualified(type.name, tag) : tag,
+      payload: { name, payload: yield* encode(name, message.payload) },
+      headers: Object.entries(message.headers),
+      heartbeats: link.isWebSocket ? undefined : true
+    })
+    const bytes = frame.length * 3 <= maxBytes ? 0 : encoder.encode(frame).length
+    if (bytes > maxBytes) return yield* misfit(name, `the message has ${bytes} bytes, and maxBytes allows ${maxBytes}`)
+    if (turn.wait !== Effect.void) {
+      const detail = "an earlier call to this name still waits for its headers or its middleware"
+      const late = () => Effect.fail(new Unreachable({ name, mayHaveRun: false, detail }))
+      yield* Effect.timeoutOrElse(turn.wait, { duration: link.connectMs, orElse: late })
+    }
+    const request: RemoteRequest = {
+      id,
+      name,
+      frame,
+      isRepeatable: mayRepeat,
+      onQueued: turn.end,
+      onElements: (values) => Effect.flatMap(decode(name, values) as Exit.Exit<Array<unknown>, CallError>, onElements),
+      mayHaveRun: false,
+      isStreaming: false
+    }
+    return yield* outcomeOf(request, yield* link.transport(request))
+  })
+
+  /** Makes the request of a call, and sends it through the middleware. `trace` are its fields for a span. */
+  const send = (call: SentCall, input: unknown, trace?: object): Effect.Effect<unknown, unknown> => {
+    const { name } = call
+    let payload: unknown
+    try {
+      // a payload whose fields are all optional may be left out
+      payload = rpc.payloadSchema.make((input === undefined && "fields" in rpc.payloadSchema ? {} : input) as never)
+    } catch (error) {
+      return Effect.fail(misfit(name, unfitPayload({ tag }, input, error)))
+    }
+    const wrapped = middleware.reduce<SendRequest>(
+      (next, run) => (request) => run({ rpc, request, next }),
+      (request) => transmit(call, request)
+    )
+    return Effect.matchEffect(link.headers, {
+      onFailure: (detail) => Effect.fail(new Unreachable({ name, mayHaveRun: false, detail })),
+      onSuccess: (own) => {
+        const headers = merge(Fiber.getCurrent()!.getRef(CurrentHeaders), fromInput(own))
+        return wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...trace } as never)
+      }
+    })
+  }
+
   return (name, input, onElements = () => Effect.void) =>
     link.turns.use(qualified(type.name, name), (turn) => {
-      const send: SendRequest = Effect.fnUntraced(function* (message: OutgoingRequest) {
-        const id = ++lastId
-        const frame = JSON.stringify({
-          ...message,
-          id,
-          tag: isShared ? qualified(type.name, tag) : tag,
-          payload: { name, payload: yield* encode(name, message.payload) },
-          headers: Object.entries(message.headers),
-          ...!link.isWebSocket && { heartbeats: true }
-        })
-        const bytes = frame.length * 3 <= maxBytes ? 0 : encoder.encode(frame).length
-        if (bytes > maxBytes) {
-          return yield* misfit(name, `the message has ${bytes} bytes, and maxBytes allows ${maxBytes}`)
-        }
-        if (turn.wait !== Effect.void) {
-          const detail = "an earlier call to this name still waits for its headers or its middleware"
-          const late = () => Effect.fail(new Unreachable({ name, mayHaveRun: false, detail }))
-          yield* Effect.timeoutOrElse(turn.wait, { duration: link.connectMs, orElse: late })
-        }
-        const request: RemoteRequest = {
-          id,
-          name,
-          frame,
-          isRepeatable: isRepeatable(rpc),
-          onQueued: turn.end,
-          onElements: (values) =>
-            Effect.flatMap(decode(name, values) as Exit.Exit<Array<unknown>, CallError>, onElements),
-          mayHaveRun: false,
-          isStreaming: false
-        }
-        return yield* outcomeOf(request, yield* link.transport(request))
-      })
-      const wrapped = middleware.reduce<SendRequest>((next, run) => (request) => run({ rpc, request, next }), send)
-      return Effect.useSpan(tag, { kind: "client" }, (span) =>
-        Effect.gen(function* () {
-          const payload: unknown = yield* Effect.try({
-            // a payload whose fields are all optional may be left out
-            try: () =>
-              rpc.payloadSchema.make((input === undefined && "fields" in rpc.payloadSchema ? {} : input) as never),
-            catch: (error) => misfit(name, unfitPayload({ tag }, input, error))
-          })
-          const own = yield* Effect.mapError(link.headers, (detail) =>
-            new Unreachable({ name, mayHaveRun: false, detail }))
-          const headers = merge(yield* CurrentHeaders, fromInput(own))
-          return yield* wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...traceOf(span) } as never)
-        }))
+      const call: SentCall = { name, turn, onElements }
+      return isTraced(Fiber.getCurrent()!)
+        ? Effect.useSpan(tag, { kind: "client" }, (span) => Effect.suspend(() => send(call, input, traceOf(span))))
+        : send(call, input)
     })
 }

@@ -9,28 +9,48 @@ export interface CallTurn {
   readonly end: () => void
 }
 
+/** A turn in a doubly linked list. */
+interface InLine {
+  previous: InLine | undefined
+  next: InLine | undefined
+  /** Opens when it becomes the first. One that has begun as the first has none. */
+  readonly latch: Latch.Latch | undefined
+}
+
 export class CallTurns {
-  /** Invariant: only the first latch of a line is open, and no line is empty. */
-  readonly #lines = new Map<string, Set<Latch.Latch>>()
+  /** The last turn of each line. */
+  readonly #last = new Map<string, InLine>()
 
   take(key: string): CallTurn {
-    const line = this.#lines.get(key) ?? new Set()
-    const own = Latch.makeUnsafe(line.size === 0)
-    this.#lines.set(key, line.add(own))
+    const previous = this.#last.get(key)
+    const latch = previous === undefined ? undefined : Latch.makeUnsafe()
+    let own: InLine | undefined = { previous, next: undefined, latch }
+    if (previous !== undefined) previous.next = own
+    this.#last.set(key, own)
     return {
       // yields, so that the call before it gets under way first, and a long line doesn't fill the stack
-      wait: line.size === 1 ? Effect.void : Effect.andThen(own.await, Effect.yieldNow),
+      wait: latch === undefined ? Effect.void : Effect.andThen(latch.await, Effect.yieldNow),
       end: () => {
-        if (!line.delete(own)) return
-        const [next] = line
-        if (next === undefined) this.#lines.delete(key)
-        else next.openUnsafe()
+        const ended = own
+        own = undefined
+        if (ended !== undefined) this.#remove(key, ended)
       }
     }
   }
 
+  #remove(key: string, { next, previous }: InLine): void {
+    if (next !== undefined) next.previous = previous
+    else if (previous !== undefined) this.#last.set(key, previous)
+    else this.#last.delete(key)
+    if (previous !== undefined) previous.next = next
+    else next?.latch?.openUnsafe()
+  }
+
   /** Takes a turn that ends with the effect at the latest. */
   use<A, E>(key: string, call: (turn: CallTurn) => Effect.Effect<A, E>): Effect.Effect<A, E> {
-    return Effect.acquireUseRelease(Effect.sync(() => this.take(key)), call, ({ end }) => Effect.sync(end))
+    return Effect.suspend(() => {
+      let turn: CallTurn | undefined
+      return Effect.onExit(Effect.suspend(() => call(turn = this.take(key))), () => (turn?.end(), Effect.void))
+    })
   }
 }

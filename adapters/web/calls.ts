@@ -3,6 +3,7 @@ import { Cause, type Duration, Effect, Fiber, Option, Schema, Stream } from "eff
 import type { Headers } from "effect/http"
 import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
 import { framesOf } from "../../src/calls/client.ts"
+import type { CallOptions } from "../../src/Dispatch.ts"
 import type { PlainConversion } from "../../src/hosted/hosted.ts"
 import type * as Process from "../../src/Process.ts"
 import { explained } from "../../src/schemas/misfits.ts"
@@ -34,8 +35,9 @@ export interface CalledSworm extends CreatingSworm, ListingSworm {
   readonly client: (
     type: Process.Any,
     key: unknown,
-    options: { readonly timeout?: Duration.Input | undefined }
+    options: CallOptions
   ) => Readonly<Record<string, (payload: unknown) => RemoteResult>>
+  readonly call: (type: Process.Any, key: unknown, tag: string, payload: unknown, options: CallOptions) => RemoteResult
 }
 
 export interface CallRules {
@@ -98,6 +100,8 @@ export const makeHandlers = (
     const view = exposed.views.find(({ name }) => name === tag)
     const isCreate = tag === CREATE && exposed.create !== false
     const isListing = isList(exposed, rpc)
+    // the headers are for middleware, and for calls that the options `create` and `list` make
+    const readsHeaders = rpc.middlewares.size > 0 || isCreate || isListing
     const payloads = codecOf(rpc.payloadSchema, `payload of "${tag}": `)
     const successes = codecOf(stream?.success ?? rpc.successSchema, `reply to "${tag}": `)
     const errors = codecOf(errorsOf(rpc), `error of "${tag}": `)
@@ -158,6 +162,7 @@ export const makeHandlers = (
       if (Option.isNone(yield* callee.whereis(key))) yield* mayLookUp(name)
       yield* turn.wait
       if (isCreate) return createProcess(callee, exposed.type, key, { name, input: decoded.value, headers }, rules)
+      if (stream === undefined) return callee.call(exposed.type, key, tag, decoded.value, { timeout })
       return view === undefined
         ? callee.client(exposed.type, key, { timeout })[tag]!(decoded.value)
         : framesOf(callee.follow(view, key, { atMost: (decoded.value as { readonly everyMs?: number }).everyMs ?? 0 }))
@@ -178,14 +183,11 @@ export const makeHandlers = (
       const line = `${client.id} ${name}`
       if (stream === undefined) {
         return turns.use(line, (turn) =>
-          Effect.flatMap(
-            admitted(call, payload, turn),
-            (reply) =>
-              RpcClient.withHeaders(begun(reply as Effect.Effect<unknown, unknown>, turn), headers).pipe(
-                Effect.map(encode),
-                Effect.catchCause(concealed(name))
-              )
-          ))
+          Effect.flatMap(admitted(call, payload, turn), (result) => {
+            const reply = begun(result as Effect.Effect<unknown, unknown>, turn)
+            const encoded = Effect.map(readsHeaders ? RpcClient.withHeaders(reply, headers) : reply, encode)
+            return Effect.catchCause(encoded, concealed(name))
+          }))
       }
       return Stream.unwrap(Effect.gen(function* () {
         const turn = yield* Effect.acquireRelease(Effect.sync(() => turns.take(line)), ({ end }) => Effect.sync(end))

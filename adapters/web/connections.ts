@@ -2,7 +2,7 @@
  * Connections of clients to an `RpcServer`, and how they end when the server leaves: each is told once the requests that
  * it had begun are answered, so that the client can send the others to another server.
  */
-import { Deferred, Effect, Queue, Schema, type Scope } from "effect"
+import { Deferred, Effect, Queue, Schema, type Scope, Tracer } from "effect"
 import { type RpcMessage, RpcServer } from "effect/rpc"
 import { callError, failure, type FromClient, type FromServer, type RequestId } from "../remote/frames.ts"
 
@@ -60,11 +60,12 @@ const unknownTag = (tag: string, tags: ReadonlyMap<string, string>): string =>
 
 /**
  * `tags` has the tag of the handler for each one that a client may send. `messageHeaders` are the headers that a message may
- * have.
+ * have. `isTraced`: the `RpcServer` makes a span for each request.
  */
 export const makeConnections = (
   tags: ReadonlyMap<string, string>,
-  messageHeaders: ReadonlySet<string>
+  messageHeaders: ReadonlySet<string>,
+  isTraced: boolean
 ): Effect.Effect<Connections> =>
   Effect.gen(function* () {
     const clients = new Map<number, ConnectedClient>()
@@ -135,18 +136,14 @@ export const makeConnections = (
         const refused = refusal(message)
         if (refused !== undefined) return send(failure(requestId, refused))
         client.running.add(requestId)
-        const span = typeof traceId === "string" && typeof spanId === "string"
-          ? { traceId, spanId, sampled: sampled === true }
-          : {}
-        const kept = { ...allowed(message.headers, messageHeaders), ...headers }
-        return request(id, {
-          _tag: "Request",
-          id: requestId,
-          tag: tags.get(tag)!,
-          payload,
-          headers: Object.entries(kept),
-          ...span
-        })
+        const kept = Object.entries({ ...allowed(message.headers, messageHeaders), ...headers })
+        const checked = { _tag: "Request", id: requestId, tag: tags.get(tag)!, payload, headers: kept } as const
+        if (typeof traceId !== "string" || typeof spanId !== "string") return request(id, checked)
+        const span = { traceId, spanId, sampled: sampled === true }
+        // a server without a tracer makes no span, and passes the client's on to the node of the process
+        return isTraced
+          ? request(id, { ...checked, ...span })
+          : Effect.withParentSpan(request(id, checked), Tracer.externalSpan(span))
       }
 
       const receive = (u: unknown): Effect.Effect<boolean> => {

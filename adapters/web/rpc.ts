@@ -3,7 +3,7 @@ import { ByteSize, Effect, Fiber, type Scope, Semaphore, Stream } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { Socket } from "effect/socket"
 import { type FromServer, HEARTBEAT, HEARTBEAT_MS, RESTARTING } from "../remote/frames.ts"
-import { nestingOf } from "../../src/protocol/wire/nesting.ts"
+import { nestingOfJson } from "../../src/protocol/wire/nesting.ts"
 import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
 import { respond, respondAll } from "./exchange.ts"
 import { asksForHeartbeats, makePacedWriter, withHeartbeats } from "./heartbeats.ts"
@@ -28,7 +28,7 @@ export const readJson = ({ text }: HttpRequest, maxBytes: number): Effect.Effect
     Effect.flatMap((text) => {
       if (text === "") return Effect.undefined
       const value = parse(text)
-      const wrong = value === undefined ? "is not JSON" : nestingOf(value)
+      const wrong = value === undefined ? "is not JSON" : nestingOfJson(value, text.length)
       return wrong === undefined ? Effect.succeed(value) : Effect.fail(refuse(400, `the body ${wrong}`))
     })
   )
@@ -57,7 +57,7 @@ const serveSocket = (
     while (true) {
       for (const frame of yield* pull) {
         const message = typeof frame === "string" ? parse(frame) : undefined
-        const tooDeep = nestingOf(message)
+        const tooDeep = nestingOfJson(message, frame.length)
         if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
         const tooLarge = sizeRefusal(frame, message, maxBytesOf(message))
         const isValid = yield* tooLarge === undefined ? connection.receive(message) : Effect.as(send(tooLarge), true)
@@ -116,9 +116,10 @@ export const overHttp = (
     )
     if (!hasHeartbeats) return HttpServerResponse.text(line(yield* answered), NDJSON)
     // only a call that takes long needs a streamed response
-    const answer = Fiber.join(yield* Effect.forkScoped(answered, { startImmediately: true }))
-    return yield* Effect.timeoutOrElse(
-      Effect.map(answer, (response) => HttpServerResponse.text(`${HEARTBEAT}\n${line(response)}`, NDJSON)),
-      { duration: HEARTBEAT_MS, orElse: () => Effect.succeed(streamed(Stream.fromEffect(answer))) }
-    )
+    const answering = yield* Effect.forkScoped(answered, { startImmediately: true })
+    const answer = Fiber.join(answering)
+    const whole = Effect.map(answer, (response) => HttpServerResponse.text(`${HEARTBEAT}\n${line(response)}`, NDJSON))
+    if (answering.pollUnsafe() !== undefined) return yield* whole
+    const orElse = () => Effect.succeed(streamed(Stream.fromEffect(answer)))
+    return yield* Effect.timeoutOrElse(whole, { duration: HEARTBEAT_MS, orElse })
   }).pipe(Effect.catch(Effect.succeed))

@@ -133,9 +133,10 @@ export const serveCalls = <Self>(
       }
     }
 
-    const connections = yield* makeConnections(tags, new Set(headers.map((name) => name.toLowerCase())))
+    const isTraced = yield* Effect.withFiber(({ cache }) => Effect.succeed(cache.tracer !== undefined))
+    const connections = yield* makeConnections(tags, new Set(headers.map((name) => name.toLowerCase())), isTraced)
     const group = serverGroup(messages)
-    yield* RpcServer.make(group, { disableFatalDefects: true }).pipe(
+    yield* RpcServer.make(group, { disableFatalDefects: true, disableTracing: !isTraced }).pipe(
       Effect.provideService(RpcServer.Protocol, connections.protocol),
       Effect.provide(group.toLayer(Object.fromEntries(handlers) as never)),
       Effect.forkScoped

@@ -2,6 +2,8 @@
 import { Cause, Context, Effect, Exit, Scope } from "effect"
 import { Socket } from "effect/socket"
 import type { Socket as NetSocket } from "node:net"
+import { nextTick } from "node:process"
+import type { Duplex } from "node:stream"
 import { type WebSocket, WebSocketServer } from "ws"
 import type { UpgradeRequest, WebSocketAcceptor } from "../server/upgrades.ts"
 
@@ -57,9 +59,17 @@ const handshake = (
     })
   })
 
+/** Lets all messages of this tick share one system call. */
+const gather = (stream: Duplex): void => {
+  if (stream.writableCorked > 0) return
+  stream.cork()
+  nextTick(() => stream.uncork())
+}
+
 /** Returns once the data has left, so that a client that never reads holds up only itself. */
 const send = (
   socket: WebSocket,
+  stream: Duplex,
   data: string | Uint8Array | Socket.CloseEvent
 ): Effect.Effect<void, Socket.SocketError> =>
   Effect.callback((resume) => {
@@ -70,7 +80,10 @@ const send = (
           : Effect.fail(new Socket.SocketError({ reason: new Socket.SocketWriteError({ cause }) }))
       )
     try {
-      if (!Socket.isCloseEvent(data)) return socket.send(data, done)
+      if (!Socket.isCloseEvent(data)) {
+        gather(stream)
+        return socket.send(data, done)
+      }
       socket.close(data.code, data.reason)
       done()
     } catch (cause) {
@@ -92,7 +105,7 @@ const toSocket = Effect.fnUntraced(function* (server: WebSocketServer, request: 
   )
   const scope = yield* Scope.fork(request.scope)
   const open = yield* Effect.cached(Scope.provide((yield* Socket.fromWebSocket(acquire)).reader, scope))
-  const write: Socket.Writer["write"] = (data) => Effect.flatMap(open, () => send(opened, data))
+  const write: Socket.Writer["write"] = (data) => Effect.flatMap(open, () => send(opened, request.stream, data))
   return Socket.make({
     reader: Effect.andThen(Effect.addFinalizer((exit) => Scope.close(scope, exit)), open),
     writer: Effect.succeed({ write, writeAll: (chunks) => Effect.forEach(chunks, write, { discard: true }) })

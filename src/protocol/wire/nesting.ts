@@ -18,3 +18,7 @@ export const nestingOf = (value: unknown): string | undefined => {
   }
   return undefined
 }
+
+/** Like `nestingOf`, for a value that was parsed from JSON of this length. Each level takes two characters. */
+export const nestingOfJson = (value: unknown, length: number): string | undefined =>
+  length <= 2 * MAX_NESTING ? undefined : nestingOf(value)
