@@ -31,7 +31,7 @@ export interface StoredName {
 
 /** A record that is to be written. */
 export interface WrittenName extends StoredName {
-  /** Set if its aliases and groups are those of the revision before, so that a store may leave their index as it is. */
+  /** Set if it is found by the same aliases and groups as the revision before, so that a store may leave their index as it is. */
   readonly hasSameKeys?: boolean | undefined
 }
 

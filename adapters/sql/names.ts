@@ -31,15 +31,25 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       selectWithData(database, { columns: ["n.name", "n.revision", "n.keys", "n.due", "n.ended"], from: rest, params }),
       (rows) => rows.map((row) => recordOf(sworm, row))
     )
-  const withAliases = (sworm: string, aliases: ReadonlyArray<string>) => {
-    const asked = filledUp(aliases)
-    const rest = `${keys} k JOIN ${names} n ON n.sworm = k.sworm AND n.name = k.name
-      WHERE k.sworm = ? AND k.key IN (${marksFor(asked)})`
-    return Effect.map(select(sworm, rest, toBytes(sworm), ...asked.map((alias) => toBytes(ALIAS + alias))), (found) => {
+  /**
+   * Selects the records whose names a query returns, which takes the sworm before each value. With one condition for the sworm,
+   * PostgreSQL reads all of its rows until it has statistics.
+   */
+  const selectEach = (sworm: string, values: ReadonlyArray<string>, query: (pairs: number) => string) => {
+    const [asked, own] = [filledUp(values), toBytes(sworm)]
+    const rest = `${names} n WHERE (n.sworm, n.name) IN (${query(asked.length)})`
+    return select(sworm, rest, ...asked.flatMap((value) => [own, toBytes(value)]))
+  }
+  const bytes = BYTES[database.dialect]
+  const byName = (pairs: number): string => `SELECT * FROM ${valuesOf([bytes, bytes], pairs)}`
+  const ofKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ? AND key = ?`
+  // not a join: PostgreSQL would expect as many names for an alias as the average group has
+  const byAlias = (pairs: number): string => `SELECT * FROM (${ofKey}${` UNION ALL ${ofKey}`.repeat(pairs - 1)}) v`
+  const withAliases = (sworm: string, aliases: ReadonlyArray<string>) =>
+    Effect.map(selectEach(sworm, aliases.map((alias) => ALIAS + alias), byAlias), (found) => {
       found.sort((a, b) => compareUtf8(a.name, b.name))
       return aliases.map((alias) => found.find((record) => record.aliases.includes(alias)))
     })
-  }
   /** Each new name is looked for among the aliases of its sworm. */
   const aliasReads = new Map<string, GroupRead<string, StoredName | undefined>>()
   return {
@@ -49,11 +59,8 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
         const found = new Map<string, StoredName>()
         const all = [...new Set(wanted)]
         for (let at = 0; at < all.length; at += READ_AT_ONCE) {
-          const part = filledUp(all.slice(at, at + READ_AT_ONCE))
-          const rest = `${names} n WHERE n.sworm = ? AND n.name IN (${marksFor(part)})`
-          for (const record of yield* select(sworm, rest, toBytes(sworm), ...part.map(toBytes))) {
-            found.set(record.name, record)
-          }
+          const part = selectEach(sworm, all.slice(at, at + READ_AT_ONCE), byName)
+          for (const record of yield* part) found.set(record.name, record)
         }
         return wanted.map((name) => found.get(name))
       }),
@@ -63,13 +70,6 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
     },
     write: (records) => Effect.suspend(() => queue.write(writing, records.map(encoded))),
     list: (sworm, { after, group, limit, prefix = "" }) => {
-      const [column, from, params] = group === undefined
-        ? ["n.name", `${names} n WHERE n.sworm = ? AND n.ended IS NULL`, [toBytes(sworm)]]
-        : [
-          "k.name",
-          `${keys} k JOIN ${names} n ON n.sworm = k.sworm AND n.name = k.name WHERE k.sworm = ? AND k.key = ?`,
-          [toBytes(sworm), toBytes(GROUP + group)]
-        ]
       const start = toBytes(prefix)
       const end = afterPrefix(start)
       const conditions: ReadonlyArray<readonly [string, Uint8Array]> = [
@@ -77,9 +77,15 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
         ...end === undefined ? [] : [["<", end] as const],
         ...after === undefined ? [] : [[">", toBytes(after)] as const]
       ]
-      const where = conditions.map(([compared]) => ` AND ${column} ${compared} ?`).join("")
-      const rest = `${from}${where} ORDER BY ${column} LIMIT ?`
-      return select(sworm, rest, ...params, ...conditions.map(([, name]) => name), limit)
+      const page = `${conditions.map(([compared]) => `AND name ${compared} ? `).join("")}ORDER BY name LIMIT ?`
+      const bounds = [...conditions.map(([, name]) => name), limit]
+      if (group === undefined) {
+        return select(sworm, `${names} n WHERE sworm = ? AND ended IS NULL ${page}`, toBytes(sworm), ...bounds)
+      }
+      // the page is taken before the join, or PostgreSQL would read all names before it
+      const members = `(${ofKey} ${page}) v
+        JOIN ${names} n ON n.sworm = v.sworm AND n.name = v.name ORDER BY v.name`
+      return select(sworm, members, toBytes(sworm), toBytes(GROUP + group), ...bounds)
     },
     due: (sworm, { after, limit, untilMs }) =>
       select(
@@ -104,8 +110,6 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
     }
   }
 }
-
-const marksFor = (values: ReadonlyArray<unknown>): string => values.map(() => "?").join(", ")
 
 // ---- rows
 

@@ -153,7 +153,7 @@ const fences = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void>
   plan: (rows) => {
     const bytes = BYTES[dialect]
     return {
-      statements: partsOf(sorted(rows)).map((part) => ({
+      statements: (dialect === "pg" ? [sorted(rows)] : partsOf(rows)).map((part) => ({
         sql: `INSERT INTO ${snapshots} AS s (sworm, name, epoch)
           SELECT * FROM ${valuesOf([bytes, bytes, "BIGINT"], part.length)}
           WHERE v.column1 IS NOT NULL ORDER BY v.column1, v.column2
