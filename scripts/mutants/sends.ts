@@ -230,6 +230,20 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     test: ["test/protocol/durableNames.test.ts", "keeps it until the next holder"]
   },
   {
+    id: "send-mark-lingers",
+    what: "a record keeps the mark that its claim has lost",
+    rule: "sends: marks",
+    edits: edit("src/durable/nameWriter.ts", "hasKeptMark(after, pending.write)", "false"),
+    test: [ends, "removes the mark from its record"]
+  },
+  {
+    id: "send-first-ledger",
+    what: "a new ledger takes sends from before it for new",
+    rule: "sends: marks",
+    edits: edit(rules, "lastSerial: now, forgottenNumber: now,", "lastSerial: now,"),
+    test: [pure, "doubts the sends and tickets from before it"]
+  },
+  {
     id: "send-mark-unseen",
     what: "nodes of earlier releases can start a process with sends",
     rule: "sends: marks",

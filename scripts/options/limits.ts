@@ -97,6 +97,10 @@ const ofSends = (): ReadonlyArray<Limit> => [
     "deaths of a send's handler, or failed starts of its receiver",
     `${count("src/sends/lane.ts", "MAX_TRIES")}; then it comes back`
   ],
+  [
+    "full outboxes that wait for each other in a row",
+    `${count("src/protocol/rules/sends.ts", "MAX_WAITING_OUTBOXES")}; then the send comes back`
+  ],
   ["the pause between two deliveries of a send", `up to ${time("src/sends/post.ts", "MAX_PAUSE_MS")}`],
   [
     "recent senders that a receiver remembers",

@@ -36,6 +36,7 @@ export class DurableNames {
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
   #onRefusal: NameWriterParts["refused"] | undefined
+  #onKeptMark: NameWriterParts["keptMark"]
 
   constructor(core: Core, store: NameStore | undefined) {
     const { fork, nowMs } = core.parts
@@ -50,6 +51,7 @@ export class DurableNames {
       recent,
       fork,
       refused: (...refusal) => this.#onRefusal?.(...refusal),
+      keptMark: (sworm, name) => this.#onKeptMark?.(sworm, name),
       endedByForce: (sworm, name, epoch) => {
         const detail = "its name was ended while it may have had pending sends"
         core.reports.emit({ _tag: "SendsDropped", ref: { sworm, name, node: core.parts.node.id, epoch }, detail })
@@ -61,6 +63,11 @@ export class DurableNames {
   /** Sets the listener that learns of each claim which the store has refused. */
   onRefusal(listener: NameWriterParts["refused"]): void {
     this.#onRefusal = listener
+  }
+
+  /** Sets the listener that learns of each record with a mark of sends that its claim lacks. */
+  onKeptMark(listener: NameWriterParts["keptMark"]): void {
+    this.#onKeptMark = listener
   }
 
   get hasStore(): boolean {

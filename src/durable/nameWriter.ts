@@ -15,6 +15,7 @@ import {
   dueAt,
   type DurableName,
   encodeDurableName,
+  hasKeptMark,
   type NameWrite,
   type WriteOutcome,
   written
@@ -49,6 +50,8 @@ interface Replacement {
 export interface NameWriterParts {
   /** Called when an end is stored over a claim with the mark `hasSends`. */
   readonly endedByForce?: ((sworm: string, name: string, epoch: number) => void) | undefined
+  /** Called when a record has kept the mark `hasSends`, which the written claim lacks. */
+  readonly keptMark?: ((sworm: string, name: string) => void) | undefined
   readonly access: StoreAccess
   readonly recent: RecentRecords
   readonly fork: (effect: Effect.Effect<unknown>) => void
@@ -161,7 +164,7 @@ export class NameWriter {
 
   /** Writes what it can, and returns the names whose records have to be read: another node may have replaced them. */
   #attempt(replacements: ReadonlyArray<Replacement>): Effect.Effect<ReadonlyArray<UnwrittenName>, string> {
-    const { access, endedByForce, recent, refused } = this.#parts
+    const { access, endedByForce, keptMark, recent, refused } = this.#parts
     return Effect.gen(function* () {
       const unsure = new Set<UnwrittenName>()
       const decided = replacements.flatMap(({ isRead, pending, stored }) => {
@@ -193,6 +196,7 @@ export class NameWriter {
         settle(pending, outcome)
         if (isForced) endedByForce?.(pending.sworm, pending.name, after.epoch)
         if (outcome !== "written") refused(pending.sworm, pending.name, outcome, after)
+        else if (hasKeptMark(after, pending.write)) keptMark?.(pending.sworm, pending.name)
       }
       return [...unsure]
     })

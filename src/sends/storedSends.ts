@@ -95,7 +95,7 @@ class Office {
 }
 
 export interface StoredSendsParts extends PostParts {
-  readonly durable: Pick<DurableNames, "claimed" | "hasStore" | "keeps" | "read" | "settled">
+  readonly durable: Pick<DurableNames, "claimed" | "hasStore" | "keeps" | "onKeptMark" | "read" | "settled">
   /** Whether the snapshot store has conditional writes. */
   readonly isFenced: boolean
 }
@@ -121,6 +121,11 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     this.#parts = parts
     this.#post = new Post(parts)
     this.#marks = new Marks(parts.core, parts.durable)
+    // a record with the mark is due, and would stay so
+    parts.durable.onKeptMark((sworm, name) => {
+      const process = parts.core.parts.processes.get(sworm, name)
+      if (process !== undefined) this.#beginTending(process)
+    })
   }
 
   /** Called before this node hosts a sworm. Dies if that, or one that it hosts already, declares a send that can't be kept. */
@@ -355,18 +360,19 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       const before = ledgerOf(process)
       this.beforeCommit(process)
       if (ledgerOf(process) !== before) process.keepLater(0)
-    } else if (quietMs >= UNMARK_AFTER_MS && !office.isUnmarking && this.#isEmpty(process)) {
-      this.#unmark(process, office)
+    } else if (quietMs >= UNMARK_AFTER_MS && !office.isUnmarking && !isInUse(ledgerOf(process))) {
+      this.#unmarkIfStored(process, office)
     }
   }
 
-  /** Whether the store is known to have no ledger of the process that is in use. */
-  #isEmpty(process: LocalProcess): boolean {
+  /** Removes the mark once the store is known to have no ledger of the process that is in use. */
+  #unmarkIfStored(process: LocalProcess, office: Office): void {
     const { snapshots } = process
-    if (isInUse(ledgerOf(process))) return false
-    return snapshots?.packed === undefined
-      ? process.isFree
-      : snapshots.isSettled && !isInUse(snapshots.lastImage?.ledger)
+    if (snapshots?.packed === undefined) return this.#unmark(process, office)
+    if (!snapshots.isSettled || isInUse(snapshots.lastImage?.ledger)) return
+    if (snapshots.isStoredInEpoch) return this.#unmark(process, office)
+    snapshots.expire()
+    process.keepLater(0)
   }
 
   #unmark(process: LocalProcess, office: Office): void {

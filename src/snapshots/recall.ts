@@ -130,7 +130,9 @@ export class Recall {
       onFailure: (unread): Recollection => ({ unread }),
       onSuccess: (where): Recollection => {
         if (where === undefined) return found
-        return isUndecodable(found) ? { undecodable: `${why}. ${where}` } : { ...found, skipped: `${why}. ${where}` }
+        return isUndecodable(found)
+          ? { ...found, undecodable: `${why}. ${where}` }
+          : { ...found, skipped: `${why}. ${where}` }
       }
     })
   }

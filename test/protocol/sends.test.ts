@@ -204,3 +204,15 @@ it("in random histories each send is handled once and in order, although its rec
     assert.isAbove(all.reduce((sum, counts) => sum + counts[kind], 0), 1000, kind)
   }
 })
+
+describe("the first ledger of a process", () => {
+  it("doubts the sends and tickets from before it, and accepts later ones", () => {
+    const [erased, ledger] = [Rules.firstLedger(1000), Rules.firstLedger(2000)]
+    const isNew = (sentMs: number, ticket?: number): boolean =>
+      Rules.isNew(ledger, 1, Rules.nextNumber(0, sentMs), { continuity: 1, ticket })
+    assert.deepStrictEqual(
+      [isNew(1500), isNew(1500, Rules.ticketOf(erased)), isNew(1500, Rules.ticketOf(ledger)), isNew(2001)],
+      [false, false, true, true]
+    )
+  })
+})

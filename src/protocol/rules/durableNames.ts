@@ -135,6 +135,10 @@ export const written = (
   return [isReplaced ? { ...after, forcedEndMs: atMs } : after, "written"]
 }
 
+/** Whether a record has the mark `hasSends` after the write of a claim without it. */
+export const hasKeptMark = (after: DurableName, { claim }: NameWrite): boolean =>
+  claim !== undefined && claim.extras?.hasSends !== true && after.claim?.extras?.hasSends === true
+
 /** Whether a name has ended with the mark `hasSends` since this time. `tombed`: ends that the record may not have yet. */
 export const hasEndedByForce = (
   { claim, forcedEndMs = -Infinity }: DurableName,

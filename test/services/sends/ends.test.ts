@@ -1,6 +1,7 @@
 // A name ends only when its sends are settled, and nothing of them is lost without a report.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
+import { decodeDurableName } from "../../../src/protocol/rules/durableNames.ts"
 import { textOf } from "../turns/accounts.ts"
 import { Account, ADA, backends, type Bank, BO, CY, openAlone, Tellers } from "./tellers.ts"
 
@@ -154,4 +155,37 @@ describe("reset with dropState", () => {
       assert.deepStrictEqual(bank.details("SendsDropped"), ["its state was reset, and may have had pending sends"])
     }
   )
+})
+
+describe("a receiver whose node is lost while it removes its mark", () => {
+  const isMarked = async ({ stores }: Tellers): Promise<boolean> => {
+    const [record] = await Effect.runPromise(stores.names.read("Bank", [BO]))
+    return decodeDurableName(record!.data).claim?.extras?.hasSends === true
+  }
+
+  const lost = async (): Promise<Tellers> => {
+    const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
+    await bank.do("a", ADA, `>${BO} +credit`)
+    // by then it has forgotten its sender, and keeps the mark for five more seconds
+    await bank.town.pass(7000)
+    bank.stores.cut.add("b")
+    await bank.town.pass(5000)
+    assert.isTrue(await isMarked(bank))
+    bank.town.world.crash("b")
+    await bank.lines("a", BO)
+    return bank
+  }
+
+  it("ends without a report of dropped sends", async () => {
+    const bank = await lost()
+    await bank.town.get("a", (names) => names.unregister(BO))
+    await bank.town.pass(1000)
+    assert.deepStrictEqual([bank.town.whereis("a", BO), bank.told("SendsDropped")], [undefined, 0])
+  })
+
+  it("removes the mark from its record on the next node", async () => {
+    const bank = await lost()
+    await bank.town.pass(10_000)
+    assert.isFalse(await isMarked(bank))
+  })
 })

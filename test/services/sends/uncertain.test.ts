@@ -1,7 +1,6 @@
 // A send whose receiver is being started or ended is not lost, and doesn't come back without cause.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { decodeDurableName } from "../../../src/protocol/rules/durableNames.ts"
 import { textOf } from "../turns/accounts.ts"
 import { Account, ADA, backends, BO, Tellers } from "./tellers.ts"
 
@@ -69,27 +68,5 @@ describe("a name with pending sends whose type no node has", () => {
     // without a store of names, nothing would tell its senders of the end
     if (reports === 0) assert.match(textOf(ended), /has pending sends/)
     else assert.strictEqual(ended._tag, "Success")
-  })
-})
-
-describe("a process whose node is lost while it removes its mark", () => {
-  it.each(["stop", "unregister"])("ends by %s without a report of dropped sends", async (end) => {
-    const bank = await new Tellers("gossip").open(["a", "b", "c"], ADA, BO)
-    const isMarked = async () => {
-      const [record] = await Effect.runPromise(bank.stores.names.read("Bank", [BO]))
-      return decodeDurableName(record!.data).claim?.extras?.hasSends === true
-    }
-    await bank.do("a", ADA, `>${BO} +credit`)
-    await bank.town.until("the send is handled", () => bank.count("+credit") === 1)
-    // by then it has forgotten its sender, and keeps the mark for five more seconds
-    await bank.town.pass(7000)
-    bank.stores.cut.add("b")
-    await bank.town.pass(5000)
-    assert.isTrue(await isMarked())
-    bank.town.world.crash("b")
-    await (end === "stop" ? bank.do("a", BO, "stop") : bank.lines("a", BO))
-    if (end === "unregister") await bank.town.get("a", (names) => names.unregister(BO))
-    await bank.town.pass(10_000)
-    assert.deepStrictEqual([bank.town.whereis("a", BO), bank.told("SendsDropped")], [undefined, 0])
   })
 })

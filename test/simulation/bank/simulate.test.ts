@@ -57,6 +57,13 @@ describe("a seed of the bank", () => {
     assert.deepStrictEqual((await simulate(earlierPlanOf(seed, nodes))).violations, [])
   }, TIMEOUT_MS)
 
+  it.each([
+    ["knows the outcome of a send to a process that moves while it removes its mark", 2731079, 2],
+    ["removes the mark of a process that has restarted", 900024, 3]
+  ])("%s", async (_, seed, nodes) => {
+    assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
+  }, TIMEOUT_MS)
+
   it.each([["reads", "Read"], ["transfers", "Transfer"]] as const)(
     "keeps the rest of its script without %s",
     (feature, tag) => {
