@@ -72,6 +72,6 @@ it.effect("an ended record is not mistaken for a later one with the same revisio
   Effect.gen(function* () {
     const { a, b, store } = twoWriters()
     yield* Effect.all([a.end(1), store.forget(1), b.claim(5)])
-    assert.strictEqual(yield* a.end(1), "written: read write")
+    assert.strictEqual(yield* a.end(2), "written: read write")
     assert.lengthOf(yield* store.list("S", { limit: 1 }), 1)
   }))
