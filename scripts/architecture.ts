@@ -121,7 +121,8 @@ const replacesState = /\bRef\.set\(process\.state\b/u
 /** The only file that may rely on more than Effect's public API, and the signs of that. */
 const effectInternals = "src/util/effectInternals.ts"
 const privateUses: Readonly<Record<string, RegExp>> = {
-  "the steps or the cache of a fiber": /\b(currentOpCount|[fF]iber!?\??\.cache|getCurrent\(\)[!?]?\.cache)\b/u,
+  "the steps or the cache of a fiber":
+    /\b(currentOpCount|[fF]iber!?\??\.cache|getCurrent\(\)[!?]?\.cache|cache\.(tracer|scheduler))\b/u,
   "a `Context` by string keys": /\b(mapUnsafe|Context\.makeUnsafe)\b/u,
   "a key or an internal module of Effect": /(?<!from )["`]~?effect\/|from "effect\/([\w/]+\/)?internal\b|\/Client`/u,
   "a prototype that Effect does not export":

@@ -67,8 +67,9 @@ const isRefusal = ({ errorSchema }: Rpc.AnyWithProps, error: unknown): boolean =
     : !Schema.is(errorSchema)(error)
 
 /** Whether a span would be of use: the program has a tracer, or the call is part of a trace. */
-const isTraced = ({ cache }: Fiber.Fiber<unknown, unknown>): boolean =>
-  cache.tracer !== undefined || cache.span !== undefined
+const isTraced = (fiber: Fiber.Fiber<unknown, unknown>): boolean =>
+  fiber.getRef(Tracer.Tracer) !== Tracer.Tracer.defaultValue() ||
+  Context.getOrUndefined(fiber.context, Tracer.ParentSpan) !== undefined
 
 /** The trace context of a request, as effect's `RpcClient` sends it. */
 const traceOf = ({ annotations, sampled, spanId, traceId }: Tracer.AnySpan): object =>

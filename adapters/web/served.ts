@@ -1,5 +1,5 @@
 /** The process types at one path, and the `RpcServer` that answers the requests to all of them. */
-import { Deferred, Duration, Effect, type Schema, type Scope } from "effect"
+import { Deferred, Duration, Effect, type Schema, type Scope, Tracer } from "effect"
 import { type Rpc, RpcServer } from "effect/rpc"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
@@ -133,7 +133,7 @@ export const serveCalls = <Self>(
       }
     }
 
-    const isTraced = yield* Effect.withFiber(({ cache }) => Effect.succeed(cache.tracer !== undefined))
+    const isTraced = (yield* Tracer.Tracer) !== Tracer.Tracer.defaultValue()
     const connections = yield* makeConnections(tags, new Set(headers.map((name) => name.toLowerCase())), isTraced)
     const group = serverGroup(messages)
     yield* RpcServer.make(group, { disableFatalDefects: true, disableTracing: !isTraced }).pipe(

@@ -2,7 +2,7 @@
  * Builds the lower half of a node: directory, backend, requests, calls, and the core on top of them. These parts report to
  * rooms that are built on the core, so their listeners are connected afterwards.
  */
-import { Clock, Effect, Option, Random, type Scope } from "effect"
+import { Clock, Effect, Option, Random, type Scope, Tracer } from "effect"
 import type { Backend, EngineEvents } from "../backend/backend.ts"
 import { type EngineOptions, type ResolvedOptions, resolveOptions } from "../backend/options.ts"
 import { isAlone } from "../backend/views.ts"
@@ -136,7 +136,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     events: yield* Topic.make<SupervisorEvent>(4096),
     moves: yield* Topic.make<Move>(4096),
     random: seededRandom(yield* Random.nextIntBetween(1, 0x7fffffff)),
-    isTraced: yield* Effect.withFiber(({ cache }) => Effect.succeed(cache.tracer !== undefined)),
+    isTraced: (yield* Tracer.Tracer) !== Tracer.Tracer.defaultValue(),
     fork
   })
   const connect = (listeners: CoreListeners): void => {
