@@ -194,9 +194,12 @@ export const find = Command.make(
 
 const isoOf = (ms: number): string => new Date(ms).toISOString()
 
-const sendRows = ({ firstSenders, oldest, pending, senders }: SeenSends): ReadonlyArray<readonly [string, string]> => {
+const sendRows = (
+  { firstSenders, isEnding, oldest, pending, senders }: SeenSends
+): ReadonlyArray<readonly [string, string]> => {
   const more = (label: string, left: number) => left === 0 ? [] : [[label, `and ${left} more`] as const]
   return [
+    ...isEnding ? [["ending", "once these sends and senders are done"] as const] : [],
     ...oldest.map(({ ageMs, message, name, sworm, why }) =>
       ["send", `${message} to "${name}" of "${sworm}", for ${Math.floor(ageMs / 1000)} s: ${why}`] as const
     ),

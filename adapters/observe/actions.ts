@@ -8,6 +8,7 @@ import { DEFAULT_TIMEOUT_MS, Dispatch } from "../../src/Dispatch.ts"
 import { Handoff } from "../../src/Handoff.ts"
 import { Membership } from "../../src/Membership.ts"
 import { Registry } from "../../src/Registry.ts"
+import type { Message } from "../../src/hosted/hosted.ts"
 import { type Inside, lookInside } from "../../src/inspection/inside.ts"
 import { json, refuse, streamed } from "./routes.ts"
 
@@ -38,27 +39,35 @@ const done = <A>(action: Effect.Effect<A, unknown>): ResponseEffect =>
     onSuccess: (value) => json({ done: value ?? true })
   })
 
+const CallBody = Schema.Struct({ ...named, message: text, payload: Schema.optionalKey(Schema.Unknown) })
+
 const call = (inside: Inside | undefined, dispatch: Dispatch) =>
-  withBody(Schema.Struct({ ...named, message: text, payload: Schema.optionalKey(Schema.Unknown) }), (given) => {
-    const { name, payload, sworm } = given
-    const message = inside?.message(sworm, name, given.message)
-    if (message === undefined) {
-      const why =
-        `this node does not know the message "${given.message}" of "${name}": use a node that hosts "${sworm}"`
-      return Effect.succeed(refuse(why, 404))
-    }
-    if (message.isStream) return Effect.succeed(refuse("the reply is a stream, which only a program can read"))
-    const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
-    if (Exit.isFailure(decoded)) return Effect.succeed(refuse(String(decoded.cause)))
-    const answer = Effect.flatMap(
-      dispatch.call({ sworm, name, timeoutMs: DEFAULT_TIMEOUT_MS }, message, decoded.value),
-      message.success.encode
-    )
-    return Effect.match(answer, {
-      onFailure: (error) => refuse(reasonOf(error), 409),
-      onSuccess: (value) => json({ answer: value ?? null })
-    })
+  withBody(CallBody, (given) =>
+    Effect.matchEffect(
+      inside?.message(given.sworm, given.name, given.message) ?? Effect.fail(`use a node that hosts "${given.sworm}"`),
+      {
+        onFailure: (why) => Effect.succeed(refuse(why, 404)),
+        onSuccess: (message) => callWith(dispatch, message, given)
+      }
+    ))
+
+const callWith = (
+  dispatch: Dispatch,
+  message: Message,
+  { name, payload, sworm }: typeof CallBody.Type
+): ResponseEffect => {
+  if (message.isStream) return Effect.succeed(refuse("the reply is a stream, which only a program can read"))
+  const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
+  if (Exit.isFailure(decoded)) return Effect.succeed(refuse(String(decoded.cause)))
+  const answer = Effect.flatMap(
+    dispatch.call({ sworm, name, timeoutMs: DEFAULT_TIMEOUT_MS }, message, decoded.value),
+    message.success.encode
+  )
+  return Effect.match(answer, {
+    onFailure: (error) => refuse(reasonOf(error), 409),
+    onSuccess: (value) => json({ answer: value ?? null })
   })
+}
 
 const drain = ({ drain }: Handoff) =>
   withBody(

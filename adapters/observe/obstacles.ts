@@ -16,7 +16,7 @@ const advices: Readonly<Record<ObstacleKind, string>> = {
   "crashed timer": "correct the cause, which sworm explain shows; then sworm restart fires the timer again",
   "unreadable timer": "run a program that has its message, with a payload that fits",
   "pending send":
-    "no send is lost. Remove the cause: bring the receiver back, upgrade its node or sworm move it, or run a " +
+    "no send is lost. Remove the cause: bring the receiver or the store back, upgrade its node or sworm move it, or run a " +
     "program that can handle the send. sworm explain lists the sends of a process"
 }
 

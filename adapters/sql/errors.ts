@@ -7,7 +7,8 @@ export const SQLITE_BUSY = 5
 /** Primary result codes of SQLite: the lowest byte of the extended ones. */
 const ofSqlite: Readonly<Record<number, string>> = {
   3: "this program may not write there: give its user the rights",
-  [SQLITE_BUSY]: "another program has locked it for too long: end that, or look for a long transaction",
+  [SQLITE_BUSY]:
+    "another program has locked it for too long: end that, or look for a long transaction or a stalled node",
   8: "it is read-only: give this program's user the right to write the file and its directory",
   10: "the disk failed: look into the log of the system",
   11: "the file is damaged: stop all nodes, and put a backup in its place",

@@ -16,6 +16,7 @@ import { type ConditionRequests, makeConditions } from "./conditions.ts"
 import { type DetailsOf, makeDetails } from "./details.ts"
 import type { InspectedParts } from "./parts.ts"
 import { type FindLimits, findNames, type FoundNames } from "./finding.ts"
+import { findMessage } from "./messages.ts"
 import { makeMarkedNames, type MarkedNames } from "./markedNames.ts"
 import { type SendTotals, sendTotals } from "./pendingSends.ts"
 import { makeRestart, type RestartByHand } from "./restarting.ts"
@@ -75,8 +76,8 @@ export interface Inside extends ConditionRequests {
   readonly restart: RestartByHand
   /** Sets or removes the listener for calls that this node makes. */
   readonly observeCalls: (observer: CallObserver | undefined) => void
-  /** Schemas of a message; missing if this node does not host the sworm, or the type has no such message. */
-  readonly message: (sworm: string, name: string, tag: string) => Message | undefined
+  /** Schemas of a message to a name, which may be asleep. Fails with the reason if this node can't tell them. */
+  readonly message: (sworm: string, name: string, tag: string) => Effect.Effect<Message, string>
   /**
    * Substring search over names, paginated: `from` is the offset, and a limited number of names is searched for each
    * page.
@@ -150,10 +151,7 @@ export const insideOf = (engine: InspectedParts): Inside => {
     times: () => nodeTimesOf(timings.recent),
     timesInAll: () => timings.totals,
     observeCalls: (observer) => dispatch.observe(observer),
-    message: (sworm, name, tag) => {
-      const type = directory.entry(sworm, name)?.type
-      return type === undefined ? undefined : processes.hosted(sworm)?.types.get(type)?.messages.get(tag)
-    },
+    message: (sworm, name, tag) => findMessage(engine, sworm, name, tag),
     view: makeFindView(core),
     find: (text, sworm, limits) => findNames(directory, text, sworm, limits),
     search: (sworm, text, from, { found, looked }) => {

@@ -24,6 +24,8 @@ export interface SeenSends {
   /** The number of senders on record, and the first of them. */
   readonly senders: number
   readonly firstSenders: ReadonlyArray<SendAddress>
+  /** Whether the process stays only for these. */
+  readonly isEnding: boolean
 }
 
 /** The pending sends of this node's processes of one sworm. */
@@ -60,7 +62,8 @@ export const sendsOf = (sends: StoredSends, process: LocalProcess): SeenSends | 
     pending: own.pending.length,
     oldest: seen(own).slice(0, MAX_LISTED),
     senders: senders.length,
-    firstSenders: senders.slice(0, MAX_LISTED)
+    firstSenders: senders.slice(0, MAX_LISTED),
+    isEnding: process.isDraining
   }
 }
 

@@ -478,7 +478,7 @@ export class LocalProcess extends Arriving {
         const epoch = this.status === "restarting" ? this.#owner.renew(this) : undefined
         if (epoch === undefined) return
         this.#later.isFollowing = false
-        this.epoch = epoch
+        this.rise(epoch)
         const exit = yield* Effect.exit(this.start(kept))
         if (this.status !== "restarting") return yield* this.closeResources("Superseded")
         if (exit._tag === "Success") {

@@ -74,7 +74,9 @@ export class Post {
       const [first] = exit.cause.reasons
       const reason = first?._tag === "Fail" && first.error instanceof CallError ? first.error.reason : undefined
       if (reason === "NotRegistered") return this.#confirmAbsent(sworm, name)
-      return Exit.succeed(reason === "UnknownMessage" ? { _tag: "Older" } : { _tag: "Unknown", detail: describe(exit) })
+      if (reason === "UnknownMessage") return Exit.succeed({ _tag: "Older" })
+      const detail = core.hosts.of(sworm).length === 0 ? `no node hosts "${sworm}" now` : describe(exit)
+      return Exit.succeed({ _tag: "Unknown", detail })
     })
   }
 

@@ -47,6 +47,8 @@ const TEND_MS = 250
 const URGENT_MS = 20
 /** How long receipts and forgotten senders wait for the next change of their process, before they get a write of their own. */
 const WRITE_AFTER_MS = 3000
+/** How soon a process is stored that has got another epoch, if nothing else does that. */
+const STORE_AFTER_MS = 1000
 /** How long the mark stays after that, since the next send would have to store it again. */
 const UNMARK_AFTER_MS = 5000
 /** How long one attempt to unregister waits for the sends of the process. */
@@ -170,7 +172,13 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       const unfit = whyUnfit(process, this.#parts.isFenced)
       if (unfit !== undefined) throw invalidSend(unfit)
       if (turn === undefined || !process.isInTurn(turn)) {
-        throw invalidSend("only a handler that may change the state can send, and only until it ends")
+        const why = "only a handler that may change the state can send, and only until it ends"
+        // nobody may be watching the fiber that fails
+        process.warn(
+          `A send of "${process.name}" of "${process.sworm}" is refused: ${why}`,
+          `late send ${process.sworm}`
+        )
+        throw invalidSend(why)
       }
       const made = encodeSend(process.type, request)
       const at = this.#parts.core.parts.directory.find(made.sworm, made.name)
@@ -354,25 +362,25 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     senders.due(process.isDraining).forEach((question) => core.parts.fork(question))
     outbox.tidy()
     if (!process.isFree) return
+    const { snapshots } = process
+    // sends leave, and the mark goes, only after a write in the present epoch
+    if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) return process.keepLater(STORE_AFTER_MS)
     const quietMs = process.isDraining ? Infinity : process.nowMs() - office.storedMs
     if (outbox.hasReceipts || senders.hasAnswers) {
       if (quietMs < WRITE_AFTER_MS) return
       const before = ledgerOf(process)
       this.beforeCommit(process)
       if (ledgerOf(process) !== before) process.keepLater(0)
-    } else if (quietMs >= UNMARK_AFTER_MS && !office.isUnmarking && !isInUse(ledgerOf(process))) {
-      this.#unmarkIfStored(process, office)
+    } else if (quietMs >= UNMARK_AFTER_MS && !office.isUnmarking && this.#isEmpty(process)) {
+      this.#unmark(process, office)
     }
   }
 
-  /** Removes the mark once the store is known to have no ledger of the process that is in use. */
-  #unmarkIfStored(process: LocalProcess, office: Office): void {
+  /** Whether the store is known to have no ledger of the process that is in use. */
+  #isEmpty(process: LocalProcess): boolean {
     const { snapshots } = process
-    if (snapshots?.packed === undefined) return this.#unmark(process, office)
-    if (!snapshots.isSettled || isInUse(snapshots.lastImage?.ledger)) return
-    if (snapshots.isStoredInEpoch) return this.#unmark(process, office)
-    snapshots.expire()
-    process.keepLater(0)
+    if (isInUse(ledgerOf(process))) return false
+    return snapshots?.packed === undefined || (snapshots.isSettled && !isInUse(snapshots.lastImage?.ledger))
   }
 
   #unmark(process: LocalProcess, office: Office): void {

@@ -102,7 +102,8 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable name", (backend) =>
     Effect.gen(function* () {
       const { a, cutOff } = yield* setUp(backend)
       yield* cutOff(true)
-      assert.strictEqual((yield* Effect.flip(a.till.Close())).reason, "Timeout")
+      const { reason } = yield* Effect.flip(a.till.Close())
+      assert.strictEqual(reason, backend === "gossip" ? "OutcomeUnknown" : "Timeout")
       yield* cutOff(false)
     }))
 

@@ -110,7 +110,8 @@ export const inspection = fields({
     pending: count,
     oldest: list(fields({ ...named, message: text, ageMs: count, why: text })),
     senders: count,
-    firstSenders: list(fields(named))
+    firstSenders: list(fields(named)),
+    isEnding: flag
   }))
 })
 

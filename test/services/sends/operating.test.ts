@@ -81,3 +81,11 @@ describe("going back", () => {
     assert.match(await verdict(bank, "a"), /may not be safe: .*the store of names failed/)
   })
 })
+
+describe("a process that has called stop", () => {
+  it("is shown as ending while its send is pending", async () => {
+    const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
+    await bank.do("a", ADA, `>${BO} wait door`, "stop")
+    assert.isTrue((await inside(bank, "b", ({ details }) => details("Bank", ADA)))?.sends?.isEnding)
+  })
+})

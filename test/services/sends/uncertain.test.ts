@@ -7,10 +7,13 @@ import { Account, ADA, backends, BO, Tellers } from "./tellers.ts"
 describe("a send to a process whose name is not stored yet", () => {
   it("is not handled there while a later copy of its sender finds the name absent", async () => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA)
+    let isAway = true
     // the store fails between the look-up of the name and the write of its record
+    bank.onWrite = ({ node, store }, apply) => {
+      if (node === "b" && store === "names" && isAway) bank.stores.cut.add("b")
+      return apply
+    }
     bank.town.begin("b", (names) => names.register(BO, Account, {}))
-    await bank.town.world.timeline.pass(bank.town.nowMs + 1000, () => bank.town.whereis("b", BO) === "b")
-    bank.stores.cut.add("b")
     await bank.town.until("its claim has arrived", () => bank.town.whereis("a", BO) === "b")
     await bank.do("a", ADA, "+debit", `>${BO} +credit`)
     await bank.town.pass(200)
@@ -19,6 +22,7 @@ describe("a send to a process whose name is not stored yet", () => {
     bank.town.start("c")
     await bank.town.pass(60_000)
     assert.deepStrictEqual(await bank.lines("c", ADA), ["debit", "NotRegistered: +credit"])
+    isAway = false
     bank.stores.cut.clear()
     await bank.town.pass(5000)
     assert.deepStrictEqual(await bank.lines("b", BO), [])

@@ -58,6 +58,8 @@ describe("a timer whose handler dies", () => {
     books.isFlaky = false
     await (how === "a reset" ? books.town.get("a", (bank) => bank.reset(NAME)) : books.restart())
     await books.town.until("it has fired", () => books.count("flaky") === 8)
+    // a read doesn't wait for the turn, but the next message does
+    await books.done("a", "sleep 0")
     assert.deepStrictEqual(await books.lines("a"), ["rang"])
   })
 
