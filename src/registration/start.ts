@@ -221,6 +221,7 @@ export class Starter {
     const recalled = stored?.recalled
     // otherwise the stored state would count as that of another copy until the first write has replaced it
     if (recalled !== undefined) process?.snapshots?.ancestry.comesAfter(recalled.after, true)
+    else if (stored?.strangers !== undefined) process?.snapshots?.ancestry.comesAfter(stored.strangers, false)
     const first = process === undefined ? claim : core.names.withEarly(process, claim)
     const version = core.names.apply(sworm, name, { _tag: "Start", claim: first })
     core.reports.started(sworm, name, epoch, atMs)

@@ -5,18 +5,24 @@
  *
  * It is the last snapshot of its epoch, of a type that no process has. So earlier releases ignore its state, too.
  */
-import type { SectionId } from "../protocol/rules/ids.ts"
+import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { SnapshotWriter } from "../SnapshotStore.ts"
 
 /** `null`, packed. */
 const NO_STATE = Uint8Array.of(0xc0)
 
-export const endMarker = (holder: SectionId, epoch: number, wallMs: number): Snapshot => ({
+/** `after`: the copies that may still write. The next registration inherits them, so that its end leaves a marker, too. */
+export const endMarker = (
+  holder: SectionId,
+  epoch: number,
+  wallMs: number,
+  after: ReadonlyArray<ClaimId> = []
+): Snapshot => ({
   epoch,
   seq: Number.MAX_SAFE_INTEGER,
   holder,
-  after: [],
+  after,
   takenMs: Math.floor(wallMs),
   continuity: 0,
   isComplete: false,

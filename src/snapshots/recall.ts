@@ -64,6 +64,8 @@ export const isUnread = (found: Recollection): found is UnreadStore => found !==
 export interface StoredState {
   readonly epoch: number
   readonly recalled: Recalled | undefined
+  /** Copies of an ended registration that may still run in another cluster. */
+  readonly strangers?: ReadonlyArray<ClaimId>
 }
 
 const AFRESH = "It is kept: run a program that can read it, or restore a damaged one from a backup. " +
@@ -160,7 +162,11 @@ export class Recall {
     return Effect.gen({ self: this }, function* (): Effect.fn.Return<StoredState, Unstored> {
       const found = yield* this.#stored.get(sworm, name)
       if (found === undefined) return { epoch: 0, recalled: undefined }
-      const afresh: StoredState = { epoch: usedEpoch(found), recalled: undefined }
+      const afresh: StoredState = {
+        epoch: usedEpoch(found),
+        recalled: undefined,
+        strangers: this.#stored.strangersIn(found)
+      }
       if (isEndMarker(found)) return afresh
       const { endedEpoch, endReason } = this.#core.parts.directory.view(sworm, name)
       // its removal has failed, and a failover would take it for the state of this registration once the tombstone is gone

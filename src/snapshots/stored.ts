@@ -5,9 +5,9 @@ import { describe } from "../util/describe.ts"
 import { TimeLimit } from "../util/timeLimit.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
-import { nodeOf, sectionOfClaim } from "../protocol/rules/ids.ts"
+import { type ClaimId, nodeOf, sectionOfClaim } from "../protocol/rules/ids.ts"
 import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
-import { decodeSnapshot, encodeSnapshot, isNewer, type Snapshot } from "../protocol/rules/snapshots.ts"
+import { afterAll, decodeSnapshot, encodeSnapshot, isNewer, type Snapshot } from "../protocol/rules/snapshots.ts"
 import type { SnapshotStore, SnapshotWriter } from "../SnapshotStore.ts"
 import { SnapshotStoreError } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
@@ -267,12 +267,16 @@ export class Stored {
     return this.#core.parts.members.everyone().every(({ status }) => status === "alive" || status === "left")
   }
 
+  /** The copies in the ancestry of a snapshot whose nodes this one has never heard of. */
+  strangersIn(last: Snapshot | undefined): ReadonlyArray<ClaimId> {
+    const claims = last === undefined ? [] : afterAll(last.after, [last])
+    return claims.filter((claim) => isStranger(this.#core.parts.members, sectionOfClaim(claim)))
+  }
+
   /** Whether a copy that this node can't reach may still write the name. `last` is its stored snapshot. */
   #mayRunElsewhere(last: Snapshot | undefined): boolean {
     // a node that has started behind a partition knows no member that is away
-    const holders = last === undefined ? [] : [last.holder, ...last.after.map(sectionOfClaim)]
-    return !this.isClusterWhole ||
-      holders.some((holder) => isStranger(this.#core.parts.members, holder))
+    return !this.isClusterWhole || this.strangersIn(last).length > 0
   }
 
   /**
@@ -302,7 +306,7 @@ export class Stored {
       }
       const remove = Effect.andThen(this.#trying(`forget "${name}"`, () => store.remove(sworm, name)), fence(epoch))
       const isMarked = fenced === undefined ? mayRun && hosted?.names === "durable" : mayRun || isInDoubt
-      const removed = isMarked ? this.#mark({ sworm, name }, epoch, remove) : remove
+      const removed = isMarked ? this.#mark({ sworm, name }, epoch, stored, remove) : remove
       return stored === undefined
         ? removed
         : Effect.andThen(removed, this.#answers!.end({ sworm, name }, joinedBytes(stored.state)))
@@ -310,21 +314,23 @@ export class Stored {
   }
 
   /** Replaces the state of an ended name by an end marker, for its next registration. Works if removals fail. */
-  markEnded(process: NamedProcess, { epoch, state }: Snapshot): Effect.Effect<void, Unstored> {
+  markEnded(process: NamedProcess, last: Snapshot): Effect.Effect<void, Unstored> {
+    const { epoch, state } = last
     const store = this.#store!
     const remove = this.#trying(`forget "${process.name}"`, () => store.remove(process.sworm, process.name))
     const answers = Effect.ignore(this.#answers!.end(process, joinedBytes(state)))
-    return Effect.andThen(this.#mark(process, epoch, remove), answers)
+    return Effect.andThen(this.#mark(process, epoch, last, remove), answers)
   }
 
   /** Replaces the snapshot by an end marker, or else runs `remove`. */
   #mark(
     { name, sworm }: NamedProcess,
     epoch: number,
+    last: Snapshot | undefined,
     remove: Effect.Effect<void, Unstored>
   ): Effect.Effect<void, Unstored> {
     const { node, wallMs } = this.#core.parts
-    const marker = encode(endMarker(node.section, epoch, wallMs()))
+    const marker = encode(endMarker(node.section, epoch, wallMs(), this.strangersIn(last)))
     return Effect.gen({ self: this }, function* () {
       if (yield* this.#put(`forget "${name}"`, { sworm, name }, endWriter(epoch), () => marker)) return
       // refused: a later registration has written, or a failover that came to nothing has fenced the name

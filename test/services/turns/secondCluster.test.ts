@@ -32,6 +32,17 @@ describe("a copy in a second cluster acknowledges nothing after the end", () => 
     assert.match(textOf(await books.do("b", "+late")), /CallError/)
   })
 
+  it("if the name has been registered and ended once more", async () => {
+    const books = await withTwoCopies()
+    await books.done("b", "+second")
+    await books.town.get("a", (bank) => bank.unregister(NAME))
+    await books.town.get("a", (bank) => bank.register(NAME, Account, { init: [] }))
+    await books.done("a", "+anew")
+    await books.town.get("a", (bank) => bank.unregister(NAME))
+    await books.town.pass(100)
+    assert.match(textOf(await books.do("b", "+late")), /CallError/)
+  })
+
   it("if only the store of names knows of it", async () => {
     const books = await withTwoCopies()
     await books.town.get("b", (bank) => bank.register("new", Account, { init: [] }))
