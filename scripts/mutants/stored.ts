@@ -16,6 +16,13 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     test: [secondCluster, "if it has written last"]
   },
   {
+    id: "marker-not-inherited",
+    what: "the end of a second registration lets a copy of the first one write again",
+    rule: "rule 1",
+    edits: edit("src/snapshots/stored.ts", "wallMs(), this.strangersIn(last))", "wallMs())"),
+    test: [secondCluster, "registered and ended once more"]
+  },
+  {
     id: "repeated-register-unstored",
     what: "a repeated registration returns before its record is stored",
     rule: "rule 1",
