@@ -64,7 +64,7 @@ export const from = <Type extends Process.Any, const To extends ReadonlyArray<De
 /** The receivers of a process type, in a sworm with names of the type `Key`. */
 export type ReceiversOf<Type, Key> = Type extends Sending<infer To> ? AsReceiver<To[number], Key> : never
 
-/** What `self` has besides, in the handlers of this type. */
+/** The further members of `self` in the handlers of this type. */
 export type SenderOf<Type, Key> = Type extends Sending<infer _To> ? Sender<ReceiversOf<Type, Key>> : unknown
 
 type AsReceiver<D, Key> = D extends Process.Any ? Receiver<D, Key> : D

@@ -26,7 +26,7 @@ export interface Attachments {
   readonly answers?: KeyedAnswers | undefined
   /** `undefined` until a turn has changed a timer: the claim has the timers until then. */
   readonly agenda?: Agenda | undefined
-  /** Its pending sends and its senders; `undefined` until it has had any. */
+  /** Pending sends, and senders on record; `undefined` until it has had any. */
   readonly ledger?: Ledger | undefined
 }
 

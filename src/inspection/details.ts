@@ -27,7 +27,7 @@ export interface Details {
   readonly mailbox: ReadonlyArray<WaitingMessage> | undefined
   /** Names of the views that its type declares: `/view` shows them. Missing if its node runs an earlier release. */
   readonly views: ReadonlyArray<string> | undefined
-  /** Its stored sends and senders. Missing if it has none, or its node does not answer. */
+  /** Stored sends and senders. Missing if the process has none, or its node does not answer. */
   readonly sends: SeenSends | undefined
 }
 

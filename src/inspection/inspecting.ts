@@ -1,5 +1,5 @@
 /**
- * What a node that hosts a sworm knows about a process and others don't: the reason for its place, its mailbox, its
+ * Facts about a process that only a node which hosts its sworm has: the reason for its place, its mailbox, its
  * views and its sends. Members answer members only.
  */
 import { Effect } from "effect"

@@ -14,7 +14,7 @@ import { describe } from "../util/describe.ts"
 import { decodeReturned, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
 
-/** What this copy knows of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
+/** This copy's knowledge of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
 export interface OwnSend {
   readonly epoch: number
   /** The receiver's lineage before the send was stored, if this node knew it. */

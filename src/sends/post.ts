@@ -1,4 +1,4 @@
-/** What senders and receivers ask of the cluster: calls to each other, starts, and whether a name has ended. */
+/** The cluster's services for senders and receivers: calls to each other, starts, and whether a name has ended. */
 import { Effect, Exit } from "effect"
 import type { LedgerMessage } from "../calls/sendMessages.ts"
 import { DEFAULT_TIMEOUT_MS } from "../Dispatch.ts"

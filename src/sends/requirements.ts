@@ -1,4 +1,4 @@
-/** What both ends of a stored send need, checked when a sworm's layer is built, and again for each process. */
+/** The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process. */
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 

@@ -65,7 +65,7 @@ export interface Refusal {
   readonly error?: Uint8Array | undefined
 }
 
-/** What a receiver remembers of one life of a sender. */
+/** A receiver's record of one life of a sender. */
 export interface KnownSender extends SendId, SendAddress {
   /** The name that the sender has used for the receiver: sends are in order for each such name. */
   readonly to: string
@@ -173,7 +173,7 @@ export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { life, number 
 
 // ---- the receiver
 
-/** What a sender knew of the receiver before its last fenced write. */
+/** A sender's knowledge of the receiver before its last fenced write. */
 export interface Proof {
   /** The receiver's lineage. A send that came back while nobody had the name must not reach a later process. */
   readonly continuity: number
@@ -246,12 +246,12 @@ export interface SendBatch {
 /** Why a receiver has not handled a send. */
 export type SendObstacle =
   | { readonly _tag: "Refused"; readonly refusal: Refusal }
-  /** Its handler has died, and may be tried again. */
+  /** The handler has died, and may be tried again. */
   | { readonly _tag: "Died"; readonly detail: string }
   | { readonly _tag: "Later"; readonly detail: string }
-  /** Its handler has no room for its own sends. `depth`: how many full outboxes, this one first, wait for each other. */
+  /** The handler has no room for its own sends. `depth`: how many full outboxes, this one first, wait for each other. */
   | { readonly _tag: "Full"; readonly depth: number }
-  /** It may have come before: the sender has to make a fenced write, and to deliver it with this proof. */
+  /** The send may have come before: the sender has to make a fenced write, and to deliver it with this proof. */
   | { readonly _tag: "Doubted"; readonly proof: Proof }
   | { readonly _tag: "Alias"; readonly name: string }
   /** The process has called `stop`, and takes no new sends. */
@@ -260,6 +260,6 @@ export type SendObstacle =
 export interface Receipt {
   /** How many sends of the delivery have changed the receiver, now or before. */
   readonly handled: number
-  /** What keeps the next one from it. Without one, the sender delivers that at once. */
+  /** Why the next send was not handled. Without an obstacle, the sender delivers it at once. */
   readonly obstacle: SendObstacle | undefined
 }

@@ -1,5 +1,5 @@
 /**
- * What the nodes of a bank record about transfers. A node appends each fact to the journal before it goes on, so a kill
+ * Facts that the nodes of a bank record about transfers. A node appends each fact to the journal before it goes on, so a kill
  * loses none. Times are in ms since 1970.
  */
 import type { Books } from "../../simulation/bank/entries.ts"

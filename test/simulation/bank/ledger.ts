@@ -36,7 +36,7 @@ export interface Transfer extends Payment {
   deliveredMs: number | undefined
 }
 
-/** What the stores have of sends, after the quiet time. */
+/** Remains of sends in the stores, after the quiet time. */
 export interface Remains {
   readonly name: string
   readonly what: string

@@ -1,4 +1,4 @@
-/** What a bank promises of transfers. Each checker compares the last books of all accounts and tills with each other. */
+/** The checkers of a bank's transfers. Each checker compares the last books of all accounts and tills with each other. */
 import type { Judge } from "../tally.ts"
 import { type Books, runOf, subjectOf, subjects, timeOf, withSubject } from "./entries.ts"
 import type { Ledger, Transfer } from "./ledger.ts"
