@@ -244,6 +244,13 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     test: [pure, "doubts the sends and tickets from before it"]
   },
   {
+    id: "send-forced-unreported",
+    what: "an end by force is not reported",
+    rule: "sends: ends",
+    edits: edit("src/durable/nameWriter.ts", "isForced && pending.isReported !== true", "false"),
+    test: [repeated, "is reported once if it is ended by force"]
+  },
+  {
     id: "send-mark-unseen",
     what: "nodes of earlier releases can start a process with sends",
     rule: "sends: marks",

@@ -37,6 +37,8 @@ interface UnwrittenName {
   write: NameWrite
   /** The first is that of its latest write. */
   outcomes: ReadonlyArray<Deferred.Deferred<WriteOutcome>>
+  /** Whether `endedByForce` was called for it. */
+  isReported?: boolean | undefined
 }
 
 /** A write, and the record that it replaces. */
@@ -48,7 +50,7 @@ interface Replacement {
 }
 
 export interface NameWriterParts {
-  /** Called when an end is stored over a claim with the mark `hasSends`. */
+  /** Called before an end is written over a claim with the mark `hasSends`: the answer, or this node, may be lost after it. */
   readonly endedByForce?: ((sworm: string, name: string, epoch: number) => void) | undefined
   /** Called when a record has kept the mark `hasSends`, which the written claim lacks. */
   readonly keptMark?: ((sworm: string, name: string) => void) | undefined
@@ -107,6 +109,7 @@ export class NameWriter {
       if (later === undefined) this.#waiting.set(key, earlier)
       else {
         later.write = combined(earlier.write, later.write)
+        later.isReported = earlier.isReported
         later.outcomes = [later.outcomes[0]!, ...earlier.outcomes]
       }
     }
@@ -177,11 +180,17 @@ export class NameWriter {
         }
         const [after, outcome] = written(known, pending.write)
         const isForced = after.forcedEndMs !== undefined && after.forcedEndMs !== known?.forcedEndMs
+        if (isForced && !isRead) {
+          unsure.add(pending)
+          return []
+        }
+        if (isForced && pending.isReported !== true) endedByForce?.(pending.sworm, pending.name, after.epoch)
+        pending.isReported ||= isForced
         const record = recordOf(pending, after, stored)
         const isChanged = stored === undefined || !isSame(record, stored)
         // only a write or a read confirms a recent record
         if (!isChanged && !isRead) unsure.add(pending)
-        return [{ pending, after, outcome, isForced, isChanged, record }]
+        return [{ pending, after, outcome, isChanged, record }]
       })
       const changed = decided.filter(({ isChanged }) => isChanged)
       const isWritten = changed.length === 0
@@ -191,10 +200,9 @@ export class NameWriter {
         if (isWritten[at] === true) recent.note(record.sworm, record.name, record)
         else unsure.add(pending)
       }
-      for (const { after, isForced, outcome, pending } of decided) {
+      for (const { after, outcome, pending } of decided) {
         if (unsure.has(pending)) continue
         settle(pending, outcome)
-        if (isForced) endedByForce?.(pending.sworm, pending.name, after.epoch)
         if (outcome !== "written") refused(pending.sworm, pending.name, outcome, after)
         else if (hasKeptMark(after, pending.write)) keptMark?.(pending.sworm, pending.name)
       }

@@ -1,6 +1,7 @@
 // A delivery may be repeated, by a later copy of its sender, an outdated one or the network, and changes nothing again.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { SwormError } from "@sworm/sworm"
 import { Deliver, IsDone, TakeBack } from "../../../src/calls/sendMessages.ts"
 import type { Proof, SendBatch, StoredSend } from "../../../src/protocol/rules/sends.ts"
 import { Account, ADA, BO, CY, openAlone, openBank, Tellers } from "./tellers.ts"
@@ -70,6 +71,17 @@ describe("a send whose receipt is not stored", () => {
 })
 
 describe("a sender", () => {
+  it("is reported once if it is ended by force, and the store's answer is lost", async () => {
+    const bank = await openAlone()
+    await delivered(bank, `>${BO} +credit`)
+    await bank.restart("z")
+    let losses = 2
+    const lost = Effect.fail(new SwormError.SnapshotStoreError({ detail: "no answer" })) as Effect.Effect<never>
+    bank.onWrite = (_, apply) => losses-- > 0 ? Effect.andThen(apply, lost) : apply
+    await bank.town.get("z", (names) => names.unregister(ADA))
+    assert.strictEqual(bank.told("SendsDropped"), 1)
+  })
+
   it("stores no send before its name is marked", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+opened")
