@@ -2,6 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const ended = "test/services/turns/ended.test.ts"
+const registeredAgain = "test/services/turns/registeredAgain.test.ts"
 const reported = "test/services/turns/reported.test.ts"
 const secondCluster = "test/services/turns/secondCluster.test.ts"
 const undecodable = "test/services/turns/undecodable.test.ts"
@@ -21,6 +22,27 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit("src/snapshots/stored.ts", "wallMs(), this.strangersIn(last))", "wallMs())"),
     test: [secondCluster, "registered and ended once more"]
+  },
+  {
+    id: "late-end-removes",
+    what: "the late end of a registration removes the state of the next one",
+    rule: "rule 1",
+    edits: edit("src/durable/storedEnds.ts", "return record?.claim === undefined", "return record !== null"),
+    test: [registeredAgain, "fails its earlier registration over"]
+  },
+  {
+    id: "late-end-hides",
+    what: "the late end of a registration makes the state of the next one invalid",
+    rule: "rule 1",
+    edits: edit("src/snapshots/recall.ts", " || isLiving(one))", ")"),
+    test: [registeredAgain, "fails its earlier registration over"]
+  },
+  {
+    id: "ended-copy-overwrites",
+    what: "a copy of an ended registration overwrites the state of the next one",
+    rule: "rule 1",
+    edits: edit("src/snapshots/catchUp.ts", "stored !== undefined && stored.continuity !== claim.continuity", "false"),
+    test: [registeredAgain, "crashes 3 times"]
   },
   {
     id: "repeated-register-unstored",

@@ -50,7 +50,8 @@ export class StoredEnds {
 
   /**
    * Waits until the end of a name up to this epoch is final: a strict backend and the store of names have the name until they
-   * have accepted the tombstone. Returns `false` if the backend has refused that.
+   * have accepted the tombstone. Returns `false` if the backend has refused that, or the stored state belongs to a later
+   * registration: on gossip, a copy that has outlived its own behind a partition may end at a higher epoch.
    */
   isFinal(sworm: string, name: string, epoch: number): Effect.Effect<boolean, Unavailable> {
     const { authority, directory } = this.#core.parts
@@ -67,7 +68,10 @@ export class StoredEnds {
         return yield* new Unavailable({ operation, detail: `no node that keeps the names of "${sworm}" is there` })
       }
       yield* kept ?? written
-      return true
+      if (authority !== undefined || !this.#durable.keeps(sworm)) return true
+      const read = this.#durable.read(sworm, name)
+      const record = yield* Effect.mapError(read, (detail) => new Unavailable({ operation, detail }))
+      return record?.claim === undefined
     })
   }
 

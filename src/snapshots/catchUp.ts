@@ -12,7 +12,7 @@
  * A copy of any type that has started from a replica, or met a dead copy, while the store was away reads the store before its
  * next write, too. A stored state that it lacks is merged like that of any dead copy.
  */
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
@@ -89,19 +89,22 @@ export class CatchUp {
 
   /** Reads the store, and fences it against lower epochs. Returns why the process may not write yet, if so. */
   check(process: LocalProcess, claim: Claim): Effect.Effect<StorageOutcome | undefined> {
-    return Effect.match(orMissing(this.#stored.fence(process.sworm, process.name, claim.epoch)), {
-      onFailure: outcomeOf,
-      onSuccess: (stored) => {
+    const checked = (): undefined => void process.snapshots?.ancestry.checked(claim.epoch)
+    return Effect.matchEffect(orMissing(this.#stored.fence(process.sworm, process.name, claim.epoch)), {
+      onFailure: (failure) => Effect.succeed(outcomeOf(failure)),
+      onSuccess: (stored): Effect.Effect<StorageOutcome | undefined> => {
         const isMerged = mergesStored(this.#core, process)
-        const isLacked = stored !== undefined &&
-          (isMerged ? this.#isUnmerged(stored, process, claim) : this.#isAhead(stored, process, claim))
-        if (!isLacked) {
-          process.snapshots?.ancestry.checked(claim.epoch)
-          return undefined
-        }
-        // forked: it waits for the call that waits for this outcome
-        this.#core.parts.fork(this.#mergeStored(process, claim.epoch, stored, !isMerged))
-        return "superseded"
+        // it may be of a later registration, and then the store of names refuses this claim
+        const isForeign = stored !== undefined && stored.continuity !== claim.continuity
+        return Effect.mapEager(isForeign ? process.keepClaim() : Exit.succeed("kept" as const), (outcome) => {
+          if (outcome !== "kept") return outcome
+          const isLacked = stored !== undefined &&
+            (isMerged ? this.#isUnmerged(stored, process, claim) : this.#isAhead(stored, process, claim))
+          if (!isLacked) return checked()
+          // forked: it waits for the call that waits for this outcome
+          this.#core.parts.fork(this.#mergeStored(process, claim.epoch, stored, !isMerged))
+          return "superseded"
+        })
       }
     })
   }

@@ -211,8 +211,10 @@ export class Recall {
   ): Recalled | UndecodableSnapshot | undefined {
     const { directory, wallMs } = this.#core.parts
     const { endedEpoch, endReason } = directory.view(sworm, name)
-    // only an order deletes a stored state, and a restart limit is none
-    const isValid = (one: Snapshot): boolean => one.epoch > endedEpoch || (one === stored && endReason === "GivenUp")
+    // only an order deletes a stored state: neither a restart limit, nor a late end of an earlier registration
+    const isLiving = (one: Snapshot): boolean => held.some(({ claim }) => claim.continuity === one.continuity)
+    const isValid = (one: Snapshot): boolean =>
+      one.epoch > endedEpoch || (one === stored && (endReason === "GivenUp" || isLiving(one)))
     const usable = lineages(found.filter((one) => isValid(one) && one.type === type))
     const hosted = this.#typeOf(sworm, type)
     if (hosted === undefined) return undefined

@@ -32,9 +32,10 @@ describe("a copy in a second cluster acknowledges nothing after the end", () => 
     assert.match(textOf(await books.do("b", "+late")), /CallError/)
   })
 
-  it("if the name has been registered and ended once more", async () => {
+  it.each([false, true])("if the name has been registered and ended once more; overtaken: %s", async (isOvertaken) => {
     const books = await withTwoCopies()
     await books.done("b", "+second")
+    while (isOvertaken && textOf(await books.do("a", "+third")) !== "") await books.town.pass(1000)
     await books.town.get("a", (bank) => bank.unregister(NAME))
     await books.town.get("a", (bank) => bank.register(NAME, Account, { init: [] }))
     await books.done("a", "+anew")
