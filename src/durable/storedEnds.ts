@@ -50,28 +50,29 @@ export class StoredEnds {
 
   /**
    * Waits until the end of a name up to this epoch is final: a strict backend and the store of names have the name until they
-   * have accepted the tombstone. Returns `false` if the backend has refused that, or the stored state belongs to a later
-   * registration: on gossip, a copy that has outlived its own behind a partition may end at a higher epoch.
+   * have accepted the tombstone. Returns the epoch up to which states are to be removed; on gossip that is the record's,
+   * since an outdated copy may have ended the name. Returns `undefined` if the backend has refused the end, or if the stored state
+   * is of a later registration: a copy that has outlived its own behind a partition may end at a higher epoch.
    */
-  isFinal(sworm: string, name: string, epoch: number): Effect.Effect<boolean, Unavailable> {
+  finalEpoch(sworm: string, name: string, epoch: number): Effect.Effect<number | undefined, Unavailable> {
     const { authority, directory } = this.#core.parts
     const operation = `unregister "${name}"`
     // a node that leaves keeps no names any more, but may still be writing the end
     const written = this.#durable.settled(sworm, name, operation)
-    if (authority === undefined && !directory.isStored(sworm)) return Effect.as(written, true)
+    if (authority === undefined && !directory.isStored(sworm)) return Effect.as(written, epoch)
     return Effect.gen({ self: this }, function* () {
       // listeners learn of an end just before its tombstone is written
       yield* Effect.yieldNow
-      if (authority !== undefined && !(yield* this.#isAccepted(sworm, name, epoch))) return false
+      if (authority !== undefined && !(yield* this.#isAccepted(sworm, name, epoch))) return undefined
       const kept = this.kept(sworm, [[name, directory.view(sworm, name).tombed]])
       if (kept === undefined && directory.isStored(sworm)) {
         return yield* new Unavailable({ operation, detail: `no node that keeps the names of "${sworm}" is there` })
       }
       yield* kept ?? written
-      if (authority !== undefined || !this.#durable.keeps(sworm)) return true
+      if (authority !== undefined || !this.#durable.keeps(sworm)) return epoch
       const read = this.#durable.read(sworm, name)
       const record = yield* Effect.mapError(read, (detail) => new Unavailable({ operation, detail }))
-      return record?.claim === undefined
+      return record?.claim === undefined ? Math.max(epoch, record?.epoch ?? 0) : undefined
     })
   }
 

@@ -6,7 +6,7 @@ import { Gathering } from "./gathering.ts"
 import { SnapshotKeeper } from "./keptForOthers.ts"
 import { Snapshots } from "./ownSnapshots.ts"
 import { Recall } from "./recall.ts"
-import type { IsFinal } from "./removals.ts"
+import type { FinalEpoch } from "./removals.ts"
 import { makeSetAside } from "./setAside.ts"
 import { SnapshotMerger } from "./snapshotMerger.ts"
 import { Stored } from "./stored.ts"
@@ -22,10 +22,10 @@ export interface SnapshotParts {
 export const makeSnapshots = (
   core: Core,
   store: SnapshotStore | undefined,
-  { storedEnds }: { readonly storedEnds: { readonly isFinal: IsFinal } }
+  { storedEnds }: { readonly storedEnds: { readonly finalEpoch: FinalEpoch } }
 ): SnapshotParts => {
   const table = new SnapshotTable(core.parts.options.snapshotBytes)
-  const stored = new Stored(core, store, (...end) => storedEnds.isFinal(...end))
+  const stored = new Stored(core, store, (...end) => storedEnds.finalEpoch(...end))
   const gathering = new Gathering(core, table, stored)
   const merger = new SnapshotMerger(core, table, gathering)
   return {

@@ -28,8 +28,8 @@ const UNFENCED_MS = 5000
 /** Removes a snapshot up to this epoch. `isInDoubt`: a write may be under way. */
 type Drop = (sworm: string, name: string, epoch: number, isInDoubt: boolean) => Effect.Effect<void, unknown>
 
-/** Waits until the end of a name is stored, wherever the name is; `false` if the end has been refused. */
-export type IsFinal = (sworm: string, name: string, epoch: number) => Effect.Effect<boolean, unknown>
+/** Waits until the end of a name is stored, wherever the name is. Returns up to which epoch its state is to be removed, if at all. */
+export type FinalEpoch = (sworm: string, name: string, epoch: number) => Effect.Effect<number | undefined, unknown>
 
 interface Removal extends NamedProcess {
   readonly epoch: number
@@ -41,7 +41,7 @@ interface Removal extends NamedProcess {
 
 export class Removals {
   readonly #core: Core
-  readonly #isFinal: IsFinal
+  readonly #finalEpoch: FinalEpoch
   readonly #drop: Drop
   readonly #secondMs: number
   readonly #permits = Semaphore.makeUnsafe(CONCURRENCY)
@@ -51,9 +51,9 @@ export class Removals {
   readonly #underWay = new Set<Removal>()
   #waiting = 0
 
-  constructor(core: Core, isFinal: IsFinal, drop: Drop, isFenced: boolean) {
+  constructor(core: Core, finalEpoch: FinalEpoch, drop: Drop, isFenced: boolean) {
     this.#core = core
-    this.#isFinal = isFinal
+    this.#finalEpoch = finalEpoch
     this.#drop = drop
     this.#secondMs = isFenced ? IN_DOUBT_MS : UNFENCED_MS
   }
@@ -79,16 +79,22 @@ export class Removals {
   }
 
   #attempt(removal: Removal, pauseMs: number): void {
-    const { epoch, isInDoubt, name, sworm } = removal
-    const dropped = this.#permits.withPermits(1)(Effect.suspend(() => this.#drop(sworm, name, epoch, isInDoubt)))
+    const { epoch, name, sworm } = removal
     const removed = (known: Removal): Effect.Effect<void> =>
-      Effect.match(dropped, {
-        onFailure: () => this.#later(known, pauseMs),
-        onSuccess: () => isInDoubt ? this.#later({ ...known, isInDoubt: false }, this.#secondMs) : undefined
-      })
-    const settled = removal.isFinal ? removed(removal) : Effect.matchEffect(this.#isFinal(sworm, name, epoch), {
+      Effect.match(
+        this.#permits.withPermits(1)(Effect.suspend(() => this.#drop(sworm, name, known.epoch, known.isInDoubt))),
+        {
+          onFailure: () => this.#later(known, pauseMs),
+          onSuccess: () => known.isInDoubt ? this.#later({ ...known, isInDoubt: false }, this.#secondMs) : undefined
+        }
+      )
+    const settled = removal.isFinal ? removed(removal) : Effect.matchEffect(this.#finalEpoch(sworm, name, epoch), {
       onFailure: () => Effect.sync(() => this.#later(removal, pauseMs)),
-      onSuccess: (isFinal) => isFinal ? removed({ ...removal, isFinal }) : Effect.void
+      // a copy with a higher epoch has not learnt of the end, and may write
+      onSuccess: (last) =>
+        last === undefined
+          ? Effect.void
+          : removed({ ...removal, epoch: last, isFinal: true, isInDoubt: removal.isInDoubt || last > epoch })
     })
     this.#underWay.add(removal)
     this.#core.closings.hold(sworm, name, Effect.map(settled, () => void this.#underWay.delete(removal)))
@@ -98,8 +104,8 @@ export class Removals {
   readonly finish: Effect.Effect<void> = Effect.suspend(() => {
     const again = ({ epoch, isFinal, name, sworm }: Removal): Effect.Effect<void> =>
       Effect.ignore(Effect.flatMap(
-        isFinal ? Effect.succeed(true) : this.#isFinal(sworm, name, epoch),
-        (isFinal) => isFinal ? this.#drop(sworm, name, epoch, false) : Effect.void
+        isFinal ? Effect.succeed(epoch) : this.#finalEpoch(sworm, name, epoch),
+        (last) => last === undefined ? Effect.void : this.#drop(sworm, name, last, last > epoch)
       ))
     if (this.#underWay.size === 0) return Effect.void
     const all = Effect.forEach([...this.#underWay], again, { concurrency: CONCURRENCY, discard: true })

@@ -15,7 +15,7 @@ import type { PackedState } from "../image/packedState.ts"
 import type { StorageOutcome } from "../process/commits.ts"
 import { endMarker, endWriter, isEndMarker } from "./endMarker.ts"
 import { isStranger } from "./formerHolders.ts"
-import { type IsFinal, Removals } from "./removals.ts"
+import { type FinalEpoch, Removals } from "./removals.ts"
 import { type NamedProcess, StoredAnswers } from "./storedAnswers.ts"
 import { StoreUse } from "./storeUse.ts"
 
@@ -50,11 +50,11 @@ export class Stored {
   readonly #limit: TimeLimit
   #onRefusal: ((process: NamedProcess, stored: Snapshot) => void) | undefined
 
-  constructor(core: Core, store: SnapshotStore | undefined, isFinal: IsFinal) {
+  constructor(core: Core, store: SnapshotStore | undefined, finalEpoch: FinalEpoch) {
     this.#core = core
     this.#store = store
     this.#limit = new TimeLimit(TIMEOUT_MS, core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
-    this.#removals = new Removals(core, isFinal, (...drop) => this.drop(...drop), store?.fenced !== undefined)
+    this.#removals = new Removals(core, finalEpoch, (...drop) => this.drop(...drop), store?.fenced !== undefined)
     this.#use = store === undefined ? undefined : new StoreUse(core, store)
     this.#answers = store === undefined ? undefined : new StoredAnswers({
       get: (...place) => this.#trying("read answers", () => store.get(...place)),

@@ -111,7 +111,10 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         closings.mark(process)
         ends.writeTombstone(sworm, name, how)
         if (accepted !== undefined) {
-          const isFinal = Effect.orElseSucceed(storedEnds.isFinal(sworm, name, process.epoch), () => false)
+          const isFinal = Effect.orElseSucceed(
+            Effect.map(storedEnds.finalEpoch(sworm, name, process.epoch), (last) => last !== undefined),
+            () => false
+          )
           fork(Deferred.complete(accepted, isFinal))
         }
         if (how === "GivenUp" && claim !== undefined) givenUps.note(sworm, name, claim, detail)

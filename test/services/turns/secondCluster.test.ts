@@ -54,6 +54,16 @@ describe("a copy in a second cluster acknowledges nothing after the end", () => 
   })
 })
 
+it("an end by an outdated copy leaves no state of a later one that is lost", async () => {
+  const books = await withTwoCopies()
+  await books.done("b", "+second")
+  books.town.world.crash("b")
+  await books.town.get("a", (bank) => bank.unregister(NAME))
+  await books.town.pass(1000)
+  const stored = await Effect.runPromise(books.stores.snapshots.get("Bank", NAME))
+  assert.notInclude(new TextDecoder().decode(stored), "second")
+})
+
 it.each(["a", "c"])(
   "a registration by %s whose registrar is lost returns only when its record is stored",
   async (id) => {
