@@ -35,7 +35,9 @@ class Attempts {
   readonly sinceMs: number
   failures = 0
   deaths = 0
+  /** Starts and doubts since the handler last ran. The first of each needs no pause. */
   starts = 0
+  doubts = 0
   failedStarts = 0
   /** From the last receipt; 0 unless that was `Full`. */
   depth = 0
@@ -168,7 +170,9 @@ export class SendLane {
           ? this.#unlessEndedWith(send, copy, () => gone(obstacle.refusal.detail))
           : this.#takeBack(send, obstacle.refusal, copy)
       case "Died":
-        attempts.deaths++
+        // a death is progress: long pauses between its steps would starve a send whose receiver is often replaced
+        attempts.failures = attempts.deaths++
+        attempts.starts = attempts.doubts = 0
         return wait(`its handler has died: ${obstacle.detail}`)
       case "Later":
         return wait(obstacle.detail)
@@ -176,7 +180,8 @@ export class SendLane {
         attempts.depth = obstacle.depth
         return wait("its receiver has no room for the sends that its handler makes")
       case "Doubted": {
-        const isAgain = this.#proof !== undefined
+        const isAgain = attempts.doubts++ > 0
+        attempts.failures = Math.min(attempts.failures, attempts.doubts + attempts.deaths)
         this.#parts.post.noteLineage({ sworm: send.sworm, name: send.pinned ?? send.name }, obstacle.proof.continuity)
         return this.#unlessEndedWith(send, copy, () => {
           this.#proof = obstacle.proof

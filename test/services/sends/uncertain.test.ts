@@ -74,3 +74,18 @@ describe("a name with pending sends whose type no node has", () => {
     else assert.strictEqual(ended._tag, "Success")
   })
 })
+
+describe("a send whose handler always dies", () => {
+  it("comes back soon, though its receiver was away for long, and is replaced again and again", async () => {
+    const bank = await new Tellers("gossip").open(["a", "b"], ADA, "cy@a", BO)
+    await bank.do("a", "cy@a", `>${BO} wait door;stop`)
+    await bank.do("a", ADA, `>>${BO} die`)
+    await bank.town.pass(60_000)
+    bank.opened.add("door")
+    for (let second = 0; second < 30 && bank.told("SendReturned") === 0; second++) {
+      await bank.do("a", "cy@a", `>>${BO} stop`)
+      await bank.town.pass(1000)
+    }
+    assert.deepStrictEqual(await bank.lines("a", ADA), ["Crashed: die"])
+  })
+})
