@@ -49,7 +49,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a copy of an ended registration overwrites the state of the next one",
     rule: "rule 1",
     edits: edit("src/snapshots/catchUp.ts", "stored !== undefined && stored.continuity !== claim.continuity", "false"),
-    test: [registeredAgain, "crashes 3 times"]
+    test: [registeredAgain, "if a copy of its earlier registration crashes"]
   },
   {
     id: "repeated-register-unstored",

@@ -302,6 +302,8 @@ export class Ends {
   #endIfHeld({ name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
     const { operations, parts: { authority, directory, processes } } = this.#core
     if (operations.isUnderWay(sworm, name)) return Exit.succeed(null)
+    // without its lease this node may not know of a later copy, whose sends the end would drop
+    if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)
     const held = this.#held(sworm, name)
     if (!held.some((id) => registrations.includes(id))) return Exit.succeed(held.length === 0 ? null : held)
     const settled = this.#settleSends(sworm, name)

@@ -105,7 +105,7 @@ export const onTheWire: Readonly<Record<keyof typeof Method, readonly [number: n
     0,
     [],
     [],
-    [2, [[...name, "Credit", 900, "why"]], 1, [name]]
+    [2, [[...name, "Credit", 900, "why"]], 1, [name], true]
   ]]],
   wanted: [40, [["S", "one", "two"], null]],
   reset: [41, [[...name, true], "restarts"]],
