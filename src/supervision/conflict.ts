@@ -283,12 +283,13 @@ export class ConflictResolver {
 
   /**
    * Whether the answers to messages with a key go along. They may be why the request fails, and behind a relay nobody says
-   * why it has: so the last tries do without.
+   * why it has: so the last tries do without. An `"eachCall"` image is never divided: it has timers and sends, too, and
+   * if it doesn't arrive, its last snapshot is merged.
    */
   #sendsAnswers(process: LocalProcess): boolean {
     const { nowMs, options } = this.#core.parts
     const sinceMs = this.#triedSinceMs(process) ?? nowMs()
-    return nowMs() - sinceMs < options.settleTimeoutMs * ANSWERS_SHARE
+    return process.snapshots?.isEachCall === true || nowMs() - sinceMs < options.settleTimeoutMs * ANSWERS_SHARE
   }
 
   /** The other node can't read this copy's image. This copy becomes the surviving one: it may be able to read the other's. */
