@@ -38,6 +38,13 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     test: [secondCluster, "leaves no state"]
   },
   {
+    id: "slow-conflict-divides-image",
+    what: "after a long conflict, a state arrives without its answers, timers and sends",
+    rule: "rule 1",
+    edits: edit("src/supervision/conflict.ts", "return process.snapshots?.isEachCall === true ||", "return"),
+    test: ["test/services/turns/slowConflict.test.ts", "takes most of settleTimeout"]
+  },
+  {
     id: "late-end-hides",
     what: "the late end of a registration makes the state of the next one invalid",
     rule: "rule 1",
