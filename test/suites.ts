@@ -58,7 +58,8 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("services/sends/", "faults", "kills", "otherSworm", "uncertain"),
     ...within("services/placement/", "scarceRoom", "vouchingForSilence"),
     ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
-    ...within("services/sends/", "operating")
+    ...within("services/sends/", "operating"),
+    ...within("simulation/bank/", "transferSeeds")
   ],
   always: [
     ...["released/latest/", "snapshots/"],

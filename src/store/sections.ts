@@ -296,8 +296,18 @@ export class StoreSections implements Contract {
       const isMine = record?._tag === "Held" && record.holder === own
       const claim = isMine ? entry?.claim ?? before : this.#keptClaim(key, before)
       this.#accepted.delete(key)
-      this.#rewrite(key, claim, entry?.tombstone)
+      // an end that the store never got would drop the sends of a copy that has run since
+      const isVoid = entry?.tombstone !== undefined && this.#hasSendsElsewhere(key)
+      const tombstone = (isVoid ? stored.get(key) as NameEntry | undefined : entry)?.tombstone
+      this.#rewrite(key, claim, tombstone)
     }
+  }
+
+  #hasSendsElsewhere(key: string): boolean {
+    const { replica } = this
+    return [...replica.sections()].some((section) =>
+      section !== replica.own && (replica.get(section, key) as NameEntry | undefined)?.claim?.extras?.hasSends === true
+    )
   }
 
   #rewrite(key: string, claim: Claim | undefined, tombstone: NameEntry["tombstone"]): void {

@@ -1,0 +1,21 @@
+/** Seeds of the bank that have shown a fault with transfers. */
+import { assert, describe, it } from "@effect/vitest"
+import { planOf } from "./plan.ts"
+import { simulate } from "./simulate.ts"
+
+const TIMEOUT_MS = 240_000
+
+describe("a seed of the bank with transfers", () => {
+  it.each([
+    ["knows the outcome of a send to a process that moves while it removes its mark", 2731079, 2],
+    ["removes the mark of a process that has restarted", 900024, 3],
+    ["delivers the sends of a process that has restarted without a change", 2742070, 2],
+    ["keeps a copy in a second cluster out of a name that has ended twice", 3745022, 3],
+    ["reports an end by force whose write got no answer", 3750089, 3],
+    ["removes the state of a name that an outdated copy has ended", 2772085, 2],
+    ["ends no name by the claim of a node whose lease has run out", 3822470, 3],
+    ["repeats no unconfirmed end against a copy with sends", 2830331, 2]
+  ])("%s", async (_, seed, nodes) => {
+    assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
+  }, TIMEOUT_MS)
+})
