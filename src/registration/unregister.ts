@@ -335,7 +335,9 @@ export class Ends {
     const { names, operations } = this.#core
     let isBegun = false
     const end = Effect.suspend(() => {
-      isBegun = this.#held(sworm, name).some((id) => registrations.includes(id))
+      // the watch has caught up by now: the last holder may have set the mark of sends since this node looked
+      isBegun = this.#held(sworm, name).some((id) => registrations.includes(id)) &&
+        this.#settleSends(sworm, name) === undefined
       return isBegun ? this.#endAccepted(sworm, name) : Exit.succeed(null)
     })
     const owned = () =>

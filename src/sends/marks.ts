@@ -81,9 +81,14 @@ export class Marks {
     if (this.#write(process, false) === undefined) return Exit.succeed(false)
     if (!this.#durable.keeps(sworm)) return Exit.succeed(true)
     if (!isInClaim) this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim)
-    return Effect.map(Effect.isSuccess(this.#durable.settled(sworm, name, "store")), (isRemoved) => {
-      if (isRemoved) this.#removed.set(process, epoch)
-      return isRemoved
+    return Effect.match(this.#durable.settled(sworm, name, "store"), {
+      onFailure: () => false,
+      onSuccess: (outcome) => {
+        // a record of another copy keeps that copy's mark, so an end would count as forced
+        if (outcome === "outdated") return false
+        this.#removed.set(process, epoch)
+        return true
+      }
     })
   }
 
