@@ -1,4 +1,5 @@
 /** Every mutant, in the order of the table. */
+import { auditMutants } from "./audit.ts"
 import { callMutants } from "./calls.ts"
 import { castMutants } from "./casts.ts"
 import { claimMutants } from "./claims.ts"
@@ -35,6 +36,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...snapshotMutants,
   ...turnMutants,
   ...sendMutants,
+  ...auditMutants,
   ...storedMutants,
   ...extraMutants,
   ...pacingMutants,

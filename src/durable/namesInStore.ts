@@ -1,5 +1,6 @@
 /** What the services offer for sworms with durable names. */
 import { Effect, Stream } from "effect"
+import { Audit } from "./audit.ts"
 import { BesideAuthority } from "./besideAuthority.ts"
 import { DueNames } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -86,6 +87,7 @@ export class NamesInStore implements Registry.StoredNames {
       if (authority !== undefined) return this.besideAuthority!.host(id, authority.letsSleep)
       this.#durable.host(id)
       this.#watchDue(id)
+      this.#core.parts.fork(new Audit(this.#core, this.#durable).watch(id))
       return Effect.void
     })
   }

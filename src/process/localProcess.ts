@@ -58,6 +58,7 @@ export class LocalProcess extends Arriving {
   readonly snapshots: ProcessSnapshots | undefined
   readonly #owner: ProcessOwner
   #again: LaterStarts | undefined
+  #isUsed = false
 
   constructor(owner: ProcessOwner, hosted: Hosted, type: HostedType, name: string, spec: Spec, epoch: number) {
     super(hosted, type, name, spec, epoch)
@@ -308,7 +309,7 @@ export class LocalProcess extends Arriving {
     this.publish()
     this.#owner.serves(this, true)
     this.snapshots?.serves()
-    this.touch()
+    this.#keepResident()
     if (before === "starting") this.#owner.arrived?.(this, "started")
     if (before === "prepared") this.#owner.arrived?.(this, "moved")
     if (this.status === "passive" && this.waiting > 0) return this.wake()
@@ -316,6 +317,18 @@ export class LocalProcess extends Arriving {
   }
 
   protected touch(): void {
+    this.#isUsed = true
+    this.#keepResident()
+  }
+
+  /** Returns whether it has handled a message since the last call. */
+  takeUse(): boolean {
+    const isUsed = this.#isUsed
+    this.#isUsed = false
+    return isUsed
+  }
+
+  #keepResident(): void {
     if (this.options.idleTimeoutMs !== undefined || this.hosted.maxResident !== Infinity) this.#owner.used(this)
   }
 

@@ -14,7 +14,9 @@ describe("a seed of the bank with transfers", () => {
     ["reports an end by force whose write got no answer", 3750089, 3],
     ["removes the state of a name that an outdated copy has ended", 2772085, 2],
     ["ends no name by the claim of a node whose lease has run out", 3822470, 3],
-    ["repeats no unconfirmed end against a copy with sends", 2830331, 2]
+    ["repeats no unconfirmed end against a copy with sends", 2830331, 2],
+    ["knows the outcome of a send to a process that stops while its record is another copy's", 2850108, 2],
+    ["removes a mark that a lost side has stored", 3853220, 3]
   ])("%s", async (_, seed, nodes) => {
     assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
   }, TIMEOUT_MS)
