@@ -6,6 +6,7 @@
 export * as Discovery from "./src/Discovery.ts"
 export * as Fenced from "./src/Fenced.ts"
 export * as Handoff from "./src/Handoff.ts"
+export * as Log from "./src/Log.ts"
 export * as Membership from "./src/Membership.ts"
 export * as Memory from "./adapters/memory/mod.ts"
 export * as NameStore from "./src/NameStore.ts"

@@ -3,10 +3,12 @@
  *
  * @module
  */
-import type { DateTime, Duration, Effect, Ref, Schedule, Schema, Scope, Stream } from "effect"
-import { Context, Schema as S } from "effect"
+import type { DateTime, Effect, Ref, Schedule, Schema, Scope, Stream } from "effect"
+import { Context, Duration, Schema as S } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { HandoffAnswer } from "./Handoff.ts"
+import type { BusyTimers, CommittingSelf } from "./hosted/ownCode.ts"
+import type { CallError } from "./SwormError.ts"
 
 export type { ProcessRef } from "./SwormError.ts"
 
@@ -221,6 +223,34 @@ export interface Self<State, Rpcs extends Rpc.Any = Rpc.Any, Args = unknown, Hel
   readonly stop: Effect.Effect<void>
   readonly timers: Timers<Rpcs>
 }
+
+export interface CommitOptions {
+  /** How long to wait until the change is stored. Default 30 seconds. */
+  readonly timeout?: Duration.Input | undefined
+}
+
+/**
+ * Runs a change as a turn of an `"eachCall"` process, and returns its result once that is stored. For `run` and other fibers of
+ * the process. The change takes its place in the mailbox, and has the rules of a handler. After `OutcomeUnknown` it may have
+ * been stored or not.
+ */
+export const commit = <A, E, R>(
+  self: Pick<Self<unknown>, "name" | "stop">,
+  change: Effect.Effect<A, E, R>,
+  options?: CommitOptions
+): Effect.Effect<A, E | CallError, R> =>
+  (self as unknown as CommittingSelf).commit(change, Duration.toMillis(options?.timeout ?? 30_000))
+
+/**
+ * Marks a process as busy, or ends that. A busy process doesn't become passive, and with a durable name it starts by itself
+ * after the loss of all nodes. The mark is kept like a timer: as part of the turn that sets it.
+ *
+ * @param self - The `self` of a handler or of `run`, or the argument of `init`.
+ */
+export const markBusy = (
+  self: { readonly timers: Pick<Timers<never>, "cancel"> },
+  isBusy: boolean
+): Effect.Effect<void> => (self.timers as unknown as BusyTimers).markBusy(isBusy)
 
 /** Arguments of `init`. */
 export interface InitContext<Args, State, Rpcs extends Rpc.Any = Rpc.Any, Held = unknown>

@@ -1,6 +1,7 @@
 /** Details of one name for the page and the command: timers, groups, metadata, mailbox, sends. */
 import { Effect } from "effect"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { withoutBusy } from "../protocol/rules/timers.ts"
 import { entryOf } from "../registry/nameEntries.ts"
 import { Method } from "../requests/table.ts"
 import type { InspectedParts } from "./parts.ts"
@@ -60,7 +61,7 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
     const ref = directory.ref(sworm, asked)
     if (slot?.top === undefined || ref === undefined) return undefined
     const { groups, metadata, names, type } = entryOf(slot, slot.top)
-    const timers = extrasOf(slot.top.claim).timers.map(({ atMs, everyMs, id, tag }) => ({
+    const timers = withoutBusy(extrasOf(slot.top.claim).timers).map(({ atMs, everyMs, id, tag }) => ({
       id,
       message: tag,
       atMs,

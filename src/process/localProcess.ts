@@ -23,12 +23,14 @@ import { nestingOf } from "../protocol/wire/nesting.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import { withContinuityOf } from "../util/continuityOf.ts"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
+import type { CommittingSelf, LoggingSelf, LogParts } from "../hosted/ownCode.ts"
 import { describe } from "../util/describe.ts"
 import { Arriving } from "./arriving.ts"
 import { type BeforeAnswer, callError, type Envelope } from "./envelope.ts"
 import type { Failed } from "./mailbox.ts"
 import { agendaOf, answersOf, capture, changeLedger, installAttachments, ledgerOf, setAgenda } from "../image/image.ts"
 import type { OwnerOf } from "./owner.ts"
+import { commitOwnTurn, recallOwnTurns } from "./ownTurns.ts"
 import type { GivenState } from "./processCode.ts"
 import { closedInTime } from "./resources.ts"
 import { Restarts } from "./restarts.ts"
@@ -53,7 +55,7 @@ class LaterStarts {
   fiber: Fiber.Fiber<void> | undefined
 }
 
-export class LocalProcess extends Arriving {
+export class LocalProcess extends Arriving implements CommittingSelf, LoggingSelf {
   /** `undefined` without the option `snapshot`. */
   readonly snapshots: ProcessSnapshots | undefined
   readonly #owner: ProcessOwner
@@ -84,6 +86,18 @@ export class LocalProcess extends Arriving {
 
   overtake(stored: FencingToken): Effect.Effect<boolean> {
     return this.#owner.overtake?.(this, stored) ?? Exit.succeed(false)
+  }
+
+  commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R> {
+    return commitOwnTurn(this, change, timeoutMs)
+  }
+
+  get logParts(): LogParts {
+    return this.#owner.logParts!
+  }
+
+  get storedState(): unknown {
+    return this.snapshots?.isStored === true ? this.storedImage?.state : undefined
   }
 
   protected get timings(): Timings {
@@ -127,7 +141,7 @@ export class LocalProcess extends Arriving {
 
   get isIdle(): boolean {
     return this.status === "running" && this.isFree && this.waiting === 0 && this.handlers().length === 0 &&
-      this.readStreams === 0
+      this.readStreams === 0 && !this.isBusy
   }
 
   warn(text: string, kind: string): void {
@@ -159,6 +173,7 @@ export class LocalProcess extends Arriving {
 
   #cease(): void {
     this.recallTimerMessages()
+    if (this.waiting > 0) recallOwnTurns(this)
     this.#owner.serves(this, false)
   }
 
@@ -312,7 +327,7 @@ export class LocalProcess extends Arriving {
     this.#keepResident()
     if (before === "starting") this.#owner.arrived?.(this, "started")
     if (before === "prepared") this.#owner.arrived?.(this, "moved")
-    if (this.status === "passive" && this.waiting > 0) return this.wake()
+    if (this.status === "passive" && (this.waiting > 0 || this.isBusy)) return this.wake()
     this.pump()
   }
 

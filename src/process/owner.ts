@@ -1,6 +1,7 @@
 /** The interface between a process and its node: what the process needs from the node, and what it reports. */
 import type { Effect } from "effect"
 import type { Hosted } from "../hosted/hosted.ts"
+import type { LogParts } from "../hosted/ownCode.ts"
 import type { FencingToken } from "../Process.ts"
 import type { Timer } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
@@ -99,6 +100,8 @@ export interface OwnerOf<P> {
   readonly remembers?: ((process: P) => void) | undefined
   /** Absent: its processes take no part in sends. */
   readonly sends?: SendsOwner<P> | undefined
+  /** Absent: its processes have no `Log`. */
+  readonly logParts?: LogParts | undefined
   /** Schedules the next snapshot. */
   readonly keepLater: (process: P, inMs: number) => void
 }

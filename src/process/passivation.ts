@@ -77,10 +77,13 @@ export class Residency {
     const now = this.#nowMs()
     for (const [sworm, timeouts] of [...this.#sworms]) {
       for (const [timeout, used] of [...timeouts]) {
+        const busy: Array<LocalProcess> = []
         for (const [process, usedAtMs] of used) {
           if (now - usedAtMs < timeout) break
-          this.#passivate(process)
+          if (!this.#passivate(process) && process.isBusy) busy.push(process)
         }
+        // busy processes may stay for long, and each sweep would go through all of them
+        for (const process of busy) this.used(process)
       }
       this.#shrink(sworm)
     }

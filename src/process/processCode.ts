@@ -24,6 +24,7 @@ import { handleOnce } from "./keyedCalls.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
 import { Mailbox } from "./mailbox.ts"
 import { protect } from "./middleware.ts"
+import { OwnTurn } from "./ownTurns.ts"
 import { ReadingSelf } from "./readingSelf.ts"
 import { CurrentTurn } from "./turn.ts"
 import type { ProcessTimers } from "./timers.ts"
@@ -305,6 +306,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     const handler = this.type.implementation!.handlers[message.tag]
     if (handler === undefined || message.type !== this.type.name) {
       if (message.isOfSends === true) return this.handleOfSends(envelope)
+      if (message === OwnTurn) return (payload as () => Effect.Effect<unknown, unknown>)()
       const detail = `it is a "${this.type.name}", which has no "${message.tag}" of "${message.type}"`
       return callError(this, "UnknownMessage", detail)
     }

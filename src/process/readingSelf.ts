@@ -48,6 +48,10 @@ export class ReadingSelf implements Self<unknown, never> {
     return (this.#process as { readonly send?: unknown }).send
   }
 
+  get logParts(): unknown {
+    return (this.#process as { readonly logParts?: unknown }).logParts
+  }
+
   get timers(): Timers<never> {
     return this.#process.timers
   }

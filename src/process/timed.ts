@@ -95,7 +95,17 @@ export abstract class TimedProcess extends Followable {
 
   /** All timers of the process except the one with this id. */
   timersBeside(id: string): List.TimerList {
-    return this.#present.filter((timer) => List.ownId(timer) !== id)
+    return List.withoutBusy(this.#present).filter((timer) => List.ownId(timer) !== id)
+  }
+
+  /** Whether its code has marked it as busy. */
+  get isBusy(): boolean {
+    return List.isBusy(this.#present)
+  }
+
+  setBusy(isBusy: boolean): void {
+    if (!isBusy) this.clearTimer(List.BUSY_ID)
+    else if (!this.isBusy) this.setTimer(List.busySince(this.wallMs()))
   }
 
   setTimer(timer: Timer): void {
@@ -153,7 +163,7 @@ export abstract class TimedProcess extends Followable {
   /** The alarms for these timers of its claim: an exact timer rings once, and is armed again if it is not consumed. */
   alarmsOf(timers: List.TimerList): List.TimerList {
     Retries.keepAttemptsOf(this, timers)
-    return timers.flatMap((timer) => {
+    return List.withoutBusy(timers).flatMap((timer) => {
       if (!this.#isExact(timer)) return [timer]
       const atMs = Retries.dueMs(this, timer)
       return atMs === Infinity ? [] : [{ ...timer, atMs, everyMs: undefined }]

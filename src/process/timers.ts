@@ -6,6 +6,7 @@ import { weigh } from "../protocol/wire/weigh.ts"
 import type { TimerOptions, Timers } from "../Process.ts"
 import { InvalidInput } from "../SwormError.ts"
 import type { HostedType, Message } from "../hosted/hosted.ts"
+import type { BusyTimers } from "../hosted/ownCode.ts"
 import { describe } from "../util/describe.ts"
 import { unfitPayload } from "../schemas/misfits.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
@@ -22,6 +23,7 @@ interface TimerOwner {
   timersBeside(id: string): ReadonlyArray<Timer>
   setTimer(timer: Timer): void
   clearTimer(id: string): void
+  setBusy(isBusy: boolean): void
   /** Makes a change for the code of this turn, or for code outside any. */
   changeFor(turn: Turn | undefined, what: string, change: () => void): void
 }
@@ -29,7 +31,7 @@ interface TimerOwner {
 type When = (wallMs: number) => { readonly atMs: number; readonly everyMs: number | undefined }
 
 /** Each process gets this object, but few use it: the methods are getters, so that closures are created only on use. */
-export class ProcessTimers implements Timers<never> {
+export class ProcessTimers implements Timers<never>, BusyTimers {
   readonly #process: TimerOwner
 
   constructor(process: TimerOwner) {
@@ -72,6 +74,10 @@ export class ProcessTimers implements Timers<never> {
         CurrentTurn,
         (turn) => this.#process.changeFor(turn, `timer ${id}`, () => this.#process.clearTimer(id))
       )
+  }
+
+  markBusy(isBusy: boolean): Effect.Effect<void> {
+    return Effect.map(CurrentTurn, (turn) => this.#process.changeFor(turn, "busy", () => this.#process.setBusy(isBusy)))
   }
 
   /** Sets a timer. Dies with `InvalidInput` if that is impossible, since it is a bug in the program. */

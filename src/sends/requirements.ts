@@ -1,5 +1,9 @@
-/** The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process. */
+/**
+ * The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process. A `Log` has
+ * the same ones.
+ */
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
+import { typesWithLogs } from "../hosted/ownCode.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 
 const NOT_FENCED = "this node has no snapshot store with conditional writes. Provide one to the backend, such as " +
@@ -14,7 +18,7 @@ const whyTypeIsUnfit = (sworm: string, isDurable: boolean, type: HostedType): st
   if (!options.handoff) return `"${name}" drops its state when it moves. Remove handoff: false`
   return implementation?.resolveConflict === undefined
     ? undefined
-    : `"${name}" has a resolveConflict, which could merge a send twice. Remove it`
+    : `"${name}" has a resolveConflict, which could merge a change twice. Remove it`
 }
 
 /** Returns why a running process can't send or receive. */
@@ -36,6 +40,16 @@ export const whySendsAreRefused = (sworms: ReadonlyArray<Hosted>, isFenced: bool
         if (why !== undefined) return `"${type.name}" of "${id}" sends to "${receiver.type.name}", but ${why}`
       }
     }
+  }
+  return undefined
+}
+
+/** Returns why a process type of a sworm can't have its `Log`. */
+export const whyLogsAreRefused = ({ id, names, types }: Hosted, isFenced: boolean): string | undefined => {
+  for (const type of types.values()) {
+    if (!typesWithLogs.has(type.declared.views)) continue
+    const why = whyTypeIsUnfit(id, names === "durable", type) ?? (isFenced ? undefined : NOT_FENCED)
+    if (why !== undefined) return `"${type.name}" of "${id}" has a log, but ${why}`
   }
   return undefined
 }

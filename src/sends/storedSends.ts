@@ -39,7 +39,7 @@ import { Outbox } from "./outbox.ts"
 import { encodeSend, invalidSend } from "./payloads.ts"
 import { Post, type PostParts } from "./post.ts"
 import { receive } from "./receiving.ts"
-import { whySendsAreRefused, whyUnfit } from "./requirements.ts"
+import { whyLogsAreRefused, whySendsAreRefused, whyUnfit } from "./requirements.ts"
 import { Senders } from "./senders.ts"
 
 const TEND_MS = 250
@@ -134,7 +134,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   check(hosted: Hosted): Effect.Effect<void> {
     return Effect.suspend(() => {
       const { core, isFenced } = this.#parts
-      const detail = whySendsAreRefused([hosted, ...core.parts.processes.sworms()], isFenced)
+      const detail = whySendsAreRefused([hosted, ...core.parts.processes.sworms()], isFenced) ??
+        whyLogsAreRefused(hosted, isFenced)
       return detail === undefined ? Effect.void : Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
     })
   }

@@ -10,11 +10,13 @@ import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
 import { afterAll, decodeSnapshot, encodeSnapshot, isNewer, type Snapshot } from "../protocol/rules/snapshots.ts"
 import type { SnapshotStore, SnapshotWriter } from "../SnapshotStore.ts"
 import { SnapshotStoreError } from "../SwormError.ts"
+import type { LogParts } from "../hosted/ownCode.ts"
 import type { Core } from "../node/core.ts"
 import type { PackedState } from "../image/packedState.ts"
 import type { StorageOutcome } from "../process/commits.ts"
 import { endMarker, endWriter, isEndMarker } from "./endMarker.ts"
 import { isStranger } from "./formerHolders.ts"
+import { makeLogParts } from "./logParts.ts"
 import { type FinalEpoch, Removals } from "./removals.ts"
 import { type NamedProcess, StoredAnswers } from "./storedAnswers.ts"
 import { StoreUse } from "./storeUse.ts"
@@ -48,6 +50,8 @@ export class Stored {
   readonly #answers: StoredAnswers<Unstored> | undefined
   readonly #removals: Removals
   readonly #limit: TimeLimit
+  /** `undefined` without a store. */
+  readonly logParts: LogParts | undefined
   #onRefusal: ((process: NamedProcess, stored: Snapshot) => void) | undefined
 
   constructor(core: Core, store: SnapshotStore | undefined, finalEpoch: FinalEpoch) {
@@ -56,6 +60,7 @@ export class Stored {
     this.#limit = new TimeLimit(TIMEOUT_MS, core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
     this.#removals = new Removals(core, finalEpoch, (...drop) => this.drop(...drop), store?.fenced !== undefined)
     this.#use = store === undefined ? undefined : new StoreUse(core, store)
+    this.logParts = store && makeLogParts(core.parts.node.section, store, (what, ask) => this.#trying(what, ask))
     this.#answers = store === undefined ? undefined : new StoredAnswers({
       get: (...place) => this.#trying("read answers", () => store.get(...place)),
       put: (sworm, name, record, writer) => this.#put("write answers", { sworm, name }, writer, () => record),

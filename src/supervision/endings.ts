@@ -27,7 +27,7 @@ import type { SnapshotParts } from "../snapshots/parts.ts"
 export type OwnerParts =
   & { readonly core: Core; readonly sends: StoredSends }
   & Pick<DurableParts, "durable" | "storedEnds">
-  & Pick<SnapshotParts, "snapshots">
+  & Pick<SnapshotParts, "snapshots" | "stored">
   & Pick<RegistrationParts, "ends">
   & Pick<HandoffParts, "mover" | "redistribution">
   & Pick<SupervisionParts, "givenUps" | "links" | "outdated" | "residency" | "snapshotQueue" | "timers">
@@ -176,6 +176,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     moveOn: (process, late) => moveOn(core, mover, process, late),
     used: (process) => residency.used(process),
     sends,
+    logParts: parts.stored.logParts,
     keep: (process, taken) =>
       !taken.hasSends ? snapshots.keep(process, taken) : Effect.flatMap(
         sends.mark(process),

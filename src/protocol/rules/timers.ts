@@ -17,6 +17,15 @@ const FIRED = "\nfired"
 /** The id of an entry that only wakes a durable name. It has no message, so earlier releases drop it when it is due. */
 const WAKE_ID = "\nwake"
 
+/** The id of the mark of a busy process: an entry that stays due, and has no message. */
+export const BUSY_ID = "\nbusy"
+
+export const busySince = (atMs: number): Timer => ({ id: BUSY_ID, atMs, everyMs: undefined, tag: "", payload: null })
+
+export const isBusy = (timers: TimerList): boolean => timers.some(({ id }) => id === BUSY_ID)
+
+export const withoutBusy = (timers: TimerList): TimerList => withoutTimer(timers, BUSY_ID)
+
 /** The id that the process has given to a timer. */
 export const ownId = ({ id }: Pick<Timer, "id">): string => id.endsWith(FIRED) ? id.slice(0, -FIRED.length) : id
 
@@ -54,7 +63,7 @@ export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number,
   const isKnown = (other: Timer): boolean =>
     ownId(other) === id && other.everyMs === everyMs && (everyMs !== undefined || other.atMs === atMs) &&
     isSameMessage(other, timer)
-  if (timers.some(isKnown)) return timers
+  if (timers.some(isKnown) || (id === BUSY_ID && isBusy(timers))) return timers
   return withTimer(timers, timer, (before) => before.atMs <= wallMs && (isExact || before.everyMs === undefined))
 }
 
@@ -129,7 +138,7 @@ export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList =>
   const standsFor = (kept: Timer, timer: Timer): boolean =>
     ownId(kept) === ownId(timer) && isSameMessage(kept, timer) && kept.everyMs === timer.everyMs &&
     (timer.everyMs !== undefined || kept.atMs === timer.atMs)
-  return withoutWake(timers).filter((timer) =>
+  return withoutBusy(withoutWake(timers)).filter((timer) =>
     !result.ended.includes(keyOf(timer)) && !result.timers.some((kept) => standsFor(kept, timer))
   )
 }

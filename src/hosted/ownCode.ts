@@ -1,0 +1,30 @@
+/** The members of a running process that `Process.commit`, `Process.markBusy` and `Log` reach through its `self`. */
+import type { Effect } from "effect"
+import type { Any } from "../Process.ts"
+import type { CallError, SnapshotStoreError } from "../SwormError.ts"
+
+/** Records in the snapshot store that belong to no process. A record always gets the same bytes. */
+export interface LogParts {
+  readonly put: (key: string, part: Uint8Array) => Effect.Effect<void, SnapshotStoreError>
+  readonly get: (key: string) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
+  readonly remove: (key: string) => Effect.Effect<void, SnapshotStoreError>
+  /** Returns a text that no other call returns, on any node. */
+  readonly newId: () => string
+}
+
+export interface CommittingSelf {
+  commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R>
+}
+
+export interface LoggingSelf {
+  readonly logParts: LogParts
+  /** The state that the store has; `undefined` until this copy has stored one. */
+  readonly storedState: unknown
+}
+
+export interface BusyTimers {
+  markBusy(isBusy: boolean): Effect.Effect<void>
+}
+
+/** The process types that have a `Log`, by their `views`: `Sends.from` copies a type, and keeps that map. */
+export const typesWithLogs: WeakSet<Any["views"]> = new WeakSet()

@@ -1,0 +1,97 @@
+/**
+ * Turns that a process begins itself, by `Process.commit`. Their code can't travel, so they are never forwarded: a process that
+ * ceases to serve takes them out of its mailbox.
+ */
+import { Context, Effect, Exit, Schema } from "effect"
+import type { Message, PlainCodec } from "../hosted/hosted.ts"
+import { type CallError, InvalidInput } from "../SwormError.ts"
+import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
+import type { Mailbox } from "./mailbox.ts"
+import { CurrentTurn, type Turn } from "./turn.ts"
+
+/** How often a commit looks whether its process serves again. */
+const LOOK_MS = 10
+
+const NOT_ENCODED: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
+
+/** The message of a commit. Its payload is a function that returns the change. */
+export const OwnTurn: Message = {
+  type: "~own",
+  tag: "Commit",
+  make: (input) => input,
+  payload: NOT_ENCODED,
+  success: NOT_ENCODED,
+  error: NOT_ENCODED,
+  isStream: false,
+  untimed: Infinity
+}
+
+interface Committer extends Pick<Mailbox, "cancel" | "name" | "queued" | "receive" | "status"> {
+  readonly snapshots: { readonly isEachCall: boolean } | undefined
+  readonly isServing: boolean
+  readonly hasRun: boolean
+  isInTurn(turn: Turn): boolean
+}
+
+/** The answer to a commit that has left the mailbox without a turn. */
+const RECALLED: unique symbol = Symbol("recalled")
+
+const forward = (): never => {
+  throw new Error("a commit can't be forwarded")
+}
+
+const attempt = (process: Committer, change: () => Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> =>
+  Effect.suspend(() => {
+    const { hasRun, isServing, status } = process
+    // a move waits for the end of `run`, whose finalizers may commit
+    if (status === "closed" || (status === "frozen" && !hasRun)) {
+      return callError(process, "Stopped", "it moves or ends")
+    }
+    const again = () => Effect.delay(attempt(process, change), LOOK_MS)
+    if (!isServing) return again()
+    const answered = Effect.callback<unknown, unknown>((answer) => {
+      const envelope: Envelope = {
+        message: OwnTurn,
+        payload: change,
+        from: undefined,
+        chain: NO_CHAIN,
+        answer,
+        forward,
+        isAnswered: false
+      }
+      process.receive(envelope)
+      return Effect.sync(() => void process.cancel(envelope))
+    })
+    return Effect.flatMap(answered, (value) => value === RECALLED ? again() : Effect.succeed(value))
+  })
+
+export const commitOwnTurn = <A, E, R>(
+  process: Committer,
+  change: Effect.Effect<A, E, R>,
+  timeoutMs: number
+): Effect.Effect<A, E | CallError, R> =>
+  Effect.contextWith((context: Context.Context<R>) => {
+    if (process.snapshots?.isEachCall !== true) {
+      const detail = `"${process.name}" doesn't store each turn. Declare its type with snapshot: "eachCall"`
+      return Effect.die(new InvalidInput({ what: "commit", detail }))
+    }
+    const turn = Context.get(context, CurrentTurn)
+    if (turn !== undefined && process.isInTurn(turn)) {
+      return callError(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
+    }
+    const provided = Effect.flatMap(
+      CurrentTurn,
+      (own) => Effect.provideContext(change, Context.add(context, CurrentTurn, own))
+    )
+    return Effect.timeoutOrElse(attempt(process, () => provided), {
+      duration: timeoutMs,
+      orElse: () => callError(process, "OutcomeUnknown", `its commit was not stored within ${timeoutMs} ms`)
+    }) as Effect.Effect<A, E | CallError>
+  })
+
+/** Removes the commits from the mailbox of a process that ceases to serve. They are tried again if it goes on. */
+export const recallOwnTurns = (process: Committer): void => {
+  for (const envelope of process.queued.filter(({ message }) => message === OwnTurn)) {
+    if (process.cancel(envelope)) envelope.answer(Exit.succeed(RECALLED))
+  }
+}

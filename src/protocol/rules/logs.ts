@@ -1,0 +1,57 @@
+/**
+ * A log as a state has it: its latest entries, and the number of full parts that are stored beside the state.
+ *
+ * A part is cut only from entries that are stored already, and always at the same entry. Each stored state descends from the one
+ * before, so every copy of a process writes the same bytes under the key of a part. That needs no fence, and a write that no
+ * state refers to yet is not wasted.
+ */
+
+/** A part has the first entries whose lengths add up to this. Part of the stored format. */
+const PART_LENGTH = 8 * 1024
+/** The length that an entry counts beyond its text, so that empty ones fill a part, too. */
+const ENTRY_LENGTH = 8
+
+/** The parts of a log in the store. */
+export interface PartsOfLog {
+  /** Empty until the log has an entry. */
+  readonly id: string
+  readonly parts: number
+}
+
+export interface LogValue extends PartsOfLog {
+  /** Number of entries in the parts. */
+  readonly sealed: number
+  readonly tail: ReadonlyArray<string>
+  /** Parts of a cleared log that the store may still have. */
+  readonly cleared: ReadonlyArray<PartsOfLog>
+}
+
+export const EMPTY_LOG: LogValue = { id: "", parts: 0, sealed: 0, tail: [], cleared: [] }
+
+export const partKey = ({ id }: PartsOfLog, part: number): string => `${part} ${id}`
+
+/** The full parts at the beginning of a tail. */
+export const fullParts = ({ tail }: LogValue): ReadonlyArray<ReadonlyArray<string>> => {
+  const parts: Array<ReadonlyArray<string>> = []
+  let [from, length] = [0, 0]
+  for (const [at, entry] of tail.entries()) {
+    length += entry.length + ENTRY_LENGTH
+    if (length < PART_LENGTH) continue
+    parts.push(tail.slice(from, at + 1))
+    from = at + 1
+    length = 0
+  }
+  return parts
+}
+
+/** The log after these of its `fullParts` are stored. */
+export const withParts = (log: LogValue, parts: ReadonlyArray<ReadonlyArray<string>>): LogValue => {
+  const entries = parts.reduce((sum, { length }) => sum + length, 0)
+  return { ...log, parts: log.parts + parts.length, sealed: log.sealed + entries, tail: log.tail.slice(entries) }
+}
+
+/** An empty log that remembers the parts of this one. A turn that was not stored may have written the next ones. */
+export const clearedLog = (log: LogValue): LogValue => {
+  const parts = log.parts + fullParts(log).length
+  return { ...EMPTY_LOG, cleared: parts === 0 ? log.cleared : [...log.cleared, { id: log.id, parts }] }
+}
