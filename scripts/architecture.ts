@@ -77,6 +77,9 @@ const underAdapters: Readonly<Record<string, ReadonlyArray<string>>> = {
   websocket: ["transport"]
 }
 
+/** The workflow engine is a module on the public API: of Sworm it may import `mod.ts` only. */
+const workflows = "adapters/workflow/"
+
 /** Adapters that may import others. */
 const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   memory: ["gossip"],
@@ -84,7 +87,7 @@ const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   postgres: ["sql"],
   discovery: ["websocket", "etcd", "http"],
   server: ["websocket"],
-  observe: ["server", "websocket", "http"],
+  observe: ["server", "websocket", "http", "workflow"],
   web: ["remote", "server", "websocket"],
   react: ["remote"],
   preact: ["remote"],
@@ -314,6 +317,10 @@ const zoneOf = (path: string): Zone | undefined => {
       files: (target) => isContract(target) || under.includes(roomOf(target) ?? ""),
       packages
     }
+  }
+  if (path.startsWith(workflows)) {
+    const files = (target: string) => target === "mod.ts" || target.startsWith(workflows)
+    return { name: "adapters/workflow", files, packages: anyOf("effect") }
   }
   const adapter = /^adapters\/([^/]+)\//.exec(path)?.[1]
   if (adapter !== undefined) {

@@ -44,6 +44,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("", "sql/groupCommit", "sql/statements", "postgres/address", "postgres/checks", "postgres/lostAnswers"),
     ...within("cluster/", "bank/judge"),
     "web/virtual/",
+    ...within("workflow/", "contract", "races", "engine", "queues", "cluster"),
     ...within("web/", "events", "leaving", "origins", "plain"),
     ...["services/", "simulation/"],
     ...quickInRealTime
@@ -77,7 +78,7 @@ const byRuntime: ReadonlyArray<string> = [
   ...within("cluster/", "cluster", "memory", "moves", "overload"),
   ...within("", "simulation/hashes", "conformance/websocket", "etcd/runtimes", "etcd/gateway", "postgres/runtimes"),
   ...within("", "web/calls", "web/contract", "web/middleware", "web/server", "sql/sqlite", "sql/locks", "postgres/tls"),
-  ...within("", "web/promises"),
+  ...within("", "web/promises", "workflow/contract", "workflow/races"),
   ...within("observe/", "actions", "closedOutput", "find", "http", "imports", "proxy", "replaced", "sameId"),
   ...within("observe/", "slow", "views"),
   ...within("discovery/", "consul", "dns", "garbage", "kubernetes", "lists", "multicast", "proxies", "self"),

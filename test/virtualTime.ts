@@ -25,7 +25,8 @@ export const inVirtualTime = async <A>(effect: Effect.Effect<A, unknown, Scope.S
   timeline.machines.push(machine)
   // the machine's logger would keep the log from the report of a failure
   const context = Context.omit(Logger.CurrentLoggers)(machine.context)
-  const fiber = Effect.runForkWith(context)(Effect.scoped(effect))
+  // the yield makes the first steps a turn of the machine, after which promises settle
+  const fiber = Effect.runForkWith(context)(Effect.andThen(Effect.yieldNow, Effect.scoped(effect)))
   await timeline.pass(LIMIT_MS, () => fiber.pollUnsafe() !== undefined)
   const exit = fiber.pollUnsafe()
   if (exit === undefined) throw new Error(`The test has not ended within ${LIMIT_MS / 60_000} minutes of virtual time`)

@@ -1,0 +1,100 @@
+/** Lists executions, and shows their steps. Payloads and results are not shown: `poll` gives a result. */
+import { Context, Effect, Option, Stream } from "effect"
+import type { Workflow } from "effect/workflow"
+import { SwormError } from "../../mod.ts"
+import { Execution, type Status, statuses } from "./execution.ts"
+import { orAbsent } from "./insisting.ts"
+import type { Clients } from "./sworms.ts"
+
+/** An execution in a list. Times are in ms since 1970. */
+export interface ExecutionEntry {
+  readonly id: string
+  readonly status: Status
+  readonly startedMs: number | undefined
+  /** When it got its status. */
+  readonly sinceMs: number | undefined
+  /** Why it is stuck. */
+  readonly reason: string | undefined
+}
+
+export interface ExecutionQuery {
+  readonly status?: Status | undefined
+  /** Only ids after this one, to go on with a list. */
+  readonly after?: string | undefined
+}
+
+export interface PendingStep {
+  readonly kind: "activity" | "clock" | "deferred" | "child"
+  /** Its name; of a child, the workflow and the id with a `/` between them. */
+  readonly name: string
+  /** When a clock rings, in ms since 1970. */
+  readonly untilMs?: number
+}
+
+export interface FinishedStep extends Pick<PendingStep, "kind" | "name"> {
+  /** The attempt of an activity, from 1. */
+  readonly attempt?: number
+  /** `"started"`: a child that is not awaited. */
+  readonly outcome: "succeeded" | "failed" | "started"
+  /** When it was stored, in ms since 1970. */
+  readonly atMs: number
+}
+
+export interface ExecutionDetails {
+  readonly status: Status
+  /** Why it is stuck; otherwise empty. */
+  readonly reason: string
+  /** The number of finished steps. */
+  readonly count: number
+  /** Up to 1,000 of them, in the order in which they were stored. */
+  readonly steps: ReadonlyArray<FinishedStep>
+  /** The activities that run, or all that a suspended execution waits for. */
+  readonly pending: ReadonlyArray<PendingStep>
+}
+
+export interface Executions {
+  /** The executions of a workflow, in the order of their ids. It wakes none, and reads the names of all to filter them. */
+  readonly list: (
+    workflow: Workflow.Any | string,
+    query?: ExecutionQuery
+  ) => Stream.Stream<ExecutionEntry, SwormError.Unavailable>
+  /** The steps of an execution, from the index `from` on; none if it doesn't exist, or has expired. */
+  readonly describe: (
+    workflow: Workflow.Any | string,
+    id: string,
+    options?: { readonly from?: number | undefined }
+  ) => Effect.Effect<Option.Option<ExecutionDetails>, SwormError.Unavailable>
+}
+
+/** Both layers of the engine provide it. */
+export const Executions: Context.Service<Executions, Executions> = Context.Service<Executions>(
+  "sworm/workflow/Executions"
+)
+
+const tagOf = (workflow: Workflow.Any | string): string => typeof workflow === "string" ? workflow : workflow._tag
+
+export const makeExecutions = (clients: Clients): Executions => ({
+  list: (workflow, { after, status } = {}) => {
+    if (status !== undefined && !statuses.includes(status)) {
+      const detail = `"${status}" is none of ${statuses.join(", ")}`
+      return Stream.die(new SwormError.InvalidInput({ what: "status", detail }))
+    }
+    return Stream.unwrap(Effect.map(clients(tagOf(workflow)), (sworm) => sworm.stored({ after }))).pipe(
+      Stream.map(({ metadata, name }): ExecutionEntry => ({
+        id: name,
+        status: metadata?.status ?? "NotStarted",
+        startedMs: metadata?.startedMs,
+        sinceMs: metadata?.sinceMs,
+        reason: metadata?.reason
+      })),
+      Stream.filter((entry) => status === undefined || entry.status === status)
+    )
+  },
+  describe: (workflow, id, { from = 0 } = {}) =>
+    Effect.flatMap(clients(tagOf(workflow)), (sworm) => {
+      const details = sworm.client(Execution, id).Describe({ from: Math.max(0, Math.floor(from)) })
+      return orAbsent(Effect.asSome(details), Option.none())
+    }).pipe(
+      Effect.mapError(({ message }) => new SwormError.Unavailable({ operation: `describe "${id}"`, detail: message }))
+    )
+})

@@ -1,0 +1,61 @@
+/** The entries of a journal: a line with a key and a time, and then a value as JSON. A stored format. */
+
+export interface JournalEntry {
+  readonly key: string
+  readonly atMs: number
+  readonly text: string
+}
+
+/** Limit of a value in bytes, so that each fits into a frame and into a turn. */
+export const MAX_VALUE_BYTES = 512 * 1024
+/** Limits of a journal, which a running execution has in memory. */
+export const MAX_ENTRIES = 100_000
+export const MAX_SIZE = 64 * 1024 * 1024
+
+export const JOURNAL_FULL: string = `its journal is full, with ${MAX_ENTRIES} steps or ${
+  MAX_SIZE / 2 ** 20
+} MiB. Split the work among child workflows`
+
+export const PAYLOAD_KEY = "p"
+export const activityKey = (name: string, attempt: number): string => `a/${attempt}/${name}`
+export const deferredKey = (name: string): string => `d/${name}`
+export const childKey = (workflow: string, id: string): string => `c/${workflow}/${id}`
+/** A child that is not awaited. The entry keeps a replay from starting it again after it has expired. */
+export const discardedKey = (workflow: string, id: string): string => `s/${workflow}/${id}`
+
+export const deferredOf = (key: string): string | undefined => key.startsWith("d/") ? key.slice(2) : undefined
+
+export const encodeEntry = ({ atMs, key, text }: JournalEntry): string => `${JSON.stringify([key, atMs])}\n${text}`
+
+export const decodeEntry = (entry: string): JournalEntry => {
+  const end = entry.indexOf("\n")
+  const [key, atMs] = JSON.parse(entry.slice(0, end)) as [string, number]
+  return { key, atMs, text: entry.slice(end + 1) }
+}
+
+/** The beginning of the names of effect's durable clocks, both as deferreds and as activities. */
+export const CLOCK = "DurableClock/"
+
+export interface StepName {
+  readonly kind: "activity" | "clock" | "deferred" | "child"
+  readonly name: string
+  readonly attempt?: number
+}
+
+export const stepOf = (key: string): StepName => {
+  const [, attempt, name = key.slice(2)] = /^a\/(\d+)\/(.*)$/s.exec(key) ?? []
+  if (key.startsWith("c/") || key.startsWith("s/")) return { kind: "child", name }
+  if (name.startsWith(CLOCK)) return { kind: "clock", name: name.slice(CLOCK.length) }
+  return attempt === undefined ? { kind: "deferred", name } : { kind: "activity", name, attempt: Number(attempt) }
+}
+
+/** Names a step in a sentence. */
+export const wordsFor = (key: string): string => {
+  const { kind, name } = stepOf(key)
+  return key === PAYLOAD_KEY ? "the payload" : `the result of the ${kind} "${name}"`
+}
+
+export const hasFailed = ({ key, text }: JournalEntry): boolean => {
+  const value = JSON.parse(text) as { readonly _tag?: string; readonly exit?: { readonly _tag: string } } | null
+  return (key.startsWith("c/") ? value?.exit : value)?._tag === "Failure"
+}

@@ -1,0 +1,132 @@
+/**
+ * The process of an execution: its state and its messages. Each workflow has a sworm of its own, so its executions are placed only
+ * on nodes that have it. Values are JSON texts, since the process type is the same for all workflows.
+ */
+import { Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Log, Process, View } from "../../mod.ts"
+
+/** The statuses of executions, as lists filter by them. */
+export const statuses = ["NotStarted", "Running", "Suspended", "Stuck", "Succeeded", "Failed", "Interrupted"] as const
+
+/**
+ * `NotStarted`: a deferred was completed before `execute`. `Suspended`: waits for a clock, a deferred or a child. `Stuck`: waits
+ * for `resume` or `interrupt`. The last three are final.
+ */
+export type Status = typeof statuses[number]
+
+export const hasEnded = (status: Status): boolean =>
+  status === "Succeeded" || status === "Failed" || status === "Interrupted"
+
+const Texts = Schema.Array(Schema.String)
+const StatusSchema = Schema.Literals(statuses)
+
+const Parent = Schema.Struct({ workflow: Schema.String, id: Schema.String })
+export type Parent = typeof Parent.Type
+
+const Span = Schema.Struct({ traceId: Schema.String, spanId: Schema.String, sampled: Schema.Boolean })
+
+/** `result` is empty while it runs. */
+const Outcome = Schema.Struct({ status: StatusSchema, result: Schema.String })
+export type Outcome = typeof Outcome.Type
+
+const Interrupt = Schema.Literals(["no", "safe", "unsafe"])
+export type Interrupt = typeof Interrupt.Type
+
+const ExecutionState = Schema.Struct({
+  ...Outcome.fields,
+  /** Why it is stuck. */
+  reason: Schema.String,
+  /** The payload, and the results of steps (`entries.ts`). Of two entries with one key, the first counts. */
+  journal: Log.schema,
+  /** Length of all entries. */
+  size: Schema.Int,
+  /** Durable clocks that have yet to ring. They share one timer, so there can be more than 64. */
+  clocks: Schema.Array(Schema.Struct({ key: Schema.String, atMs: Schema.Number })),
+  /** The keys for which a suspended execution waits. */
+  missed: Texts,
+  /** Executions that have yet to be told the result. */
+  parents: Schema.Array(Parent),
+  interrupt: Interrupt,
+  /** Number of resumes and interrupts, so that one during a pass is not lost. */
+  pokes: Schema.Int,
+  /** Number of changes. */
+  revision: Schema.Int,
+  span: Schema.NullOr(Span),
+  isExpired: Schema.Boolean
+})
+export type ExecutionState = typeof ExecutionState.Type
+
+export const NOT_STARTED: ExecutionState = {
+  status: "NotStarted",
+  result: "",
+  reason: "",
+  journal: Log.empty,
+  size: 0,
+  clocks: [],
+  missed: [],
+  parents: [],
+  interrupt: "no",
+  pokes: 0,
+  revision: 0,
+  span: null,
+  isExpired: false
+}
+
+/** The metadata of an execution's name, from which lists are made without waking it. */
+export const Listed = Schema.Struct({
+  status: StatusSchema,
+  startedMs: Schema.Number,
+  sinceMs: Schema.Number,
+  reason: Schema.optionalKey(Schema.String)
+})
+export type Listed = typeof Listed.Type
+
+const stepFields = { kind: Schema.Literals(["activity", "clock", "deferred", "child"]), name: Schema.String }
+
+const Details = Schema.Struct({
+  status: StatusSchema,
+  reason: Schema.String,
+  count: Schema.Int,
+  steps: Schema.Array(Schema.Struct({
+    ...stepFields,
+    attempt: Schema.optionalKey(Schema.Int),
+    outcome: Schema.Literals(["succeeded", "failed", "started"]),
+    atMs: Schema.Number
+  })),
+  pending: Schema.Array(Schema.Struct({ ...stepFields, untilMs: Schema.optionalKey(Schema.Number) }))
+})
+
+/** The journal can't be read now: the message has changed nothing. */
+const Unreadable = Schema.TaggedStruct("Unreadable", { message: Schema.String })
+
+export const Execution = Process.make("Execution", {
+  state: ExecutionState,
+  protocol: [
+    Rpc.make("Start", {
+      payload: { payload: Schema.String, parent: Schema.NullOr(Parent), span: Schema.NullOr(Span) },
+      success: Outcome
+    }),
+    // answers `false` if the journal is full
+    Rpc.make("Signal", {
+      payload: { key: Schema.String, text: Schema.String },
+      success: Schema.Boolean,
+      error: Unreadable
+    }),
+    Rpc.make("Poke", { payload: { interrupt: Interrupt } }),
+    Rpc.make("Ring"),
+    Rpc.make("Expire"),
+    Rpc.make("Poll", { success: Outcome }).annotate(Process.Reads, true),
+    Rpc.make("Await", { success: Outcome }).annotate(Process.Reads, true),
+    Rpc.make("Describe", { payload: { from: Schema.Int }, success: Details, error: Unreadable })
+      .annotate(Process.Reads, true)
+  ],
+  snapshot: "eachCall",
+  idleTimeout: "5 seconds"
+})
+
+export const Entries = Log.of(Execution, "journal")
+
+export const HasEnded = View.of(Execution, "HasEnded", Schema.Boolean, ({ status }) => hasEnded(status))
+
+export const outcomeOf = ({ result, status }: ExecutionState): Outcome => ({ status, result })

@@ -1,0 +1,99 @@
+/** The handlers of an execution. They only change its state; `running.ts` acts on that once it is stored. */
+import { Clock, Deferred, Effect, Ref } from "effect"
+import type { Process } from "../../mod.ts"
+import { decodeEntry, hasFailed, PAYLOAD_KEY, stepOf } from "./entries.ts"
+import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
+import { append, change, hasRoom, keysInTurn, mayExpire, type ResidentExecution, RUNNING } from "./turns.ts"
+import { VOID_EXIT } from "./values.ts"
+
+/** How long `Await` waits before it answers that the execution still runs. */
+export const AWAIT_MS = 30_000
+/** Steps in one answer to `Describe`. */
+const MAX_DESCRIBED = 1000
+
+const unreadable = ({ message }: Error) => ({ _tag: "Unreadable", message }) as const
+
+type ExecutionHandlers = Process.Handlers<
+  ExecutionState,
+  typeof Execution.protocol[number],
+  never,
+  unknown,
+  ResidentExecution
+>
+
+export const handlers: ExecutionHandlers = {
+  Start: Effect.fnUntraced(function* ({ parent, payload, span }, self) {
+    const { isExpired, parents, status } = Ref.getUnsafe(self.state)
+    const isKnown = parent === null ||
+      parents.some(({ id, workflow }) => id === parent.id && workflow === parent.workflow)
+    const joined = { parents: isKnown ? parents : [...parents, parent] }
+    // `execute` asks again, and finds the name free
+    if (status === "NotStarted" && !isExpired) {
+      yield* append(self, [[PAYLOAD_KEY, payload]], { ...RUNNING, ...joined, span })
+      yield* self.held.changed.open
+    } else if (!isKnown && !hasEnded(status) && !isExpired) yield* change(self, joined)
+    return outcomeOf(Ref.getUnsafe(self.state))
+  }),
+
+  Signal: Effect.fnUntraced(function* ({ key, text }, self) {
+    const state = Ref.getUnsafe(self.state)
+    if (hasEnded(state.status) || state.isExpired) return true
+    if ((yield* Effect.mapError(keysInTurn(self), unreadable))(key)) return true
+    // the result of a child has nowhere else to go
+    if (!hasRoom(state) && stepOf(key).kind !== "child") return false
+    yield* append(self, [[key, text]])
+    yield* self.held.changed.open
+    return true
+  }),
+
+  Poke: Effect.fnUntraced(function* ({ interrupt }, self) {
+    const state = Ref.getUnsafe(self.state)
+    if (state.status === "NotStarted" || hasEnded(state.status)) return
+    const stronger = interrupt === "no" || state.interrupt === "unsafe" ? state.interrupt : interrupt
+    yield* change(self, { ...RUNNING, pokes: state.pokes + 1, interrupt: stronger })
+    yield* self.held.changed.open
+  }),
+
+  Ring: Effect.fnUntraced(function* (_, self) {
+    const { clocks } = Ref.getUnsafe(self.state)
+    const nowMs = yield* Clock.currentTimeMillis
+    const rung = clocks.filter(({ atMs }) => atMs <= nowMs).map(({ key }) => [key, VOID_EXIT] as const)
+    yield* append(self, rung, { clocks: clocks.filter(({ atMs }) => atMs > nowMs) })
+    yield* self.held.changed.open
+  }),
+
+  Expire: Effect.fnUntraced(function* (_, self) {
+    if (!mayExpire(Ref.getUnsafe(self.state))) return
+    yield* change(self, { isExpired: true })
+    yield* self.held.changed.open
+  }),
+
+  Poll: (_, { state }) => Effect.succeed(outcomeOf(Ref.getUnsafe(state))),
+
+  Await: (_, { held, state }) => {
+    const now = Effect.succeed(outcomeOf(Ref.getUnsafe(state)))
+    if (Ref.getUnsafe(state).status !== "Running") return now
+    return Effect.timeoutOrElse(Deferred.await(held.settled), { duration: AWAIT_MS, orElse: () => now })
+  },
+
+  Describe: Effect.fnUntraced(function* ({ from }, self) {
+    const { clocks, missed, reason, status } = Ref.getUnsafe(self.state)
+    const all = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
+      .filter(({ key }) => key !== PAYLOAD_KEY)
+    const steps = all.slice(from, from + MAX_DESCRIBED).map((entry) => ({
+      ...stepOf(entry.key),
+      outcome: entry.key.startsWith("s/")
+        ? "started" as const
+        : hasFailed(entry)
+        ? "failed" as const
+        : "succeeded" as const,
+      atMs: entry.atMs
+    }))
+    const pending = [...self.held.running, ...missed].slice(0, MAX_DESCRIBED).map((key) => {
+      const { kind, name } = stepOf(key)
+      const untilMs = clocks.find((clock) => clock.key === key)?.atMs
+      return untilMs === undefined ? { kind, name } : { kind, name, untilMs }
+    })
+    return { status, reason, count: all.length, steps, pending }
+  })
+}

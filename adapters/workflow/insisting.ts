@@ -1,0 +1,76 @@
+/**
+ * Repeats calls until they succeed. The functions of an engine can't fail, and a defect would become the result of the calling
+ * workflow, and start its compensations.
+ */
+import { Clock, Context, Effect, Latch, Random, type Scope } from "effect"
+import { SwormError } from "../../mod.ts"
+
+const FIRST_PAUSE_MS = 10
+const MAX_PAUSE_MS = 1000
+/** How long a call fails before that is logged, and the time between two such warnings of a node. */
+const WARN_MS = 10_000
+
+export interface Trouble {
+  readonly message: string
+}
+
+/** The pass through a workflow that a fiber belongs to, as far as its calls depend on it. */
+export interface CallingPass {
+  readonly isAbandoned: boolean
+  /** Ends the pass without a result, until the execution is resumed. */
+  stuck(reason: string): Effect.Effect<never>
+}
+
+export const CurrentPass: Context.Reference<CallingPass | undefined> = Context.Reference("sworm/workflow/CurrentPass", {
+  defaultValue: (): CallingPass | undefined => undefined
+})
+
+/** Refuses a value: a workflow gets stuck, so that a better release can go on, and other callers die. */
+export const refuse = (what: string, detail: string): Effect.Effect<never> =>
+  Effect.flatMap(
+    CurrentPass,
+    (pass) =>
+      pass?.stuck(`${what} ${detail}`) ?? Effect.die(new SwormError.InvalidInput({ what, detail: `it ${detail}` }))
+  )
+
+export const orAbsent = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.Effect<A | B, E> =>
+  Effect.catchIf(
+    call,
+    (error) => error instanceof SwormError.CallError && error.reason === "NotRegistered",
+    () => Effect.succeed(absent)
+  )
+
+export class Insisting {
+  readonly #closed = Latch.makeUnsafe(false)
+  #isClosed = false
+  #warnedMs = -Infinity
+
+  /** Calls end, as interrupted, when the scope closes. */
+  static readonly make: Effect.Effect<Insisting, never, Scope.Scope> = Effect.acquireRelease(
+    Effect.sync(() => new Insisting()),
+    (made) => Effect.andThen(Effect.sync(() => made.#isClosed = true), made.#closed.open)
+  )
+
+  /** For the code of a process, which ends with the process. `what` names the call in warnings. */
+  within<A, R>(what: () => string, call: Effect.Effect<A, Trouble, R>): Effect.Effect<A, never, R> {
+    const attempt = (pass: CallingPass | undefined, failures: number, sinceMs?: number): Effect.Effect<A, never, R> =>
+      this.#isClosed || pass?.isAbandoned === true ? Effect.interrupt : Effect.catch(call, (error) => {
+        if (error instanceof SwormError.InvalidInput) return refuse(what(), `is refused: ${error.detail}`)
+        return Effect.gen({ self: this }, function* () {
+          const nowMs = yield* Clock.currentTimeMillis
+          if (nowMs - Math.max(sinceMs ?? nowMs, this.#warnedMs) >= WARN_MS) {
+            this.#warnedMs = nowMs
+            yield* Effect.logWarning(`The ${what()} waits, and is tried again: ${error.message}`)
+          }
+          yield* Effect.sleep(Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** failures) * (0.5 + (yield* Random.next)))
+          return sinceMs ?? nowMs
+        }).pipe(Effect.flatMap((firstMs) => attempt(pass, failures + 1, firstMs)))
+      })
+    return Effect.flatMap(CurrentPass, (pass) => attempt(pass, 0))
+  }
+
+  /** For any caller. A call on a node that has closed would wait for its timeout. */
+  call<A>(what: () => string, call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
+    return Effect.raceFirst(this.within(what, call), Effect.andThen(this.#closed.await, Effect.interrupt))
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * A durable engine for the workflows of `effect/workflow`. Each execution is a process with a durable name, so the backend needs a
+ * store.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Layer, Schema } from "effect"
+ * import { Activity, Workflow } from "effect/workflow"
+ * import { Memory, SnapshotStore } from "@sworm/sworm"
+ * import * as Workflows from "@sworm/sworm/workflow"
+ *
+ * const Greet = Workflow.make("Greet", {
+ *   payload: { name: Schema.String },
+ *   success: Schema.String,
+ *   idempotencyKey: ({ name }) => name
+ * })
+ * const GreetLive = Greet.toLayer(({ name }) =>
+ *   Activity.make({ name: "Compose", success: Schema.String, execute: Effect.succeed(`Hello, ${name}`) })
+ * )
+ *
+ * const Backend = Memory.layer.pipe(Layer.provide(SnapshotStore.layerFencedMemory))
+ * const App = GreetLive.pipe(Layer.provideMerge(Workflows.layer()), Layer.provide(Backend))
+ *
+ * console.log(await Effect.runPromise(Effect.provide(Greet.execute({ name: "Ada" }), App)))
+ * // prints: Hello, Ada
+ * ```
+ *
+ * @module workflow
+ */
+import { Context, Duration, Effect, Layer, Option } from "effect"
+import { PersistedQueue } from "effect/persistence"
+import { WorkflowEngine } from "effect/workflow"
+import { type Placement, type Sworm, SwormError } from "../../mod.ts"
+import { type HostSettings, makeEngine } from "./engine.ts"
+import { Executions, makeExecutions } from "./Executions.ts"
+import { Insisting } from "./insisting.ts"
+import { layerItems, Queues, type QueueSworm } from "./queueItem.ts"
+import { makeQueueStore } from "./queueStore.ts"
+import { makeClients } from "./sworms.ts"
+
+export { type Status, statuses } from "./execution.ts"
+export {
+  type ExecutionDetails,
+  type ExecutionEntry,
+  type ExecutionQuery,
+  Executions,
+  type FinishedStep,
+  type PendingStep
+} from "./Executions.ts"
+
+export interface WorkflowOptions {
+  /**
+   * How long an execution is kept after its end, at least a minute; `Infinity` for ever. After that, `execute` with the same key
+   * starts a new one. Default 7 days.
+   */
+  readonly keepFor?: Duration.Input | undefined
+  /** How long a node that leaves waits for its running activities. Those that take longer run again. Default 20 seconds. */
+  readonly finishWithin?: Duration.Input | undefined
+  /** Decides where executions run, among the nodes that have their workflow. Default `Placement.rendezvous`. */
+  readonly placement?: Placement.Placement | undefined
+}
+
+/** The services of both layers of the engine. */
+export type WorkflowServices = WorkflowEngine.WorkflowEngine | Executions
+
+/** The services of both layers of queues. */
+export type QueueServices = PersistedQueue.PersistedQueueFactory | PersistedQueue.PersistedQueueStore
+
+/** A caller that waits asks again after 30 seconds at most, and must still find the result. */
+const MIN_KEEP_MS = 60_000
+
+const millisOf = (what: string, given: Duration.Input, leastMs: number): Effect.Effect<number> => {
+  const millis = Option.match(Duration.fromInput(given), { onNone: () => NaN, onSome: Duration.toMillis })
+  if (millis >= leastMs && !Number.isNaN(given)) return Effect.succeed(millis)
+  const detail = `${String(given)}: give a duration of at least ${leastMs / 1000} seconds, such as "5 minutes"`
+  return Effect.die(new SwormError.InvalidInput({ what, detail }))
+}
+
+const engineWith = (
+  settings: Effect.Effect<HostSettings | undefined>
+): Layer.Layer<WorkflowServices, never, Sworm.Backend> =>
+  Layer.effectContext(Effect.gen(function* () {
+    const clients = makeClients(yield* Effect.context<Sworm.Backend>())
+    const engine = yield* makeEngine(clients, yield* settings)
+    return Context.add(Context.make(WorkflowEngine.WorkflowEngine, engine), Executions, makeExecutions(clients))
+  }))
+
+/** An engine that runs the workflows whose layers it is provided to, and can start and signal all others. */
+export const layer = (
+  { finishWithin = "20 seconds", keepFor = "7 days", placement }: WorkflowOptions = {}
+): Layer.Layer<WorkflowServices, never, Sworm.Backend> =>
+  engineWith(Effect.all({
+    keepMs: millisOf("keepFor", keepFor, MIN_KEEP_MS),
+    finishMs: millisOf("finishWithin", finishWithin, 0),
+    placement: Effect.succeed(placement)
+  }))
+
+/** An engine that starts, signals, polls and lists executions, and runs none. Its backend needs no store. */
+export const layerClient: Layer.Layer<WorkflowServices, never, Sworm.Backend> = engineWith(Effect.undefined)
+
+const queuesWith = (
+  sworm: (insisting: Insisting) => Layer.Layer<QueueSworm, never, Sworm.Backend>
+): Layer.Layer<QueueServices, never, Sworm.Backend> =>
+  Layer.unwrap(Effect.map(Insisting.make, (insisting) =>
+    Layer.fresh(PersistedQueue.layer).pipe(
+      Layer.provideMerge(Layer.effect(PersistedQueue.PersistedQueueStore)(makeQueueStore(insisting))),
+      Layer.provide(sworm(insisting))
+    )))
+
+/** The queues of `DurableQueue` and `PersistedQueue`, in the backend's store. This node keeps some of their items. */
+export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith((insisting) =>
+  Layer.provide(Queues.layer, layerItems(insisting))
+)
+
+/** The same queues for a node that offers or works, and keeps no items. Its backend needs no store. */
+export const layerQueuesClient: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith(() => Queues.layerClient)

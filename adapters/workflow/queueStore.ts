@@ -1,0 +1,148 @@
+/**
+ * A `PersistedQueueStore` whose items are durable processes (`queueItem.ts`). A node with workers watches the names of their queue,
+ * and asks the items that are ready, the oldest first. A worker renews its lease while it works.
+ */
+import { Cause, Clock, Duration, Effect, type Exit, Latch, Random, type Scope, Stream } from "effect"
+import { PersistedQueue } from "effect/persistence"
+import type { Registry } from "../../mod.ts"
+import { CurrentPass, type Insisting, orAbsent, type Trouble } from "./insisting.ts"
+import { Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
+import { stringify } from "./values.ts"
+
+/** How often a watch begins anew, which brings back items that a worker has asked in vain. */
+const REWATCH_MS = 60_000
+/** The pause of a worker after an item that doesn't answer. */
+const PAUSE_MS = 100
+
+type Store = PersistedQueue.PersistedQueueStore["Service"]
+type TakeOptions = Parameters<Store["take"]>[0]
+type QueuesClient = Effect.Success<typeof Queues>
+
+const prefixOf = (queue: string): string => `${JSON.stringify(queue)}/`
+
+const queueError = ({ message }: Trouble): PersistedQueue.PersistedQueueError =>
+  new PersistedQueue.PersistedQueueError({ message })
+
+/** The items of a queue that are ready, as far as this node knows. */
+class ReadyItems {
+  readonly #names = new Set<string>()
+  readonly #any = Latch.makeUnsafe(false)
+
+  see(event: Registry.WatchEvent<ItemListed | undefined>): void {
+    if (event._tag === "Unregistered") return void this.#names.delete(event.before.ref.name)
+    const entries = event._tag === "Present" ? event.entries : [event.entry]
+    for (
+      const { metadata, ref } of entries.toSorted((a, b) => (a.metadata?.sinceMs ?? 0) - (b.metadata?.sinceMs ?? 0))
+    ) {
+      if (metadata?.status === "Ready") this.add(ref.name)
+      else this.#names.delete(ref.name)
+    }
+  }
+
+  add(name: string): void {
+    this.#names.add(name)
+    this.#any.openUnsafe()
+  }
+
+  readonly next: Effect.Effect<string> = Effect.suspend(() => {
+    const [name] = this.#names
+    if (name !== undefined) return Effect.as(Effect.succeed(this.#names.delete(name)), name)
+    this.#any.closeUnsafe()
+    return Effect.andThen(this.#any.await, this.next)
+  })
+}
+
+/** Returns what becomes of an item whose worker has ended like this. */
+const settlementOf = Effect.fnUntraced(
+  function* (exit: Exit.Exit<unknown, unknown>, attempts: number, options: TakeOptions) {
+    if (exit._tag === "Success") return { as: "Done", delayMs: 0 } as const
+    if (Cause.hasInterruptsOnly(exit.cause)) return { as: "Released", delayMs: 0 } as const
+    const isLast = PersistedQueue.isDeadLetterCause(exit.cause) || attempts >= options.maxAttempts
+    const delayMs = isLast ? Infinity : Duration.toMillis(yield* options.retryDelay(attempts))
+    return delayMs === Infinity ? { as: "Failed", delayMs: 0 } as const : { as: "Retried", delayMs } as const
+  }
+)
+
+const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope): Store["take"] => {
+  const watched = new Map<string, ReadyItems>()
+  const readyOf = (queue: string): Effect.Effect<ReadyItems> =>
+    Effect.suspend(() => {
+      const known = watched.get(queue)
+      if (known !== undefined) return Effect.succeed(known)
+      const ready = new ReadyItems()
+      watched.set(queue, ready)
+      const watch = Stream.runForEach(queues.watch({ prefix: prefixOf(queue) }), (event) =>
+        Effect.sync(() => ready.see(event)))
+      const forever = Effect.forever(Effect.timeoutOption(watch, REWATCH_MS))
+      return Effect.as(Effect.forkIn(Effect.interruptible(forever), scope), ready)
+    })
+  return (options) =>
+    Effect.uninterruptibleMask(Effect.fnUntraced(function* (restore) {
+      const ready = yield* readyOf(options.name)
+      const token = `${yield* Clock.currentTimeMillis}/${yield* Random.nextInt}/${yield* Random.nextInt}`
+      while (true) {
+        const name = yield* restore(ready.next)
+        const item = queues.client(Item, name)
+        const taken = yield* Effect.option(orAbsent(item.Take({ token, maxAttempts: options.maxAttempts }), null))
+        if (taken._tag === "None") {
+          // the token gets the item also if only the answer was lost
+          ready.add(name)
+          yield* restore(Effect.sleep(PAUSE_MS))
+        }
+        if (taken._tag === "None" || taken.value === null) continue
+        const { attempts, element } = taken.value
+        yield* Effect.addFinalizer((exit) =>
+          Effect.flatMap(settlementOf(exit, attempts, options), (settlement) => {
+            const settle = insisting.call(
+              () => `item "${name}"`,
+              orAbsent(item.Settle({ token, ...settlement }), undefined)
+            )
+            // after that the lease has ended, and the item is ready again
+            return Effect.ignoreCause(Effect.timeout(Effect.interruptible(settle), LEASE_MS))
+          })
+        )
+        const renew = Effect.forever(Effect.delay(Effect.ignore(item.Renew({ token })), LEASE_MS / 3))
+        yield* Effect.forkScoped(Effect.interruptible(renew))
+        return { id: name.slice(prefixOf(options.name).length), attempts, element: JSON.parse(element) as unknown }
+      }
+    }))
+}
+
+const makeOffer = (queues: QueuesClient): Store["offer"] =>
+  Effect.fnUntraced(function* ({ deduplicate, delay, element: value, id, name }) {
+    const pass = yield* CurrentPass
+    const element = yield* Effect.catch(stringify(value), (why) => {
+      const message = `an item of the queue "${name}" ${why}`
+      return pass?.stuck(message) ?? Effect.fail(queueError({ message }))
+    })
+    const offer = { element, delayMs: Duration.toMillis(delay ?? 0), isRenewable: deduplicate === "untilExecuted" }
+    yield* Effect.mapError(queues.ensure(Item, prefixOf(name) + id, {}).Offer(offer), queueError)
+  })
+
+const makeCleanup = (queues: QueuesClient): Store["cleanup"] =>
+  Effect.fnUntraced(function* ({ failedTimeToLive, timeToLive }) {
+    const nowMs = yield* Clock.currentTimeMillis
+    const isOld = ({ sinceMs, status }: ItemListed): boolean => {
+      const keep = status === "Done" ? timeToLive : status === "Failed" ? failedTimeToLive : undefined
+      return keep !== undefined && sinceMs <= nowMs - Duration.toMillis(keep)
+    }
+    yield* queues.stored({ where: ({ metadata }) => metadata !== undefined && isOld(metadata) }).pipe(
+      Stream.mapEffect(
+        ({ metadata, name }) => orAbsent(queues.client(Item, name).Forget({ round: metadata!.round }), undefined),
+        { concurrency: 16 }
+      ),
+      Stream.runDrain,
+      Effect.mapError(queueError)
+    )
+  })
+
+export const makeQueueStore = Effect.fnUntraced(function* (
+  insisting: Insisting
+): Effect.fn.Return<Store, never, QueueSworm | Scope.Scope> {
+  const queues = yield* Queues
+  return {
+    offer: makeOffer(queues),
+    take: makeTake(queues, insisting, yield* Effect.scope),
+    cleanup: makeCleanup(queues)
+  }
+})

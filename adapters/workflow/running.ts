@@ -1,0 +1,172 @@
+/**
+ * The `run` of an execution. It acts on stored states only: it makes passes while the execution runs, tells the parents of its
+ * end, and removes it when it has expired. The busy mark stays until that is done, so all of it goes on after any loss.
+ */
+import { Clock, Deferred, Effect, Exit, Fiber, Option, Ref, Scope } from "effect"
+import { Process } from "../../mod.ts"
+import { childKey } from "./entries.ts"
+import { Entries, Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
+import { type Insisting, orAbsent, type Trouble } from "./insisting.ts"
+import { Journal } from "./journal.ts"
+import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
+import type { Clients } from "./sworms.ts"
+import { change, type ExecutionSelf, keysInTurn, KnownEntries } from "./turns.ts"
+
+/** How long a new process waits for its first message, before it stores that it has had none. */
+const FIRST_MESSAGE_MS = 10_000
+
+export interface RunningParts {
+  readonly registered: RegisteredWorkflow
+  readonly clients: Clients
+  readonly insisting: Insisting
+}
+
+export class RunningExecution {
+  readonly #parts: RunningParts
+  readonly #self: ExecutionSelf
+  readonly #journal: Journal
+  /** The present pass last. The scopes of those that have suspended stay open until the execution ends. */
+  #passes: Array<Pass> = []
+
+  constructor(parts: RunningParts, self: ExecutionSelf) {
+    this.#parts = parts
+    this.#self = self
+    this.#journal = new Journal(self, parts.insisting, (keys) => this.#passes.at(-1)?.see(keys))
+  }
+
+  readonly run: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
+    let state = yield* this.#begin()
+    while (!state.isExpired) state = yield* state.status === "Running" ? this.#advance() : this.#rest(state)
+    yield* this.#insist(Entries.clear(this.#self))
+    yield* this.#commit(this.#self.stop)
+  }).pipe(Effect.ensuring(Effect.suspend(() => this.#abandon())))
+
+  get #workflow(): string {
+    return this.#parts.registered.workflow._tag
+  }
+
+  #insist<A>(call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
+    return this.#parts.insisting.within(() => `execution "${this.#self.name}" of "${this.#workflow}"`, call)
+  }
+
+  /** Commits a change without reading the journal, and returns the stored state. */
+  #commit(turn: Effect.Effect<void> = Effect.void): Effect.Effect<ExecutionState> {
+    const self = this.#self
+    return Effect.andThen(
+      self.held.changed.close,
+      this.#insist(Process.commit(self, Effect.andThen(turn, Ref.get(self.state))))
+    )
+  }
+
+  #begin(): Effect.Effect<ExecutionState> {
+    const self = this.#self
+    const isNew = (): boolean => Ref.getUnsafe(self.state).revision === 0
+    if (!isNew()) return this.#commit()
+    const storeIfNew = Effect.suspend(() => isNew() ? change(self, {}) : Effect.void)
+    return Effect.andThen(Effect.timeoutOption(self.held.changed.await, FIRST_MESSAGE_MS), this.#commit(storeIfNew))
+  }
+
+  /** Makes one pass, and stores how it has ended. */
+  readonly #advance = Effect.fnUntraced({ self: this }, function* (this: RunningExecution) {
+    const [self, journal] = [this.#self, this.#journal]
+    const loaded = yield* this.#load()
+    if (typeof loaded === "string") return yield* this.#commit(this.#finish(stuckBy(loaded), []))
+    if (loaded.status !== "Running") return loaded
+    yield* this.#list(loaded)
+    const pass = new Pass(self, journal, this.#parts.registered)
+    this.#passes = [...this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open"), pass]
+    const follow = Effect.forever(
+      self.held.changed.await.pipe(Effect.andThen(self.held.changed.close), Effect.andThen(journal.commit()))
+    )
+    const outcome = yield* Effect.raceFirst(pass.run, follow)
+    if (hasEnded(outcome.status)) yield* this.#closeScopes()
+    // first, since nothing would correct the list after a crash once the busy mark is gone
+    yield* this.#list(outcome)
+    if (outcome.status === "Stuck") {
+      yield* Effect.logWarning(
+        `The execution "${self.name}" of "${this.#workflow}" is stuck until it is resumed: ${outcome.reason}`
+      )
+    }
+    const missed = outcome.status === "Suspended" ? [...pass.missed.keys()] : []
+    const finish = Effect.flatMap(keysInTurn(self), (has) => {
+      const isOvertaken = Ref.getUnsafe(self.state).pokes !== loaded.pokes || missed.some(has)
+      return isOvertaken && !hasEnded(outcome.status) ? Effect.void : this.#finish(outcome, missed)
+    })
+    yield* self.held.changed.close
+    return yield* journal.commit(this.#once(finish))
+  })
+
+  /** Makes a change that does nothing if it is repeated after it was stored. A signal may have woken the execution in between. */
+  #once<E>(turn: Effect.Effect<void, E>): Effect.Effect<void, E> {
+    return Effect.suspend(() => Ref.getUnsafe(this.#self.state).status === "Running" ? turn : Effect.void)
+  }
+
+  #finish(outcome: PassOutcome, missed: ReadonlyArray<string>): Effect.Effect<void> {
+    return change(this.#self, { ...outcome, missed, ...hasEnded(outcome.status) ? { clocks: [], span: null } : {} })
+  }
+
+  /** Reads the journal. Returns the reason if it is damaged. */
+  #load(): Effect.Effect<ExecutionState | string> {
+    return this.#insist(Effect.catchIf(
+      this.#journal.attempt(Effect.void),
+      (error) => error._tag === "SnapshotStoreError" && error.isDamaged === true,
+      ({ message }) => Effect.succeed(message)
+    ))
+  }
+
+  /** Answers those who wait, and waits for the next change. */
+  readonly #rest = Effect.fnUntraced({ self: this }, function* (this: RunningExecution, state: ExecutionState) {
+    const self = this.#self
+    const { held } = self
+    const { settled } = held
+    held.settled = Deferred.makeUnsafe()
+    yield* Deferred.succeed(settled, outcomeOf(state))
+    yield* this.#list(state)
+    if (hasEnded(state.status) && state.parents.length > 0) {
+      yield* this.#tellParents(state)
+      return yield* this.#commit(change(self, { parents: [] }))
+    }
+    yield* held.changed.await
+    return yield* this.#commit()
+  })
+
+  #tellParents({ parents, result }: ExecutionState): Effect.Effect<void> {
+    const signal = { key: childKey(this.#workflow, this.#self.name), text: result }
+    return Effect.forEach(parents, ({ id, workflow }) =>
+      Effect.flatMap(
+        this.#parts.clients(workflow),
+        (sworm) => this.#insist(orAbsent(sworm.client(Execution, id).Signal(signal), true))
+      ), { concurrency: 16, discard: true })
+  }
+
+  /** Writes a status into the metadata of the name, unless that has it. */
+  readonly #list = Effect.fnUntraced(
+    { self: this },
+    function* (this: RunningExecution, { reason, status }: PassOutcome) {
+      const sworm = yield* this.#parts.clients(this.#workflow)
+      const listed = Option.getOrUndefined(yield* sworm.entry(this.#self.name))?.metadata
+      if (listed?.status === status && (listed.reason ?? "") === reason) return
+      const sinceMs = yield* Clock.currentTimeMillis
+      const startedMs = listed === undefined || listed.status === "NotStarted" ? sinceMs : listed.startedMs
+      const metadata = { status, startedMs, sinceMs, ...reason === "" ? {} : { reason } }
+      yield* this.#insist(sworm.updateMetadata(this.#self.name, () => metadata))
+    }
+  )
+
+  /** Closes the scopes of the passes, the latest first. Compensations of earlier passes see a success, and do nothing. */
+  #closeScopes(): Effect.Effect<void> {
+    const open = this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open").reverse()
+    if (open.length === 0) return Effect.void
+    const close = ({ instance }: Pass) => Effect.ignoreCause(Scope.close(instance.scope, Exit.void), { log: "Warn" })
+    // detached, since finalizers can't be interrupted, and a move waits for the end of `run`
+    return Effect.flatMap(Effect.forkDetach(Effect.forEach(open, close, { discard: true })), Fiber.join)
+  }
+
+  #abandon(): Effect.Effect<void> {
+    this.#self.held.known = new KnownEntries()
+    for (const pass of this.#passes) pass.abandon()
+    // the present pass closes its own scope, after its body has ended
+    this.#passes = this.#passes.filter(({ isOver }) => isOver)
+    return this.#passes.length === 0 ? Effect.void : Effect.asVoid(Effect.forkDetach(this.#closeScopes()))
+  }
+}

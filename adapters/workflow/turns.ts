@@ -1,0 +1,96 @@
+/** Changes of an execution's state. Each runs in a turn, and sets the busy mark and the timers that the new state needs. */
+import { Clock, Deferred, Effect, Latch, Ref } from "effect"
+import { Log, Process, type SwormError } from "../../mod.ts"
+import { decodeEntry, encodeEntry, MAX_ENTRIES, MAX_SIZE } from "./entries.ts"
+import { Entries, type Execution, type ExecutionState, hasEnded, type Outcome } from "./execution.ts"
+
+/** The entries of a journal that are known to be stored, by key. */
+export class KnownEntries {
+  readonly texts: Map<string, string> = new Map()
+  /** Number of entries, with those whose key came before. */
+  count = 0
+}
+
+/** The parts of an execution that exist on its node only. */
+export class ResidentExecution {
+  /** Opened by the messages that change the state. */
+  readonly changed: Latch.Latch = Latch.makeUnsafe(false)
+  /** Keys of the activities that run. */
+  readonly running: Set<string> = new Set()
+  /** How long it is kept after its end. */
+  readonly keepMs: number
+  known: KnownEntries = new KnownEntries()
+  /** Completed when it next ceases to run. */
+  settled: Deferred.Deferred<Outcome> = Deferred.makeUnsafe()
+  /** The latest change that this copy has made, stored or not. */
+  written: { readonly revision: number; readonly atMs: number } | undefined
+
+  constructor(keepMs: number) {
+    this.keepMs = keepMs
+  }
+}
+
+export type ExecutionSelf = Process.Self<ExecutionState, typeof Execution.protocol[number], unknown, ResidentExecution>
+
+export type Texts = ReadonlyArray<readonly [key: string, text: string]>
+
+const isBusy = ({ isExpired, parents, status }: ExecutionState): boolean =>
+  status === "Running" || isExpired || (hasEnded(status) && parents.length > 0)
+
+export const mayExpire = ({ parents, status }: ExecutionState): boolean =>
+  status === "NotStarted" || (hasEnded(status) && parents.length === 0)
+
+const nextRingMs = ({ clocks }: ExecutionState): number =>
+  clocks.reduce((first, { atMs }) => Math.min(first, atMs), Infinity)
+
+export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes: Partial<ExecutionState>) {
+  const { held, state, timers } = self
+  const before = Ref.getUnsafe(state)
+  const after = { ...before, ...changes, revision: before.revision + 1 }
+  yield* Ref.set(state, after)
+  held.written = { revision: after.revision, atMs: yield* Clock.currentTimeMillis }
+  if (after.clocks !== before.clocks) {
+    const atMs = nextRingMs(after)
+    yield* atMs === Infinity ? timers.cancel("Ring") : timers.at("Ring", atMs)
+  }
+  if (before.status === "Running" && after.status === "Running") return
+  yield* Process.markBusy(self, isBusy(after))
+  yield* mayExpire(after) && !after.isExpired && held.keepMs < Infinity
+    ? timers.after("Expire", held.keepMs)
+    : timers.cancel("Expire")
+})
+
+export const hasRoom = ({ journal, size }: ExecutionState): boolean =>
+  Log.length(journal) < MAX_ENTRIES && size < MAX_SIZE
+
+/** Adds entries, and wakes a suspended execution that waits for one of them. */
+export const append = Effect.fnUntraced(function* (
+  self: ExecutionSelf,
+  texts: Texts,
+  changes: Partial<ExecutionState> = {}
+) {
+  const { missed, size, status } = Ref.getUnsafe(self.state)
+  const atMs = yield* Clock.currentTimeMillis
+  const entries = texts.map(([key, text]) => encodeEntry({ key, atMs, text }))
+  yield* Entries.append(self, entries)
+  const isWoken = status === "Suspended" && texts.some(([key]) => missed.includes(key))
+  yield* change(self, {
+    size: entries.reduce((sum, { length }) => sum + length, size),
+    ...isWoken ? RUNNING : {},
+    ...changes
+  })
+})
+
+export const RUNNING: Partial<ExecutionState> = { status: "Running", result: "", reason: "", missed: [] }
+
+/** Returns a test of whether the journal has a key, as it is in this turn. */
+export const keysInTurn = (
+  self: ExecutionSelf
+): Effect.Effect<(key: string) => boolean, SwormError.SnapshotStoreError> =>
+  Effect.suspend(() => {
+    const { count, texts } = self.held.known
+    return Effect.map(Entries.read(self, count), (unseen) => {
+      const keys = new Set(unseen.map((entry) => decodeEntry(entry).key))
+      return (key) => texts.has(key) || keys.has(key)
+    })
+  })
