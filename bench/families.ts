@@ -55,6 +55,14 @@ const crowds = (kind: Kind): Family => ({
   load: loadOn(kind, async () => (await import("./stored/crowds.ts")).crowdFigures)
 })
 
+const workflows = (kind: Kind): Family => ({
+  name: `workflows.${kind}`,
+  ids: ["workflow", "workflow.100", "workflow.long"].map((name) => `stored.${kind}.${name}`),
+  limitSeconds: 600,
+  isLong: true,
+  load: loadOn(kind, async () => (await import("./stored/workflows.ts")).workflowFigures)
+})
+
 export const families: ReadonlyArray<Family> = [
   storedCalls("sqlite"),
   storedCalls("postgres"),
@@ -72,6 +80,8 @@ export const families: ReadonlyArray<Family> = [
     isLong: true,
     load: async () => (await import("./web.ts")).webFigures
   },
+  workflows("sqlite"),
+  workflows("postgres"),
   crowds("sqlite"),
   crowds("postgres"),
   {

@@ -51,6 +51,7 @@ const rate = (what: string, yardstick: string, ratio: number): Workload => ({
 })
 
 const ENTITY = "an entity of effect/cluster that upserts its row"
+const ENGINE = "effect's `ClusterWorkflowEngine`"
 
 const onEachDatabase: Workloads = {
   "call": rate("a stored call, one caller", "one flushed upsert, by the same driver", 0.8),
@@ -60,6 +61,9 @@ const onEachDatabase: Workloads = {
   "first": rate("a new name and its first call, 20 callers", "that entity's first call", 2),
   "wake": rate("a call that wakes a name, 100 callers", "stored calls to names in memory", 0.4),
   "send": rate("a transfer by `send`, until its receiver has stored it, 100 callers", "stored calls", 0.4),
+  "workflow": rate("steps of workflows of ten activities, one caller", ENGINE, 1),
+  "workflow.100": rate("the same, 100 callers", ENGINE, 3),
+  "workflow.long": rate("steps of one workflow of 1,000 activities with results of 1 KB", ENGINE, 1),
   "timers": rate("100,000 sleeping names whose timers are due", "10,000 of them", 0.85),
   "group": rate("`publish` to a group of 100,000 sleeping names", "10,000 of them", 0.85)
 }

@@ -48,6 +48,8 @@ export interface Figure {
   readonly params: Params
   readonly round: () => Promise<number>
   readonly yardsticks?: ReadonlyArray<Yardstick>
+  /** Limit of its rounds, where they take long. */
+  readonly rounds?: number
   /** Further observations of the rounds, read after the last one. */
   readonly seen?: () => Params
 }
@@ -141,7 +143,7 @@ export const linesOf = async (figure: Figure, options: Options): Promise<Array<L
   const shares: Array<number> = []
   let yardsticks = (figure.yardsticks ?? []).map((yardstick) => ({ ...yardstick, values: new Array<number>() }))
   const [first] = yardsticks
-  const rounds = roundsOf(options)
+  const rounds = Math.min(roundsOf(options), figure.rounds ?? Infinity)
   for (let round = -1; round < rounds; round++) {
     const [value, share] = await withCpu(figure.round)
     if (round >= 0) {

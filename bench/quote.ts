@@ -9,7 +9,7 @@ import { type RuntimeName, runtimeNames } from "../scripts/runtimes.ts"
 import { families, headlines } from "./families.ts"
 import { goalOf, goalText, verdictOf, workloads } from "./goals.ts"
 import type { Line } from "./measure.ts"
-import { crowdRows, otherRows, referenceRows, type Row } from "./quoted.ts"
+import { crowdRows, otherRows, referenceRows, type Row, workflowRows } from "./quoted.ts"
 import { hasRun, loadRun, type Run, type RunName } from "./results.ts"
 import { bestOf } from "./table.ts"
 
@@ -19,7 +19,9 @@ const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
 export const runOf = (id: string): RunName => {
   const [figure = id] = families.flatMap(({ ids }) => ids).filter((one) => `${id}.`.startsWith(`${one}.`))
     .sort((one, other) => other.length - one.length)
-  return headlines.includes(figure) ? "reference" : crowdRows.some((row) => row.id === figure) ? "crowds" : "all"
+  if (headlines.includes(figure)) return "reference"
+  const isIn = (rows: ReadonlyArray<Row>): boolean => rows.some((row) => row.id === figure)
+  return isIn(workflowRows) ? "workflows" : isIn(crowdRows) ? "crowds" : "all"
 }
 
 /** How many times as fast as its yardstick: of rates the ratio, of times its reciprocal. */
@@ -125,6 +127,7 @@ const runDetails = (run: Run): string => {
 
 const RUNS: ReadonlyArray<readonly [name: RunName, heading: string, rows: ReadonlyArray<Row>]> = [
   ["reference", "Headline figures", referenceRows],
+  ["workflows", "Workflows", workflowRows],
   ["crowds", "Many names that wake at once", crowdRows],
   ["all", "Other figures", otherRows]
 ]

@@ -27,6 +27,7 @@ const KINDS = Object.keys(TITLES) as ReadonlyArray<Kind>
 
 const ENTITY = "effect/cluster with an upsert"
 const OBJECTS = "Durable Objects on `workerd`"
+const ENGINE = "`ClusterWorkflowEngine`"
 const RPC = "effect's `RpcServer` alone"
 
 const storedOn = (kind: Kind): Array<Row> => {
@@ -71,6 +72,12 @@ export const referenceRows: ReadonlyArray<Row> = [
   { id: "failover.1k", what: "1,000 names on three gossip nodes, one is killed: until all answer", inReadme: "always" },
   { id: "memory.million", what: "memory of a node with a million processes", inReadme: "always" }
 ]
+
+export const workflowRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
+  ...rows(`stored.${kind}.workflow`, `${TITLES[kind]}: steps, one caller`, ["", ENGINE]),
+  ...rows(`stored.${kind}.workflow.100`, `${TITLES[kind]}: steps, 100 callers`, ["", ENGINE]),
+  ...rows(`stored.${kind}.workflow.long`, `${TITLES[kind]}: steps of one execution with 1,000 of 1 KB`, ["", ENGINE])
+])
 
 export const crowdRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
   ...rows(`stored.${kind}.timers`, `${TITLES[kind]}: 100,000 due timers of sleeping names`, ["", "10,000"]),

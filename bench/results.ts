@@ -5,8 +5,8 @@ import type { Runtime, RuntimeName } from "../scripts/runtimes.ts"
 import { readRun } from "./compare.ts"
 import type { Line } from "./measure.ts"
 
-/** `reference` has the headline figures, `crowds` those of many names that wake at once, and `all` the others. */
-export const RUN_NAMES = ["reference", "crowds", "all"] as const
+/** `reference` has the headline figures, `crowds` those of many names that wake at once, and `all` those of no other run. */
+export const RUN_NAMES = ["reference", "workflows", "crowds", "all"] as const
 
 export type RunName = typeof RUN_NAMES[number]
 

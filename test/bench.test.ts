@@ -30,7 +30,7 @@ import {
   timesAsFast,
   valueText
 } from "../bench/quote.ts"
-import { crowdRows, otherRows, referenceRows } from "../bench/quoted.ts"
+import { crowdRows, otherRows, referenceRows, workflowRows } from "../bench/quoted.ts"
 import type { Run } from "../bench/results.ts"
 import { openDatabases } from "../bench/stored/databases.ts"
 import { CALLERS, Load, NAMES, timedRound } from "../bench/stored/load.ts"
@@ -289,7 +289,9 @@ describe("the docs", () => {
 
   it("quote each figure from one run only", () => {
     const runsOf = (rows: typeof referenceRows) => [...new Set(rows.map(({ id }) => runOf(id)))]
-    expect([referenceRows, crowdRows, otherRows].map(runsOf)).toEqual([["reference"], ["crowds"], ["all"]])
+    expect([referenceRows, workflowRows, crowdRows, otherRows].map(runsOf)).toEqual([["reference"], ["workflows"], [
+      "crowds"
+    ], ["all"]])
     expect(headlines.filter((id) => !referenceRows.some((row) => row.id === id))).toEqual([])
   })
 

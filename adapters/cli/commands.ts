@@ -9,6 +9,7 @@ import { copy } from "./copy.ts"
 import { doctor, events, explain, find, ls, members, status, top } from "./queries.ts"
 import { run } from "./run.ts"
 import { stored } from "./stored.ts"
+import { workflows } from "./workflows.ts"
 
 const nodes = Flag.Int("nodes").pipe(
   Flag.withDescription("Number of nodes; default: one for each core"),
@@ -49,6 +50,7 @@ export const sworm = Command.make("sworm").pipe(
     top,
     ls,
     stored,
+    workflows,
     find,
     explain,
     events,

@@ -20,6 +20,9 @@ export const common = {
   json: Flag.Boolean("json").pipe(Flag.withDescription("Prints JSON"), Flag.withDefault(false))
 }
 
+export const optional = (name: string, description: string): Flag.Flag<string | undefined> =>
+  Flag.String(name).pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
+
 export interface CommonOptions {
   readonly url: string
   readonly token: Option.Option<string>

@@ -1,17 +1,13 @@
 /** Implements `sworm stored`, which lists and counts durable names. */
-import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import type { StoredResponse } from "../observe/responses.ts"
 import { NOT_JSON, parseFilter, passes } from "../observe/storedFilter.ts"
-import { common, type CommonOptions, reporting, type Steps } from "./options.ts"
+import { common, type CommonOptions, optional, reporting, type Steps } from "./options.ts"
 import { faint, table } from "./output.ts"
 import { Code, CommandError, get } from "./request.ts"
 
 /** The most names that a node returns at once. */
 const PAGE = 200
-
-const optional = (name: string, description: string) =>
-  Flag.String(name).pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
 
 interface StoredOptions extends CommonOptions {
   readonly sworm: string

@@ -19,6 +19,7 @@ import * as Metrics from "./metrics.ts"
 import { routes } from "./routes.ts"
 import { stored } from "./stored.ts"
 import { views } from "./views.ts"
+import { workflows } from "./workflows.ts"
 import { serve, type ServeOptions } from "./server.ts"
 
 export { type Health, live, ready, started } from "./health.ts"
@@ -67,6 +68,6 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
     const context = yield* Effect.context<Observed>()
     const look = yield* Layer.build(Metrics.layer)
     const services = Layer.succeedContext(Context.merge(context, look))
-    const all = Layer.provide(Layer.mergeAll(routes, dashboard, find, stored, views, actions), services)
+    const all = Layer.provide(Layer.mergeAll(routes, dashboard, find, stored, workflows, views, actions), services)
     return { address: yield* serve(all, options) }
   }))

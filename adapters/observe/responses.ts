@@ -1,6 +1,7 @@
 /** JSON bodies that the endpoints return, and that the command and the page read. Earlier releases lack optional fields. */
 import type { Difference, Member } from "../../src/Membership.ts"
 import type { Parts } from "../../src/inspection/callTimes.ts"
+import type { ExecutionDetails, ExecutionEntry } from "../workflow/Executions.ts"
 import type { Finding } from "./finding.ts"
 
 export interface MembersResponse {
@@ -57,6 +58,14 @@ export interface StoredResponse {
   /** The name after which the next page begins; missing after the last one. */
   readonly next?: string | undefined
 }
+
+export interface ExecutionsResponse {
+  readonly executions: ReadonlyArray<ExecutionEntry>
+  /** The id after which the next page begins; missing after the last one. */
+  readonly next?: string | undefined
+}
+
+export type ExecutionResponse = ExecutionDetails
 
 /** Columns of equal length, oldest first; `null` where nothing is known. */
 export interface Series {

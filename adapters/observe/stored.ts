@@ -10,8 +10,8 @@ import { count, json, refuse, text, withQuery } from "./routes.ts"
 import { NOT_JSON, parseFilter, passes, type StoredFilter } from "./storedFilter.ts"
 
 /** Limits for one request: the names returned, and the names examined for a filter or a count. */
-const MAX_LISTED = 200
-const MAX_EXAMINED = 10_000
+export const MAX_LISTED = 200
+export const MAX_EXAMINED = 10_000
 
 const Query = Schema.Struct({
   sworm: text,

@@ -5,6 +5,7 @@
 import { Cause, Clock, Duration, Effect, type Exit, Latch, Random, type Scope, Stream } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import type { Registry } from "../../mod.ts"
+import { holdingSuspension } from "./holding.ts"
 import { CurrentPass, type Insisting, orAbsent, type Trouble } from "./insisting.ts"
 import { Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
 import { stringify } from "./values.ts"
@@ -116,7 +117,7 @@ const makeOffer = (queues: QueuesClient): Store["offer"] =>
       return pass?.stuck(message) ?? Effect.fail(queueError({ message }))
     })
     const offer = { element, delayMs: Duration.toMillis(delay ?? 0), isRenewable: deduplicate === "untilExecuted" }
-    yield* Effect.mapError(queues.ensure(Item, prefixOf(name) + id, {}).Offer(offer), queueError)
+    yield* holdingSuspension(Effect.mapError(queues.ensure(Item, prefixOf(name) + id, {}).Offer(offer), queueError))
   })
 
 const makeCleanup = (queues: QueuesClient): Store["cleanup"] =>

@@ -2,6 +2,7 @@
 import { Clock, Context, Duration, Effect, Option, Ref, Schema } from "effect"
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
 import { activityKey, CLOCK, deferredKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
+import { holdingSuspension } from "./holding.ts"
 import { CurrentPass } from "./insisting.ts"
 import { Pass } from "./pass.ts"
 import { change, hasRoom, keysInTurn } from "./turns.ts"
@@ -107,5 +108,5 @@ export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock)
       const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
       yield* change(self, { clocks: [...clocks, { key, atMs }] })
     })
-    return Effect.asVoid(journal.commit(schedule))
+    return holdingSuspension(Effect.asVoid(journal.commit(schedule)))
   })

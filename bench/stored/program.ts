@@ -28,7 +28,7 @@ export const Account = Process.make("Account", {
 export class Stored extends Sworm.Service<Stored>()("Stored", { processes: [Counter, Account], names: "durable" }) {}
 
 /** The same as `Memory.layer`, which warns if a program builds it several times. */
-const alone = Memory.layerNode({ id: "memory", formDelay: 0, redialInterval: "1 day" }).pipe(
+export const alone = Memory.layerNode({ id: "memory", formDelay: 0, redialInterval: "1 day" }).pipe(
   Layer.provide(VirtualNetwork.layer())
 )
 

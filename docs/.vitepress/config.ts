@@ -38,6 +38,7 @@ const using: Array<Item> = [
       page("Names and groups", "/names"),
       page("Keep its state", "/state"),
       page("Change two processes", "/sends"),
+      page("Run workflows", "/workflows"),
       page("Supervision", "/supervision"),
       page("Placement", "/placement"),
       page("Browsers", "/browsers"),

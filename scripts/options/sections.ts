@@ -21,6 +21,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/Process.ts", ["Implementation"]),
   "A timer (`timers.after`, `every` and `at`) takes:",
   tableOf("src/Process.ts", ["TimerOptions"]),
+  "`Process.commit` takes:",
+  tableOf("src/Process.ts", ["CommitOptions"]),
   "A type that [sends](./sends.md) needs `returned`, and `self.send` takes `start`:",
   tableOf("src/Sends.ts", ["Returning", "SendOptions"]),
   "A view (`View.of`) takes:",
@@ -119,6 +121,10 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/sql/backup.ts", ["BackupOptions"]),
   "`Snapshots.layerFileSystem` takes:",
   tableOf("adapters/snapshots/mod.ts", ["FileSystemOptions"]),
+
+  "## Workflows",
+  "`Workflows.layer` takes:",
+  tableOf("adapters/workflow/mod.ts", ["WorkflowOptions"]),
 
   "## Web",
   "`Web.layer` takes the next two tables; `Web.layerAll` the first, and `Web.served` the second.",

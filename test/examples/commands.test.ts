@@ -35,6 +35,10 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
     "  the copy: 3000 cents, done, there are 3610",
     "6 deposits were acknowledged, 3610 cents; stored are 3610."
   ],
+  workflow: [
+    ...Array.from({ length: 3 }, () => "kill -9, and a new start"),
+    "The orders have ended: shipped, shipped, no courier."
+  ],
   "two-backends": [
     "In the lobby, on gossip: ada, ben",
     "In ada's purse, on etcd: 300 cents",

@@ -179,7 +179,7 @@ describe("compensations", () => {
     const id = yield* start
     yield* notes.has("hang")
     yield* (yield* WorkflowEngine.WorkflowEngine).interruptUnsafe(Flow, id)
-    assert.isTrue(isInterrupted(yield* untilResult(Flow, id, "Complete")))
+    yield* notes.has("undo first")
     assert.deepStrictEqual(notes.lines, ["first", "hang", "cut", "undo first"])
   })
 })

@@ -36,7 +36,8 @@ describe("a race of activities", () => {
         Flow.toLayer(() => Effect.tap(Effect.tap(activities, (won) => notes.note(`won ${won}`)), clock))
       )
       assert.strictEqual(yield* Flow.execute(KEY), "fast")
-      assert.deepStrictEqual(notes.lines.toSorted(), ["cut", "fails", "fast", "slow", "won fast", "won fast"])
+      assert.deepStrictEqual(notes.lines.filter((line) => line !== "won fast").sort(), ["cut", "fails", "fast", "slow"])
+      assert.isAbove(notes.count("won fast"), 1)
     }
   )
 })

@@ -13,13 +13,14 @@ import { Process } from "./process.tsx"
 import { setToken } from "./requests.ts"
 import { hrefOf, type Route, useRoute } from "./routing.ts"
 import { Processes, SearchField } from "./search.tsx"
+import { Execution, Workflows } from "./workflows.tsx"
 
 const REFRESH_MS = 3000
 
-const VIEWS = { "": "Overview", messages: "Messages", processes: "Processes", events: "Events" }
+const VIEWS = { "": "Overview", messages: "Messages", processes: "Processes", workflows: "Workflows", events: "Events" }
 
 /** The navigation entry of views that have none of their own. */
-const PARENTS: Readonly<Record<string, string>> = { node: "", process: "processes" }
+const PARENTS: Readonly<Record<string, string>> = { node: "", process: "processes", execution: "workflows" }
 
 const viewOf = (route: Route, { data: overview }: Live<OverviewResponse>): ComponentChild => {
   const [view = "", first = "", second = ""] = route.path
@@ -27,6 +28,8 @@ const viewOf = (route: Route, { data: overview }: Live<OverviewResponse>): Compo
   if (view === "messages") return <Messages minutes={minutes} />
   if (view === "processes") return <Processes />
   if (view === "process") return <Process key={`${first}/${second}`} sworm={first} name={second} />
+  if (view === "workflows") return <Workflows chosen={first} />
+  if (view === "execution") return <Execution key={`${first}/${second}`} workflow={first} id={second} />
   if (view === "events") return <Events />
   if (overview === undefined) return null
   if (view === "node") return <Node key={first} id={first} overview={overview} minutes={minutes} />
