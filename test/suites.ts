@@ -60,7 +60,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("services/placement/", "scarceRoom", "vouchingForSilence"),
     ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
     ...within("services/sends/", "operating"),
-    ...within("simulation/bank/", "transferSeeds")
+    ...within("", "simulation/bank/transferSeeds", "workflow/faults")
   ],
   always: [
     ...["released/latest/", "snapshots/"],

@@ -1,12 +1,13 @@
 /** The functions of a `WorkflowEngine`: those for callers send messages to executions, and `register` hosts a workflow's sworm. */
-import { Clock, Context, Effect, Layer, Option, type Scope, Stream, Tracer } from "effect"
-import { type Workflow, WorkflowEngine } from "effect/workflow"
+import { Cause, Clock, Context, Effect, Layer, Option, type Scope, Stream, Tracer } from "effect"
+import { Workflow, WorkflowEngine } from "effect/workflow"
 import { type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
 import { childKey, deferredKey, discardedKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
 import { Execution, HasEnded, hasEnded, type Interrupt, NOT_STARTED, type Outcome, type Parent } from "./execution.ts"
 import { AWAIT_MS, handlers } from "./handlers.ts"
 import { Insisting, orAbsent, refuse } from "./insisting.ts"
 import { RunningActivities } from "./leaving.ts"
+import type { Pass } from "./pass.ts"
 import { RunningExecution } from "./running.ts"
 import { activityExecute, currentPass, deferredResult, orStuck, scheduleClock } from "./steps.ts"
 import { type Clients, swormOf } from "./sworms.ts"
@@ -100,6 +101,16 @@ class Messenger {
 const readResult = (workflow: Workflow.Any, text: string): Effect.Effect<Result> =>
   Effect.catch(codecsOf(workflow).result.read(text), (why) => refuse(`result of "${workflow._tag}"`, why))
 
+/**
+ * Hides an interrupted child from a parent that is being interrupted. The parent may have done that itself before a crash, and
+ * effect would make it a defect of the replay.
+ */
+const forParent = (pass: Pass | undefined, result: Result): Result =>
+  pass?.isStopping === true && result._tag === "Complete" && result.exit._tag === "Failure" &&
+    Cause.hasInterruptsOnly(result.exit.cause)
+    ? new Workflow.Suspended({})
+    : result
+
 const makeExecute = (messenger: Messenger) =>
   Effect.fnUntraced(function* (
     workflow: Workflow.Any,
@@ -109,8 +120,8 @@ const makeExecute = (messenger: Messenger) =>
     const pass = yield* currentPass
     const key = (discard ? discardedKey : childKey)(at.workflow, id)
     const known = pass?.journal.get(key)
-    if (known !== undefined) {
-      return discard ? undefined : yield* orStuck(pass!, key, codecsOf(workflow).result.read(known))
+    if (pass !== undefined && known !== undefined) {
+      return discard ? undefined : forParent(pass, yield* orStuck(pass, key, codecsOf(workflow).result.read(known)))
     }
     const payload = yield* Effect.catch(
       codecsOf(workflow).payload.write(given),
@@ -125,7 +136,7 @@ const makeExecute = (messenger: Messenger) =>
       pass.missed.delete(key)
       yield* pass.journal.record(key, discard ? "null" : result)
     }
-    return discard ? undefined : yield* readResult(workflow, result)
+    return discard ? undefined : forParent(pass, yield* readResult(workflow, result))
   })
 
 const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferredDone"] =>

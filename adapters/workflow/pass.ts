@@ -87,6 +87,11 @@ export class Pass implements CallingPass {
     return this.#isFinalizing
   }
 
+  /** Whether an interrupt is pending: the body only replays then, to collect its compensations. */
+  get isStopping(): boolean {
+    return this.journal.state.interrupt !== "no" && !this.#isFinalizing
+  }
+
   /** Whether its body has suspended or ended. */
   get isOver(): boolean {
     return this.#fiber?.pollUnsafe() !== undefined

@@ -75,8 +75,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
     }
     const outer = yield* WorkflowEngine.WorkflowInstance
     yield* journal.confirm
-    // with an interrupt pending, a replay only collects the compensations
-    if (journal.state.interrupt !== "no" && !pass.isFinalizing) return new Workflow.Suspended({})
+    if (pass.isStopping) return new Workflow.Suspended({})
     if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stuck(JOURNAL_FULL)
     const run = runActivity(pass, key, activity, outer)
     if (yield* IsInActivity) return yield* run

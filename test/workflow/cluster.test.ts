@@ -129,6 +129,25 @@ describe.each(backends)("workflows on %s", (backend) => {
     assert.deepStrictEqual(notes.lines, ["work", "work", "woken", "mailing", "mailing", "mailed"])
   })
 
+  it("end as interrupted after a crash in their compensations, when their child has ended so", async () => {
+    const notes = new Notes()
+    const slowToUndo = Flow.withCompensation(
+      notes.step("book"),
+      () => Effect.ignore(notes.step("cancel", sleeping(5000)))
+    )
+    const both = Layer.merge(
+      Flow.toLayer((key) => Effect.andThen(slowToUndo, Other.execute(key))),
+      Other.toLayer(() => DurableDeferred.await(Approval))
+    )
+    const cluster = await new Cluster(() => both, { backend }).form("a")
+    const id = await cluster.get("a", Effect.tap(start, (id) => untilResult(Flow, id, "Suspended")))
+    const childEnds = Effect.flatMap(Other.executionId(KEY), (child) => untilResult(Other, child, "Complete"))
+    await cluster.get("a", Effect.andThen(Flow.interrupt(id), childEnds))
+    await cluster.restart("a")
+    const { exit } = await cluster.get("a", untilResult(Flow, id, "Complete"))
+    assert.deepStrictEqual([Exit.hasInterrupts(exit), Exit.hasDies(exit)], [true, false])
+  })
+
   it("stay interrupted after a crash in their compensations, although the signal has come since", async () => {
     const notes = new Notes()
     const slowToUndo = Flow.withCompensation(
