@@ -63,19 +63,19 @@ export const empty: Log = EMPTY_LOG
 export const length = ({ sealed, tail }: Log): number => sealed + tail.length
 
 /** The `self` of a handler or of `run`. */
-export type Owner<State> = Pick<Process.Self<State>, "name" | "state" | "stop">
+export type LogOwner<State> = Pick<Process.Self<State>, "name" | "state" | "stop">
 
 /** The operations on one log of a process type. */
 export interface LogOf<State> {
   /** Adds entries. They are part of the state, and so of the turn: call it in a handler, or in `Process.commit`. */
-  readonly append: (self: Owner<State>, entries: ReadonlyArray<string>) => Effect.Effect<void>
+  readonly append: (self: LogOwner<State>, entries: ReadonlyArray<string>) => Effect.Effect<void>
   /** Returns the entries from an index on. The entries since the previous turn come from memory, earlier ones may not. */
-  readonly read: (self: Owner<State>, from?: number) => Effect.Effect<ReadonlyArray<string>, SnapshotStoreError>
+  readonly read: (self: LogOwner<State>, from?: number) => Effect.Effect<ReadonlyArray<string>, SnapshotStoreError>
   /**
    * Empties the log, and deletes its parts. It commits, so call it in `run`. The end of a name deletes no parts: clear the log
    * before. After an error, call it again.
    */
-  readonly clear: (self: Owner<State>) => Effect.Effect<void, CallError | SnapshotStoreError>
+  readonly clear: (self: LogOwner<State>) => Effect.Effect<void, CallError | SnapshotStoreError>
 }
 
 type LogFields<State> = { [Key in keyof State]: State[Key] extends Log ? Key : never }[keyof State] & string
@@ -121,7 +121,7 @@ const readParts = (
  * names, a snapshot store with conditional writes, and no `resolveConflict`: the sworm's layer dies otherwise.
  */
 export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["Type"]>): LogOf<T["state"]["Type"]> => {
-  type Self = Owner<T["state"]["Type"]>
+  type Self = LogOwner<T["state"]["Type"]>
   typesWithLogs.add(type.views)
   const logIn = (state: unknown): Log | undefined => (state as Readonly<Record<string, Log>> | undefined)?.[field]
   const get = (self: Self): Log => logIn(Ref.getUnsafe(self.state))!

@@ -130,6 +130,12 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     `import "../../src/calls/caller.ts"`,
     "import src/calls"
   ],
+  [
+    "workflows import only the main entry",
+    "adapters/workflow/mod.ts",
+    `import "../../src/Sworm.ts"`,
+    "import src/Sworm.ts"
+  ],
   ["swim doesn't read a clock", "adapters/gossip/swim/a.ts", `export const a = Date.now()`, "use Date"],
   [
     "swim imports only the protocol",

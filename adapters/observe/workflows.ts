@@ -5,7 +5,7 @@ import { Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
 import type { Backend } from "../../src/Sworm.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
-import { type Status, statuses } from "../workflow/execution.ts"
+import { type ExecutionStatus, statuses } from "../workflow/execution.ts"
 import { type ExecutionEntry, makeExecutions } from "../workflow/Executions.ts"
 import { makeClients, SWORM_PREFIX } from "../workflow/sworms.ts"
 import type { ExecutionsResponse } from "./responses.ts"
@@ -21,7 +21,7 @@ const ListQuery = Schema.Struct({
 
 const pageOf = Effect.fnUntraced(function* (
   all: Stream.Stream<ExecutionEntry, Unavailable>,
-  status: Status | undefined,
+  status: ExecutionStatus | undefined,
   limit: number
 ): Effect.fn.Return<ExecutionsResponse, Unavailable> {
   const executions: Array<ExecutionEntry> = []

@@ -2,14 +2,14 @@
 import { Context, Effect, Option, Stream } from "effect"
 import type { Workflow } from "effect/workflow"
 import { SwormError } from "../../mod.ts"
-import { Execution, type Status, statuses } from "./execution.ts"
+import { Execution, type ExecutionStatus, statuses } from "./execution.ts"
 import { orAbsent } from "./insisting.ts"
 import type { Clients } from "./sworms.ts"
 
 /** An execution in a list. Times are in ms since 1970. */
 export interface ExecutionEntry {
   readonly id: string
-  readonly status: Status
+  readonly status: ExecutionStatus
   readonly startedMs: number | undefined
   /** When it got its status. */
   readonly sinceMs: number | undefined
@@ -18,7 +18,7 @@ export interface ExecutionEntry {
 }
 
 export interface ExecutionQuery {
-  readonly status?: Status | undefined
+  readonly status?: ExecutionStatus | undefined
   /** Only ids after this one, to go on with a list. */
   readonly after?: string | undefined
 }
@@ -41,7 +41,7 @@ export interface FinishedStep extends Pick<PendingStep, "kind" | "name"> {
 }
 
 export interface ExecutionDetails {
-  readonly status: Status
+  readonly status: ExecutionStatus
   /** Why it is stuck; otherwise empty. */
   readonly reason: string
   /** The number of finished steps. */

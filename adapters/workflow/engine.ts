@@ -3,7 +3,15 @@ import { Cause, Clock, Context, Effect, Layer, Option, type Scope, Stream, Trace
 import { Workflow, WorkflowEngine } from "effect/workflow"
 import { type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
 import { childKey, deferredKey, discardedKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
-import { Execution, HasEnded, hasEnded, type Interrupt, NOT_STARTED, type Outcome, type Parent } from "./execution.ts"
+import {
+  Execution,
+  type ExecutionOutcome,
+  HasEnded,
+  hasEnded,
+  type Interrupt,
+  NOT_STARTED,
+  type Parent
+} from "./execution.ts"
 import { AWAIT_MS, handlers } from "./handlers.ts"
 import { Insisting, orAbsent, refuse } from "./insisting.ts"
 import { RunningActivities } from "./leaving.ts"
@@ -12,7 +20,7 @@ import { RunningExecution } from "./running.ts"
 import { activityExecute, currentPass, deferredResult, orStuck, scheduleClock } from "./steps.ts"
 import { type Clients, swormOf } from "./sworms.ts"
 import { ResidentExecution } from "./turns.ts"
-import { codecsOf, deferredExits, type Result } from "./values.ts"
+import { type AnyResult, codecsOf, deferredExits } from "./values.ts"
 
 /** The options of a node that runs workflows. */
 export interface HostSettings {
@@ -21,7 +29,7 @@ export interface HostSettings {
   readonly placement: Placement.Placement | undefined
 }
 
-type Engine = WorkflowEngine.WorkflowEngine["Service"]
+type EngineService = WorkflowEngine.WorkflowEngine["Service"]
 
 const spanOfCaller = Effect.map(
   Effect.serviceOption(Tracer.ParentSpan),
@@ -53,11 +61,11 @@ class Messenger {
     at: Parent,
     message: { readonly payload: string; readonly parent: Parent | null },
     awaits: boolean
-  ): Effect.fn.Return<Outcome> {
+  ): Effect.fn.Return<ExecutionOutcome> {
     const start = { ...message, span: yield* spanOfCaller }
     const startedMs = yield* Clock.currentTimeMillis
     const metadata = { status: "Running", startedMs, sinceMs: startedMs } as const
-    let outcome: Outcome = NOT_STARTED
+    let outcome: ExecutionOutcome = NOT_STARTED
     while (true) {
       outcome = yield* this.#send(
         outcome.status === "Running" ? "result" : "start",
@@ -73,7 +81,7 @@ class Messenger {
     }
   })
 
-  poll(at: Parent): Effect.Effect<Outcome> {
+  poll(at: Parent): Effect.Effect<ExecutionOutcome> {
     return this.#send("poll", at, (sworm) => orAbsent(sworm.client(Execution, at.id).Poll(), NOT_STARTED))
   }
 
@@ -98,14 +106,14 @@ class Messenger {
   }
 }
 
-const readResult = (workflow: Workflow.Any, text: string): Effect.Effect<Result> =>
+const readResult = (workflow: Workflow.Any, text: string): Effect.Effect<AnyResult> =>
   Effect.catch(codecsOf(workflow).result.read(text), (why) => refuse(`result of "${workflow._tag}"`, why))
 
 /**
  * Hides an interrupted child from a parent that is being interrupted. The parent may have done that itself before a crash, and
  * effect would make it a defect of the replay.
  */
-const forParent = (pass: Pass | undefined, result: Result): Result =>
+const forParent = (pass: Pass | undefined, result: AnyResult): AnyResult =>
   pass?.isStopping === true && result._tag === "Complete" && result.exit._tag === "Failure" &&
     Cause.hasInterruptsOnly(result.exit.cause)
     ? new Workflow.Suspended({})
@@ -115,7 +123,7 @@ const makeExecute = (messenger: Messenger) =>
   Effect.fnUntraced(function* (
     workflow: Workflow.Any,
     { detached, discard, executionId: id, payload: given }: Parameters<WorkflowEngine.Encoded["execute"]>[1]
-  ): Effect.fn.Return<Result | undefined> {
+  ): Effect.fn.Return<AnyResult | undefined> {
     const at = { workflow: workflow._tag, id }
     const pass = yield* currentPass
     const key = (discard ? discardedKey : childKey)(at.workflow, id)
@@ -154,7 +162,7 @@ const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferre
 
 const makeRegister = (
   backend: Context.Context<Sworm.Backend>,
-  parts: { readonly clients: Clients; readonly insisting: Insisting; readonly engine: () => Engine },
+  parts: { readonly clients: Clients; readonly insisting: Insisting; readonly engine: () => EngineService },
   { finishMs, keepMs, placement }: HostSettings
 ): WorkflowEngine.Encoded["register"] => {
   const hosted = new Set<string>()
@@ -188,13 +196,13 @@ const notRun: WorkflowEngine.Encoded["register"] = ({ _tag }) =>
 export const makeEngine = Effect.fnUntraced(function* (
   clients: Clients,
   settings: HostSettings | undefined
-): Effect.fn.Return<Engine, never, Sworm.Backend | Scope.Scope> {
+): Effect.fn.Return<EngineService, never, Sworm.Backend | Scope.Scope> {
   const backend = yield* Effect.context<Sworm.Backend>()
   const insisting = yield* Insisting.make
   const messenger = new Messenger(clients, insisting)
   const poke = (interrupt: Interrupt) => ({ _tag: workflow }: Workflow.Any, id: string) =>
     messenger.poke({ workflow, id }, interrupt)
-  const engine: Engine = WorkflowEngine.makeUnsafe({
+  const engine: EngineService = WorkflowEngine.makeUnsafe({
     register: settings === undefined
       ? notRun
       : makeRegister(backend, { clients, insisting, engine: () => engine }, settings),

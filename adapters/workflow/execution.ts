@@ -13,9 +13,9 @@ export const statuses = ["NotStarted", "Running", "Suspended", "Stuck", "Succeed
  * `NotStarted`: a deferred was completed before `execute`. `Suspended`: waits for a clock, a deferred or a child. `Stuck`: waits
  * for `resume` or `interrupt`. The last three are final.
  */
-export type Status = typeof statuses[number]
+export type ExecutionStatus = typeof statuses[number]
 
-export const hasEnded = (status: Status): boolean =>
+export const hasEnded = (status: ExecutionStatus): boolean =>
   status === "Succeeded" || status === "Failed" || status === "Interrupted"
 
 const Texts = Schema.Array(Schema.String)
@@ -27,14 +27,14 @@ export type Parent = typeof Parent.Type
 const Span = Schema.Struct({ traceId: Schema.String, spanId: Schema.String, sampled: Schema.Boolean })
 
 /** `result` is empty while it runs. */
-const Outcome = Schema.Struct({ status: StatusSchema, result: Schema.String })
-export type Outcome = typeof Outcome.Type
+const ExecutionOutcome = Schema.Struct({ status: StatusSchema, result: Schema.String })
+export type ExecutionOutcome = typeof ExecutionOutcome.Type
 
 const Interrupt = Schema.Literals(["no", "safe", "unsafe"])
 export type Interrupt = typeof Interrupt.Type
 
 const ExecutionState = Schema.Struct({
-  ...Outcome.fields,
+  ...ExecutionOutcome.fields,
   /** Why it is stuck. */
   reason: Schema.String,
   /** The payload, and the results of steps (`entries.ts`). Of two entries with one key, the first counts. */
@@ -48,6 +48,8 @@ const ExecutionState = Schema.Struct({
   /** Executions that have yet to be told the result. */
   parents: Schema.Array(Parent),
   interrupt: Interrupt,
+  /** Whether it was running when it was interrupted, so that an activity may have been under way. */
+  wasRunning: Schema.Boolean,
   /** Number of resumes and interrupts, so that one during a pass is not lost. */
   pokes: Schema.Int,
   /** Number of changes. */
@@ -67,6 +69,7 @@ export const NOT_STARTED: ExecutionState = {
   missed: [],
   parents: [],
   interrupt: "no",
+  wasRunning: false,
   pokes: 0,
   revision: 0,
   span: null,
@@ -74,13 +77,13 @@ export const NOT_STARTED: ExecutionState = {
 }
 
 /** The metadata of an execution's name, from which lists are made without waking it. */
-export const Listed = Schema.Struct({
+export const ListedExecution = Schema.Struct({
   status: StatusSchema,
   startedMs: Schema.Number,
   sinceMs: Schema.Number,
   reason: Schema.optionalKey(Schema.String)
 })
-export type Listed = typeof Listed.Type
+export type ListedExecution = typeof ListedExecution.Type
 
 const stepFields = { kind: Schema.Literals(["activity", "clock", "deferred", "child"]), name: Schema.String }
 
@@ -105,7 +108,7 @@ export const Execution = Process.make("Execution", {
   protocol: [
     Rpc.make("Start", {
       payload: { payload: Schema.String, parent: Schema.NullOr(Parent), span: Schema.NullOr(Span) },
-      success: Outcome
+      success: ExecutionOutcome
     }),
     // answers `false` if the journal is full
     Rpc.make("Signal", {
@@ -116,8 +119,8 @@ export const Execution = Process.make("Execution", {
     Rpc.make("Poke", { payload: { interrupt: Interrupt } }),
     Rpc.make("Ring"),
     Rpc.make("Expire"),
-    Rpc.make("Poll", { success: Outcome }).annotate(Process.Reads, true),
-    Rpc.make("Await", { success: Outcome }).annotate(Process.Reads, true),
+    Rpc.make("Poll", { success: ExecutionOutcome }).annotate(Process.Reads, true),
+    Rpc.make("Await", { success: ExecutionOutcome }).annotate(Process.Reads, true),
     Rpc.make("Describe", { payload: { from: Schema.Int }, success: Details, error: Unreadable })
       .annotate(Process.Reads, true)
   ],
@@ -129,4 +132,4 @@ export const Entries = Log.of(Execution, "journal")
 
 export const HasEnded = View.of(Execution, "HasEnded", Schema.Boolean, ({ status }) => hasEnded(status))
 
-export const outcomeOf = ({ result, status }: ExecutionState): Outcome => ({ status, result })
+export const outcomeOf = ({ result, status }: ExecutionState): ExecutionOutcome => ({ status, result })

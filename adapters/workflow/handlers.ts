@@ -50,7 +50,8 @@ export const handlers: ExecutionHandlers = {
     const state = Ref.getUnsafe(self.state)
     if (state.status === "NotStarted" || hasEnded(state.status)) return
     const stronger = interrupt === "no" || state.interrupt === "unsafe" ? state.interrupt : interrupt
-    yield* change(self, { ...RUNNING, pokes: state.pokes + 1, interrupt: stronger })
+    const wasRunning = state.status === "Running" && (state.interrupt === "no" || state.wasRunning)
+    yield* change(self, { ...RUNNING, pokes: state.pokes + 1, interrupt: stronger, wasRunning })
     yield* self.held.changed.open
   }),
 

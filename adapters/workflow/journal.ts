@@ -16,7 +16,7 @@ const SLOW_WRITE_MS = 2000
 /** Limit of the results that share one turn. */
 const MAX_BATCH_LENGTH = 1024 * 1024
 
-type Change<A> = Effect.Effect<A, SwormError.SnapshotStoreError>
+type StateChange<A> = Effect.Effect<A, SwormError.SnapshotStoreError>
 
 export class Journal {
   readonly #self: ExecutionSelf
@@ -46,7 +46,9 @@ export class Journal {
   }
 
   /** Commits a change, once. */
-  attempt(turn: Change<void>): Effect.Effect<ExecutionState, SwormError.CallError | SwormError.SnapshotStoreError> {
+  attempt(
+    turn: StateChange<void>
+  ): Effect.Effect<ExecutionState, SwormError.CallError | SwormError.SnapshotStoreError> {
     const self = this.#self
     const read = Effect.suspend(() => {
       const from = this.#known.count
@@ -63,7 +65,7 @@ export class Journal {
   }
 
   /** Commits a change until that succeeds. So it must do no harm the second time. */
-  commit(turn: Change<void> = Effect.void): Effect.Effect<ExecutionState> {
+  commit(turn: StateChange<void> = Effect.void): Effect.Effect<ExecutionState> {
     return this.#insisting.within(() => `execution "${this.#self.name}" of "${this.#self.sworm}"`, this.attempt(turn))
   }
 

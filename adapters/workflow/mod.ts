@@ -1,5 +1,5 @@
 /**
- * A durable engine for the workflows of `effect/workflow`. Each execution is a process with a durable name, so the backend needs a
+ * A durable engine for the workflows of effect/workflow. Each execution is a process with a durable name, so the backend needs a
  * store.
  *
  * @example
@@ -38,7 +38,7 @@ import { layerItems, Queues, type QueueSworm } from "./queueItem.ts"
 import { makeQueueStore } from "./queueStore.ts"
 import { makeClients } from "./sworms.ts"
 
-export { type Status, statuses } from "./execution.ts"
+export { type ExecutionStatus, statuses } from "./execution.ts"
 export {
   type ExecutionDetails,
   type ExecutionEntry,

@@ -6,13 +6,13 @@
  */
 import { Cause, Context, Deferred, Effect, Fiber, Ref, Tracer } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
-import { deferredOf, PAYLOAD_KEY } from "./entries.ts"
-import type { Outcome } from "./execution.ts"
+import { deferredOf, PAYLOAD_KEY, stepOf } from "./entries.ts"
+import type { ExecutionOutcome } from "./execution.ts"
 import { type CallingPass, CurrentPass } from "./insisting.ts"
 import type { Journal } from "./journal.ts"
 import type { RunningActivities } from "./leaving.ts"
 import { change, type ExecutionSelf } from "./turns.ts"
-import { type AnyExit, codecsOf, messageOf, type Result, stuckResult } from "./values.ts"
+import { type AnyExit, type AnyResult, codecsOf, messageOf, stuckResult } from "./values.ts"
 
 export type Instance = WorkflowEngine.WorkflowInstance["Service"]
 
@@ -24,7 +24,7 @@ export interface RegisteredWorkflow {
   readonly activities: RunningActivities
 }
 
-export interface PassOutcome extends Outcome {
+export interface PassOutcome extends ExecutionOutcome {
   readonly reason: string
 }
 
@@ -36,7 +36,7 @@ export const stuckBy = (why: string, result?: string): PassOutcome => {
   return { status: "Stuck", reason, result: result ?? stuckResult(reason) }
 }
 
-const outcomeWith = (result: Result, text: string): PassOutcome => {
+const outcomeWith = (result: AnyResult, text: string): PassOutcome => {
   if (result._tag === "Suspended") {
     if (result.failed !== true) return { status: "Suspended", result: text, reason: "" }
     return stuckBy(
@@ -69,8 +69,11 @@ export class Pass implements CallingPass {
   #context: Context.Context<never> = Context.empty()
   /** Whether an unsafe interrupt was there from the beginning: the body replays then, to collect its compensations. */
   readonly #isReplayOfInterrupt: boolean
+  /** Whether it takes over from a lost pass, and has yet to store the result of an activity. */
+  #isRecovering: boolean
 
-  constructor(self: ExecutionSelf, journal: Journal, registered: RegisteredWorkflow) {
+  constructor(self: ExecutionSelf, journal: Journal, registered: RegisteredWorkflow, isRecovering: boolean) {
+    this.#isRecovering = isRecovering
     this.self = self
     this.journal = journal
     this.registered = registered
@@ -90,6 +93,15 @@ export class Pass implements CallingPass {
   /** Whether an interrupt is pending: the body only replays then, to collect its compensations. */
   get isStopping(): boolean {
     return this.journal.state.interrupt !== "no" && !this.#isFinalizing
+  }
+
+  /**
+   * Whether an activity runs in spite of the interrupt. The lost pass may have begun it, and only a stored result gets its
+   * compensation.
+   */
+  get repeatsLostActivities(): boolean {
+    const { interrupt, wasRunning } = this.journal.state
+    return this.#isRecovering && wasRunning && interrupt === "safe"
   }
 
   /** Whether its body has suspended or ended. */
@@ -122,6 +134,7 @@ export class Pass implements CallingPass {
 
   /** Called when more is known to be stored: a deferred that a branch waits for, or an unsafe interrupt, ends the pass early. */
   see(keys: ReadonlyArray<string>): void {
+    this.#isRecovering &&= !keys.some((key) => stepOf(key).kind === "activity")
     const body = this.#body
     if (body === undefined) return
     if (this.journal.state.interrupt === "unsafe" && !this.#isReplayOfInterrupt) {

@@ -15,8 +15,8 @@ const REWATCH_MS = 60_000
 /** The pause of a worker after an item that doesn't answer. */
 const PAUSE_MS = 100
 
-type Store = PersistedQueue.PersistedQueueStore["Service"]
-type TakeOptions = Parameters<Store["take"]>[0]
+type QueueStoreService = PersistedQueue.PersistedQueueStore["Service"]
+type TakeOptions = Parameters<QueueStoreService["take"]>[0]
 type QueuesClient = Effect.Success<typeof Queues>
 
 const prefixOf = (queue: string): string => `${JSON.stringify(queue)}/`
@@ -64,7 +64,7 @@ const settlementOf = Effect.fnUntraced(
   }
 )
 
-const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope): Store["take"] => {
+const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope): QueueStoreService["take"] => {
   const watched = new Map<string, ReadyItems>()
   const readyOf = (queue: string): Effect.Effect<ReadyItems> =>
     Effect.suspend(() => {
@@ -109,7 +109,7 @@ const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope
     }))
 }
 
-const makeOffer = (queues: QueuesClient): Store["offer"] =>
+const makeOffer = (queues: QueuesClient): QueueStoreService["offer"] =>
   Effect.fnUntraced(function* ({ deduplicate, delay, element: value, id, name }) {
     const pass = yield* CurrentPass
     const element = yield* Effect.catch(stringify(value), (why) => {
@@ -120,7 +120,7 @@ const makeOffer = (queues: QueuesClient): Store["offer"] =>
     yield* holdingSuspension(Effect.mapError(queues.ensure(Item, prefixOf(name) + id, {}).Offer(offer), queueError))
   })
 
-const makeCleanup = (queues: QueuesClient): Store["cleanup"] =>
+const makeCleanup = (queues: QueuesClient): QueueStoreService["cleanup"] =>
   Effect.fnUntraced(function* ({ failedTimeToLive, timeToLive }) {
     const nowMs = yield* Clock.currentTimeMillis
     const isOld = ({ sinceMs, status }: ItemListed): boolean => {
@@ -139,7 +139,7 @@ const makeCleanup = (queues: QueuesClient): Store["cleanup"] =>
 
 export const makeQueueStore = Effect.fnUntraced(function* (
   insisting: Insisting
-): Effect.fn.Return<Store, never, QueueSworm | Scope.Scope> {
+): Effect.fn.Return<QueueStoreService, never, QueueSworm | Scope.Scope> {
   const queues = yield* Queues
   return {
     offer: makeOffer(queues),

@@ -27,6 +27,8 @@ export class RunningExecution {
   readonly #journal: Journal
   /** The present pass last. The scopes of those that have suspended stay open until the execution ends. */
   #passes: Array<Pass> = []
+  /** Whether the next pass may follow one that was lost. */
+  #isRecovering = false
 
   constructor(parts: RunningParts, self: ExecutionSelf) {
     this.#parts = parts
@@ -61,7 +63,8 @@ export class RunningExecution {
   #begin(): Effect.Effect<ExecutionState> {
     const self = this.#self
     const isNew = (): boolean => Ref.getUnsafe(self.state).revision === 0
-    if (!isNew()) return this.#commit()
+    this.#isRecovering = !isNew()
+    if (this.#isRecovering) return this.#commit()
     const storeIfNew = Effect.suspend(() => isNew() ? change(self, {}) : Effect.void)
     return Effect.andThen(Effect.timeoutOption(self.held.changed.await, FIRST_MESSAGE_MS), this.#commit(storeIfNew))
   }
@@ -73,7 +76,8 @@ export class RunningExecution {
     if (typeof loaded === "string") return yield* this.#commit(this.#finish(stuckBy(loaded), []))
     if (loaded.status !== "Running") return loaded
     yield* this.#list(loaded)
-    const pass = new Pass(self, journal, this.#parts.registered)
+    const pass = new Pass(self, journal, this.#parts.registered, this.#isRecovering)
+    this.#isRecovering = false
     this.#passes = [...this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open"), pass]
     const follow = Effect.forever(
       self.held.changed.await.pipe(Effect.andThen(self.held.changed.close), Effect.andThen(journal.commit()))

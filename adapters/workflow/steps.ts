@@ -6,7 +6,7 @@ import { holdingSuspension } from "./holding.ts"
 import { CurrentPass } from "./insisting.ts"
 import { Pass } from "./pass.ts"
 import { change, hasRoom, keysInTurn } from "./turns.ts"
-import { activityExits, type AnyExit, decoding, deferredExits, type JsonCodec, type Result } from "./values.ts"
+import { activityExits, type AnyExit, type AnyResult, decoding, deferredExits, type JsonCodec } from "./values.ts"
 
 const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
 
@@ -44,7 +44,7 @@ const runActivity = (
   activity: Activity.Any,
   outer: WorkflowEngine.WorkflowInstance["Service"]
 ) =>
-  Effect.uninterruptibleMask(Effect.fnUntraced(function* (restore): Effect.fn.Return<Result> {
+  Effect.uninterruptibleMask(Effect.fnUntraced(function* (restore): Effect.fn.Return<AnyResult> {
     const inner = WorkflowEngine.WorkflowInstance.initial(outer.workflow, outer.executionId)
     inner.interrupted = outer.interrupted
     pass.inner.add(inner)
@@ -75,13 +75,14 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
     }
     const outer = yield* WorkflowEngine.WorkflowInstance
     yield* journal.confirm
-    if (pass.isStopping) return new Workflow.Suspended({})
+    const isClock = activity.name.startsWith(CLOCK)
+    if (pass.isStopping && (isClock || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
     if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stuck(JOURNAL_FULL)
     const run = runActivity(pass, key, activity, outer)
     if (yield* IsInActivity) return yield* run
     if (activities.isLeaving || pass.isAbandoned) return yield* pass.untilAbandoned
     // a short clock is an activity that sleeps, and is not worth waiting for
-    return yield* activity.name.startsWith(CLOCK) ? run : activities.count(run)
+    return yield* isClock ? run : activities.count(run)
   }))
 
 export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferred) =>

@@ -1,7 +1,7 @@
 /** The sworm of each workflow, and this node's clients of them. */
 import { type Context, Effect } from "effect"
 import { type Placement, Sworm } from "../../mod.ts"
-import { Execution, Listed } from "./execution.ts"
+import { Execution, ListedExecution } from "./execution.ts"
 
 /** The beginning of the ids of these sworms. */
 export const SWORM_PREFIX = "workflow/"
@@ -13,15 +13,15 @@ export interface WorkflowSworm {
   readonly _: unique symbol
 }
 
-export type WorkflowClient = Sworm.SwormClient<typeof Execution, string, Listed>
+export type WorkflowClient = Sworm.SwormClient<typeof Execution, string, ListedExecution>
 
 export const swormOf = (
   workflow: string,
   placement?: Placement.Placement
-): Sworm.ServiceClass<WorkflowSworm, string, typeof Execution, string, Listed> =>
+): Sworm.ServiceClass<WorkflowSworm, string, typeof Execution, string, ListedExecution> =>
   Sworm.Service<WorkflowSworm>()(SWORM_PREFIX + workflow, {
     processes: [Execution],
-    metadata: Listed,
+    metadata: ListedExecution,
     names: "durable",
     placement,
     // a move would interrupt the activities that run

@@ -2,7 +2,7 @@
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"
 import { decodeEntry, encodeEntry, MAX_ENTRIES, MAX_SIZE } from "./entries.ts"
-import { Entries, type Execution, type ExecutionState, hasEnded, type Outcome } from "./execution.ts"
+import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
 
 /** The entries of a journal that are known to be stored, by key. */
 export class KnownEntries {
@@ -21,7 +21,7 @@ export class ResidentExecution {
   readonly keepMs: number
   known: KnownEntries = new KnownEntries()
   /** Completed when it next ceases to run. */
-  settled: Deferred.Deferred<Outcome> = Deferred.makeUnsafe()
+  settled: Deferred.Deferred<ExecutionOutcome> = Deferred.makeUnsafe()
   /** The latest change that this copy has made, stored or not. */
   written: { readonly revision: number; readonly atMs: number } | undefined
 

@@ -3,7 +3,7 @@ import { Cause, Effect, Exit, Schema } from "effect"
 import { Workflow } from "effect/workflow"
 import { MAX_VALUE_BYTES } from "./entries.ts"
 
-export type Result = Workflow.Result<unknown, unknown>
+export type AnyResult = Workflow.Result<unknown, unknown>
 export type AnyExit = Exit.Exit<unknown, unknown>
 
 export interface JsonCodec<A> {
@@ -68,7 +68,7 @@ export const VOID_EXIT: string = `${SUCCESS},"value":null}`
 
 export interface WorkflowCodecs {
   readonly payload: JsonCodec<object>
-  readonly result: JsonCodec<Result>
+  readonly result: JsonCodec<AnyResult>
 }
 
 const codecs = new WeakMap<Workflow.Any, WorkflowCodecs>()
@@ -76,7 +76,7 @@ const codecs = new WeakMap<Workflow.Any, WorkflowCodecs>()
 export const codecsOf = (workflow: Workflow.Any): WorkflowCodecs => {
   const known = codecs.get(workflow) ?? {
     payload: jsonOf<object>(workflow.payloadSchema),
-    result: jsonOf<Result>(Workflow.Result({ success: workflow.successSchema, error: workflow.errorSchema }))
+    result: jsonOf<AnyResult>(Workflow.Result({ success: workflow.successSchema, error: workflow.errorSchema }))
   }
   codecs.set(workflow, known)
   return known

@@ -359,7 +359,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-from-unfit",
     what: "a sender that can't keep the promise is accepted",
     rule: "sends: layers",
-    edits: edit(requirements, 'whyTypeIsUnfit(id, names === "durable", type) ??', ""),
+    edits: edit(requirements, 'whyTypeIsUnfit(id, names === "durable", type) ??\n', "\n"),
     test: [layers, "is refused if either end has"]
   },
   {

@@ -1,6 +1,5 @@
 /** The members of a running process that `Process.commit`, `Process.markBusy` and `Log` reach through its `self`. */
 import type { Effect } from "effect"
-import type { Any } from "../Process.ts"
 import type { CallError, SnapshotStoreError } from "../SwormError.ts"
 
 /** Records in the snapshot store that belong to no process. A record always gets the same bytes. */
@@ -27,4 +26,4 @@ export interface BusyTimers {
 }
 
 /** The process types that have a `Log`, by their `views`: `Sends.from` copies a type, and keeps that map. */
-export const typesWithLogs: WeakSet<Any["views"]> = new WeakSet()
+export const typesWithLogs: WeakSet<object> = new WeakSet()

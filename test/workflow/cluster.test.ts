@@ -129,6 +129,29 @@ describe.each(backends)("workflows on %s", (backend) => {
     assert.deepStrictEqual(notes.lines, ["work", "work", "woken", "mailing", "mailing", "mailed"])
   })
 
+  it.each(["before", "after"])(
+    "undo an activity that a crash cuts off %s their interrupt, and begin no other",
+    async (when) => {
+      const notes = new Notes()
+      const charge = Flow.withCompensation(
+        notes.step("charge", sleeping(5000)),
+        () => Effect.ignore(notes.step("refund"))
+      )
+      const cluster = await new Cluster(() => Flow.toLayer(() => Effect.andThen(charge, notes.step("ship"))), {
+        backend
+      })
+        .form("a")
+      const id = await cluster.get("a", Effect.tap(start, notes.has("charge")))
+      if (when === "before") {
+        await cluster.restart("a")
+      }
+      await cluster.get("a", Flow.interrupt(id))
+      if (when === "after") await cluster.restart("a")
+      assert.isTrue(Exit.hasInterrupts((await cluster.get("a", untilResult(Flow, id, "Complete"))).exit))
+      assert.deepStrictEqual(notes.lines, ["charge", "charge", "refund"])
+    }
+  )
+
   it("end as interrupted after a crash in their compensations, when their child has ended so", async () => {
     const notes = new Notes()
     const slowToUndo = Flow.withCompensation(

@@ -20,7 +20,7 @@ const approve = (executionId: string, value = "yes") =>
     value
   })
 
-const listed = (status?: Workflows.Status) =>
+const listed = (status?: Workflows.ExecutionStatus) =>
   Effect.flatMap(Workflows.Executions, ({ list }) => Stream.runCollect(list(Flow, { status })))
 
 const described = (id: string) =>
@@ -67,7 +67,7 @@ describe("a list of executions", () => {
 
   onSworm("refuses a status that doesn't exist", function* () {
     assert.include(
-      defectOf(yield* Effect.exit(listed("Done" as Workflows.Status))),
+      defectOf(yield* Effect.exit(listed("Done" as Workflows.ExecutionStatus))),
       '"Done" is none of NotStarted, Running'
     )
   })

@@ -73,7 +73,7 @@ describe("the judge of orders", () => {
       ["shipped", "1,2,4,5", "reserve reserve charge:0 pack label ship", ["o has seen two results of a step"]],
       ["shipped", "4", "reserve charge pack label ship refund", ["o has a refund"]],
       ["refused", "refused", "reserve charge pack label refund", ["o has no release"]],
-      ["interrupted", "interrupted", "reserve charge", ["o has no release"]]
+      ["interrupted", "interrupted", "reserve charge release", ["o has no refund"]]
     ] as const
   )("finds what is wrong with %s, %s: %s", (fate, end, history, found) => {
     assert.deepStrictEqual(judge("o", fate, end, historyOf(history)), found)

@@ -22,8 +22,7 @@ export interface BegunStep {
 }
 
 /** The activities of an order in their order. A worker is not among them: it may repeat an item until that is settled. */
-const FORWARD = ["reserve", "charge", "pack", "label", "ship"]
-const SUCCESSION = [...FORWARD, "refund", "release"]
+const SUCCESSION = ["reserve", "charge", "pack", "label", "ship", "refund", "release"]
 
 /** Results are large enough to fill parts of the log. */
 const PADDING = " ".repeat(3000)
@@ -103,9 +102,7 @@ export const judge = (
   if (fate === "shipped" ? !isShipped : end !== fate) found.push(`was to be ${fate}, and is ${end ?? "unfinished"}`)
   if (has("ship") !== (fate === "shipped")) found.push("is shipped, or is not, against its fate")
   for (const [step, undo] of [["reserve", "release"], ["charge", "refund"]] as const) {
-    // an interrupt can come between an activity's run and its lost result
-    const isDue = fate === "refused" || (fate === "interrupted" && has(FORWARD[FORWARD.indexOf(step) + 1]!))
-    if (fate === "shipped" ? has(undo) : isDue && !has(undo)) found.push(`has ${has(undo) ? "a" : "no"} ${undo}`)
+    if (has(undo) !== (fate !== "shipped" && has(step))) found.push(`has ${has(undo) ? "a" : "no"} ${undo}`)
   }
   const counted = new Set([...steps.flatMap(({ saw }) => saw), ...isShipped ? end.split(",") : []])
   if (new Set([...counted].map((run) => stepOf.get(run))).size < counted.size) {

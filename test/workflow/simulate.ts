@@ -10,7 +10,7 @@ const FAULTS_MS = 12_000
 const END_WITHIN_MS = 240_000
 /** How long after a freeze a step counts as begun by it: the answer of the store was on its way. */
 const THAW_MS = 100
-const STATUS_OF: Readonly<Record<Fate, Workflows.Status>> = {
+const STATUS_OF: Readonly<Record<Fate, Workflows.ExecutionStatus>> = {
   shipped: "Succeeded",
   refused: "Failed",
   interrupted: "Interrupted"

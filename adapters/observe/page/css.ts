@@ -75,18 +75,18 @@ ui-monospace,monospace}main:focus{outline:none}:focus-visible{outline:2px solid 
 input,select,button{font:inherit;color:inherit;max-width:100%;padding:.3rem .7rem;border:1px solid var(--line);border-radius:6px;
 background:var(--card)}button{cursor:pointer}button:hover:enabled{border-color:var(--accent)}button:disabled{color:var(--faint);
 cursor:default}button.primary{background:var(--accent);color:var(--card)}button.danger{background:var(--critical);color:var(--card)}
-.top{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem 1.5rem;padding:.75rem 0}.top nav,.choices{display:flex;flex-wrap:wrap;
-gap:.25rem}.choices{margin-bottom:.5rem}.top nav a,.choices a{padding:.3rem .7rem;border-radius:6px;color:var(--text)}.top
-nav a[aria-current],.choices a[aria-current]{background:var(--card);color:var(--accent);font-weight:600}.top form{margin-left:auto;
-flex:0 1 20rem}.top input{width:100%}.health{border-radius:8px;padding:.6rem 1rem;background:var(--card);font-weight:600}
-.health.ok{color:var(--ok);background:var(--ok-back)}.health.warning{color:var(--warning);background:var(--warning-back)}
-.health.critical{color:var(--critical);background:var(--critical-back)}.health details{font-weight:400;color:var(--text)}
-.health summary{cursor:pointer}.health li{padding:.3rem 0}.health li small{display:block}section{background:var(--card);
-border:1px solid var(--line);border-radius:8px;padding:1rem;margin-top:1rem}section>header{display:flex;flex-wrap:wrap;align-items:baseline;
-gap:.25rem 1rem;margin-bottom:.5rem}section>header .period{margin-left:auto}.columns{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(22rem,100%),1fr));
-gap:0 2rem}.actions{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem;margin-top:1rem}.actions .error{flex-basis:100%}
-.token{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem;padding:1rem 0}.status{border-radius:99px;padding:.05rem
-.6rem;white-space:nowrap}.status.ok{color:var(--ok);background:var(--ok-back)}.status.warning{color:var(--warning);background:var(--warning-back)}
+.top{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem 1.5rem;padding:.75rem 0}.top nav{display:flex;flex-wrap:wrap;
+gap:.25rem}.top nav a{padding:.3rem .7rem;border-radius:6px;color:var(--text)}.top nav a[aria-current]{background:var(--card);
+color:var(--accent);font-weight:600}.top form{margin-left:auto;flex:0 1 20rem}.top input{width:100%}.health{border-radius:8px;
+padding:.6rem 1rem;background:var(--card);font-weight:600}.health.ok{color:var(--ok);background:var(--ok-back)}.health.warning{
+color:var(--warning);background:var(--warning-back)}.health.critical{color:var(--critical);background:var(--critical-back)}
+.health details{font-weight:400;color:var(--text)}.health summary{cursor:pointer}.health li{padding:.3rem 0}.health li small{
+display:block}section{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:1rem;margin-top:1rem}
+section>header{display:flex;flex-wrap:wrap;align-items:baseline;gap:.25rem 1rem;margin-bottom:.5rem}section>header .period{
+margin-left:auto}.columns{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(22rem,100%),1fr));gap:0 2rem}.actions{
+display:flex;flex-wrap:wrap;align-items:center;gap:.5rem;margin-top:1rem}.actions .error{flex-basis:100%}.token{display:flex;
+flex-wrap:wrap;align-items:center;gap:.5rem;padding:1rem 0}.status{border-radius:99px;padding:.05rem .6rem;white-space:nowrap}
+.status.ok{color:var(--ok);background:var(--ok-back)}.status.warning{color:var(--warning);background:var(--warning-back)}
 .status.unknown{color:var(--faint);background:var(--page)}.status.critical{color:var(--critical);background:var(--critical-back)}
 .charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(20rem,100%),1fr));gap:1rem 1.5rem}.chart{min-width:0}
 .chart>div{overflow:hidden}.chart figcaption{display:flex;flex-wrap:wrap;gap:0 .8rem}.chart time{margin-left:auto;color:var(--faint)}
@@ -98,14 +98,14 @@ color:var(--faint);white-space:nowrap}th button{all:unset;cursor:pointer}th butt
 th[aria-sort=ascending] button:after{content:" ↑"}th[aria-sort=descending] button:after{content:" ↓"}th,td{padding:.35rem
 .6rem;border-bottom:1px solid var(--line);vertical-align:baseline}tbody tr:last-child td{border-bottom:0}th:first-child,
 td:first-child{padding-left:0}th:last-child,td:last-child{padding-right:0}.number{text-align:right;font-variant-numeric:tabular-nums}
-td.number{white-space:nowrap}.list li{padding:.35rem 0;border-top:1px solid var(--line)}.list li:first-child{border-top:0}
+td.number,.word{white-space:nowrap}.list li{padding:.35rem 0;border-top:1px solid var(--line)}.list li:first-child{border-top:0}
 .timeline li{display:flex;gap:0 1rem}.timeline time{color:var(--faint);font-variant-numeric:tabular-nums;white-space:nowrap}
-.names{display:flex;flex-wrap:wrap;gap:0 .8rem}.choices{display:flex;flex-wrap:wrap;gap:.25rem}.choices a{border:1px solid
-var(--line);border-radius:99px;padding:.1rem .7rem}.choices a[aria-current]{background:var(--accent);color:var(--card)}.pages{
-display:flex;justify-content:space-between;margin-top:.5rem}.facts div{display:flex;gap:1rem;padding:.35rem 0;border-top:1px
-solid var(--line)}.facts div:first-child{border-top:0}.facts dt{flex:0 0 9rem;color:var(--faint)}.place{font-size:1.1rem;
-margin:.5rem 0}.bar{display:inline-flex;width:6rem;height:.6rem;border-radius:3px;overflow:hidden;margin-right:.5rem}.bar
-.waiting{background:var(--line-2)}.bar .handler{background:var(--line-1)}.bar .replicas{background:var(--ok)}.bar .store{
+.names{display:flex;flex-wrap:wrap;gap:0 .8rem}.choices{display:flex;flex-wrap:wrap;gap:.25rem}.choices+*{margin-top:.5rem}
+.choices a{border:1px solid var(--line);border-radius:99px;padding:.1rem .7rem}.choices a[aria-current]{background:var(--accent);
+color:var(--card)}.pages{display:flex;justify-content:space-between;margin-top:.5rem}.facts div{display:flex;gap:1rem;padding:.35rem
+0;border-top:1px solid var(--line)}.facts div:first-child{border-top:0}.facts dt{flex:0 0 9rem;color:var(--faint)}.place{
+font-size:1.1rem;margin:.5rem 0}.bar{display:inline-flex;width:6rem;height:.6rem;border-radius:3px;overflow:hidden;margin-right:.5rem}
+.bar .waiting{background:var(--line-2)}.bar .handler{background:var(--line-1)}.bar .replicas{background:var(--ok)}.bar .store{
 background:var(--warning)}.bar .busy{background:var(--faint)}dialog{border:1px solid var(--line);border-radius:8px;max-width:min(30rem,90vw)}
 dialog p{margin-bottom:1rem}dialog::backdrop{background:#0006}@media(max-width:45rem){body{padding:0 .5rem 2rem}section{
 padding:.75rem}.minor{display:none}th{overflow-wrap:normal;white-space:normal;vertical-align:bottom}.top form{flex:1 0 100%;

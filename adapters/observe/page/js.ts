@@ -804,14 +804,14 @@ u("nav",{class:"choices","aria-label":"Workflows",children:t.map(l=>u("a",{href:
 K,{children:[n," ",e===1?null:u("span",{class:"hint",children:["attempt ",e]})]});let l=n.lastIndexOf("/");return u("a",
 {href:ve(["execution",n.slice(0,l),n.slice(l+1)]),children:n})},Wp=[{id:"number",label:"No.",isMinor:!0,value:e=>e.number,
 show:e=>e.number},{id:"name",label:"Step",isText:!0,value:e=>e.name,show:e=>u(Ip,{...e})},{id:"kind",label:"Kind",isText:!0,
-isMinor:!0,value:e=>e.kind,show:e=>e.kind},{id:"outcome",label:"Outcome",isText:!0,value:e=>e.outcome,show:e=>e.outcome},
-zr("at","At",e=>e.atMs)],Za=({id:e,workflow:t})=>{let{path:n,query:l}=rt(),o=Number(l.from??0);return u("section",{children:[
-u("h2",{children:[u("a",{href:ve(["workflows",t]),children:t})," ",u("span",{class:"hint",children:e})]}),u(Xe,{live:ze(
-"execution",{workflow:t,id:e,from:o},Ur),children:({count:s,pending:i,reason:c,status:h,steps:m})=>{let y=o+m.length>=s,
-g=y?i.map(w=>({...w,outcome:"pending",atMs:w.untilMs})):[],d=[...m,...g].map((w,x)=>({...w,number:o+x+1}));return u(K,{children:[
-u("p",{children:[u(Ja,{status:h})," ",u("span",{class:"hint",children:["after ",Le(s,"step")]})]}),c===""?null:u("p",{class:"\\
-error",children:c}),u(Sn,{caption:"Steps",columns:Wp,rows:d,keyOf:w=>\`\${w.number}\`,empty:"No step yet"}),y?null:u("p",{children:u(
-"a",{href:ve(n,{from:o+m.length}),children:"Next page"})})]})}})]})};var $p=3e3,Xa={"":"Overview",messages:"Messages",processes:"Processes",workflows:"Workflows",events:"Events"},eu={node:"",
+isMinor:!0,value:e=>e.kind,show:e=>e.kind},{id:"outcome",label:"Outcome",isText:!0,value:e=>e.outcome,show:e=>u("span",{
+class:"word",children:e.outcome})},zr("at","At",e=>e.atMs)],Za=({id:e,workflow:t})=>{let{path:n,query:l}=rt(),o=Number(l.
+from??0);return u("section",{children:[u("h2",{children:[u("a",{href:ve(["workflows",t]),children:t})," ",u("span",{class:"\\
+hint",children:e})]}),u(Xe,{live:ze("execution",{workflow:t,id:e,from:o},Ur),children:({count:s,pending:i,reason:c,status:h,
+steps:m})=>{let y=o+m.length>=s,g=y?i.map(w=>({...w,outcome:"pending",atMs:w.untilMs})):[],d=[...m,...g].map((w,x)=>({...w,
+number:o+x+1}));return u(K,{children:[u("p",{children:[u(Ja,{status:h})," ",u("span",{class:"hint",children:["after ",Le(
+s,"step")]})]}),c===""?null:u("p",{class:"error",children:c}),u(Sn,{caption:"Steps",columns:Wp,rows:d,keyOf:w=>\`\${w.number}\`,
+empty:"No step yet"}),y?null:u("p",{children:u("a",{href:ve(n,{from:o+m.length}),children:"Next page"})})]})}})]})};var $p=3e3,Xa={"":"Overview",messages:"Messages",processes:"Processes",workflows:"Workflows",events:"Events"},eu={node:"",
 process:"processes",execution:"workflows"},zp=(e,{data:t})=>{let[n="",l="",o=""]=e.path,s=ir(e);return n==="messages"?u(
 ui,{minutes:s}):n==="processes"?u(Ka,{}):n==="process"?u(Ua,{sworm:l,name:o},\`\${l}/\${o}\`):n==="workflows"?u(Qa,{chosen:l}):
 n==="execution"?u(Za,{workflow:l,id:o},\`\${l}/\${o}\`):n==="events"?u(ti,{}):t===void 0?null:n==="node"?u(Ia,{id:l,overview:t,

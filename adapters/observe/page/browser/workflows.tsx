@@ -130,7 +130,13 @@ const stepColumns: ReadonlyArray<Column<StepRow>> = [
   { id: "number", label: "No.", isMinor: true, value: (row) => row.number, show: (row) => row.number },
   { id: "name", label: "Step", isText: true, value: (row) => row.name, show: (row) => <StepName {...row} /> },
   { id: "kind", label: "Kind", isText: true, isMinor: true, value: (row) => row.kind, show: (row) => row.kind },
-  { id: "outcome", label: "Outcome", isText: true, value: (row) => row.outcome, show: (row) => row.outcome },
+  {
+    id: "outcome",
+    label: "Outcome",
+    isText: true,
+    value: (row) => row.outcome,
+    show: (row) => <span class="word">{row.outcome}</span>
+  },
   timeColumn("at", "At", (row) => row.atMs)
 ]
 
