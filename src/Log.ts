@@ -35,7 +35,7 @@ import { Effect, Option, Ref, Schema } from "effect"
 import { type LoggingSelf, type LogParts, typesWithLogs } from "./hosted/ownCode.ts"
 import * as Process from "./Process.ts"
 import { clearedLog, EMPTY_LOG, fullParts, partKey, type PartsOfLog, withParts } from "./protocol/rules/logs.ts"
-import { type CallError, SnapshotStoreError } from "./SwormError.ts"
+import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.ts"
 
 /** A log in a state. Its fields are Sworm's own: use the functions that `of` returns. */
 export interface Log {
@@ -130,6 +130,9 @@ export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["
   return {
     append: (self, entries) =>
       Effect.suspend(() => {
+        if (!Array.isArray(entries)) {
+          return Effect.die(new InvalidInput({ what: "entries of a log", detail: "give an array of texts" }))
+        }
         if (entries.length === 0) return Effect.void
         const { logParts, storedState } = asLogging(self)
         const before = get(self)

@@ -1,11 +1,15 @@
 /** Collects what the checks of `/doctor` need, and runs them. */
-import { Clock, Effect } from "effect"
+import { Clock, type Context, Effect } from "effect"
 import { differences, Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
+import type { Backend } from "../../src/Sworm.ts"
 import { lastWarnings } from "../../src/util/log.ts"
+import { makeExecutions } from "../workflow/Executions.ts"
+import { makeClients, workflowsIn } from "../workflow/sworms.ts"
 import { diagnose, type Finding } from "./doctor.ts"
 import { goingBack } from "./goingBack.ts"
 import type { MetricsRefresh } from "./metrics.ts"
+import { stuckExecutions } from "./stuckExecutions.ts"
 
 export const makeDiagnosis = (
   membership: Membership,
@@ -26,14 +30,18 @@ export const makeDiagnosis = (
   })
 }
 
-/** The same with the check that reads the stores, which is too costly for each refresh of the page. */
+/** The same with the checks that read the stores, which are too costly for each refresh of the page. */
 export const makeFullDiagnosis = (
   membership: Membership,
-  refresh: MetricsRefresh
-): Effect.Effect<ReadonlyArray<Finding>> =>
-  Effect.zipWith(
+  refresh: MetricsRefresh,
+  backend: Context.Context<Backend>
+): Effect.Effect<ReadonlyArray<Finding>> => {
+  const inside = lookInside(membership)
+  const executions = makeExecutions(makeClients(backend))
+  const checks = [
     makeDiagnosis(membership, refresh),
-    lookInside(membership)?.marked ?? Effect.succeed([]),
-    (found, marked) => [...found, ...goingBack(marked)],
-    { concurrent: true }
-  )
+    Effect.suspend(() => stuckExecutions(executions, workflowsIn(inside?.sworms() ?? []))),
+    Effect.map(inside?.marked ?? Effect.succeed([]), goingBack)
+  ]
+  return Effect.map(Effect.all(checks, { concurrency: "unbounded" }), (found) => found.flat())
+}

@@ -6,6 +6,7 @@ import type { Entry } from "../../src/Registry.ts"
 import type { NodeTimes } from "../../src/inspection/callTimes.ts"
 import { type Inside, lookInside } from "../../src/inspection/inside.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
+import type { Backend } from "../../src/Sworm.ts"
 import { openStream } from "../../src/util/openStream.ts"
 import { makeFullDiagnosis } from "./diagnosis.ts"
 import { type EventFeed, watch } from "./events.ts"
@@ -163,7 +164,8 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
   )
   const conditions = inside?.conditions ?? Effect.succeed([])
   yield* add("GET", "/nodes", Effect.map(conditions, (all) => json(all)))
-  yield* add("GET", "/doctor", Effect.map(makeFullDiagnosis(membership, refresh), json))
+  const diagnosis = makeFullDiagnosis(membership, refresh, yield* Effect.context<Backend>())
+  yield* add("GET", "/doctor", Effect.map(diagnosis, json))
   yield* add(
     "GET",
     "/times",

@@ -1,6 +1,7 @@
 /** The checks of `sworm doctor` for slow calls. */
 import type { CallTimes, Parts } from "../../src/inspection/callTimes.ts"
 import type { Condition } from "../../src/inspection/conditions.ts"
+import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import type { Finding } from "./finding.ts"
 import { hasFailingStore } from "./obstacles.ts"
 
@@ -46,6 +47,10 @@ const slowestFirst = (
   conditions.flatMap(({ node, times }) => (times?.[which] ?? []).map((one) => ({ ...one, node })))
     .sort((a, b) => b.ms - a.ms)
 
+/** The call by which `execute` waits for a workflow takes as long as the workflow. */
+const awaitsExecution = ({ message, sworm }: CallTimes): boolean =>
+  message === "Await" && sworm.startsWith(SWORM_PREFIX)
+
 const describe = ({ message, ms, node, sworm, type }: NodeCallTimes): string =>
   `Calls of "${message}" to "${type}" of "${sworm}" take ${inMs(ms)} on "${node}"`
 
@@ -62,7 +67,7 @@ const queueAdvice = (
 }
 
 export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<Finding> => {
-  const messages = slowestFirst(conditions, "messages")
+  const messages = slowestFirst(conditions, "messages").filter((one) => !awaitsExecution(one))
   const processes = slowestFirst(conditions, "processes")
   const slow = messages.filter(({ calls, ms }) => ms >= SLOW_MS && calls >= MIN_CALLS)
   const failing = new Set(conditions.filter(hasFailingStore).map(({ node }) => node))

@@ -7,7 +7,7 @@ import type { Backend } from "../../src/Sworm.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import { type ExecutionStatus, statuses } from "../workflow/execution.ts"
 import { type ExecutionEntry, makeExecutions } from "../workflow/Executions.ts"
-import { makeClients, SWORM_PREFIX } from "../workflow/sworms.ts"
+import { makeClients, workflowsIn } from "../workflow/sworms.ts"
 import type { ExecutionsResponse } from "./responses.ts"
 import { count, json, refuse, text, withQuery } from "./routes.ts"
 import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
@@ -40,9 +40,7 @@ export const workflows = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const inside = lookInside(yield* Membership)
   const { describe, list } = makeExecutions(makeClients(yield* Effect.context<Backend>()))
-  const known = (): ReadonlyArray<string> =>
-    (inside?.sworms() ?? []).filter((id) => id.startsWith(SWORM_PREFIX)).map((id) => id.slice(SWORM_PREFIX.length))
-      .sort()
+  const known = (): ReadonlyArray<string> => workflowsIn(inside?.sworms() ?? [])
   const ifKnown = (
     workflow: string,
     respond: () => Effect.Effect<HttpServerResponse.HttpServerResponse, Unavailable>

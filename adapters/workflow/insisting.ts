@@ -17,6 +17,7 @@ export interface Trouble {
 /** The pass through a workflow that a fiber belongs to, as far as its calls depend on it. */
 export interface CallingPass {
   readonly isAbandoned: boolean
+  readonly isStopping: boolean
   /** Ends the pass without a result, until the execution is resumed. */
   stuck(reason: string): Effect.Effect<never>
 }
@@ -40,6 +41,9 @@ export const orAbsent = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.
     () => Effect.succeed(absent)
   )
 
+/** The message of `StoreUnavailable` blames the store, also if no node has the workflow. */
+const causeOf = (error: Trouble): string => error instanceof SwormError.StoreUnavailable ? error.detail : error.message
+
 export class Insisting {
   readonly #closed = Latch.makeUnsafe(false)
   #isClosed = false
@@ -60,7 +64,7 @@ export class Insisting {
           const nowMs = yield* Clock.currentTimeMillis
           if (nowMs - Math.max(sinceMs ?? nowMs, this.#warnedMs) >= WARN_MS) {
             this.#warnedMs = nowMs
-            yield* Effect.logWarning(`The ${what()} waits, and is tried again: ${error.message}`)
+            yield* Effect.logWarning(`The ${what()} waits, and is tried again: ${causeOf(error)}`)
           }
           yield* Effect.sleep(Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** failures) * (0.5 + (yield* Random.next)))
           return sinceMs ?? nowMs

@@ -14,6 +14,8 @@ import { stringify } from "./values.ts"
 const REWATCH_MS = 60_000
 /** The pause of a worker after an item that doesn't answer. */
 const PAUSE_MS = 100
+/** The beginning of the names that effect gives to the queues of `DurableQueue`. */
+const DURABLE_QUEUE = "DurableQueue/"
 
 type QueueStoreService = PersistedQueue.PersistedQueueStore["Service"]
 type TakeOptions = Parameters<QueueStoreService["take"]>[0]
@@ -112,6 +114,8 @@ const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope
 const makeOffer = (queues: QueuesClient): QueueStoreService["offer"] =>
   Effect.fnUntraced(function* ({ deduplicate, delay, element: value, id, name }) {
     const pass = yield* CurrentPass
+    // a worker would begin it after the compensations. The workflow waits for its result next, and ends there
+    if (pass?.isStopping === true && name.startsWith(DURABLE_QUEUE)) return
     const element = yield* Effect.catch(stringify(value), (why) => {
       const message = `an item of the queue "${name}" ${why}`
       return pass?.stuck(message) ?? Effect.fail(queueError({ message }))

@@ -6,6 +6,10 @@ import { Execution, ListedExecution } from "./execution.ts"
 /** The beginning of the ids of these sworms. */
 export const SWORM_PREFIX = "workflow/"
 
+/** The workflows among these sworms, sorted. */
+export const workflowsIn = (sworms: ReadonlyArray<string>): ReadonlyArray<string> =>
+  sworms.filter((id) => id.startsWith(SWORM_PREFIX)).map((id) => id.slice(SWORM_PREFIX.length)).sort()
+
 /** Limit of cached clients, since a token of a deferred can name any workflow. */
 const MAX_CLIENTS = 1000
 

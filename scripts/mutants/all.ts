@@ -23,6 +23,7 @@ import { strictNameMutants } from "./strictNames.ts"
 import { turnMutants } from "./turns.ts"
 import { unmetMutants } from "./unmet.ts"
 import { webMutants } from "./web.ts"
+import { workflowMutants } from "./workflows.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   ...registrationMutants,
@@ -47,5 +48,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...originMutants,
   ...databaseMutants,
   ...etcdMutants,
-  ...webMutants
+  ...webMutants,
+  ...workflowMutants
 ]

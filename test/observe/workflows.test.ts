@@ -66,6 +66,14 @@ it.live(
   timeout_ms
 )
 
+it.live("the doctor names an execution that is stuck", () =>
+  Effect.gen(function* () {
+    const { address, ids } = yield* withOrders
+    const { code, out } = yield* sworm(address, ["doctor"])
+    assert.include(out, `Executions of "Order" are stuck, 1 in all. "${ids.stuck}": the result of the activity`)
+    assert.strictEqual(code, 1)
+  }), timeout_ms)
+
 needing(withChromium).live(
   "the page lists executions, and shows the steps of one with their names as text",
   () =>

@@ -62,7 +62,7 @@ describe.each(backends)("workflows on %s", (backend) => {
     ]
     await cluster.until(
       "the wait is logged",
-      () => cluster.warnings.some((line) => line.includes("waits, and is tried again"))
+      () => cluster.warnings.some((line) => line.includes('tried again: no node that hosts "workflow/Flow"'))
     )
     await cluster.form("a")
     await cluster.until("both have answers", () => started.exit !== undefined && polled.exit !== undefined)
@@ -91,7 +91,8 @@ describe.each(backends)("workflows on %s", (backend) => {
 
   it("repeat an activity that outlasts finishWithin, and start no compensation for that", async () => {
     const notes = new Notes()
-    const body = Effect.andThen(notes.undoable("first"), notes.step("slow", sleeping(8000)))
+    const first = Flow.withCompensation(notes.step("first"), () => Effect.asVoid(notes.note("undo")))
+    const body = Effect.andThen(first, notes.step("slow", sleeping(8000)))
     const cluster = await new Cluster(() => Flow.toLayer(() => body), { backend, finishWithin: "1 second" }).form(
       "a",
       "b"

@@ -203,6 +203,23 @@ describe("an execution", () => {
     assert.deepStrictEqual([yield* Effect.flip(Flow.execute(KEY)), notes.count("undo first")], ["no", 1])
   })
 
+  onSworm("offers no item after its interrupt", function* (notes) {
+    const queue = DurableQueue.make({
+      name: "Mails",
+      payload: { key: Schema.String },
+      idempotencyKey: ({ key }) => key
+    })
+    const door = yield* Latch.make()
+    const body = notes.step("charge", Effect.as(door.await, "")).pipe(Effect.tap(DurableQueue.process(queue, KEY)))
+    yield* Layer.build(
+      Layer.merge(Flow.toLayer(() => body), DurableQueue.worker(queue, () => Effect.asVoid(notes.note("mail"))))
+    )
+    const id = yield* Effect.tap(start, notes.has("charge"))
+    yield* Effect.andThen(Flow.interrupt(id), door.open)
+    assert.isTrue(Exit.hasInterrupts((yield* untilResult(Flow, id, "Complete")).exit))
+    assert.isTrue(Option.isNone(yield* Effect.timeoutOption(notes.has("mail"), "5 seconds")))
+  })
+
   onSworm("continues the trace of its caller", function* () {
     const traceId = Effect.map(Effect.orDie(Effect.currentSpan), (span) => span.traceId)
     const step = Activity.make({ name: "traced", success: Schema.String, execute: traceId })

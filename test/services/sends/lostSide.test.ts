@@ -7,6 +7,8 @@ const BO = "bo@a"
 const split = async (): Promise<Tellers> => {
   const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
   await bank.done("a", ADA, "+before")
+  // the first audit takes that call for a use
+  await bank.town.pass(35_000)
   await bank.town.part(["a"], ["b"])
   await bank.until("b runs both accounts", () => bank.town.running("b").length === 2)
   return bank

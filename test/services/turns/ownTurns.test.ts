@@ -184,6 +184,12 @@ describe("a log", () => {
     for (const from of [0, 4, 9, 11]) assert.deepStrictEqual(await shop.lines(from), first(11).slice(from))
   })
 
+  it("refuses a text in place of an array, whose letters would become entries", async () => {
+    const shop = await new Workshop().open()
+    const exit = await shop.committed((self) => Lines.append(self, "hello" as never))
+    assert.deepStrictEqual([Exit.isFailure(exit), await shop.lines()], [true, []])
+  })
+
   it("stores no part with an entry of a turn that is undone", async () => {
     const shop = await new Workshop().open()
     await fill(shop, 0, 2)
