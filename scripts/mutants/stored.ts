@@ -14,7 +14,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a node that has restarted behind a partition counts as its earlier run, which has left",
     rule: "rule 1",
     edits: edit("src/snapshots/formerHolders.ts", "?? -Infinity) < bootOf(section)", "?? -Infinity) < 0"),
-    test: [secondCluster, "if it has written last"]
+    test: [secondCluster, "if the first cluster has overtaken it"]
   },
   {
     id: "marker-not-inherited",

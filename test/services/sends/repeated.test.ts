@@ -104,8 +104,11 @@ describe("a sender", () => {
   it("vouches for a send of another copy only by a fenced write", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+opened")
+    const ask = () => bank.internal("a", ADA, IsDone, { life: "other", number: 1, to: { sworm: "Bank", name: BO } })
+    // the first question begins the ledger, which is a write of its own
+    await ask()
     const before = bank.writes
-    const isDone = await bank.internal("a", ADA, IsDone, { life: "other", number: 1, to: { sworm: "Bank", name: BO } })
+    const isDone = await ask()
     assert.deepStrictEqual([isDone, bank.writes - before], [true, 1])
   })
 
