@@ -79,35 +79,24 @@ it.live(
     Effect.scoped(Effect.gen(function* () {
       const [folder, ids] = [yield* temporary, ["a", "b", "c"]]
       const network = yield* makeNetwork(ids)
-      const orders = Array.from({ length: 45 }, (_, n) => [`order-${n}`, fates[n % 3]!] as const)
-      const startNode = (id: string, at: number) => {
+      // they are placed over three minutes, so some run during each fault; after the restart, the rest are placed fast
+      const orders = Array.from({ length: 240 }, (_, n) => [`order-${n}`, fates[n % 3]!] as const)
+      const startNode = (stepMs: number) => (id: string, at: number) => {
         const { advertise, listen } = network.optionsOf(id)
         const peers = ids.flatMap((other) => ["--join", network.optionsOf(other).advertise])
         const placed = id === "a" ? orders.flatMap(([order, fate]) => ["--order", `${order}:${fate}`]) : []
-        return start(
-          three[at]!,
-          folder,
-          "--id",
-          id,
-          "--listen",
-          listen,
-          "--advertise",
-          advertise,
-          "--step-ms",
-          "150",
-          ...peers,
-          ...placed
-        )
+        const flags = ["--id", id, "--listen", listen, "--advertise", advertise, "--step-ms", `${stepMs}`]
+        return start(three[at]!, folder, ...flags, ...peers, ...placed)
       }
       const moreSteps = (count: number) =>
         Effect.suspend(() => {
           const before = historyIn(folder).length
           return waitUntil(`${count} more steps have begun`, () => historyIn(folder).length >= before + count)
         })
-      const first = yield* Effect.forEach(ids, startNode)
+      const first = yield* Effect.forEach(ids, startNode(150))
       yield* moreSteps(30)
       isolate(network, "c", ["a", "b"], { says: "drop", hears: "drop" })
-      yield* waitUntil("c is alone", () => /"a".* dead/.test(first[2]!.log()))
+      yield* waitUntil("c is alone", () => first[2]!.log().includes("dead: a,b"))
       yield* moreSteps(10)
       network.heal()
       yield* moreSteps(10)
@@ -120,7 +109,7 @@ it.live(
       yield* first[1]!.kill
       yield* moreSteps(10)
       yield* Effect.forEach(first, ({ kill }) => kill, { concurrency: "unbounded" })
-      const [{ ends }] = (yield* Effect.forEach(ids, startNode)) as [OrderNode]
+      const [{ ends }] = (yield* Effect.forEach(ids, startNode(10))) as [OrderNode]
       yield* waitUntil("all orders have ended", () => ends.size === orders.length, "180 seconds")
       const history = historyIn(folder)
       assert.deepStrictEqual(orders.flatMap(([order, fate]) => judge(order, fate, ends.get(order), history)), [])

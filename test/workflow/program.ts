@@ -6,7 +6,7 @@ import { Context, Effect, Layer, Logger } from "effect"
 import { appendFileSync } from "node:fs"
 import process from "node:process"
 import { parseArgs } from "node:util"
-import { Discovery, Memory, NameStore, SnapshotStore } from "@sworm/sworm"
+import { Discovery, Membership, Memory, NameStore, SnapshotStore } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as Sql from "@sworm/sworm/sql"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
@@ -67,12 +67,20 @@ const follow = Effect.fnUntraced(function* (given: string, at: number) {
   }
 })
 
+const logDead = Effect.gen(function* () {
+  const dead = (yield* (yield* Membership.Membership).members).filter(({ status }) => status === "dead")
+  if (dead.length > 0) yield* Effect.log(`dead: ${dead.map((member) => member.id).sort().join()}`)
+})
+
 const app = orders.pipe(
   Layer.provideMerge([Workflows.layer(), Workflows.layerQueues]),
-  Layer.provide(Layer.provide(backend, stores)),
-  Layer.provide(Layer.succeed(Logger.LogToStderr)(true))
+  Layer.provideMerge(Layer.provide(backend, stores)),
+  Layer.provideMerge(Layer.succeed(Logger.LogToStderr)(true))
 )
 // a test that has ended leaves no node behind
 process.stdin.on("end", () => process.exit()).resume()
 const program = Effect.andThen(Effect.forEach(flags.order ?? [], follow, { concurrency: "unbounded" }), Effect.never)
+  .pipe(
+    Effect.raceFirst(Effect.forever(Effect.delay(logDead, 500)))
+  )
 await Effect.runPromise(Effect.provide(program, app))
