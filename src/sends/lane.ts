@@ -35,7 +35,7 @@ class Attempts {
   readonly sinceMs: number
   failures = 0
   deaths = 0
-  /** Starts and doubts since the handler last ran. The first of each needs no pause. */
+  /** Starts and doubts since the last pause. The first of each needs none: the receiver might be replaced during it. */
   starts = 0
   doubts = 0
   failedStarts = 0
@@ -106,6 +106,7 @@ export class SendLane {
         attempts.why = why
         if (this.trouble !== undefined) reports.warn(this.trouble, `pending send ${this.#to.sworm}`)
         yield* post.pause(attempts.failures++)
+        attempts.starts = attempts.doubts = 0
       }
       onEnd()
     })
@@ -172,7 +173,6 @@ export class SendLane {
       case "Died":
         // a death is progress: long pauses between its steps would starve a send whose receiver is often replaced
         attempts.failures = attempts.deaths++
-        attempts.starts = attempts.doubts = 0
         return wait(`its handler has died: ${obstacle.detail}`)
       case "Later":
         return wait(obstacle.detail)
@@ -181,7 +181,6 @@ export class SendLane {
         return wait("its receiver has no room for the sends that its handler makes")
       case "Doubted": {
         const isAgain = attempts.doubts++ > 0
-        attempts.failures = Math.min(attempts.failures, attempts.doubts + attempts.deaths)
         this.#parts.post.noteLineage({ sworm: send.sworm, name: send.pinned ?? send.name }, obstacle.proof.continuity)
         return this.#unlessEndedWith(send, copy, () => {
           this.#proof = obstacle.proof

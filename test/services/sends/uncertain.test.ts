@@ -46,7 +46,7 @@ describe.each(backends)("on %s, a send with args", (backend) => {
     await bank.do("a", ADA, ">>fleeting +1")
     await bank.town.pass(3000)
     assert.isAbove(bank.told("Stopped"), 1)
-    assert.isBelow(bank.told("Stopped"), 10)
+    assert.isBelow(bank.told("Stopped"), 16)
   })
 
   it("comes back from an adopted name", async () => {
