@@ -327,7 +327,9 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
     this.#keepResident()
     if (before === "starting") this.#owner.arrived?.(this, "started")
     if (before === "prepared") this.#owner.arrived?.(this, "moved")
-    if (this.status === "passive" && (this.waiting > 0 || this.isBusy)) return this.wake()
+    // `run` may have to act on a state that has come from another copy
+    const isNews = this.isAtomic && this.snapshots?.isChangeDue === true && this.type.implementation?.run !== undefined
+    if (this.status === "passive" && (this.waiting > 0 || this.isBusy || isNews)) return this.wake()
     this.pump()
   }
 

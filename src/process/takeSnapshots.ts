@@ -195,6 +195,11 @@ export class ProcessSnapshots {
     this.#isChangeDue = true
   }
 
+  /** Whether a change that no turn has made, such as a merge, has yet to be stored. */
+  get isChangeDue(): boolean {
+    return this.#isChangeDue
+  }
+
   #voidEarlier(): void {
     this.#voidTaken = this.#taken
     this.#lastTaken = ++this.#taken
