@@ -38,6 +38,10 @@ const NOTHING = new Uint8Array()
 /** A node that had no room for a snapshot, or did not answer, is avoided for this long while there are others. */
 const AVOID_MS = 10_000
 
+/** Refusals by a fence after which the epoch rises by more than one; and the limit of its steps, at about an hour. */
+const NEAR_FENCES = 3
+const MAX_DOUBLINGS = 22
+
 interface Avoided {
   readonly untilMs: number
   readonly isFull: boolean
@@ -53,6 +57,8 @@ export class Snapshots {
   readonly #sender: SnapshotSender
   /** The selected replicas of each process, with the list of hosts that they were selected from. */
   readonly #wanted = new WeakMap<LocalProcess, readonly [ReadonlyArray<Host>, ReadonlyArray<SectionId>]>()
+  /** Number of writes in a row that a fence has refused. */
+  readonly #fenced = new WeakMap<LocalProcess, number>()
 
   readonly #review: Review<LocalProcess>
 
@@ -114,8 +120,9 @@ export class Snapshots {
         return Effect.map(stored, (outcome) => {
           if (this.#stored.isThere) process.snapshots?.storeTook(Math.max(0, timings.unblockedMs - beganMs))
           // above the epoch that the failover has read it for, if that has not taken the name
-          if (outcome === "fenced") return this.#rise(process, claim.epoch) ? "not kept" : "superseded"
+          if (outcome === "fenced") return this.#rise(process, this.#guessFence(process)) ? "not kept" : "superseded"
           if (outcome !== "kept") return outcome
+          this.#fenced.delete(process)
           if (!this.#list(process, snapshot, wanted)) return "not kept"
           this.#compare(process, wanted)
           return "kept"
@@ -242,6 +249,18 @@ export class Snapshots {
     const epoch = Math.max(this.#core.names.nextEpoch(sworm, name), promised + 1)
     this.#core.names.apply(sworm, name, { _tag: "Rise", epoch, isRunning: true })
     return true
+  }
+
+  /**
+   * The epoch of a fence, which a store doesn't tell. Mostly it is near the process's own. But a node that has started behind a
+   * split begins its epochs at the time of day, and its clock may be ahead.
+   */
+  #guessFence(process: LocalProcess): number {
+    const refusals = this.#fenced.get(process) ?? 0
+    this.#fenced.set(process, refusals + 1)
+    if (refusals < NEAR_FENCES) return process.epoch
+    const step = 2 ** Math.min(refusals - NEAR_FENCES, MAX_DOUBLINGS)
+    return Math.max(process.epoch + step, Math.floor(this.#core.parts.wallMs()))
   }
 
   /** Lists the replicas in the claim, so that former ones drop their snapshots. */

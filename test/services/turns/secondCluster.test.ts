@@ -83,3 +83,20 @@ it.each(["a", "c"])(
     assert.strictEqual(textOf(await town.ended(registering)), "")
   }
 )
+
+it.each([0, 3_600_000])(
+  "a copy gets past the fence of a lost node that has started days later, %i ms ahead",
+  async (aheadMs) => {
+    const books = await new Books().open(Account, ["a"])
+    await books.done("a", "+first")
+    const { machine } = books.town.world.nodes.get("a")!
+    const laterMs = 10 * 86_400_000
+    machine.jump(laterMs)
+    const fence = books.town.epoch("a", NAME)! + laterMs + aheadMs
+    await Effect.runPromise(books.stores.snapshots.fenced!.fence("Bank", NAME, fence))
+    const sinceMs = books.town.nowMs
+    while (textOf(await books.do("a", "+second")) !== "") assert.isBelow(books.town.nowMs - sinceMs, 30_000)
+    assert.deepStrictEqual([...new Set(await books.lines("a"))], ["first", "second"])
+    assert.isBelow(books.town.epoch("a", NAME)!, fence + aheadMs + 60_000)
+  }
+)
