@@ -16,6 +16,7 @@ import { pacingMutants } from "./pacing.ts"
 import { registrationMutants } from "./registration.ts"
 import { replicationMutants } from "./replication.ts"
 import { reportMutants } from "./reports.ts"
+import { rivalMutants } from "./rivals.ts"
 import { sendMutants } from "./sends.ts"
 import { snapshotMutants } from "./snapshots.ts"
 import { storedMutants } from "./stored.ts"
@@ -38,6 +39,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...turnMutants,
   ...sendMutants,
   ...auditMutants,
+  ...rivalMutants,
   ...storedMutants,
   ...extraMutants,
   ...pacingMutants,

@@ -9,7 +9,13 @@ import { Effect, Exit } from "effect"
 import type { NameStore } from "../NameStore.ts"
 import type { Host } from "../placement/hosts.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
-import { claimToStore, type DurableName, endedIn, type WriteOutcome } from "../protocol/rules/durableNames.ts"
+import {
+  claimToStore,
+  type DurableName,
+  endedIn,
+  isUnstored,
+  type WriteOutcome
+} from "../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import { storeKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
@@ -110,16 +116,23 @@ export class DurableNames {
     return this.#access!
   }
 
+  /** Whether the other side of a split may have registered the name of this claim, too. Only the record tells. */
+  mayHaveRival(sworm: string, claim: Claim | undefined): boolean {
+    return claim !== undefined && isUnstored(claim) && this.#core.parts.authority === undefined && this.keeps(sworm)
+  }
+
   /** Writes a claim of this node. */
   claimed(sworm: string, name: string, claim: Claim | undefined): void {
     if (claim?.mode !== "live" || !this.keeps(sworm)) return
-    const { node, processes, wallMs } = this.#core.parts
+    const { directory, node, processes, wallMs } = this.#core.parts
     const snapshots = processes.get(sworm, name)?.snapshots
+    const mayHaveRival = snapshots !== undefined && this.mayHaveRival(sworm, claim)
     this.#writer!.put(sworm, name, {
       holder: node.section,
       atMs: wallMs(),
       claim: claimToStore(claim, wallMs(), snapshots?.dueMs),
       keepsMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
+      tombed: mayHaveRival ? directory.view(sworm, name).tombed : undefined,
       ended: NONE,
       endedEpoch: 0
     })

@@ -18,16 +18,23 @@ export interface OtherCopy {
   readonly claimed?: TimerList | undefined
 }
 
+/** Whether a copy has started from its args and acknowledged nothing. It gives way to any other, however old its lineage. */
+export const isBlank = ({ snapshots }: LocalProcess, { extras }: Pick<Claim, "extras">): boolean =>
+  snapshots?.isEachCall === true && snapshots.packed === undefined && extras?.replicas === undefined
+
 /** Returns whose image the process has now. `continuity` is that of its present image. */
 export const mergeInto = (
   core: Core,
   process: LocalProcess,
   claim: Pick<Claim, "epoch" | "continuity" | "extras">,
   other: Side,
-  { claimed, isBehind }: OtherCopy
+  copy: OtherCopy
 ): "mine" | "theirs" | "both" => {
   const { node, wallMs } = core.parts
-  const own: Side = { section: node.section, epoch: claim.epoch, continuity: claim.continuity, ...capture(process) }
+  const givesWay = isBlank(process, claim) && other.continuity > claim.continuity
+  const [{ claimed }, isBehind] = [copy, copy.isBehind || givesWay]
+  const { continuity } = givesWay ? other : claim
+  const own: Side = { section: node.section, epoch: claim.epoch, continuity, ...capture(process) }
   const listed = extrasOf(claim).timers
   const hasTimers = own.agenda !== undefined || other.agenda !== undefined || listed.length + (claimed?.length ?? 0) > 0
   const agendaOf = (timers: TimerList) => ({ timers: madeExact(timers, wallMs()), ended: [], isStopping: false })

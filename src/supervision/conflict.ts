@@ -36,6 +36,7 @@ import type { NoAnswer } from "../requests/requests.ts"
 import { Method } from "../requests/table.ts"
 import type { MergeReply, SupersededImage } from "../requests/messages/images.ts"
 import type { Slot } from "../registry/nameEntries.ts"
+import { isBlank } from "../snapshots/mergeInto.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { inGroups } from "../util/slices.ts"
 import { Merging } from "./merging.ts"
@@ -149,7 +150,7 @@ export class ConflictResolver {
         this.#rise(copy.process, survivor)
         continue
       }
-      const body = this.#pack(copy, isAlone ? floors : [])
+      const body = this.#pack(copy, survivor, isAlone ? floors : [])
       if (body === undefined) continue
       sent.push(copy)
       bodies.push(body)
@@ -253,6 +254,7 @@ export class ConflictResolver {
   /** The request for one copy; `undefined` while it can't be sent. */
   #pack(
     { isGivenUp, process, slot: { name, sworm } }: SupersededState,
+    survivor: SectionId,
     floors: Floors
   ): SupersededImage | undefined {
     const { names, parts } = this.#core
@@ -268,11 +270,15 @@ export class ConflictResolver {
     if (isRead && bytesAbove(encoded.value, parts.options.maxStateBytes) !== undefined) return undefined
     const handled = encodeHandled(parts, sworm, name, process, { floors })
     const hasAnswers = process !== undefined && (isRead || !process.type.hasState) && this.#sendsAnswers(process)
+    const surviving = process !== undefined && isBlank(process, claim)
+      ? parts.directory.view(sworm, name).claims.find(({ section }) => section === survivor)?.claim
+      : undefined
     return {
       sworm,
       name,
       section: parts.node.section,
-      claim,
+      // as the older lineage, its state would replace what the surviving copy has acknowledged
+      claim: { ...claim, continuity: Math.max(claim.continuity, surviving?.continuity ?? 0) },
       withState: isRead,
       state: isRead ? encoded.value : null,
       handled,

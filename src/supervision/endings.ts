@@ -177,11 +177,17 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     used: (process) => residency.used(process),
     sends,
     logParts: parts.stored.logParts,
-    keep: (process, taken) =>
-      !taken.hasSends ? snapshots.keep(process, taken) : Effect.flatMap(
-        sends.mark(process),
+    keep: (process, taken) => {
+      const recorded = taken.hasSends
+        ? sends.mark(process)
+        : durable.mayHaveRival(process.sworm, claimOf(process))
+        ? keepClaim(process)
+        : undefined
+      return recorded === undefined ? snapshots.keep(process, taken) : Effect.flatMapEager(
+        recorded,
         (outcome) => outcome === "kept" ? snapshots.keep(process, taken) : Exit.succeed(outcome)
-      ),
+      )
+    },
     hasStore: () => snapshots.hasStore,
     keepClaim,
     keepDue: (process, dueMs) => {

@@ -11,8 +11,8 @@
  */
 import { Effect } from "effect"
 import { mergedExtras } from "../protocol/rules/claimExtras.ts"
-import { type Claim, union } from "../protocol/rules/claims.ts"
-import { areEnded, type DurableName, type WriteOutcome } from "../protocol/rules/durableNames.ts"
+import { type Claim, includesAll, union } from "../protocol/rules/claims.ts"
+import { areEnded, type DurableName, isRival, type WriteOutcome } from "../protocol/rules/durableNames.ts"
 import { claimId, nodeOf } from "../protocol/rules/ids.ts"
 import { isIn, type Snapshot } from "../protocol/rules/snapshots.ts"
 import type { Core } from "../node/core.ts"
@@ -35,9 +35,17 @@ interface Outdated {
   /** The record that the store keeps instead; without `isRecord`, what the other copy's snapshot tells of it. */
   readonly stored: DurableName
   readonly isRecord: boolean
+  /** The registrations of the claim that was refused. The name may have ended and been registered again since. */
+  readonly registrations: ReadonlyArray<string>
   /** The other copy's last snapshot, and when it was first seen. */
   quiet: { readonly snapshot: string; readonly sinceMs: number } | undefined
 }
+
+/** The claim of the record, if that was registered at the same time as this claim, and stored first. */
+const rivalOf = ({ registrations, stored }: Outdated, claim: Claim | undefined): Claim | undefined =>
+  claim !== undefined && includesAll(claim.registrations, registrations) && isRival(stored.claim, claim)
+    ? stored.claim
+    : undefined
 
 export class OutdatedCopies {
   readonly #core: Core
@@ -82,7 +90,8 @@ export class OutdatedCopies {
 
   #note(sworm: string, name: string, stored: DurableName, isRecord: boolean): void {
     const key = keyOf(sworm, name)
-    this.#copies.set(key, { sworm, name, stored, isRecord, quiet: this.#copies.get(key)?.quiet })
+    const { registrations } = this.#claimOf(sworm, name)!
+    this.#copies.set(key, { sworm, name, stored, isRecord, registrations, quiet: this.#copies.get(key)?.quiet })
     if (this.#isLooking) return
     this.#isLooking = true
     this.#core.parts.fork(this.#look)
@@ -92,7 +101,8 @@ export class OutdatedCopies {
   has({ epoch, name, sworm }: LocalProcess): boolean {
     if (this.#copies.size === 0) return false
     const copy = this.#copies.get(keyOf(sworm, name))
-    return copy?.isRecord === true && epoch <= copy.stored.epoch
+    if (copy?.isRecord !== true) return false
+    return epoch <= copy.stored.epoch || rivalOf(copy, this.#claimOf(sworm, name)) !== undefined
   }
 
   #claimOf(sworm: string, name: string): Claim | undefined {
@@ -113,7 +123,9 @@ export class OutdatedCopies {
   #settle(key: string, copy: Outdated): Effect.Effect<void> {
     const { name, stored, sworm } = copy
     const claim = this.#claimOf(sworm, name)
-    if (claim === undefined || claim.epoch > stored.epoch) return Effect.sync(() => void this.#copies.delete(key))
+    if (claim === undefined || (claim.epoch > stored.epoch && rivalOf(copy, claim) === undefined)) {
+      return Effect.sync(() => void this.#copies.delete(key))
+    }
     const { authority, directory, node } = this.#core.parts
     const { epoch, holder } = stored
     const overtake = Effect.suspend(() =>
@@ -149,7 +161,8 @@ export class OutdatedCopies {
   }
 
   /** Raises the claim above the stored one, with what that had. */
-  #raise({ name, stored: { claim: other, epoch, holder }, sworm }: Outdated): void {
+  #raise(copy: Outdated): void {
+    const { name, stored: { claim: other, epoch, holder }, sworm } = copy
     const { names, operations } = this.#core
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined || operations.isUnderWay(sworm, name)) return
@@ -164,7 +177,8 @@ export class OutdatedCopies {
     names.attempt(sworm, name, {
       _tag: "Merge",
       epoch: Math.max(epoch + 1, names.nextEpoch(sworm, name)),
-      continuity: claim.continuity,
+      // a copy that has stored nothing joins the lineage of its rival, whose state it then takes from the store
+      continuity: (rivalOf(copy, claim) ?? claim).continuity,
       ...other === undefined ? {} : {
         other: {
           registrations: union(claim.registrations, other.registrations),

@@ -42,9 +42,15 @@ tests:
     input_series:
       - { series: 'sworm_ready{job="sworm",instance="a"}', values: "1x60" }
       - { series: 'sworm_oldest_send_seconds{job="sworm",instance="a",sworm="S"}', values: "0+60x9 0x50" }
-      - { series: 'sworm_process_events_total{job="sworm",instance="a",sworm="S",event="SendsDropped"}', values: "0x44 1x15" }
+      - {
+          series: 'sworm_process_events_total{job="sworm",instance="a",sworm="S",event="SendsDropped"}',
+          values: "0x44 1x15",
+        }
       - { series: 'sworm_sends_returned_total{job="sworm",instance="a",sworm="S",reason="Failed"}', values: "0+9x60" }
-      - { series: 'sworm_sends_returned_total{job="sworm",instance="a",sworm="S",reason="OutcomeUnknown"}', values: "0x19 1x40" }
+      - {
+          series: 'sworm_sends_returned_total{job="sworm",instance="a",sworm="S",reason="OutcomeUnknown"}',
+          values: "0x19 1x40",
+        }
     promql_expr_test:
       - { expr: "count(ALERTS) or vector(0)", eval_time: 4m, exp_samples: [{ labels: "{}", value: 0 }] }
       - expr: ALERTS

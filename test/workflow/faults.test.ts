@@ -9,6 +9,9 @@ import { backends } from "./world.ts"
 /** `SWORM_WORKFLOW_SEEDS=1000-1999` runs others. */
 const [FIRST = 1, LAST = 30] = process.env["SWORM_WORKFLOW_SEEDS"]?.split("-").map(Number) ?? []
 
+/** 404: a passive copy has listed an outdated status. 494: both sides of a split have started one child. */
+const FOUND = [404, 494]
+
 const isWrite = ({ args, method, store }: Simulation.StoreArrival): boolean =>
   store !== "strict" && /put|write|remove/.test(method) && args[1] !== "used by cluster"
 
@@ -50,7 +53,7 @@ describe.each(backends)("an order on %s", (backend) => {
 })
 
 describe("orders in a storm", () => {
-  it.each(Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at))(
+  it.each([...Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at), ...FOUND])(
     "end as they should: seed %i",
     async (seed) => {
       assert.deepStrictEqual(await simulate(seed), [])

@@ -2,7 +2,7 @@
  * The record of a durable name, as a `NameStore` keeps it: the last claim of the name, and its registrations that have
  * ended. `written` decides what a write makes of the stored record. Both sides of a network partition may write: of two
  * claims the one with the higher epoch stays, and with equal epochs the one that was written first. An end holds against
- * any epoch.
+ * any epoch, and so does the first of two registrations.
  */
 import { extrasOf, nextAt, withExtras } from "./claimExtras.ts"
 import { wakeAt, withMissedTicks } from "./timers.ts"
@@ -43,6 +43,8 @@ export interface NameWrite {
   readonly endedEpoch: number
   /** Set until the holder has stored a snapshot: the store may have sends of another copy, so their mark has to stay. */
   readonly keepsMark?: boolean | undefined
+  /** Set for a process with snapshots, which must not replace a rival: the registrations that are known to have ended. */
+  readonly tombed?: ReadonlyArray<RegistrationId> | undefined
 }
 
 /**
@@ -60,6 +62,13 @@ export const areEnded = (
   registrations: ReadonlyArray<RegistrationId>,
   ended: ReadonlyArray<RegistrationId>
 ): boolean => registrations.every((id) => ended.includes(id))
+
+/** Whether a claim has had no snapshot yet, in any copy that it knows of. */
+export const isUnstored = (claim: Claim): boolean => claim.extras?.replicas === undefined
+
+/** Whether a record is that of another registration, which was made while this claim was on its way to the store. */
+export const isRival = (record: Claim | undefined, claim: Claim): record is Claim =>
+  record !== undefined && isUnstored(claim) && !claim.registrations.some((id) => record.registrations.includes(id))
 
 /** Registrations as tombstones list them, without the marks of lapsed ones. */
 export const endedIn = (named: ReadonlyArray<string>): ReadonlyArray<RegistrationId> =>
@@ -99,9 +108,11 @@ export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: num
 export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
   const ended = union(before.ended, after.ended)
   const claim = after.claim ?? before.claim
+  const { keepsMark, tombed } = after.claim === undefined ? before : after
   return {
     ...after,
-    keepsMark: (after.claim === undefined ? before : after).keepsMark,
+    keepsMark,
+    tombed,
     claim: claim === undefined || areEnded(claim.registrations, ended) ? undefined : claim,
     ended,
     endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)
@@ -111,7 +122,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
 /** Returns the record after a write, and what became of the write. */
 export const written = (
   before: DurableName | undefined,
-  { atMs, claim, ended: more, endedEpoch, holder, keepsMark }: NameWrite
+  { atMs, claim, ended: more, endedEpoch, holder, keepsMark, tombed }: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
   const known = (before?.ended ?? []).filter((one) => atMs - one.atMs < KEEP_ENDS_MS)
   const isNew = (id: RegistrationId): boolean => !known.some(({ registration }) => registration === id)
@@ -126,7 +137,8 @@ export const written = (
   if (areEnded(claim.registrations, ids)) return [kept, "ended"]
   const isLater = before === undefined || claim.epoch > before.epoch ||
     (claim.epoch === before.epoch && holder === before.holder)
-  if (!isLater) return [kept, "outdated"]
+  const isSecond = tombed !== undefined && isRival(rest, claim) && !areEnded(rest.registrations, tombed)
+  if (!isLater || isSecond) return [kept, "outdated"]
   const wasMarked = rest?.extras?.hasSends === true
   const marked = keepsMark === true && wasMarked ? withExtras(claim, { hasSends: true }) : claim
   // the next registration may reach the store before the end of this one

@@ -42,7 +42,7 @@ const firstFeatures = [
 ] as const
 
 /** What `--without` can switch off: parts of the workload, of the nodes' setup, and kinds of faults. */
-export const features = [...firstFeatures, "transfers", "tills"] as const
+export const features = [...firstFeatures, "transfers", "tills", "rivals"] as const
 export type Feature = typeof features[number]
 
 export interface Setup {
@@ -109,6 +109,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
   const chosen = new Set<Feature>(firstFeatures.filter((feature) => dice.chance(shares[feature] ?? 0.85)))
   const laterDice = diceOf(seed, 3)
   for (const feature of ["transfers", "tills"] as const) if (laterDice.chance(0.85)) chosen.add(feature)
+  if (laterDice.chance(0.25)) chosen.add("rivals")
   const isAllowed: Has = (feature) => !without.includes(feature)
   const has: Has = (feature) => chosen.has(feature) && isAllowed(feature)
   const isStrict = (dice.chance(STRICT_SHARE) && isAllowed("strict")) || !isAllowed("gossip")
@@ -136,7 +137,8 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     ...Array.from({ length: steps }, (_, index) => requestsOf(diceOf(seed, 100 + index), nodes, index + 1, has)).flat(),
     ...has("closes") ? closesOf(diceOf(seed, 1), nodes) : [],
     ...faultsOf(diceOf(seed, 2), nodes, isAllowed),
-    ...setup.sends ? transfersOf(diceOf(seed, 4), nodes, steps, has) : []
+    ...setup.sends ? transfersOf(diceOf(seed, 4), nodes, steps, has) : [],
+    ...has("rivals") && isAllowed("part") ? rivalsOf(diceOf(seed, 5), nodes) : []
   ])
   return { seed, nodes, setup, script }
 }
@@ -196,6 +198,28 @@ const closesOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<St
     node: dice.pick(nodes),
     operation: { _tag: "Close", account, by: dice.pick(["stop", "unregister"] as const) }
   }))
+
+/** The ids of the deposits into the contested account begin here. */
+const FIRST_CONTESTED = 200_000
+
+/** In a split, all nodes open one account at about the same time, and pay into it. */
+const rivalsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<Step> => {
+  const splitMs = BOOT_MS + dice.below(STORM_MS / 3)
+  const [openMs, withinMs] = [splitMs + 3000 + dice.below(2000), dice.pick([5, 20, 500])]
+  const [shuffled, cut] = [dice.shuffled(nodes), 1 + dice.below(Math.max(1, nodes.length - 1))]
+  const manner = { account: "gus", impatient: false, slowMs: 0, diesOnce: false }
+  return [
+    { atMs: splitMs, fault: { _tag: "Part", sides: [shuffled.slice(0, cut), shuffled.slice(cut)] } },
+    ...nodes.flatMap((node, at): Array<Step> => {
+      const atMs = openMs + dice.below(withinMs)
+      return [
+        { atMs, node, operation: { _tag: "Open", account: "gus" } },
+        { atMs: atMs + dice.below(300), node, operation: { _tag: "Deposit", id: FIRST_CONTESTED + at, ...manner } }
+      ]
+    }),
+    { atMs: openMs + dice.below(4000), fault: { _tag: "Heal" } }
+  ]
+}
 
 // ---- faults
 

@@ -7,7 +7,7 @@ const TIMEOUT_MS = 240_000
 const faults: ReadonlyArray<Feature> = ["crash", "leave", "roll", "hold", "cut", "part", "weather", "store"]
 
 /** The plan of a seed that has shown its fault without transfers. */
-const earlierPlanOf = (seed: number, nodes: number): Plan => planOf(seed, { nodes, without: ["transfers"] })
+const earlierPlanOf = (seed: number, nodes: number): Plan => planOf(seed, { nodes, without: ["transfers", "rivals"] })
 
 describe("a seed of the bank", () => {
   it.each(["gossip", "strict"] as const)(

@@ -1,0 +1,43 @@
+/** Faults in the meeting of a copy with one that has started on the other side of a split. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const bothRegister = "test/services/turns/bothRegister.test.ts"
+const secondCluster = "test/services/turns/secondCluster.test.ts"
+
+export const rivalMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "second-registration-written",
+    what: "the later of two registrations replaces the record by its epoch",
+    rule: "rule 5",
+    edits: edit("src/protocol/rules/durableNames.ts", "!isLater || isSecond", "!isLater"),
+    test: [bothRegister, "if the other record arrives"]
+  },
+  {
+    id: "snapshot-before-record",
+    what: "a registration writes its first snapshot before the record is its own",
+    rule: "rule 5",
+    edits: edit("src/supervision/endings.ts", "durable.mayHaveRival(process.sworm, claimOf(process))", "false"),
+    test: [bothRegister, "is called meanwhile"]
+  },
+  {
+    id: "blank-survivor-wins",
+    what: "a surviving copy that has stored nothing drops the other's state",
+    rule: "rule 5",
+    edits: edit("src/snapshots/mergeInto.ts", "isBlank(process, claim) && other", "false && other"),
+    test: [bothRegister, "heals before that record arrives"]
+  },
+  {
+    id: "blank-superseded-wins",
+    what: "a superseded copy that has stored nothing replaces the other's state",
+    rule: "rule 5",
+    edits: edit("src/supervision/conflict.ts", "surviving?.continuity ?? 0", "0"),
+    test: [bothRegister, "heals before that record arrives"]
+  },
+  {
+    id: "fence-climbed-by-ones",
+    what: "a copy needs days to get past a fence",
+    rule: "rule 5",
+    edits: edit("src/snapshots/ownSnapshots.ts", "refusals < NEAR_FENCES", "refusals >= 0"),
+    test: [secondCluster, "gets past the fence"]
+  }
+]
