@@ -89,7 +89,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
   }
 
   commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R> {
-    return commitOwnTurn(this, change, timeoutMs)
+    return commitOwnTurn(this, change, this.#owner.deadlines, timeoutMs)
   }
 
   get logParts(): LogParts {

@@ -5,6 +5,8 @@
 import { Context, Effect, Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../hosted/hosted.ts"
 import { type CallError, InvalidInput } from "../SwormError.ts"
+import type { Alarms } from "../util/alarms.ts"
+import { within } from "../util/timeLimit.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
 import type { Mailbox } from "./mailbox.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
@@ -68,10 +70,11 @@ const attempt = (process: Committer, change: () => Effect.Effect<unknown, unknow
 export const commitOwnTurn = <A, E, R>(
   process: Committer,
   change: Effect.Effect<A, E, R>,
+  deadlines: Alarms | undefined,
   timeoutMs: number
 ): Effect.Effect<A, E | CallError, R> =>
   Effect.contextWith((context: Context.Context<R>) => {
-    if (process.snapshots?.isEachCall !== true) {
+    if (process.snapshots?.isEachCall !== true || deadlines === undefined) {
       const detail = `"${process.name}" doesn't store each turn. Declare its type with snapshot: "eachCall"`
       return Effect.die(new InvalidInput({ what: "commit", detail }))
     }
@@ -83,10 +86,10 @@ export const commitOwnTurn = <A, E, R>(
       CurrentTurn,
       (own) => Effect.provideContext(change, Context.add(context, CurrentTurn, own))
     )
-    return Effect.timeoutOrElse(attempt(process, () => provided), {
-      duration: timeoutMs,
-      orElse: () => callError(process, "OutcomeUnknown", `its commit was not stored within ${timeoutMs} ms`)
-    }) as Effect.Effect<A, E | CallError>
+    const late = Effect.suspend(() =>
+      callError(process, "OutcomeUnknown", `its commit was not stored within ${timeoutMs} ms`)
+    )
+    return within(deadlines, timeoutMs, attempt(process, () => provided), late) as Effect.Effect<A, E | CallError>
   })
 
 /** Removes the commits from the mailbox of a process that ceases to serve. They are tried again if it goes on. */

@@ -13,6 +13,7 @@ import type { Failed } from "./mailbox.ts"
 import type { ClaimOutcome, StorageOutcome } from "./commits.ts"
 import type { Taken } from "./takeSnapshots.ts"
 import type { Timings } from "./timings.ts"
+import type { Alarms } from "../util/alarms.ts"
 
 /** The arguments of `self.send`. */
 export interface SendArguments {
@@ -100,6 +101,8 @@ export interface OwnerOf<P> {
   readonly remembers?: ((process: P) => void) | undefined
   /** Absent: its processes take no part in sends. */
   readonly sends?: SendsOwner<P> | undefined
+  /** The timeouts of `Process.commit`. Absent: its processes have no snapshots. */
+  readonly deadlines?: Alarms | undefined
   /** Absent: its processes have no `Log`. */
   readonly logParts?: LogParts | undefined
   /** Schedules the next snapshot. */

@@ -7,6 +7,7 @@ import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { dueAt } from "../protocol/rules/durableNames.ts"
 import { areSameTimers, ownId } from "../protocol/rules/timers.ts"
+import { Alarms, later } from "../util/alarms.ts"
 import { describe } from "../util/describe.ts"
 import { countProcess } from "../util/effectInternals.ts"
 import { AnswerExpiry } from "../process/answerExpiry.ts"
@@ -176,6 +177,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     moveOn: (process, late) => moveOn(core, mover, process, late),
     used: (process) => residency.used(process),
     sends,
+    deadlines: new Alarms(nowMs, (millis, run) => fork(later(millis, run))),
     logParts: parts.stored.logParts,
     keep: (process, taken) => {
       const recorded = taken.hasSends
