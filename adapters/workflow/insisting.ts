@@ -2,7 +2,7 @@
  * Repeats calls until they succeed. The functions of an engine can't fail, and a defect would become the result of the calling
  * workflow, and start its compensations.
  */
-import { Clock, Context, Effect, Latch, Random, type Scope } from "effect"
+import { Clock, Context, Effect, Fiber, Random, type Scope } from "effect"
 import { SwormError } from "../../mod.ts"
 
 const FIRST_PAUSE_MS = 10
@@ -45,14 +45,18 @@ export const orAbsent = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.
 const causeOf = (error: Trouble): string => error instanceof SwormError.StoreUnavailable ? error.detail : error.message
 
 export class Insisting {
-  readonly #closed = Latch.makeUnsafe(false)
+  readonly #calls = new Set<Fiber.Fiber<unknown>>()
   #isClosed = false
   #warnedMs = -Infinity
 
   /** Calls end, as interrupted, when the scope closes. */
   static readonly make: Effect.Effect<Insisting, never, Scope.Scope> = Effect.acquireRelease(
     Effect.sync(() => new Insisting()),
-    (made) => Effect.andThen(Effect.sync(() => made.#isClosed = true), made.#closed.open)
+    (made) =>
+      Effect.sync(() => {
+        made.#isClosed = true
+        for (const fiber of [...made.#calls]) fiber.interruptUnsafe()
+      })
   )
 
   /** For the code of a process, which ends with the process. `what` names the call in warnings. */
@@ -75,6 +79,10 @@ export class Insisting {
 
   /** For any caller. A call on a node that has closed would wait for its timeout. */
   call<A>(what: () => string, call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
-    return Effect.raceFirst(this.within(what, call), Effect.andThen(this.#closed.await, Effect.interrupt))
+    return Effect.flatMap(Effect.forkChild(this.within(what, call), { startImmediately: true }), (fiber) => {
+      this.#calls.add(fiber)
+      fiber.addObserver(() => this.#calls.delete(fiber))
+      return Effect.onInterrupt(Fiber.join(fiber), () => Fiber.interrupt(fiber))
+    })
   }
 }
