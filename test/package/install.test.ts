@@ -212,6 +212,21 @@ describe("[U6] the installed package", () => {
     assert.match(sh("package", "node conform.ts"), /^\d{2} passed, 0 failed$/m)
   }, timeout_ms)
 
+  it("runs workflows with the oldest effect that the manual names for them", () => {
+    const manual = readFileSync(join(root, "docs/workflows.md"), "utf8")
+    const [, version] = /needs `effect`\s+([\d.]+) or later/.exec(manual)!
+    sh("package", `npm install effect@${version}`)
+    const programs = [...manual.matchAll(/^```ts\n(.*?)^```/gms)].map(([, program]) => program!)
+    const printed = programs.flatMap((program) => {
+      const [, expected] = /\/\/ prints: (.*)/.exec(program) ?? []
+      if (expected === undefined) return []
+      writeFileSync(join(place, "package/workflow.mts"), program)
+      return [[sh("package", "node workflow.mts").trim(), expected]]
+    })
+    assert.isAbove(printed.length, 1)
+    for (const [actual, expected] of printed) assert.strictEqual(actual, expected)
+  }, timeout_ms)
+
   it("[U8] can be bundled without the parts that a program doesn't use", () => {
     folder("bundle")
     const esbuild = `${join(root, "node_modules/.bin/esbuild")} --bundle --format=esm --platform=node`
