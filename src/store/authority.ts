@@ -237,14 +237,28 @@ export class StoreAuthority implements Authority {
     return claim === undefined || claim.mode === "released"
   }
 
-  /** Frees names that were assigned to this node, or acquired by it, and are not in use. Called periodically. */
+  /** Frees names that were assigned to this node, or acquired by it, and are not in use; and orphans. Called periodically. */
   sweep(): void {
-    const { isBusy, mirror, sections: { replica } } = this.#parts
+    const { commits, isBusy, mirror, sections: { replica } } = this.#parts
     // an interrupted operation may have left the name acquired
     for (const name of this.#acquired) if (!isBusy(name)) this.#acquired.delete(name)
     for (const [name, { record }] of mirror.names) {
       if (record._tag === "Held" && record.holder === replica.own) this.#freeUnused(name)
+      else if (this.#isOrphan(name)) {
+        commits.add({ requests: [[name, { _tag: "Free" }]], writes: [], isWanted: () => this.#isOrphan(name) })
+      }
     }
+  }
+
+  /**
+   * Whether a name has neither an owner nor a claim, and would count as registered for ever. That is left of an end which the
+   * store has refused because another node had just acquired the name.
+   */
+  #isOrphan(name: string): boolean {
+    const { mirror, sections } = this.#parts
+    const known = mirror.names.get(name)
+    if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
+    return mirror.applied >= known.revision && this.#isUnused(name) && sections.claimsOf(name).length === 0
   }
 
   admits(process: LocalProcess, epoch: number): boolean {

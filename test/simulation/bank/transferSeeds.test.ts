@@ -16,7 +16,8 @@ describe("a seed of the bank with transfers", () => {
     ["ends no name by the claim of a node whose lease has run out", 3822470, 3],
     ["repeats no unconfirmed end against a copy with sends", 2830331, 2],
     ["knows the outcome of a send to a process that stops while its record is another copy's", 2850108, 2],
-    ["removes a mark that a lost side has stored", 3853220, 3]
+    ["removes a mark that a lost side has stored", 3853220, 3],
+    ["forgets a sender whose end a strict backend has refused", 2900835, 2]
   ])("%s", async (_, seed, nodes) => {
     assert.deepStrictEqual((await simulate(planOf(seed, { nodes, without: ["rivals"] }))).violations, [])
   }, TIMEOUT_MS)
