@@ -1,7 +1,7 @@
 // `node scripts/test.ts COMMAND [PATH …] [OPTION …]` runs tests. Paths select test files from all there are; options go to
 // vitest. The last line is `N passed, N failed`, with `, N skipped` if there are any.
 //   quick             `npm test`
-//   ci                what `.ci/run` adds to that; `SWORM_SHARE=3/24` repeats the share of another commit
+//   ci                what `.ci/run` adds to that; `SWORM_SHARE=3/32` repeats the share of another commit
 //   all               everything
 //   node, deno, bun   every test file on that runtime
 import { execFileSync } from "node:child_process"

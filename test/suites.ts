@@ -53,14 +53,14 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("", "conformance/etcd", "conformance/gossip-lossy", "conformance/coldNames"),
     ...["model/", "linearizability/"],
     ...within("", "architecture", "etcd/histories", "examples/auctionSale", "web/virtual/connections"),
-    ...within("protocol/", "keyedAnswers", "largeMap", "packedEntries"),
+    ...within("protocol/", "coldNames", "keyedAnswers", "largeMap", "packedEntries"),
     ...within("services/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
     ...within("services/handoff/", "constantLoad", "largeStates", "manyMoves"),
     ...within("services/sends/", "faults", "kills", "otherSworm", "uncertain"),
     ...within("services/placement/", "scarceRoom", "vouchingForSilence"),
     ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
     ...within("services/sends/", "operating"),
-    ...within("", "simulation/bank/transferSeeds", "workflow/faults")
+    ...within("", "simulation/bank/transferSeeds", "simulation/hashes", "simulation/tally", "workflow/faults")
   ],
   always: [
     ...["released/latest/", "snapshots/"],

@@ -25,7 +25,7 @@ export interface ExecutionQuery {
 
 export interface PendingStep {
   readonly kind: "activity" | "clock" | "deferred" | "child"
-  /** Its name; of a child, the workflow and the id with a `/` between them. */
+  /** The name of the step; of a child, the workflow and the id with a `/` between them. */
   readonly name: string
   /** When a clock rings, in ms since 1970. */
   readonly untilMs?: number

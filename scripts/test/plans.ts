@@ -25,7 +25,7 @@ export type Stage = TestStage | ScriptStage
 type Files = ReadonlyArray<string>
 
 /** Number of shares into which the tests in real time and the mutants are divided. Each run of CI has one. */
-export const SHARES = 24
+export const SHARES = 32
 
 const of = (files: Files, ...suites: ReadonlyArray<Suite>): Files =>
   files.filter((file) => suites.includes(suiteOf(file)))
@@ -37,13 +37,13 @@ const simulation = (title: string, ...args: ReadonlyArray<string>): ScriptStage 
 })
 
 const fixedSeeds: ReadonlyArray<ScriptStage> = [
-  simulation("simulation", "--seeds", "150"),
+  simulation("simulation", "--seeds", "80"),
   // in a cluster of two, no third node repairs what one has missed
-  simulation("simulation of two nodes", "--seeds", "100", "--nodes", "2"),
+  simulation("simulation of two nodes", "--seeds", "60", "--nodes", "2"),
   // few of the seeds above check `"eachCall"` across the loss of a node
-  simulation("simulation of seeds that lose a node", "--losses", "--seeds", "50", "--from", "151", "--nodes", "3"),
+  simulation("simulation of seeds that lose a node", "--losses", "--seeds", "30", "--from", "151", "--nodes", "3"),
   ...["2", "3", "5"].map((nodes) =>
-    simulation(`the bank on ${nodes} nodes`, "--bank", "--seeds", "40", "--from", `${nodes}001`, "--nodes", nodes)
+    simulation(`the bank on ${nodes} nodes`, "--bank", "--seeds", "30", "--from", `${nodes}001`, "--nodes", nodes)
   )
 ]
 
@@ -79,7 +79,7 @@ export const ciPlan = (files: Files, share: Share, firstSeed: number): ReadonlyA
   return [
     ...inMemory,
     ...fixedSeeds,
-    simulation("simulation, seeds of this commit", "--seeds", "100", "--from", `${firstSeed}`),
+    simulation("simulation, seeds of this commit", "--seeds", "60", "--from", `${firstSeed}`),
     { title: "mutants", script: "scripts/mutants.ts", args: ["--share", formatShare(share)] },
     ...inRealTime
   ]

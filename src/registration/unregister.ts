@@ -184,7 +184,7 @@ export class Ends {
     return Effect.suspend(() => {
       if (this.#core.operations.isUnderWay(sworm, name) || this.#held(sworm, name).length === 0) return Effect.void
       const process = this.#core.parts.processes.get(sworm, name)
-      // it waits for its sends already, and an expired lease is looked at again
+      // the process waits for its sends already, and an expired lease is looked at again
       if (process?.isDraining === true) return Effect.void
       const settled = this.#settleSends(sworm, name)
       if (settled === undefined) {

@@ -1,4 +1,4 @@
-// What this engine adds to the contract: lists, retention, limits, and executions that are stuck.
+// The additions of this engine to the contract: lists, retention, limits, and executions that are stuck.
 import { assert, describe } from "@effect/vitest"
 import { Cause, Effect, Exit, Latch, Layer, Option, Schema, type Scope, Stream, Tracer } from "effect"
 import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow, type WorkflowEngine } from "effect/workflow"

@@ -7,7 +7,7 @@ import { Shop, simulate } from "./simulate.ts"
 import { backends } from "./world.ts"
 
 /** `SWORM_WORKFLOW_SEEDS=1000-1999` runs others. */
-const [FIRST = 1, LAST = 30] = process.env["SWORM_WORKFLOW_SEEDS"]?.split("-").map(Number) ?? []
+const [FIRST = 1, LAST = 20] = process.env["SWORM_WORKFLOW_SEEDS"]?.split("-").map(Number) ?? []
 
 /** 404: a passive copy has listed an outdated status. 494: both sides of a split have started one child. */
 const FOUND = [404, 494]

@@ -79,7 +79,7 @@ it.live(
     Effect.scoped(Effect.gen(function* () {
       const [folder, ids] = [yield* temporary, ["a", "b", "c"]]
       const network = yield* makeNetwork(ids)
-      // they are placed over three minutes, so some run during each fault; after the restart, the rest are placed fast
+      // the orders are placed over three minutes, so some run during each fault; after the restart, the rest are placed fast
       const orders = Array.from({ length: 240 }, (_, n) => [`order-${n}`, fates[n % 3]!] as const)
       const startNode = (stepMs: number) => (id: string, at: number) => {
         const { advertise, listen } = network.optionsOf(id)

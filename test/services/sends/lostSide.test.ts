@@ -1,4 +1,4 @@
-// One side of a split stores work, and is lost. The other side has an idle copy of the name, which writes nothing.
+// An idle copy, which writes nothing, after the other side of a split has stored work and was lost.
 import { assert, describe, it } from "@effect/vitest"
 import { Account, ADA, CY, Tellers } from "./tellers.ts"
 
