@@ -23,15 +23,10 @@ const stuckIn = ({ list }: Executions, workflow: string): Effect.Effect<Readonly
       return isComplete ? [] : [{ of: "processes", isWell: true, isNotice: true, text, advice }]
     }
     const { id, reason } = stuck[0]
-    const text = `Executions of "${workflow}" are stuck, ${
-      isComplete ? "" : "at least "
-    }${stuck.length} in all. "${id}": ${reason}`
-    return [{
-      of: "processes",
-      isWell: false,
-      text,
-      advice: `${advice}. Remove the cause, then resume or interrupt each`
-    }]
+    const count = isComplete ? `${stuck.length}` : `at least ${stuck.length}`
+    const text = `Executions of "${workflow}" are stuck, ${count} in all. "${id}": ${reason}`
+    const remedy = "Remove the cause, then resume or interrupt each"
+    return [{ of: "processes", isWell: false, text, advice: `${advice}. ${remedy}` }]
   })
 
 export const stuckExecutions = (
