@@ -170,7 +170,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-dies-for-ever",
     what: "a send whose handler dies never comes back",
     rule: "sends: return",
-    edits: edit(lane, "attempts.deaths++", ""),
+    edits: edit(lane, "attempts.deaths++", "attempts.deaths"),
     test: [sends, "comes back once as"]
   },
   {
