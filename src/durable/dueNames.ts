@@ -17,6 +17,8 @@ const LOOK_MS = 1000
 const PAGE = 500
 /** Records are written a moment after their time was set. */
 const OVERLAP_MS = 10_000
+/** How often the cursor begins anew, since a write may have waited for the store, and its node be gone. */
+const REWIND_MS = 60_000
 /** Limit of pending names. The cursor returns to those beyond it. */
 const MAX_PENDING = 10_000
 /** The pause before a retry is this share of the time for which the name has failed. */
@@ -45,6 +47,8 @@ interface DueSearch {
   readonly pending: Map<string, PendingName>
   /** The earliest time of a name for which `pending` had no room. */
   overflowMs: number
+  /** When the cursor was last at the start. */
+  rewoundMs: number
 }
 
 export class DueNames {
@@ -85,8 +89,11 @@ export class DueNames {
 
   #look(sworm: string): Effect.Effect<void, string> {
     if (!this.#durable.isKeeper(sworm)) return Effect.sync(() => void this.#searches.delete(sworm))
-    const search = this.#searches.get(sworm) ?? { cursor: START, pending: new Map(), overflowMs: Infinity }
+    const nowMs = this.#core.parts.nowMs()
+    const search = this.#searches.get(sworm) ??
+      { cursor: START, pending: new Map(), overflowMs: Infinity, rewoundMs: nowMs }
     this.#searches.set(sworm, search)
+    if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START, nowMs]
     const untilMs = this.#core.parts.wallMs()
     return Effect.gen({ self: this }, function* () {
       for (let after = search.cursor, isMore = true; isMore;) {
