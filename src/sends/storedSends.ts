@@ -251,6 +251,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   /** Called when a process begins to handle messages. */
   serves(process: LocalProcess): void {
+    // a merge may have replaced the image that had called `stop`
+    const isEnding = agendaOf(process)?.isStopping === true || (this.#offices.get(process)?.settling ?? 0) > 0
+    if (process.isDraining && !isEnding) process.drain(false)
     if (this.#hasWork(process)) this.#beginTending(process)
   }
 

@@ -17,8 +17,13 @@ describe("a seed of the bank with transfers", () => {
     ["repeats no unconfirmed end against a copy with sends", 2830331, 2],
     ["knows the outcome of a send to a process that stops while its record is another copy's", 2850108, 2],
     ["removes a mark that a lost side has stored", 3853220, 3],
-    ["forgets a sender whose end a strict backend has refused", 2900835, 2]
+    ["forgets a sender whose end a strict backend has refused", 2900835, 2],
+    ["wakes a name whose record has reached the store long after its due time", 2911025, 2]
   ])("%s", async (_, seed, nodes) => {
     assert.deepStrictEqual((await simulate(planOf(seed, { nodes, without: ["rivals"] }))).violations, [])
+  }, TIMEOUT_MS)
+
+  it("goes on with a receiver whose stop a merge has replaced", async () => {
+    assert.deepStrictEqual((await simulate(planOf(5910777, { nodes: 5 }))).violations, [])
   }, TIMEOUT_MS)
 })
