@@ -4,6 +4,11 @@ import { edit, type Mutant } from "./mutant.ts"
 const process = "src/process/localProcess.ts"
 const snapshots = "src/process/takeSnapshots.ts"
 const commits = "src/process/commits.ts"
+const listsOtherClaim = edit(
+  "src/supervision/outdatedCopies.ts",
+  "merged: claim.merged",
+  "merged: [...claim.merged, `${epoch}/${holder}`]"
+)
 const ancestry = "src/process/ancestry.ts"
 const timed = "src/process/timed.ts"
 const recall = "src/snapshots/recall.ts"
@@ -237,9 +242,16 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 5",
     edits: [
       ...edit(ancestry, "{ ...claim, epoch, merged: [] }", "{ ...claim, epoch }"),
-      ...edit("src/supervision/outdatedCopies.ts", "lacksState ? claim.merged : ", "")
+      ...listsOtherClaim
     ],
     test: [outdated, "if it moves first"]
+  },
+  {
+    id: "snapshot-for-claim",
+    what: "a copy that has merged one snapshot of another copy lists its whole claim as merged",
+    rule: "rule 5",
+    edits: listsOtherClaim,
+    test: ["test/services/turns/secondCluster.test.ts", "goes on after its snapshot was merged"]
   },
   {
     id: "raised-without-state",

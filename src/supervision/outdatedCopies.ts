@@ -13,7 +13,7 @@ import { Effect } from "effect"
 import { mergedExtras } from "../protocol/rules/claimExtras.ts"
 import { type Claim, includesAll, union } from "../protocol/rules/claims.ts"
 import { areEnded, type DurableName, isRival, type WriteOutcome } from "../protocol/rules/durableNames.ts"
-import { claimId, nodeOf } from "../protocol/rules/ids.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
 import { isIn, type Snapshot } from "../protocol/rules/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -184,7 +184,8 @@ export class OutdatedCopies {
           registrations: union(claim.registrations, other.registrations),
           groups: union(claim.groups, other.groups),
           extras: mergedExtras(claim, other),
-          merged: lacksState ? claim.merged : union(claim.merged, [claimId(epoch, holder)])
+          // the other claim is not listed: its copy may have acknowledged more since the snapshot that was merged
+          merged: claim.merged
         }
       }
     })

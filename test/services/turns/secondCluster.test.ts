@@ -1,11 +1,11 @@
 // A node that starts behind a partition forms a second cluster on the same stores, of which the first knows nothing.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { Account, type BankOptions, Books, NAME, textOf } from "./accounts.ts"
 
 /** Both "a" and a new run of "b" run; "a" knows only that the earlier run has left. */
-const withTwoCopies = async (): Promise<Books> => {
-  const books = await new Books().open()
+const withTwoCopies = async (options?: BankOptions): Promise<Books> => {
+  const books = await new Books(options).open()
   await books.done("a", "+first")
   await books.town.leave("b")
   books.town.world.network.partition(["a"], ["b"])
@@ -100,3 +100,21 @@ it.each([0, 3_600_000])(
     assert.isBelow(books.town.epoch("a", NAME)!, fence + aheadMs + 60_000)
   }
 )
+
+it("a copy that goes on after its snapshot was merged loses nothing", async () => {
+  const books = await withTwoCopies({ merges: true })
+  const { stores: { snapshots }, town } = books
+  await books.done("b", "+second")
+  assert.match(textOf(await books.do("a", "+refused")), /not stored/)
+  const get = snapshots.get
+  let held = 0
+  const hold = Effect.suspend(() => (held++, Effect.sleep(300)))
+  Object.assign(snapshots, { get: (...place: Parameters<typeof get>) => Effect.tap(get(...place), hold) })
+  const acknowledged = ["first", "second"]
+  // "b" writes while the answer that "a" will merge is on its way
+  while (textOf(await books.do("b", `+${acknowledged.length}`)) === "") acknowledged.push(`${acknowledged.length}`)
+  assert.isAbove(held, 0)
+  await town.heal()
+  await town.untilLasting("one copy is left", () => town.running().length === 1)
+  assert.includeMembers([...await books.lines("a")], acknowledged)
+})
