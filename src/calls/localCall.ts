@@ -121,6 +121,8 @@ export class LocalCall implements Envelope {
     const { deadlines, nowMs } = this.#detours
     const timeoutMs = this.#timeoutMs
     this.#deadlineMs = nowMs() + timeoutMs
+    // callers in a loop would resume each other for ever, as a convoy that never lets the event loop turn
+    const yields = this.process.isFree && this.process.status === "running" && this.process.waiting > 1
     return Effect.callback<unknown, unknown>((done) => {
       if (this.#exit !== undefined) return done(this.#exit)
       const deadline = deadlines.in(timeoutMs, () => {
@@ -130,7 +132,7 @@ export class LocalCall implements Envelope {
       })
       this.#resume = (answer) => {
         deadlines.cancel(deadline)
-        done(answer)
+        done(yields ? Effect.andThen(Effect.yieldNow, answer) : answer)
       }
       return Effect.sync(() => {
         deadlines.cancel(deadline)

@@ -1,7 +1,7 @@
 /**
  * The mailbox of a process: a bounded FIFO queue whose messages are handled one at a time.
  *
- * Normal case: `receive` runs the handler immediately if the process is idle, else it queues the message. When the
+ * Normal case: `receive` runs the handler immediately if no message runs or waits, else it queues the message. When the
  * handler has finished, the sender gets the reply, and `pump` takes the next message. A handler that returns an `Exit`
  * needs no fiber. With `snapshot: "eachCall"`, `beforeAnswer` delays the reply until the state is replicated.
  *
@@ -210,8 +210,9 @@ export abstract class Mailbox implements WaitingProcess {
       if (isServing && (this.isReadable || this.#isCycle(envelope))) return this.#read(envelope)
     }
     if (this.status === "running" && this.isFree) {
-      if (depth < MAX_DEPTH) return this.#handle(envelope)
-      this.#enqueue(envelope)
+      if (depth < MAX_DEPTH && this.waiting === 0) return this.#handle(envelope)
+      // a reply has resumed this sender, and the first queued message is about to begin
+      this.#enqueue(envelope, 1)
       queueMicrotask(() => this.pump())
       return
     }
@@ -249,9 +250,9 @@ export abstract class Mailbox implements WaitingProcess {
     )
   }
 
-  #enqueue(envelope: Envelope): void {
+  #enqueue(envelope: Envelope, extraRoom = 0): void {
     const queue = this.#queue ??= []
-    if (queue.length >= this.options.mailboxCapacity) {
+    if (queue.length >= this.options.mailboxCapacity + extraRoom) {
       if (envelope.isAnswered !== false) this.timings.refused(this.sworm, envelope.message, envelope.timing)
       return envelope.answer(callError(this, "MailboxFull", `${queue.length} messages wait already`))
     }
