@@ -56,6 +56,8 @@ export interface CallerParts extends RoutingParts {
 
 /** State of a call after earlier attempts. */
 interface Tried {
+  /** The name that it was sent to; the caller may have given an alias. */
+  readonly name: string
   /** Where it may have been executed. */
   readonly sentTo: Location | undefined
   /** The last attempt that found no process. */
@@ -208,12 +210,12 @@ export class Caller {
           return done(this.#readAnswer(seq, at.name, message, reply))
         }
         const tried = { sentTo: this.#mayHaveRun(seq, reply) ? at : undefined, missed: attemptAt(at) }
-        done(this.#lookAndSend(seq, call, encoded, deadlineMs, tried))
+        done(this.#lookAndSend(seq, call, encoded, deadlineMs, { ...tried, name: at.name }))
       }
       const transmit = (): boolean => this.#sendCall(seq, call, encoded, deadlineMs, at)
       // not repeated after its deadline: this node may have been suspended, and the holder may have forgotten the
       // response
-      this.#pending.set(seq, { node: to, resume, resend: () => nowMs() < deadlineMs && transmit() })
+      this.#pending.set(seq, { name: at.name, node: to, resume, resend: () => nowMs() < deadlineMs && transmit() })
       if (!transmit()) resume({ _tag: "NotHere" })
       return Effect.sync(giveUp)
     })
@@ -224,7 +226,8 @@ export class Caller {
     const remaining = Math.max(0, Math.ceil(deadlineMs - this.#parts.nowMs()))
     const floor = this.#pending.floor()
     const frame = [CALL, seq, floor, sworm, at.name, type, tag, encoded, remaining, chain, at.continuity]
-    if (span !== undefined || headers !== undefined) frame.push(...laterFields(span, headers))
+    const open = this.#pending.openTo(at.name, floor)
+    if ((span ?? headers ?? open) !== undefined) frame.push(...laterFields(span, headers, open))
     return this.#send(nodeOf(at.section), frame)
   }
 
@@ -236,7 +239,7 @@ export class Caller {
     tried?: Tried
   ): Effect.Effect<unknown, unknown> {
     // registered before it is sent: otherwise another call could report this number as settled
-    this.#pending.reserve(seq)
+    this.#pending.reserve(seq, tried?.name ?? call.name)
     const { name, timeoutMs } = call
     const answered = Effect.timeoutOrElse(this.#attempts(seq, call, encoded, deadlineMs, tried), {
       duration: Math.max(0, deadlineMs - this.#parts.nowMs()),
@@ -315,6 +318,12 @@ export class Caller {
         missed = undefined
         continue
       }
+      if (name !== (before?.name ?? asked)) {
+        // an alias: the watermark of its process may have passed this number
+        if (message.isStream) this.#closeStream(seq)
+        this.#pending.delete(seq)
+        return yield* this.#remote({ ...call, name })
+      }
       tried = true
       const transmit = (): boolean => {
         if (!isHere) return this.#sendCall(seq, call, encoded, deadline, at)
@@ -323,7 +332,7 @@ export class Caller {
         this.#receiver().delivery.deliver(here!, forwarded)
         return true
       }
-      const reply = yield* this.#awaitReply(seq, nodeOf(at.section), deadline, transmit)
+      const reply = yield* this.#awaitReply(seq, at, deadline, transmit)
       const isCertain = reply._tag === "Answer" || (reply._tag === "Refused" && sentTo === undefined)
       if (isCertain) return yield* this.#readAnswer(seq, name, message, reply)
       if (this.#mayHaveRun(seq, reply)) sentTo ??= at
@@ -339,10 +348,12 @@ export class Caller {
     return reply._tag === "Lost" || this.#pending.isUncertain(seq)
   }
 
-  #awaitReply(seq: number, to: string, deadlineMs: number, transmit: () => boolean): Effect.Effect<Reply> {
+  #awaitReply(seq: number, at: Location, deadlineMs: number, transmit: () => boolean): Effect.Effect<Reply> {
+    const to = nodeOf(at.section)
     const { node, nowMs } = this.#parts
     return Effect.callback<Reply>((done) => {
       this.#pending.set(seq, {
+        name: at.name,
         node: to,
         resume: (reply) => done(Effect.succeed(reply)),
         // not repeated after its deadline: this node may have been suspended, and the holder may have forgotten the

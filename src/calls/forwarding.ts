@@ -58,6 +58,7 @@ export class Forwarding {
     }
     const lost = (): void => end(callError(process, "OutcomeUnknown", "the node that it moved to was lost"))
     pending.set(seq, {
+      name,
       node: "",
       resume: (reply) => {
         if (reply._tag === "Answer") end(readAnswer(seq, name, message, reply))

@@ -8,13 +8,19 @@ import { RpcClient } from "effect/rpc"
 import type { Message } from "../hosted/hosted.ts"
 import type { Forwarded, SpanId } from "../protocol/wire/callFrames.ts"
 import { encodeSpan } from "../process/tracing.ts"
+import type { OpenCalls } from "../protocol/rules/openCalls.ts"
 
 /** Returns the headers of the running fiber, if the message has middleware that may read them. */
 export const currentHeaders = ({ middleware }: Message): Headers.Headers | undefined =>
   middleware === undefined ? undefined : Fiber.getCurrent()!.getRef(RpcClient.CurrentHeaders)
 
-export const laterFields = (span: SpanId | undefined, headers: Forwarded["headers"]): ReadonlyArray<unknown> => {
+export const laterFields = (
+  span: SpanId | undefined,
+  headers: Forwarded["headers"],
+  open?: OpenCalls
+): ReadonlyArray<unknown> => {
   const trace = span === undefined ? undefined : encodeSpan(span)
+  if (open !== undefined) return [trace ?? null, headers === undefined ? null : { ...headers }, open]
   if (headers === undefined) return trace === undefined ? [] : [trace]
   return [trace ?? null, { ...headers }]
 }

@@ -1,13 +1,18 @@
 /** Calls of this node that wait for a response, by number. */
 import type { Reply } from "../protocol/wire/callFrames.ts"
+import { MAX_OPEN_CALLS, type OpenCalls } from "../protocol/rules/openCalls.ts"
 
 /** A call without a response is repeated after this time, under its number: the call or the response may be lost. */
 const RESEND_MS = 500
 /** Calls are checked four times a second; a node that is this late has been suspended. */
 const HELD_UP_MS = 500
+/** Number of settled calls above the low watermark from which on calls carry a watermark for their name. */
+const MAX_LAG = 8
 
 /** An attempt of a call. */
 export interface Attempt {
+  /** The same for all attempts under one number. */
+  readonly name: string
   readonly node: string
   readonly resume: (reply: Reply) => void
   readonly resend: () => void
@@ -23,6 +28,8 @@ interface Pending extends Attempt {
 export class PendingCalls {
   readonly #nowMs: () => number
   readonly #calls = new Map<number, Pending>()
+  /** The numbers of the calls to each name, in rising order. */
+  readonly #byName = new Map<string, Set<number>>()
   #lastSeq: number
   #lookedThroughAtMs: number
   #isLate = false
@@ -44,17 +51,35 @@ export class PendingCalls {
   }
 
   /** Registers a call before it is sent, so that no other call reports its number as settled. */
-  reserve(seq: number): void {
-    this.#calls.set(seq, { node: "", resume: () => {}, resend: () => {}, resendAtMs: Infinity, sent: 0, misses: 0 })
+  reserve(seq: number, name: string): void {
+    this.#add(seq, { name, node: "", resume: () => {}, resend: () => {}, resendAtMs: Infinity, sent: 0, misses: 0 })
   }
 
   /** Registers an attempt. */
-  set(seq: number, { node, resend, resume }: Attempt): void {
-    this.#calls.set(seq, { node, resume, resend, resendAtMs: this.#nowMs() + RESEND_MS, sent: 1, misses: 0 })
+  set(seq: number, { name, node, resend, resume }: Attempt): void {
+    this.#add(seq, { name, node, resume, resend, resendAtMs: this.#nowMs() + RESEND_MS, sent: 1, misses: 0 })
+  }
+
+  #add(seq: number, call: Pending): void {
+    this.#calls.set(seq, call)
+    this.#byName.set(call.name, (this.#byName.get(call.name) ?? new Set<number>()).add(seq))
   }
 
   delete(seq: number): void {
+    const name = this.#calls.get(seq)?.name
+    if (name === undefined) return
     this.#calls.delete(seq)
+    const others = this.#byName.get(name)!
+    if (others.size === 1) this.#byName.delete(name)
+    else others.delete(seq)
+  }
+
+  /** The watermark of a name; `undefined` while `floor` is good enough. */
+  openTo(name: string, floor: number): OpenCalls | undefined {
+    if (this.#lastSeq - floor - this.#calls.size < MAX_LAG) return undefined
+    const open: Array<number> = []
+    for (const seq of this.#byName.get(name) ?? []) if (open.push(seq) === MAX_OPEN_CALLS) break
+    return open
   }
 
   /** The lowest pending number: holders may forget their responses to all calls below. */

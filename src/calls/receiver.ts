@@ -163,6 +163,9 @@ export class CallReceiver {
       const [kind, value] = known?._tag === "Answered" ? known.reply as EncodedResponse : [NOT_HERE, null]
       return void this.delivery.reply(caller, seq, kind, value)
     }
+    if (frame[13] !== undefined) {
+      this.delivery.calls.settleExcept(caller, process.key, asArray(frame[13]).map(asCount), deadlineMs)
+    }
     if (why !== undefined && this.delivery.calls.find(caller, seq) === undefined) {
       this.#overloaded++
       this.delivery.calls.refuse(caller, seq)

@@ -3,7 +3,8 @@
  *
  * Each caller numbers its calls. The node that runs the process records the number and the response, so it answers a
  * repeated call from the table instead of executing it again. Each call also carries the caller's low watermark, the
- * lowest number that it still waits for; responses below it are dropped. When a process moves, its responses move with it.
+ * lowest number that it still waits for; responses below it are dropped. While a slow call holds that back, calls also carry a
+ * watermark for their name (`openCalls.ts`). When a process moves, its responses and those watermarks move with it.
  *
  * ```text
  *  caller                                       node of the process
@@ -13,9 +14,11 @@
  *    call 8, watermark 8  ------------------->  drops the response of 7
  * ```
  */
-import { refusal } from "../wire/callFrames.ts"
+import { refusal, SUCCESS } from "../wire/callFrames.ts"
+import { asArray, asCount } from "../wire/reading.ts"
 import type { SectionId } from "./ids.ts"
 import { RefusedCalls } from "./refusedCalls.ts"
+import { isSettledBy, mergedOpenCalls, type OpenCalls } from "./openCalls.ts"
 
 /** Record of one call. */
 export type CallRecord =
@@ -36,6 +39,8 @@ interface CallerRecord {
   readonly calls: Map<number, StoredCall>
   /** Low watermark: the caller waits for no call below it. */
   floor: number
+  /** Watermarks of single processes above `floor`. Their responses are dropped when they are next looked at. */
+  readonly open: Map<string, { readonly calls: OpenCalls; readonly deadlineMs: number }>
   /** Since when nothing but the watermark is known of the caller. */
   emptySinceMs: number | undefined
 }
@@ -56,6 +61,12 @@ export interface MovedCall {
   readonly deadlineMs: number
   readonly reply: unknown
 }
+
+/** The number under which the watermark of a process moves among its responses. Earlier releases skip it as settled. */
+const WATERMARK = 0
+
+const isSettled = ({ floor, open }: CallerRecord, process: string, seq: number): boolean =>
+  seq < floor || (open.size > 0 && isSettledBy(open.get(process)?.calls ?? [], seq))
 
 /** The record of every refused call. */
 const REFUSED: CallRecord = {
@@ -79,7 +90,9 @@ export class CallTable {
 
   #caller(id: SectionId): CallerRecord {
     let caller = this.#callers.get(id)
-    if (caller === undefined) this.#callers.set(id, caller = { calls: new Map(), floor: 0, emptySinceMs: undefined })
+    if (caller === undefined) {
+      this.#callers.set(id, caller = { calls: new Map(), floor: 0, open: new Map(), emptySinceMs: undefined })
+    }
     return caller
   }
 
@@ -139,10 +152,10 @@ export class CallTable {
   /** Receives a call. Returns what is known about it; an unknown call is recorded as running, and is to be executed. */
   receive(caller: SectionId, seq: number, process: string, deadlineMs: number): CallRecord | undefined {
     const record = this.#caller(caller)
-    const { calls, floor } = record
+    const { calls } = record
     const known = calls.get(seq)
     if (known !== undefined) return known
-    if (seq < floor) return { _tag: "Settled" }
+    if (isSettled(record, process, seq)) return { _tag: "Settled" }
     if (this.#isRefused(caller, seq)) return REFUSED
     record.emptySinceMs = undefined
     calls.set(seq, { _tag: "Running", process, deadlineMs, reply: undefined })
@@ -181,6 +194,16 @@ export class CallTable {
     }
   }
 
+  /** Sets the watermark of a caller for one process. It is kept as long as a response with this deadline. */
+  settleExcept(caller: SectionId, process: string, calls: OpenCalls, deadlineMs: number): void {
+    const { open } = this.#caller(caller)
+    const before = open.get(process) ?? { calls: [], deadlineMs }
+    open.set(process, {
+      calls: mergedOpenCalls(calls, before.calls),
+      deadlineMs: Math.max(deadlineMs, before.deadlineMs)
+    })
+  }
+
   /** The low watermark of each caller. */
   *floors(): Generator<readonly [caller: SectionId, floor: number]> {
     for (const [id, { floor }] of this.#callers) if (floor > 0) yield [id, floor]
@@ -196,8 +219,14 @@ export class CallTable {
     if (!this.#isIndexUsed) this.#processes = undefined
     this.#isIndexUsed = false
     for (const [id, caller] of this.#callers) {
-      for (const [seq, call] of caller.calls) if (call.deadlineMs + LATE_MS < nowMs) this.#drop(caller, id, seq)
-      if (caller.calls.size > 0) caller.emptySinceMs = undefined
+      for (const [seq, { _tag, deadlineMs, process }] of caller.calls) {
+        const isOver = deadlineMs + LATE_MS < nowMs || (_tag === "Answered" && isSettled(caller, process, seq))
+        if (isOver) this.#drop(caller, id, seq)
+      }
+      for (const [process, { calls, deadlineMs }] of caller.open) {
+        if (deadlineMs + LATE_MS < nowMs || (calls.at(-1) ?? 0) <= caller.floor) caller.open.delete(process)
+      }
+      if (caller.calls.size + caller.open.size > 0) caller.emptySinceMs = undefined
       else if (nowMs - (caller.emptySinceMs ??= nowMs) > FORGET_CALLER_MS) this.#callers.delete(id)
     }
   }
@@ -206,9 +235,18 @@ export class CallTable {
   extract(process: string): Array<MovedCall> {
     const moved: Array<MovedCall> = []
     for (const [caller, seqs] of this.#indexed().get(process) ?? []) {
+      const record = this.#caller(caller)
       for (const seq of [...seqs].sort((a, b) => a - b)) {
-        const call = this.#callers.get(caller)?.calls.get(seq)
-        if (call?._tag === "Answered") moved.push({ caller, seq, deadlineMs: call.deadlineMs, reply: call.reply })
+        const call = record.calls.get(seq)
+        if (call?._tag !== "Answered") continue
+        if (isSettled(record, process, seq)) this.#drop(record, caller, seq)
+        else moved.push({ caller, seq, deadlineMs: call.deadlineMs, reply: call.reply })
+      }
+    }
+    for (const [caller, record] of this.#callers) {
+      const open = record.open.get(process)
+      if (open !== undefined) {
+        moved.push({ caller, seq: WATERMARK, deadlineMs: open.deadlineMs, reply: [SUCCESS, open.calls] })
       }
     }
     return moved
@@ -219,7 +257,8 @@ export class CallTable {
     const touched = new Set<CallerRecord>()
     for (const { caller: id, deadlineMs, reply, seq } of moved) {
       const caller = this.#caller(id)
-      if (seq < caller.floor) continue
+      if (seq === WATERMARK) this.settleExcept(id, process, asArray(asArray(reply)[1]).map(asCount), deadlineMs)
+      if (seq === WATERMARK || seq < caller.floor) continue
       this.#drop(caller, id, seq)
       caller.calls.set(seq, { _tag: "Answered", process, deadlineMs, reply })
       this.#index(process, id, seq)

@@ -16,8 +16,8 @@ const calling = () => {
   const replies: Array<Reply> = []
   let sent = 1
   const seq = calls.next()
-  calls.reserve(seq)
-  calls.set(seq, { node: "b", resume: (reply) => replies.push(reply), resend: () => sent++ })
+  calls.reserve(seq, "one")
+  calls.set(seq, { name: "one", node: "b", resume: (reply) => replies.push(reply), resend: () => sent++ })
   const look = (times: number, everyMs = 250): void => {
     for (let i = 0; i < times; i++) {
       nowMs += everyMs
