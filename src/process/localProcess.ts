@@ -373,7 +373,10 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
   /** Ends the process after its code has called `stop`; a `permanent` one restarts. */
   protected stopped(): void {
     this.stopsAfter = false
-    if (this.spec.restart === "permanent") return this.#startAgain("Ended", "it ends again and again", undefined, true)
+    if (this.spec.restart === "permanent") {
+      if (this.type.hasState) this.#owner.droppedState?.(this)
+      return this.#startAgain("Ended", "it ends again and again", undefined, true)
+    }
     if (!this.#staysForSends()) return this.#owner.ended(this, "Ended", "")
     Effect.runForkWith(this.type.context)(this.stopRun())
     this.pump()

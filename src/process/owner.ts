@@ -63,6 +63,8 @@ export interface OwnerOf<P> {
   readonly ended: (process: P, how: "Ended" | "GivenUp" | "Crashed", detail: string) => void
   /** Called when a process with a durable name exceeds its restart limit, and pauses. */
   readonly paused?: ((process: P, detail: string, forMs: number) => void) | undefined
+  /** Called when a `permanent` process with a state has called `stop`, and starts from its args. */
+  readonly droppedState?: ((process: P) => void) | undefined
   /** The timers in its claim; `undefined` while it has none. */
   readonly timersOf: (process: P) => TimerList | undefined
   /** Writes timers into its claim. */

@@ -19,7 +19,7 @@
 import { Cause, Context, Effect, Exit } from "effect"
 import { answersOf, capture, type Carrier, type Image, install } from "../image/image.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
-import type { Overloaded } from "../SwormError.ts"
+import type { CallError } from "../SwormError.ts"
 
 /** The process whose handler runs. */
 export interface TurnOwner extends Carrier {
@@ -60,7 +60,7 @@ export class Turn {
   #before: Checkpoint
   #handler: "not begun" | "ended" | "interrupted" = "not begun"
   #isVoid = false
-  #overload: Overloaded | undefined
+  #overload: CallError | undefined
 
   constructor(process: TurnOwner) {
     this.#process = process
@@ -94,7 +94,7 @@ export class Turn {
   }
 
   /** Called when a send has no room: the turn is undone, however its handler goes on. */
-  overload(error: Overloaded): void {
+  overload(error: CallError): void {
     this.#overload ??= error
   }
 
@@ -102,10 +102,15 @@ export class Turn {
     return this.#overload !== undefined
   }
 
-  takeOverload(): Overloaded | undefined {
+  takeOverload(): CallError | undefined {
     const error = this.#overload
     this.#overload = undefined
     return error
+  }
+
+  /** The number of the last send before this turn. */
+  get lastSendBefore(): number {
+    return this.#before.image.ledger?.lastNumber ?? 0
   }
 
   get isVoid(): boolean {

@@ -9,7 +9,7 @@ import { equal } from "../image/packedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Turn } from "../process/turn.ts"
 import * as Rules from "../protocol/rules/sends.ts"
-import { Overloaded } from "../SwormError.ts"
+import { CallError, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { decodeReturned, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
@@ -51,13 +51,17 @@ export class Outbox {
     turn: Turn,
     made: Omit<Rules.StoredSend, "life" | "number">,
     continuity: number | undefined
-  ): Overloaded | undefined {
+  ): CallError | undefined {
     const { process } = this
     this.applyReceipts()
     const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
     const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
     const send = { ...made, life: this.#life, number }
-    if (!Rules.hasRoomFor(ledger, send, this.#returning.has(turn))) return overloaded(process.name, ledger)
+    const fits = (beside: Rules.Ledger): boolean => Rules.hasRoomFor(beside, send, this.#returning.has(turn))
+    if (!fits(ledger)) {
+      const ofTurn = Rules.withoutSends(ledger, ({ number }) => number <= turn.lastSendBefore)
+      return fits(ofTurn) ? overloaded(process.name, ledger) : tooMany(process.name)
+    }
     this.#own.set(number, { epoch: process.epoch, continuity, isTried: false, mayHaveArrived: false })
     changeLedger(process, () => Rules.withSend(ledger, send))
     return undefined
@@ -156,6 +160,13 @@ export class Outbox {
 const stateBytesOf = ({ state, type }: LocalProcess): Uint8Array => {
   const bytes = toBytes(type.state, Ref.getUnsafe(state))
   return bytes._tag === "Success" ? bytes.value : new Uint8Array()
+}
+
+/** The error of a turn whose sends alone exceed the limits, so that no repetition can succeed. */
+const tooMany = (name: string): CallError => {
+  const detail = `one turn may make ${Rules.MAX_PENDING_SENDS} sends, of ${Rules.MAX_PENDING_BYTES} bytes together. ` +
+    "This message has changed nothing, and would fail again: spread its sends over several turns, with a timer"
+  return new CallError({ name, reason: "Encoding", detail })
 }
 
 const overloaded = (name: string, { pending }: Rules.Ledger): Overloaded => {

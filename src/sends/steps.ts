@@ -9,6 +9,7 @@ import { bytesOf, type PackedState } from "../image/packedState.ts"
 import { momentOf } from "../process/keyedCalls.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Turn } from "../process/turn.ts"
+import { Overloaded } from "../SwormError.ts"
 
 export class TurnSteps {
   readonly #process: LocalProcess
@@ -39,7 +40,7 @@ export class TurnSteps {
         if (this.#turn.isVoid) return Effect.interrupt
         const overload = this.#turn.takeOverload()
         const ended = this.#end(before, overload === undefined ? exit : Exit.die(overload.detail))
-        return Effect.succeed(conclude(ended, overload !== undefined))
+        return Effect.succeed(conclude(ended, overload instanceof Overloaded))
       })
     })
   }

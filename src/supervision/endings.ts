@@ -142,6 +142,12 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       givenUps.note(sworm, name, claim, detail)
       reports.emit({ _tag: "GivenUp", ref, detail, pauseMs: forMs })
     },
+    droppedState: ({ ref }) =>
+      reports.emit({
+        _tag: "StateDropped",
+        ref,
+        detail: `it has called stop, and is "permanent": it starts from its args`
+      }),
     timersOf: (process) => {
       const { name, sworm } = process
       // a fiber may have outlived its process: the name belongs to another, or to nobody
