@@ -13,10 +13,16 @@ export interface Warning {
 }
 
 const MAX_WARNINGS = 100
-const warnings: Array<Warning> = []
+let warnings: Array<Warning> = []
 
 /** The latest warnings of this program, oldest first, for the page and the command. */
 export const lastWarnings = (): ReadonlyArray<Warning> => warnings
+
+/** Takes a warning whose cause has gone out of `lastWarnings`. */
+export const retract = (text: string): void => {
+  const line = asLine(text)
+  warnings = warnings.filter((warning) => warning.text !== line)
+}
 
 export const warn = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<void> =>
   Effect.clockWith((clock) => {
