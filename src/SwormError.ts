@@ -22,15 +22,20 @@ export const ProcessRef: Schema.Codec<ProcessRef> = Schema.Struct({
   epoch: Schema.Number
 })
 
-const NameTakenBase: ErrorClass<NameTaken, "NameTaken", { readonly ref: typeof ProcessRef }> = TaggedError<
+const NameTakenBase: ErrorClass<
+  NameTaken,
+  "NameTaken",
+  { readonly ref: typeof ProcessRef; readonly detail: Schema.optionalKey<Schema.String> }
+> = TaggedError<
   NameTaken
->()("NameTaken", { ref: ProcessRef })
+>()("NameTaken", { ref: ProcessRef, detail: Schema.optionalKey(Schema.String) })
 
-/** The name is registered already; `ref` is the process that has it. */
+/** The name is registered already; `ref` is the process that has it. `detail` is set if that does not run at present. */
 export class NameTaken extends NameTakenBase {
   override get message(): string {
     const { epoch, name, node, sworm } = this.ref
-    return `Cannot register "${name}" in "${sworm}": it runs on "${node}" at epoch ${epoch}. Use whereisOrRegister to share it`
+    const why = this.detail ?? `it runs on "${node}" at epoch ${epoch}. Use whereisOrRegister to share it`
+    return `Cannot register "${name}" in "${sworm}": ${why}`
   }
 }
 

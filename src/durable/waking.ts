@@ -40,7 +40,7 @@ const troubled = (trouble: string): Exit.Exit<Woken> => Exit.succeed({ trouble }
 const MAX_UNREADABLE = 10_000
 
 /** A stored name whose process still exists. */
-interface Sleeping {
+export interface Sleeping {
   readonly name: string
   readonly record: DurableName
   readonly claim: Claim
@@ -114,7 +114,7 @@ export class Waking {
     if (before !== undefined) return Deferred.await(before)
     const result = Deferred.makeUnsafe<Woken>()
     this.#underWay.set(key, result)
-    const look = Effect.matchEffect(this.#find(sworm, name), {
+    const look = Effect.matchEffect(this.find(sworm, name), {
       onFailure: troubled,
       onSuccess: (found) => found === undefined ? absent : this.#begin(sworm, found)
     })
@@ -127,11 +127,16 @@ export class Waking {
   }
 
   /** Reads the record of a name or an alias. */
-  #find(sworm: string, name: string): Effect.Effect<Sleeping | undefined, string> {
+  find(sworm: string, name: string): Effect.Effect<Sleeping | undefined, string> {
+    return Effect.flatMap(this.#durable.read(sworm, name), (record) => {
+      const found = this.#living(sworm, name, record)
+      return found === undefined ? this.#findByAlias(sworm, name) : Exit.succeed(found)
+    })
+  }
+
+  #findByAlias(sworm: string, name: string): Effect.Effect<Sleeping | undefined, string> {
     const { access } = this.#durable
     return Effect.gen({ self: this }, function* () {
-      const found = this.#living(sworm, name, yield* this.#durable.read(sworm, name))
-      if (found !== undefined) return found
       const stored = yield* access.use("read names", (store) => store.withAlias(sworm, name))
       return stored === undefined ? undefined : this.#living(sworm, stored.name, yield* access.decodeFound(stored))
     })
@@ -157,7 +162,7 @@ export class Waking {
   #beginOwned(authority: Authority, sworm: string, name: string): Effect.Effect<Woken> {
     const { names, operations, parts: { directory } } = this.#core
     const restored = Effect.suspend(() =>
-      Effect.match(this.beforeStart(sworm, name), {
+      Effect.match(this.#restoreIfStored(sworm, name), {
         onFailure: (trouble): Woken => ({ trouble }),
         onSuccess: (found): Woken => found === "woken" || directory.isClaimed(sworm, name) ? "coming" : "absent"
       })
@@ -193,10 +198,21 @@ export class Waking {
   }
 
   /**
-   * Called before a name is started by a registration: wakes its process if one exists. Otherwise returns the epoch up to
-   * which the name has ended, or `undefined` if it was never registered.
+   * Called before a name is started by a registration: wakes the process that has it as its name or as an alias.
+   * Otherwise returns the epoch up to which the name has ended, or `undefined` if it was never registered.
    */
   beforeStart(sworm: string, name: string): Effect.Effect<"woken" | number | undefined, string> {
+    if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
+    return Effect.flatMap(
+      Effect.zip(this.#restoreIfStored(sworm, name), this.#findByAlias(sworm, name), { concurrent: true }),
+      ([before, owner]) =>
+        before === "woken" || owner === undefined
+          ? Exit.succeed(before)
+          : Effect.as(this.#begin(sworm, owner), "woken" as const)
+    )
+  }
+
+  #restoreIfStored(sworm: string, name: string): Effect.Effect<"woken" | number | undefined, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
     return Effect.flatMap(this.#durable.read(sworm, name), (record): Effect.Effect<"woken" | number | undefined> => {
       const found = this.#living(sworm, name, record)

@@ -1,13 +1,11 @@
 /** Details of one name for the page and the command: timers, groups, metadata, mailbox, sends. */
 import { Effect } from "effect"
-import { extrasOf } from "../protocol/rules/claimExtras.ts"
-import { withoutBusy } from "../protocol/rules/timers.ts"
-import { entryOf } from "../registry/nameEntries.ts"
 import { Method } from "../requests/table.ts"
 import type { InspectedParts } from "./parts.ts"
 import { known } from "./explain.ts"
 import { inspectAt, type Inspection, type WaitingMessage } from "./inspecting.ts"
 import { type SeenSends, sendsOf } from "./pendingSends.ts"
+import { findAsleep, readAsleep, summaryOf } from "./sleepingNames.ts"
 
 export interface SeenTimer {
   readonly id: string
@@ -56,23 +54,21 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
   const { core, witnesses } = engine
   const { directory, node, requests } = core.parts
   requests.answer(Method.inspect, ({ name, sworm }) => Effect.sync(() => inspect(engine, sworm, name)))
+  requests.answer(Method.asleep, ({ name, sworm }) => readAsleep(engine, sworm, name))
   return Effect.fnUntraced(function* (sworm, asked) {
     const slot = directory.resolve(sworm, asked)
     const ref = directory.ref(sworm, asked)
-    if (slot?.top === undefined || ref === undefined) return undefined
-    const { groups, metadata, names, type } = entryOf(slot, slot.top)
-    const timers = withoutBusy(extrasOf(slot.top.claim).timers).map(({ atMs, everyMs, id, tag }) => ({
-      id,
-      message: tag,
-      atMs,
-      everyMs
-    }))
+    if (slot?.top === undefined || ref === undefined) {
+      const asleep = yield* findAsleep(engine, sworm, asked)
+      // a view would wake it
+      return asleep && { ...asleep, waiting: 0, mailbox: [], views: [], sends: undefined }
+    }
+    const summary = summaryOf(slot.name, slot.top.claim)
     const found = ref.node === node.id
       ? inspect(engine, sworm, slot.name)
       : yield* inspectAt(core, ref.node, sworm, slot.name)
     const waiting = found?.waiting ?? (yield* witnesses.waiting(sworm, slot.name, ref.node))
-    const aliases = names.slice(1)
     const { mailbox, sends, views } = found ?? {}
-    return { type, aliases, groups, metadata, timers, waiting, mailbox, views, sends }
+    return { ...summary, waiting, mailbox, views, sends }
   })
 }

@@ -19,6 +19,7 @@ import { registrarOf } from "../registration/registrarOf.ts"
 import { isMarked } from "../placement/earlierHosts.ts"
 import { whyTypeIsMissing } from "../placement/missingTypes.ts"
 import { whyWaiting } from "../supervision/whyWaiting.ts"
+import { findAsleep } from "./sleepingNames.ts"
 
 const ASLEEP = "it sleeps: only the store of names knows it, and its next message wakes it"
 
@@ -37,8 +38,8 @@ export const explain = Effect.fnUntraced(
     const slot = directory.resolve(sworm, name)
     // an unknown name needs no requests to other nodes
     if (slot === undefined) {
-      const asleep = yield* inStore(engine, sworm, name)
-      const explanation = { ...known(engine, sworm, name), history: [] }
+      const asleep = (yield* inStore(engine, sworm, name)) ?? (yield* findAsleep(engine, sworm, name))
+      const explanation = { ...known(engine, sworm, asleep?.name ?? name), history: [] }
       if (asleep === undefined) return explanation
       // every readable record has a type
       const why = asleep.type === undefined ? UNREADABLE_RECORD : whyTypeIsMissing(hosts, sworm, asleep.type)

@@ -7,10 +7,12 @@ import type { StoredSends } from "../sends/storedSends.ts"
 import type { Takeovers } from "../supervision/takeover.ts"
 import type { Recorder } from "./recorder.ts"
 import type { Witnesses } from "./witnesses.ts"
+import type { Waking } from "../durable/waking.ts"
 
 export interface InspectedParts {
   readonly core: Core
   readonly durable: DurableNames
+  readonly waking: Waking
   readonly names: NamesInStore
   readonly sends: StoredSends
   readonly redistribution: Redistribution

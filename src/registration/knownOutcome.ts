@@ -4,6 +4,7 @@ import { nodeOf, type RegistrationId } from "../protocol/rules/ids.ts"
 import { NameTaken, type RegisterError, Unregistered } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import type { Registered } from "../requests/messages/registration.ts"
+import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 
 /** Whether the holder of an adopted name is dead: its tombstone is about to be written (R4). */
 export const isAboutToEnd = ({ parts: { directory } }: Core, sworm: string, name: string): boolean => {
@@ -15,7 +16,7 @@ export const isAboutToEnd = ({ parts: { directory } }: Core, sworm: string, name
 
 /** Returns the outcome if it is known: the registration was made, has ended, or another one has the name. */
 export const known = (
-  { parts: { directory, sections } }: Core,
+  { hosts, parts: { directory, sections } }: Core,
   sworm: string,
   name: string,
   reg: RegistrationId,
@@ -32,7 +33,10 @@ export const known = (
     : slot.name === aliasOf
   if (!mine) {
     const ref = { sworm, name: slot?.name ?? name, node: nodeOf(top.section), epoch: top.claim.epoch }
-    return Exit.fail(new NameTaken({ ref }))
+    if (directory.ref(sworm, name) !== undefined) return Exit.fail(new NameTaken({ ref }))
+    const why = whyNameHasNoHost(hosts, directory, sworm, name) ??
+      "waits for its start. Use whereisOrRegister to share it"
+    return Exit.fail(new NameTaken({ ref, detail: `it is registered, and ${why}` }))
   }
   return Exit.succeed({
     section: top.section,

@@ -107,6 +107,16 @@ export class Lookups {
     return Effect.map(found, (ref) => ({ ref, guarantee: "owner" as const }))
   }
 
+  /** Resolves an alias, and wakes a sleeping process, so that the registry has its claim. An unknown name stays as it is. */
+  resolve(sworm: string, name: string): Effect.Effect<string, Unavailable> {
+    return Effect.suspend(() => {
+      const { directory, processes } = this.#core.parts
+      const known = directory.find(sworm, name)?.name ?? processes.get(sworm, name)?.name
+      if (known !== undefined || !directory.isStored(sworm)) return Effect.succeed(known ?? name)
+      return Effect.map(this.lookup(sworm, name), ({ ref }) => Option.getOrUndefined(ref)?.name ?? name)
+    })
+  }
+
   /** The epoch at which this node holds a name. */
   #confirmed(sworm: string, name: string): number | undefined {
     const claim = this.#core.names.entry(sworm, name)?.claim

@@ -28,7 +28,7 @@ export const makeRegistration = (
   const leases = new Leases(core.parts.nowMs)
   const lookups = new Lookups(core, waking)
   const changes = new Changes(core, lookups, leases)
-  const registrar = new Registrar(core, changes, new Starter(core, recall, durable, waking))
+  const registrar = new Registrar(core, changes, new Starter(core, recall, durable, waking), waking)
   return {
     leases,
     lookups,

@@ -38,6 +38,7 @@ import type { AttemptOutcome, Registered, RegisterRequest } from "../requests/me
 import { Targets } from "./pickNode.ts"
 import type { StartAttempt, StartCommand, Starter } from "./start.ts"
 import { UnansweredStarts } from "./unansweredStarts.ts"
+import type { Waking } from "../durable/waking.ts"
 
 type RegistrationOutcome = Exit.Exit<Registered, RegisterError>
 
@@ -66,9 +67,11 @@ export class Registrar {
   readonly #unanswered: UnansweredStarts
   readonly #starter: Starter
   readonly #changes: Changes
+  readonly #waking: Waking
   readonly #targets: Targets
 
-  constructor(core: Core, changes: Changes, starter: Starter) {
+  constructor(core: Core, changes: Changes, starter: Starter, waking: Waking) {
+    this.#waking = waking
     this.#core = core
     this.#unanswered = new UnansweredStarts(core)
     this.#starter = starter
@@ -145,8 +148,8 @@ export class Registrar {
     const { name } = asked.registration
     const previous = this.#previous(name)
     const given = previous === undefined
-      ? this.#start(asked)
-      : Effect.flatMap(this.#askPrevious(previous, asked), (before) => before ?? this.#start(asked))
+      ? this.#startUnlessAsleep(asked)
+      : Effect.flatMap(this.#askPrevious(previous, asked), (before) => before ?? this.#startUnlessAsleep(asked))
     // started on this node, or not at all
     if (isDone(given) && (given.value === AGAIN || given.value.section === node.section)) return given
     return Effect.flatMap(given, (made): StartAttempt => {
@@ -160,6 +163,16 @@ export class Registrar {
     return Effect.flatMap(givenTo(reserved), (outcome): StartAttempt => {
       if (outcome._tag === "Failure") return this.serve(asked)
       return reserved.reg === reg ? outcome : takenBy(sworm, name, outcome.value)
+    })
+  }
+
+  /** Asks the name store before an alias or an adopted name is given. For a process, its host does that. */
+  #startUnlessAsleep(asked: Asked): StartAttempt {
+    const { name, spec, sworm } = asked.registration
+    if (spec !== undefined || !this.#core.parts.directory.isStored(sworm)) return this.#start(asked)
+    return Effect.flatMap(this.#waking.wake(sworm, name), (woken): StartAttempt => {
+      if (typeof woken === "string") return woken === "absent" ? this.#start(asked) : again
+      return Effect.fail(new Unavailable({ operation: `register "${name}"`, detail: woken.trouble }))
     })
   }
 

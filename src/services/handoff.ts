@@ -67,14 +67,14 @@ const move = Effect.fnUntraced(function* (
   const ref = known ?? Option.getOrUndefined((yield* engine.lookups.lookup(sworm, name)).ref)
   if (ref === undefined) return yield* Effect.fail(new NotRegistered({ sworm, name }))
   if (ref.node === target) return ref
-  if (ref.node === node.id) return yield* moveHere(engine, sworm, name, target)
+  if (ref.node === node.id) return yield* moveHere(engine, sworm, ref.name, target)
   const operation = `move "${name}"`
-  const ask = requests.ask(ref.node, Method.move, { sworm, name, target }, 2 * options.handoffTimeoutMs)
+  const ask = requests.ask(ref.node, Method.move, { sworm, name: ref.name, target }, 2 * options.handoffTimeoutMs)
   return yield* retrying(engine.core, operation, 3 * options.handoffTimeoutMs, () =>
     Effect.matchEffect(ask, {
       onFailure: ({ detail }) => Effect.fail(new Unavailable({ operation, detail })),
       onSuccess: (reply): Effect.Effect<ProcessRef | typeof AGAIN, HandoffError> => {
-        if (reply.ok) return Effect.succeed({ sworm, name, node: target, epoch: reply.epoch })
+        if (reply.ok) return Effect.succeed({ ...ref, node: target, epoch: reply.epoch })
         const { detail, reason } = reply
         // the holder may not know yet of a node that has just joined
         const isNew = reason === "UnknownNode" && members.view().present.some(({ id }) => id === target)

@@ -1,21 +1,21 @@
 /** The Registry service. */
-import { Effect, Exit, Option } from "effect"
+import { Effect, Exit, Option, Stream } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { type MetaEntry, metaKey } from "../protocol/wire/wire.ts"
-import type { Entry, Lookup, Query, Registry, RegistryTables } from "../Registry.ts"
+import type { Entry, Lookup, MonitorEvent, Query, Registry, RegistryTables } from "../Registry.ts"
 import { immediate } from "../util/effectInternals.ts"
 import { InvalidInput, NotRegistered, Unavailable } from "../SwormError.ts"
 import { checkAll, checkMetadata, checkName } from "../node/attempts.ts"
 import { adopt } from "../registration/adopting.ts"
 import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
-import type { Authority } from "../backend/backend.ts"
 import { entryOf } from "../registry/nameEntries.ts"
+import { findAsleep } from "../inspection/sleepingNames.ts"
 
 export const registryOf = (engine: Engine): Registry => {
   const { changes, core, ends, lookups } = engine
   const { warming } = core
-  const { authority, directory, options } = core.parts
+  const { directory, options } = core.parts
   const { watches } = directory
   return {
     whereis: (sworm, name) => immediate(find, core, sworm, name),
@@ -23,7 +23,7 @@ export const registryOf = (engine: Engine): Registry => {
       guarantee === "owner"
         ? lookups.lookup(sworm, name)
         : guarantee === "linearizable"
-        ? linearizable(authority, sworm, name)
+        ? linearizable(engine, sworm, name)
         : warming.known(() => ({ ref: Option.fromUndefinedOr(directory.ref(sworm, name)), guarantee })),
     registered: (sworm) => warming.known(() => directory.refs(sworm)),
     select: (sworm, query) => warming.known(() => select(core, sworm, query)),
@@ -50,17 +50,18 @@ export const registryOf = (engine: Engine): Registry => {
       Effect.suspend(() =>
         latestMeta(core, sworm, key)?.value === undefined ? Effect.void : writeMeta(core, sworm, key, undefined)
       ),
-    join: (sworm, group, name) => {
+    join: Effect.fnUntraced(function* (sworm, group, asked) {
+      const name = yield* checkName("group", group) ?? lookups.resolve(sworm, asked)
       const groups = directory.slot(sworm, name)?.top?.claim.groups ?? []
-      const invalid = checkName("group", group) ?? checkAll("group", groups, group, options.deltaBytes)
-      return invalid === undefined ? changes.change(sworm, name, { _tag: "Join", group }) : Effect.fail(invalid)
-    },
+      yield* checkAll("group", groups, group, options.deltaBytes) ??
+        changes.change(sworm, name, { _tag: "Join", group })
+    }),
     leave: (sworm, group, name) => changes.change(sworm, name, { _tag: "Leave", group }),
     members: (sworm, group) => warming.known(() => directory.group(sworm, group)),
     groups: (sworm) => warming.known(() => directory.groups(sworm)),
     changes: directory.changes.stream,
     watch: (sworm, target) => warming.knowing(watches.watch(sworm, target)),
-    monitor: (sworm, name) => warming.knowing(watches.monitor(sworm, name)),
+    monitor: (sworm, name) => warming.knowing(monitor(engine, sworm, name)),
     stored: engine.names,
     tables: Effect.sync(() => tables(engine))
   }
@@ -68,6 +69,17 @@ export const registryOf = (engine: Engine): Registry => {
 
 const find = ({ warming, parts: { directory } }: Core, sworm: string, name: string) =>
   warming.isHere ? Exit.succeed(directory.found(sworm, name)) : warming.known(() => directory.found(sworm, name))
+
+/** Reports a sleeping name as stopped: memory alone takes it for one that is not registered. */
+const monitor = (engine: Engine, sworm: string, name: string): Stream.Stream<MonitorEvent> =>
+  Stream.mapEffect(
+    engine.core.parts.directory.watches.monitor(sworm, name),
+    (event) =>
+      event._tag === "Down" && event.reason === "NotRegistered"
+        ? Effect.map(findAsleep(engine, sworm, name), (found): MonitorEvent =>
+          found === undefined ? event : { ...event, reason: "Stopped", isFinal: false })
+        : Effect.succeed(event)
+  )
 
 const tables = ({ core, keeper }: Engine): RegistryTables => {
   const { parts: { dispatch, members, sections: { replica }, requests }, names: { tombs } } = core
@@ -102,7 +114,7 @@ const select = ({ parts: { directory } }: Core, sworm: string, query: Query = {}
 }
 
 const linearizable = (
-  authority: Authority | undefined,
+  { core: { parts: { authority } }, lookups }: Engine,
   sworm: string,
   name: string
 ): Effect.Effect<Lookup, Unavailable> => {
@@ -110,7 +122,7 @@ const linearizable = (
     const detail = `gossip cannot give a linearizable answer: ask with "owner", or use PostgreSQL or etcd`
     return Effect.fail(new Unavailable({ operation: `look up "${name}"`, detail }))
   }
-  return Effect.map(authority.lookup(sworm, name), (ref) => ({
+  return Effect.map(Effect.andThen(lookups.resolve(sworm, name), () => authority.lookup(sworm, name)), (ref) => ({
     ref: Option.fromUndefinedOr(ref),
     guarantee: "linearizable"
   }))
@@ -119,10 +131,10 @@ const linearizable = (
 // ---- aliases
 
 const giveAlias = Effect.fnUntraced(
-  function* ({ core, registering }: Engine, sworm: string, alias: string, name: string) {
+  function* ({ core, lookups, registering }: Engine, sworm: string, alias: string, name: string) {
     // an alias of an alias refers to the process
     const { directory, options } = core.parts
-    const primary = directory.find(sworm, name)?.name ?? name
+    const primary = yield* lookups.resolve(sworm, name)
     const aliases = directory.slot(sworm, primary)?.top?.claim.extras?.aliases ?? []
     const invalid = primary === alias
       ? new InvalidInput({ what: "alias", detail: "it is the name itself" })

@@ -117,7 +117,7 @@ const link = Effect.fnUntraced(
   function* ({ changes, core, lookups }: Engine, sworm: string, { names, strategy }: LinkOptions) {
     const { directory } = core.parts
     // resolves aliases to registered names
-    const primaries = names.map((name) => directory.find(sworm, name)?.name ?? name)
+    const primaries = yield* Effect.forEach(names.slice(0, MAX_LINKED), (name) => lookups.resolve(sworm, name))
     if (names.length > MAX_LINKED || new Set(primaries).size !== names.length) {
       const detail = `${names.length} names: give each process once, and at most ${MAX_LINKED}`
       return yield* new InvalidInput({ what: "link", detail })

@@ -49,7 +49,8 @@ export class Resetting {
     const { core, givenUps, takeovers } = this.#parts
     const { directory } = core.parts
     const isFreed = !directory.isClaimed(sworm, name) && givenUps.find(sworm, name) !== undefined
-    const isDue = directory.ref(sworm, name) !== undefined || (dropState && !isFreed)
+    const maySleep = directory.isStored(sworm) && !directory.isClaimed(sworm, name)
+    const isDue = directory.ref(sworm, name) !== undefined || ((dropState || maySleep) && !isFreed)
     return isDue
       ? this.#resume(sworm, name, dropState)
       : takeovers.reset(sworm, name) ?? this.#register(sworm, name, dropState)

@@ -758,10 +758,11 @@ u("span",{class:"hint",children:["in ",t]})]}),u(Xe,{live:o,children:s=>u(K,{chi
 Bt,{level:Mp[s.status]??"ok",children:s.status})," ",s.holder===void 0?null:u(K,{children:["on ",u(dt,{node:s.holder.node})]}),
 s.status!=="moving"||s.pendingMove===void 0?null:u(K,{children:[", moves to ",u(dt,{node:s.pendingMove})]})]}),u("p",{children:[
 u("strong",{children:"Why there?"})," ",s.why]}),s.holder===void 0?null:u(Cp,{...s,name:e,sworm:t,onDone:()=>l(i=>i+1)}),
-s.sends===void 0?null:u(za,{...s.sends}),u("div",{class:"columns",children:[u("div",{children:[u("h3",{children:"What ha\\
-ppened to it"}),u("ol",{class:"list timeline",children:s.history.toReversed().map(({atMs:i,what:c})=>u("li",{children:[u(
-sn,{ms:i})," ",u("span",{children:c})]},\`\${i} \${c}\`))})]}),u("div",{children:[u("h3",{children:"Details"}),u(Lp,{found:s})]})]}),
-s.views?.map(i=>u("div",{children:[u("h3",{children:["View “",i,"”"]}),u(Pp,{name:e,sworm:t,view:i})]},i))]})})]})};var $r=5e3,Ba=100,Op=1e3,Ga="results",ja=()=>[...document.querySelectorAll(\`#\${Ga} a.name\`)],qa=()=>{let{path:[e],query:t}=rt(),
+s.sends===void 0?null:u(za,{...s.sends}),u("div",{class:"columns",children:[u("div",{hidden:s.history.length===0,children:[
+u("h3",{children:"What happened to it"}),u("ol",{class:"list timeline",children:s.history.toReversed().map(({atMs:i,what:c})=>u(
+"li",{children:[u(sn,{ms:i})," ",u("span",{children:c})]},\`\${i} \${c}\`))})]}),u("div",{children:[u("h3",{children:"Detail\\
+s"}),u(Lp,{found:s})]})]}),s.views?.map(i=>u("div",{children:[u("h3",{children:["View “",i,"”"]}),u(Pp,{name:e,sworm:t,
+view:i})]},i))]})})]})};var $r=5e3,Ba=100,Op=1e3,Ga="results",ja=()=>[...document.querySelectorAll(\`#\${Ga} a.name\`)],qa=()=>{let{path:[e],query:t}=rt(),
 n=$t(null),l=e==="processes";ft(()=>{let i=c=>{let h=/INPUT|SELECT|TEXTAREA/.test(document.activeElement?.tagName??"");c.
 key!=="/"||h||c.ctrlKey||c.metaKey||(c.preventDefault(),n.current.select())};return document.addEventListener("keydown",
 i),()=>document.removeEventListener("keydown",i)},[]);let o=i=>Ut(ve(["processes"],{text:i,sworm:l?t.sworm:void 0}),l),s=i=>{

@@ -15,6 +15,7 @@ import {
   nullable,
   omissible,
   pair,
+  plain,
   text,
   texts,
   type ValueOf,
@@ -113,6 +114,15 @@ export const inspection = fields({
     firstSenders: list(fields(named)),
     isEnding: flag
   }))
+})
+
+export const claimSummary = fields({
+  name: text,
+  type: maybe(text),
+  aliases: texts,
+  groups: texts,
+  metadata: maybe(plain),
+  timers: list(fields({ id: text, message: text, atMs: millis, everyMs: maybe(millis) }))
 })
 
 // ---- records

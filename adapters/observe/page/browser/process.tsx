@@ -159,7 +159,7 @@ export const Process = ({ name, sworm }: Name) => {
               : <Actions {...found} name={name} sworm={sworm} onDone={() => setVersion((last) => last + 1)} />}
             {found.sends === undefined ? null : <Sends {...found.sends} />}
             <div class="columns">
-              <div>
+              <div hidden={found.history.length === 0}>
                 <h3>What happened to it</h3>
                 <ol class="list timeline">
                   {found.history.toReversed().map(({ atMs, what }) => (
