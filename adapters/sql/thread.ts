@@ -40,6 +40,13 @@ import("node:worker_threads").then(({ parentPort }) => {
   const prepared = new Map()
   let database
   let flushes
+  let isOpen = false
+  // Deno 2.2 cuts integers to 32 bits, unless it reads them as BigInt
+  let cutsIntegers = false
+
+  // Deno 2.2 has no codes, and tells the cause only of statements that are not prepared
+  const codeOf = (error) => error.errcode ?? error.errno ?? (error.message === "database is locked" ? ${SQLITE_BUSY} : undefined)
+  const mayBeBusy = (error) => (codeOf(error) & 0xff) === ${SQLITE_BUSY} || /^Failed to (step|prepare) statement/.test(error.message) && !isOpen
 
   // SQLite's own way to wait for a lock takes ever longer naps, so that a busy program leaves nothing to the others
   const sleeping = new Int32Array(new SharedArrayBuffer(4))
@@ -49,7 +56,7 @@ import("node:worker_threads").then(({ parentPort }) => {
       try {
         return work()
       } catch (error) {
-        if (((error.errcode ?? error.errno) & 0xff) !== ${SQLITE_BUSY} || Date.now() > until) throw error
+        if (!mayBeBusy(error) || Date.now() > until) throw error
         Atomics.wait(sleeping, 0, 0, 1 + 3 * Math.random())
       }
     }
@@ -65,23 +72,39 @@ import("node:worker_threads").then(({ parentPort }) => {
   // Deno's errors have a code only for prepared statements
   const run = ({ sql, params }) => {
     if (!prepared.has(sql)) prepared.set(sql, database.prepare(sql))
-    return prepared.get(sql).all(...params)
+    const statement = prepared.get(sql)
+    if (!cutsIntegers) return statement.all(...params)
+    statement.setReadBigInts(true)
+    const exact = ([column, value]) => [column, typeof value === "bigint" ? Number(value) : value]
+    return statement.all(...params).map((row) => Object.fromEntries(Object.entries(row).map(exact)))
+  }
+
+  const begin = () => {
+    try {
+      run({ sql: "BEGIN IMMEDIATE", params: [] })
+    } catch (error) {
+      if (codeOf(error) !== undefined) throw error
+      database.exec("BEGIN IMMEDIATE")
+    }
   }
 
   const operations = {
     open: async ({ file, setup }) => {
-      const module = await (isBun ? import("bun:sqlite") : import("node:sqlite")).catch((error) => {
+      // computed, since Bun 1.2 resolves each literal import, even one that never runs
+      const module = await import([isBun ? "bun" : "node", "sqlite"].join(":")).catch((error) => {
         throw Object.assign(new Error(error.message), { errcode: "NoModule" })
       })
       database = isBun ? new module.Database(file) : new module.DatabaseSync(file)
       for (const sql of setup) patiently(() => run({ sql, params: [] }))
+      cutsIntegers = run({ sql: "SELECT 4294967296 AS n", params: [] })[0].n === 0
+      isOpen = true
     },
     read: (packed) => patiently(() => run(unpacked(packed)[0])),
     write: ({ isFlushed, ...packed }) => {
       // FULL flushes with each transaction, and NORMAL leaves that to a later one; prepared, it would work only once
       if (isFlushed !== flushes) database.exec("PRAGMA synchronous = " + (isFlushed ? "FULL" : "NORMAL"))
       flushes = isFlushed
-      patiently(() => run({ sql: "BEGIN IMMEDIATE", params: [] }))
+      patiently(begin)
       try {
         const rows = unpacked(packed).map(run)
         run({ sql: "COMMIT", params: [] })
@@ -103,7 +126,7 @@ import("node:worker_threads").then(({ parentPort }) => {
     try {
       parentPort.postMessage({ id, value: await operations[name](input) })
     } catch (error) {
-      parentPort.postMessage({ id, error: { code: error.errcode ?? error.errno, message: error.message } })
+      parentPort.postMessage({ id, error: { code: codeOf(error), message: error.message } })
     }
   })
 })`

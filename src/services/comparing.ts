@@ -18,7 +18,7 @@ import {
 } from "../protocol/rules/settings.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import type { Hosted } from "../hosted/hosted.ts"
-import { info, retract, warn } from "../util/log.ts"
+import { info, warn } from "../util/log.ts"
 import { settingsOf } from "../process/settings.ts"
 import type { Core } from "../node/core.ts"
 import { Quorum } from "../placement/quorum.ts"
@@ -66,7 +66,7 @@ export class Comparing {
   /** Current differences to living nodes. */
   #found: ReadonlyMap<string, Difference> = new Map()
   /** Differences that were logged and still exist. */
-  readonly #reported = new Map<string, Difference & { readonly line: string }>()
+  readonly #reported = new Map<string, Difference>()
   #isWanted = false
   #isLooking = false
 
@@ -206,11 +206,11 @@ export class Comparing {
     const found = this.#found = this.#compare()
     const lines: Array<Effect.Effect<void>> = []
     for (const [key, difference] of found) {
-      const line = this.#reported.get(key)?.line ?? lineOf(difference, difference.nodes[0]!)
-      if (!this.#reported.has(key)) lines.push((difference.matters ? warn : info)(line))
-      this.#reported.set(key, { ...difference, line })
+      if (!this.#reported.has(key)) {
+        lines.push((difference.matters ? warn : info)(lineOf(difference, difference.nodes[0]!)))
+      }
+      this.#reported.set(key, difference)
     }
-    for (const [key, { line }] of this.#reported) if (!found.has(key)) retract(line)
     const ended = [...this.#reported].filter(([key, { nodes }]) =>
       // a dead node may come back with its settings
       !found.has(key) && !nodes.some((id) => members.member(id)?.status === "dead")
