@@ -4,13 +4,12 @@ import { Buffer } from "node:buffer"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { connectionsTo } from "../postgres/connections.ts"
 import type { Database, Statement } from "../sql/database.ts"
+import { settingsOf } from "../sql/postgresSessions.ts"
 
 /** How long a statement may take: a batch of some megabytes, on a slow link. */
 const STATEMENT_MS_MAX = 5 * 60_000
 
-/** A database may be set to answer before a commit is durable. */
-const DURABLE =
-  "SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'"
+const SETTINGS = settingsOf({ lockMs: 60_000, statementMs: STATEMENT_MS_MAX, idleMs: STATEMENT_MS_MAX })
 
 const failure = ({ message }: Error): SnapshotStoreError => new SnapshotStoreError({ detail: message })
 
@@ -40,7 +39,7 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
         read: (statement) => Effect.mapError(run(statement), failure),
         write: (statements) =>
           plain("BEGIN ISOLATION LEVEL READ COMMITTED").pipe(
-            Effect.andThen(plain(DURABLE)),
+            Effect.andThen(run(SETTINGS)),
             Effect.andThen(Effect.forEach(statements, run)),
             Effect.tap(() => plain("COMMIT")),
             Effect.tapError(() => Effect.ignore(plain("ROLLBACK"))),

@@ -3,7 +3,7 @@ import { Clock, type Context, Effect } from "effect"
 import { differences, Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
 import type { Backend } from "../../src/Sworm.ts"
-import { lastWarnings } from "../../src/util/log.ts"
+import { currentNotices, lastWarnings } from "../../src/util/log.ts"
 import { makeExecutions } from "../workflow/Executions.ts"
 import { makeClients, workflowsIn } from "../workflow/sworms.ts"
 import { diagnose, type Finding } from "./doctor.ts"
@@ -25,6 +25,7 @@ export const makeDiagnosis = (
       conditions: yield* inside?.conditionsWithProblems ?? Effect.succeed([]),
       differences: yield* Effect.provideService(differences, Membership, membership),
       warnings: lastWarnings(),
+      notices: currentNotices(),
       nowMs: yield* Clock.currentTimeMillis
     })
   })

@@ -2,7 +2,7 @@
 import type { Difference, Member } from "../../src/Membership.ts"
 import type { Condition, Conditions } from "../../src/inspection/conditions.ts"
 import { recentWarnings } from "../../src/inspection/problems.ts"
-import type { Warning } from "../../src/util/log.ts"
+import type { Notice, Warning } from "../../src/util/log.ts"
 import type { Finding } from "./finding.ts"
 import { obstacles, quoted } from "./obstacles.ts"
 import { slowCalls } from "./slowCalls.ts"
@@ -19,6 +19,7 @@ export interface ClusterState {
   readonly conditions: Conditions
   readonly differences: ReadonlyArray<Difference>
   readonly warnings: ReadonlyArray<Warning>
+  readonly notices?: ReadonlyArray<Notice>
   readonly nowMs: number
 }
 
@@ -161,5 +162,11 @@ export const diagnose = (state: ClusterState): ReadonlyArray<Finding> => {
   const nodes = state.conditions.length === 0
     ? []
     : [...obstacles(reachable), ...network(state), ...clocks(reachable), ...load(reachable), ...slowCalls(reachable)]
-  return [...cluster(state), ...nodes, ...settings(state), ...log(state, reachable)]
+  const notices = (state.notices ?? []).map((notice): Finding => ({
+    of: "settings",
+    isWell: true,
+    isNotice: true,
+    ...notice
+  }))
+  return [...cluster(state), ...nodes, ...settings(state), ...notices, ...log(state, reachable)]
 }

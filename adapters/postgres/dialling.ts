@@ -4,7 +4,7 @@ import { Reactivity } from "effect/reactivity"
 import type { SqlClient, SqlError } from "effect/sql"
 import type * as PgClient from "@effect/sql-pg/PgClient"
 import { InvalidInput } from "../../src/SwormError.ts"
-import { warn } from "../../src/util/log.ts"
+import { noticeWhile, warn } from "../../src/util/log.ts"
 import { parseAddress, type PgAddress } from "./address.ts"
 import type { PostgresAddress, PostgresSsl } from "./Options.ts"
 import { codeOf, isWithoutTls, PostgresError, toError } from "./PostgresError.ts"
@@ -30,6 +30,8 @@ export interface PrimarySession {
 
 const operation = "connect"
 
+const OF_THIS_MACHINE = /^(\/.*|localhost|127(\.\d+){3}|::1)$/i
+
 export const loadPg: Effect.Effect<PgModule, PostgresError> = Effect.tryPromise({
   try: () => import("@effect/sql-pg/PgClient"),
   catch: (error) =>
@@ -45,7 +47,7 @@ export const loadPg: Effect.Effect<PgModule, PostgresError> = Effect.tryPromise(
 export const serversAt = (
   addresses: ReadonlyArray<PostgresAddress>,
   ssl: PostgresSsl | boolean | undefined
-): Effect.Effect<ReadonlyArray<PgServer>, InvalidInput | PostgresError> =>
+): Effect.Effect<ReadonlyArray<PgServer>, InvalidInput | PostgresError, Scope.Scope> =>
   Effect.gen(function* () {
     if (addresses.length === 0) return yield* new InvalidInput({ what: "url", detail: "the list has no address" })
     const servers: Array<PgServer> = []
@@ -60,6 +62,7 @@ export const serversAt = (
         yield* warn(`Parameters in ${which} have no effect: ${address.ignored.join(", ")}`)
       }
       const [common, choices] = [configOf(address), yield* tlsChoices(address, ssl)]
+      const isVerified = (yield* Effect.all(choices)).every((tls) => tls !== false && tls.rejectUnauthorized !== false)
       for (const { host, port } of address.hosts) {
         const config = { ...common, host, port }
         // PostgreSQL has no TLS on Unix sockets
@@ -67,6 +70,13 @@ export const serversAt = (
           ? [Effect.succeed(config)]
           : choices.map(Effect.map((ssl) => ({ ...config, ssl })))
         servers.push({ label: `${host}:${port}`, configs })
+        if (!isVerified && !OF_THIS_MACHINE.test(host)) {
+          yield* noticeWhile({
+            text:
+              `The certificate of PostgreSQL at ${host}:${port} is not verified: the network between can read and change states`,
+            advice: "unless you trust that network, add sslmode=verify-full and sslrootcert to the address"
+          })
+        }
       }
     }
     return servers
@@ -88,7 +98,7 @@ const configOf = ({ parameters }: PgAddress): PgConfig => {
 // ---- from servers to a session
 
 /** Closes what a failed attempt has opened at once, not with the caller's scope. */
-const closingOnError = <A, E>(attempt: Effect.Effect<A, E, Scope.Scope>): Effect.Effect<A, E, Scope.Scope> =>
+export const closingOnError = <A, E>(attempt: Effect.Effect<A, E, Scope.Scope>): Effect.Effect<A, E, Scope.Scope> =>
   Effect.flatMap(
     Effect.flatMap(Effect.scope, (parent) => Scope.fork(parent)),
     (scope) => Effect.onError(Scope.provide(attempt, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
@@ -131,7 +141,6 @@ export const openPrimary = (
 
 const PROBE_MS_MAX = 5000
 
-/** A standby is refused even as the only server: its reads are old, and its name may soon lead to the primary. */
 const openIfPrimary = (
   pg: PgModule,
   config: PgConfig,
@@ -139,10 +148,26 @@ const openIfPrimary = (
 ): Effect.Effect<PrimarySession, PostgresError | SqlError.SqlError, Scope.Scope> =>
   Effect.gen(function* () {
     const session = yield* openSession(pg, config)
+    const isolation = yield* requirePrimary(
+      (sql) => session.unsafe<Record<string, string>>(sql, []).unprepared,
+      hasOthers
+    )
+    return { session, config, isolation }
+  })
+
+/**
+ * Returns the isolation level of a session on the primary. A standby is refused even as the only server: its reads are old, and
+ * its name may soon lead to the primary.
+ */
+export const requirePrimary = (
+  query: (sql: string) => Effect.Effect<ReadonlyArray<Record<string, string>>, SqlError.SqlError>,
+  hasOthers: boolean
+): Effect.Effect<string, PostgresError | SqlError.SqlError> =>
+  Effect.gen(function* () {
     const sql = `select pg_is_in_recovery()::text as standby, current_setting('transaction_read_only') as frozen,
       current_setting('transaction_isolation') as isolation`
     // a pooler accepts a login while its server is away
-    const [row] = yield* Effect.timeoutOrElse(session.unsafe<Record<string, string>>(sql, []).unprepared, {
+    const [row] = yield* Effect.timeoutOrElse(query(sql), {
       duration: PROBE_MS_MAX,
       orElse: () => new PostgresError({ reason: "Timeout", operation, detail: `no answer within ${PROBE_MS_MAX} ms` })
     })
@@ -151,7 +176,7 @@ const openIfPrimary = (
       const detail = standby === "true" ? "the server is a standby" : "the server is read-only"
       return yield* new PostgresError({ reason: "ReadOnly", operation, detail })
     }
-    return { session, config, isolation: isolation! }
+    return isolation!
   })
 
 /** Whether the server was reached, and the handshake or the login failed. pgbouncer refuses logins with 08P01. */

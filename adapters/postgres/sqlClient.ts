@@ -1,22 +1,26 @@
-/**
- * A `SqlClient` for the addresses that the backend accepts. A pool of `@effect/sql-pg` has one server and one way to connect,
- * so the pool is replaced when its server can't be reached, or is no longer the primary.
- */
-import { Effect, RcRef, type Scope, Stream } from "effect"
+/** A `SqlClient` for the addresses that the backend accepts, with a second pool for Sworm's stores. */
+import { Effect, Schedule, type Scope } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient, type SqlConnection, SqlError } from "effect/sql"
 import { InvalidInput } from "../../src/SwormError.ts"
-import { loadPg, openPrimary, type PgConfig, type PgServer, serversAt } from "./dialling.ts"
+import { ownConnections } from "../sql/reserving.ts"
+import { loadPg, type PgServer, serversAt } from "./dialling.ts"
 import type { SqlClientOptions } from "./Options.ts"
 import { codeOf, type PostgresError } from "./PostgresError.ts"
+import { makePrimaryPool } from "./primaryPool.ts"
 
 /** The servers of each client, to which the backend opens connections of its own. */
 export const serversOfClients: WeakMap<SqlClient.SqlClient, ReadonlyArray<PgServer>> = new WeakMap()
 
-const READ_ONLY = "25006"
+/** The size of the stores' pool: for writes of snapshots and of names, and for reads of both. */
+const STORE_CONNECTIONS = 4
+/** How long the stores share the program's pool after the server has refused a connection. */
+const CROWDED_MS = 10 * 60_000
 
-/** Poolers know no prepared statements. */
-const settled = (config: PgConfig): PgConfig => ({ keepAlive: "5 seconds", ...config, prepare: false })
+/** The error of a first connection has only the server's text. pgbouncer has no code of its own for this. */
+const isCrowded = (error: SqlError.SqlError): boolean =>
+  codeOf(error) === "53300" ||
+  /too many (clients|connections)|connection slots|no more connections/.test(`${error.message} ${error.reason.cause}`)
 
 export const makeSqlClient = (
   { maxConnections = 10, ssl, url }: SqlClientOptions
@@ -28,37 +32,34 @@ export const makeSqlClient = (
     const servers = yield* serversAt([url].flat(), ssl)
     const pg = yield* loadPg
     const reactive = Effect.provideService(Reactivity.Reactivity, yield* Reactivity.make)
-    const pool = yield* RcRef.make({
-      acquire: Effect.scoped(openPrimary(pg, servers, settled)).pipe(
-        Effect.mapError((cause) =>
-          new SqlError.SqlError({
-            reason: new SqlError.ConnectionError({ cause, message: cause.message, operation: "connect" })
-          })
-        ),
-        Effect.flatMap(({ config }) => reactive(pg.make({ ...config, maxConnections })))
-      ),
-      idleTimeToLive: "1 minute"
-    })
-    let latest: unknown
-    const reserve: SqlConnection.Acquirer = Effect.flatMap(RcRef.get(pool), (current) => {
-      latest = current
-      // a late failure of an earlier pool says nothing about this one
-      const drop = Effect.suspend(() => latest === current ? RcRef.invalidate(pool) : Effect.void)
-      return Effect.matchEffect(current.reserve, {
-        onFailure: (error) => Effect.andThen(drop, Effect.fail(error)),
-        onSuccess: (connection) =>
-          Effect.succeed(observed(connection, (error) => codeOf(error) === READ_ONLY ? drop : Effect.void))
-      })
+    const ofProgram = yield* makePrimaryPool(pg, servers, maxConnections)
+    const ofStores = yield* makePrimaryPool(pg, servers, STORE_CONNECTIONS)
+    let sharesUntilMs = 0
+    const share = Effect.suspend(() => {
+      sharesUntilMs = performance.now() + CROWDED_MS
+      return ofStores.release
     })
     const client = yield* reactive(SqlClient.make({
       driver: "pg",
-      acquirer: Effect.retry(reserve, { times: 1 }),
+      acquirer: ofProgram.reserve.pipe(
+        Effect.tapError((error) => isCrowded(error) ? share : Effect.void),
+        Effect.retry({ times: 1 }),
+        // the server takes a moment to notice the connections that were closed
+        Effect.retry({ while: isCrowded, times: 3, schedule: Schedule.spaced("100 millis") })
+      ),
       compiler: pg.makeCompiler(),
       spanAttributes: [["db.system.name", "postgresql"]],
       commit,
       releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`
     }))
     serversOfClients.set(client, servers)
+    ownConnections.set(client, (shared) => {
+      const own = Effect.catchIf(Effect.retry(ofStores.reserve, { times: 1 }), isCrowded, () =>
+        Effect.andThen(share, shared))
+      return Effect.suspend(() =>
+        performance.now() < sharesUntilMs ? shared : own
+      )
+    })
     return client
   })
 
@@ -70,21 +71,3 @@ const commit = (connection: SqlConnection.Connection): Effect.Effect<void, SqlEr
     const reason = new SqlError.UnknownError({ cause: new Error(message), message, operation: "commit" })
     return Effect.fail(new SqlError.SqlError({ reason }))
   })
-
-const observed = (
-  connection: SqlConnection.Connection,
-  onError: (error: SqlError.SqlError) => Effect.Effect<void>
-): SqlConnection.Connection => {
-  const observe = <A>(run: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SqlError.SqlError> =>
-    Effect.tapError(run, onError)
-  const batch = connection.executeBatch?.bind(connection)
-  return {
-    execute: (...args) => observe(connection.execute(...args)),
-    executeRaw: (...args) => observe(connection.executeRaw(...args)),
-    executeValues: (...args) => observe(connection.executeValues(...args)),
-    executeValuesUnprepared: (...args) => observe(connection.executeValuesUnprepared(...args)),
-    executeUnprepared: (...args) => observe(connection.executeUnprepared(...args)),
-    executeStream: (...args) => Stream.tapError(connection.executeStream(...args), onError),
-    ...batch === undefined ? {} : { executeBatch: (statements) => observe(batch(statements)) }
-  }
-}

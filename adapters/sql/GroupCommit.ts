@@ -1,12 +1,12 @@
 /**
  * Group commit: writes that arrive while a transaction runs share the next one, and its flush of the disk. So the more
  * there is to write, the less each write costs. A transaction that is refused because of a row is split in halves, until
- * that row fails alone.
+ * that row fails alone. If the row is locked, that happens beside the queue, so that it holds up no other.
  */
-import { Effect, Latch, type Scope } from "effect"
+import { Effect, Latch, type Scope, Semaphore } from "effect"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
-import type { Database, SqlRows, Statement } from "./database.ts"
-import { isAboutRows } from "./errors.ts"
+import { type Database, SHARED_LOCK_MS, type SqlRows, type Statement } from "./database.ts"
+import { isAboutRows, isLocked } from "./errors.ts"
 
 /** A kind of write, which its rows share. */
 export interface WriteKind<In, Out> {
@@ -33,6 +33,9 @@ const BYTES_MAX = 8 * 1024 * 1024
 const WAITING_BYTES_MAX = 256 * 1024 * 1024
 /** Limit of a row in PostgreSQL, which ends a session for a message of 1 GB: that would fail the other rows, too. */
 const POSTGRES_ROW_BYTES_MAX = 256 * 1024 * 1024
+/** A locked row is tried again this often before its write fails. Later writes of it get one try, until one succeeds. */
+const LOCKED_RETRIES = 10
+const LOCKED_PLACES_MAX = 10_000
 
 interface Write {
   readonly kind: WriteKind<unknown, unknown>
@@ -57,6 +60,11 @@ export class GroupCommit {
   readonly #hasWork = Latch.makeUnsafe(false)
   #waiting: Array<Write> = []
   #waitingBytes = 0
+  /** Records that are being written beside the queue, by one transaction at a time. */
+  readonly #aside = new Set<string>()
+  readonly #asideTurn = Semaphore.makeUnsafe(1)
+  /** Records whose last write has failed for a lock. */
+  readonly #locked = new Set<string>()
   #isClosed = false
 
   constructor(database: Database) {
@@ -126,7 +134,7 @@ export class GroupCommit {
       const write = this.#waiting[at++]!
       if (write.call.isOver) {
         this.#waitingBytes -= write.bytes
-      } else if (places.has(write.place)) {
+      } else if (places.has(write.place) || this.#aside.has(write.place)) {
         later.push(write)
       } else {
         places.add(write.place)
@@ -139,8 +147,14 @@ export class GroupCommit {
     return batch
   }
 
-  #commit(batch: ReadonlyArray<Write>): Effect.Effect<void> {
-    const first = batch[0]!
+  #commit(batch: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
+    const locked = this.#locked.size === 0 ? [] : batch.filter(({ place }) => this.#locked.has(place))
+    if (locked.length > 0) {
+      const others = batch.filter(({ place }) => !this.#locked.has(place))
+      return Effect.andThen(Effect.forEach(locked, (write) => this.#setAside([write])), () => this.#commit(others))
+    }
+    const [first] = batch
+    if (first === undefined) return Effect.void
     if (batch.length === 1 && first.kind.shortcut !== undefined) {
       return Effect.flatMap(
         first.kind.shortcut(first.row),
@@ -153,30 +167,65 @@ export class GroupCommit {
     return Effect.forEach(transactions, (writes) => this.#transact(writes), { concurrency: "unbounded", discard: true })
   }
 
-  #transact(writes: ReadonlyArray<Write>): Effect.Effect<void> {
-    const failAll = (error: SnapshotStoreError): Effect.Effect<void> => Effect.sync(() => fail(writes, error))
-    const split = (error: SnapshotStoreError): Effect.Effect<void> => {
-      if (writes.length === 1) return failAll(error)
-      const half = Math.ceil(writes.length / 2)
-      return Effect.andThen(this.#transact(writes.slice(0, half)), this.#transact(writes.slice(half)))
+  #transact(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
+    return Effect.catch(this.#attempt(writes, SHARED_LOCK_MS), ({ error, isOfRows }) => {
+      if (isLocked(error)) return this.#setAside(writes)
+      return isOfRows && writes.length > 1
+        ? Effect.forEach(halvesOf(writes), (half) => this.#transact(half), { discard: true })
+        : Effect.sync(() => fail(writes, error))
+    })
+  }
+
+  /** Writes rows of which some are locked, in the background. Later writes of the same records wait for that. */
+  #setAside(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
+    for (const { place } of writes) this.#aside.add(place)
+    const written = Effect.onInterrupt(this.#writeAside(writes), () => Effect.sync(() => fail(writes, closed())))
+    return Effect.asVoid(Effect.forkScoped(written, { startImmediately: true }))
+  }
+
+  #writeAside(writes: ReadonlyArray<Write>, retries = LOCKED_RETRIES): Effect.Effect<void> {
+    const end = (error?: SnapshotStoreError): void => {
+      if (this.#locked.size >= LOCKED_PLACES_MAX) this.#locked.clear()
+      for (const { place } of writes) {
+        this.#aside.delete(place)
+        this.#locked[error !== undefined && isLocked(error) ? "add" : "delete"](place)
+      }
+      this.#hasWork.openUnsafe()
+      if (error !== undefined) fail(writes, error)
     }
-    const errorOf = (defect: unknown): SnapshotStoreError => new SnapshotStoreError({ detail: String(defect) })
-    const planned = Effect.try({ try: () => byKind(writes).map(groupOf), catch: errorOf })
-    return Effect.matchEffect(planned, {
-      onFailure: split,
-      // after any other failure the rows may have been written
-      onSuccess: (groups) =>
-        Effect.catch(this.#write(groups), (error) => isAboutRows(error) ? split(error) : failAll(error))
-    }).pipe(
+    return Effect.matchEffect(this.#asideTurn.withPermits(1)(this.#attempt(writes, 1)), {
+      onSuccess: () => Effect.sync(() => end()),
+      onFailure: ({ error, isOfRows }) => {
+        if (writes.length > 1 && (isOfRows || isLocked(error))) {
+          return Effect.forEach(halvesOf(writes), (half) => this.#writeAside(half), { concurrency: 2, discard: true })
+        }
+        const { call, place } = writes[0]!
+        return isLocked(error) && retries > 0 && !call.isOver && !this.#locked.has(place)
+          ? Effect.delay(this.#writeAside(writes, retries - 1), SHARED_LOCK_MS)
+          : Effect.sync(() => end(error))
+      }
+    })
+  }
+
+  #attempt(writes: ReadonlyArray<Write>, lockMs: number): Effect.Effect<void, FailedAttempt> {
+    const failureOf = (defect: unknown, isOfRows: boolean): FailedAttempt => ({
+      error: new SnapshotStoreError({ detail: String(defect) }),
+      isOfRows
+    })
+    return Effect.try({ try: () => byKind(writes).map(groupOf), catch: (defect) => failureOf(defect, true) }).pipe(
+      Effect.flatMap((groups) =>
+        Effect.mapError(this.#write(groups, lockMs), (error) => ({ error, isOfRows: isAboutRows(error) }))
+      ),
       // a defect of the driver must not end the loop
-      Effect.catchDefect((defect) => failAll(errorOf(defect)))
+      Effect.catchDefect((defect) => Effect.fail(failureOf(defect, false)))
     )
   }
 
-  #write(groups: ReadonlyArray<Group>): Effect.Effect<void, SnapshotStoreError> {
+  #write(groups: ReadonlyArray<Group>, lockMs: number): Effect.Effect<void, SnapshotStoreError> {
     const written = this.#database.write(
       groups.flatMap(({ plan }) => plan.statements),
-      groups.every(({ writes: [write] }) => write!.kind.isForPrograms === true)
+      groups.every(({ writes: [write] }) => write!.kind.isForPrograms === true),
+      lockMs
     )
     return Effect.map(written, (returned) => {
       let at = 0
@@ -190,6 +239,17 @@ export class GroupCommit {
 
 const CLOSED = "the store is closed"
 const closed = (): SnapshotStoreError => new SnapshotStoreError({ detail: CLOSED })
+
+interface FailedAttempt {
+  readonly error: SnapshotStoreError
+  /** Whether some of the rows are the cause. After other failures they may have been written. */
+  readonly isOfRows: boolean
+}
+
+const halvesOf = (writes: ReadonlyArray<Write>): ReadonlyArray<ReadonlyArray<Write>> => {
+  const half = Math.ceil(writes.length / 2)
+  return [writes.slice(0, half), writes.slice(half)]
+}
 
 interface Group {
   readonly writes: ReadonlyArray<Write>

@@ -8,8 +8,9 @@
 import { Cause, Effect } from "effect"
 import type { SnapshotWriter } from "../../src/SnapshotStore.ts"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
-import type { Database, SqlRow } from "./database.ts"
+import { type Database, SHARED_LOCK_MS, type SqlRow } from "./database.ts"
 import { toBytes } from "./text.ts"
+import { isLocked } from "./errors.ts"
 
 /** The `xmin` of the rows that this transaction writes, for `RETURNING`. Partitioned tables can't return the column itself. */
 export const VERSION = "CAST(txid_current() % 4294967296 AS TEXT) AS version"
@@ -40,7 +41,8 @@ export class Rewrites {
   constructor(send: NonNullable<Database["send"]>, table: string) {
     this.#send = send
     this.#sql = `UPDATE ${table} SET data = ?
-      WHERE sworm = ? AND name = ? AND epoch = ? AND copy = ? AND xmin = CAST(CAST(? AS TEXT) AS xid) RETURNING ${VERSION}`
+      WHERE sworm = ? AND name = ? AND epoch = ? AND copy = ? AND xmin = CAST(CAST(? AS TEXT) AS xid)
+      AND set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> '' RETURNING ${VERSION}`
   }
 
   /** Remembers the version that a statement has returned for a row. */
@@ -60,7 +62,8 @@ export class Rewrites {
       onFailure: (cause) => {
         const error = Cause.squash(cause)
         this.#written.delete(key)
-        row.doubt = error instanceof SnapshotStoreError ? error : new SnapshotStoreError({ detail: String(error) })
+        const failure = error instanceof SnapshotStoreError ? error : new SnapshotStoreError({ detail: String(error) })
+        if (!isLocked(failure)) row.doubt = failure
         return undefined
       },
       onSuccess: ([returned]) => {

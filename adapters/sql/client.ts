@@ -5,8 +5,10 @@ import { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database, Dialect, SqlRows, Statement } from "./database.ts"
 import { failureOf, SQLITE_BUSY, storeError } from "./errors.ts"
 import { readInPostgres, sendToPostgres, writeInPostgres } from "./postgresSessions.ts"
+import { reserveOf } from "./reserving.ts"
 
 const RESPONSE_MS_MAX = 15_000
+const LIMITS = { lockMs: 2000, statementMs: RESPONSE_MS_MAX, idleMs: 5000 }
 
 /** Conflicts with other transactions: this one has changed nothing, and can run again. */
 const CONFLICTS: ReadonlyArray<string> = ["DeadlockError", "LockTimeoutError", "SerializationError"]
@@ -27,10 +29,13 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
   const sql = client.withoutTransforms()
 
   /** Transactions of the caller's own don't include the store, which has to be durable before they end. */
-  const alone = <A>(effect: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SnapshotStoreError> =>
+  const alone = <A>(
+    effect: Effect.Effect<A, SqlError.SqlError>,
+    waitsForLocks = true
+  ): Effect.Effect<A, SnapshotStoreError> =>
     effect.pipe(
       Effect.retry({
-        while: isConflict,
+        while: (error) => isConflict(error) && (waitsForLocks || error.reason._tag !== "LockTimeoutError"),
         times: RETRIES,
         schedule: Schedule.jittered(Schedule.exponential("5 millis"))
       }),
@@ -41,12 +46,16 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
     )
 
   if (dialect === "pg") {
-    return Effect.succeed({
+    return Effect.map(reserveOf(client), (reserve): Database => ({
       dialect,
-      read: (statement) => alone(readInPostgres(sql, statement)),
-      write: (statements) => alone(writeInPostgres(sql, statements)),
-      send: (statement) => inTime(sendToPostgres(sql, statement))
-    })
+      read: (statement) => alone(readInPostgres(reserve, statement)),
+      write: (statements, _, lockMs) =>
+        alone(
+          writeInPostgres(reserve, statements, { ...LIMITS, lockMs: lockMs ?? LIMITS.lockMs }),
+          lockMs === undefined
+        ),
+      send: (statement) => inTime(sendToPostgres(reserve, statement))
+    }))
   }
   // as in thread.ts: drivers on Node 22 make NULL of empty bytes
   const run = ({ params, sql: text }: Statement) =>

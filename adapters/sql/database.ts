@@ -15,16 +15,21 @@ export type SqlRows = ReadonlyArray<SqlRow>
 
 export type Dialect = "sqlite" | "pg"
 
+/** How long the writes of all names wait for a row that another transaction has locked. */
+export const SHARED_LOCK_MS = 100
+
 export interface Database {
   readonly dialect: Dialect
   readonly read: (statement: Statement) => Effect.Effect<SqlRows, SnapshotStoreError>
   /**
    * Runs statements as one transaction, which is durable when this succeeds. Returns the rows of each. With
-   * `isForPrograms`, a power failure that ends all programs using the database may undo it.
+   * `isForPrograms`, a power failure that ends all programs using the database may undo it. With `lockMs`, PostgreSQL waits only
+   * that long for a locked row, and the transaction is not repeated then.
    */
   readonly write: (
     statements: ReadonlyArray<Statement>,
-    isForPrograms?: boolean
+    isForPrograms?: boolean,
+    lockMs?: number
   ) => Effect.Effect<ReadonlyArray<SqlRows>, SnapshotStoreError>
   /**
    * Runs a statement that ends with `RETURNING` as a durable transaction, in one round trip. If this fails, the statement may

@@ -46,9 +46,9 @@ export const failureOf = ({ message, reason: { cause } }: SqlError.SqlError): Fa
   }
 }
 
-/** The server has ended the session (shutdown, crash, `idle_session_timeout`), or its socket is broken. */
+/** The server has ended the session (shutdown, crash, a time limit), or its socket is broken. */
 export const isConnectionLost = ({ code }: Failure): boolean =>
-  typeof code === "string" && /^(08...|57P0[125]|ECONNRESET|EPIPE)$/.test(code)
+  typeof code === "string" && /^(08...|25P0[34]|57P0[125]|ECONNRESET|EPIPE)$/.test(code)
 
 /** The database's code of each error, which the public class has no field for. */
 const codes = new WeakMap<SnapshotStoreError, unknown>()
@@ -76,6 +76,9 @@ export const isAboutRows = (error: SnapshotStoreError): boolean => {
   const code = codes.get(error)
   return typeof code === "number" ? rowFaultsOfSqlite.includes(code & 0xff) : rowFaultsOfPostgres.test(String(code))
 }
+
+/** Whether PostgreSQL has given up waiting for a lock. The transaction has then changed nothing. */
+export const isLocked = (error: SnapshotStoreError): boolean => codes.get(error) === "55P03"
 
 export const isDenied = (error: SnapshotStoreError): boolean => codes.get(error) === "42501"
 

@@ -5,13 +5,13 @@
  * session, which lacks the prepared statements of the last one.
  */
 import { Effect } from "effect"
-import type { SqlClient, SqlConnection, SqlError } from "effect/sql"
+import type { SqlConnection, SqlError } from "effect/sql"
 import type { SqlRows, Statement } from "./database.ts"
 import { failureOf, isConnectionLost } from "./errors.ts"
 
 /** Every connection of a pool may have been ended while it was idle. `@effect/sql-pg` has 10 by default. */
 const LOST_CONNECTIONS_MAX = 32
-const ROLLBACK_MS_MAX = 5_000
+const ROLLBACK_MS_MAX = 2_000
 
 /** The conditions of all writes are checked again after a wait for a row, so a stricter level would only add conflicts. */
 const BEGIN: Statement = { sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: [] }
@@ -19,20 +19,43 @@ const BEGIN: Statement = { sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: 
 /** A database may be set to answer before a change is durable. */
 const WAIT_FOR_DISK = `CASE WHEN current_setting('synchronous_commit') IN ('off', 'local', 'remote_write')
   THEN set_config('synchronous_commit', 'on', true) END`
-const DURABLE: Statement = { sql: `SELECT ${WAIT_FOR_DISK}`, params: [] }
+
+export interface TransactionLimits {
+  readonly lockMs: number
+  readonly statementMs: number
+  /** How long the server keeps the transaction, and its locks, for a client that has fallen silent. */
+  readonly idleMs: number
+}
+
+/**
+ * The first statement of a transaction. Its settings end with the transaction, so they work behind a pooler. A client that is
+ * lost in the middle of a batch doesn't count as idle: TCP's keepalive ends that one, and since PostgreSQL 17 `transaction_timeout`.
+ */
+export const settingsOf = ({ idleMs, lockMs, statementMs }: TransactionLimits): Statement => {
+  const settings = Object.entries({
+    lock_timeout: lockMs,
+    statement_timeout: statementMs,
+    idle_in_transaction_session_timeout: idleMs,
+    tcp_keepalives_idle: Math.ceil(idleMs / 1000),
+    tcp_keepalives_interval: 1
+  }).map(([name, value]) => `set_config('${name}', '${value}', true)`)
+  const whole = `CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL
+    THEN set_config('transaction_timeout', '${statementMs + idleMs}', true) END`
+  return { sql: `SELECT ${[WAIT_FOR_DISK, ...settings, whole].join(", ")}`, params: [] }
+}
 
 export const readInPostgres = (
-  client: SqlClient.SqlClient,
+  reserve: SqlConnection.Acquirer,
   statement: Statement
-): Effect.Effect<SqlRows, SqlError.SqlError> => onLiveConnection(client, (connection) => run(connection, statement))
+): Effect.Effect<SqlRows, SqlError.SqlError> => onLiveConnection(reserve, (connection) => run(connection, statement))
 
 /** Runs a statement that ends with `RETURNING`, and commits by itself. It is never repeated. */
 export const sendToPostgres = (
-  client: SqlClient.SqlClient,
+  reserve: SqlConnection.Acquirer,
   { params, sql }: Statement
 ): Effect.Effect<SqlRows, SqlError.SqlError> =>
   Effect.scoped(
-    Effect.flatMap(client.reserve, (connection) => run(connection, { sql: `${sql}, ${WAIT_FOR_DISK}`, params }))
+    Effect.flatMap(reserve, (connection) => run(connection, { sql: `${sql}, ${WAIT_FOR_DISK}`, params }))
   )
 
 /**
@@ -40,14 +63,15 @@ export const sendToPostgres = (
  * given up can't arrive after the next one, and overwrite it.
  */
 export const writeInPostgres = (
-  client: SqlClient.SqlClient,
-  statements: ReadonlyArray<Statement>
+  reserve: SqlConnection.Acquirer,
+  statements: ReadonlyArray<Statement>,
+  limits: TransactionLimits
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
-  onLiveConnection(client, (connection, committing) => {
+  onLiveConnection(reserve, (connection, committing) => {
     const control = (sql: string) => connection.executeUnprepared(sql, [], undefined)
     const rollback = Effect.ignore(Effect.timeout(Effect.interruptible(control("ROLLBACK")), ROLLBACK_MS_MAX))
     return Effect.gen(function* () {
-      const returned = yield* runAll(connection, [BEGIN, DURABLE, ...statements])
+      const returned = yield* runAll(connection, [BEGIN, settingsOf(limits), ...statements])
       committing()
       yield* control("COMMIT")
       return returned.slice(2)
@@ -59,7 +83,7 @@ export const writeInPostgres = (
  * unknown, and a repeated conditional write would be refused because of itself.
  */
 const onLiveConnection = <A>(
-  client: SqlClient.SqlClient,
+  reserve: SqlConnection.Acquirer,
   use: (connection: SqlConnection.Connection, committing: () => void) => Effect.Effect<A, SqlError.SqlError>
 ): Effect.Effect<A, SqlError.SqlError> =>
   Effect.suspend(() => {
@@ -67,7 +91,7 @@ const onLiveConnection = <A>(
     const attempt = Effect.suspend(() => {
       // a server that accepts no connection is reported at once
       isRepeatable = false
-      return Effect.scoped(Effect.flatMap(client.reserve, (connection) => {
+      return Effect.scoped(Effect.flatMap(reserve, (connection) => {
         isRepeatable = true
         return use(connection, () => void (isRepeatable = false))
       }))

@@ -5,6 +5,7 @@
  *
  * Faults:
  * - The store fails or does not answer: the names are tried again, with growing pauses, until they are written.
+ *   Other names don't wait for these pauses.
  * - The store refuses one record, and with it the batch: the batch is halved until the others are written.
  * - Another node has written a record in between: it is read again.
  * - Another copy of the process stands above this one, or the registration has ended elsewhere: `refused` is called.
@@ -63,9 +64,12 @@ export interface NameWriterParts {
 
 export class NameWriter {
   readonly #parts: NameWriterParts
-  #waiting = new Map<string, UnwrittenName>()
+  readonly #waiting = new Map<string, UnwrittenName>()
   #writing: ReadonlyMap<string, UnwrittenName> = new Map()
+  /** Waiting names whose write has failed, until the pause is over. */
+  readonly #paused = new Set<string>()
   #isBusy = false
+  #isClosing = false
   #pauseMs = RETRY_MIN_MS
 
   constructor(parts: NameWriterParts) {
@@ -82,6 +86,10 @@ export class NameWriter {
     const before = this.#waiting.get(key)
     if (before === undefined) this.#waiting.set(key, { sworm, name, write, outcomes: [Deferred.makeUnsafe()] })
     else before.write = combined(before.write, write)
+    this.#begin()
+  }
+
+  #begin(): void {
     if (this.#isBusy) return
     this.#isBusy = true
     this.#parts.fork(Effect.andThen(Effect.yieldNow, this.#writeAll))
@@ -97,6 +105,8 @@ export class NameWriter {
 
   /** Writes what is left when the node ends, and its other fibers have ended. */
   readonly close: Effect.Effect<void> = Effect.suspend(() => {
+    this.#isClosing = true
+    this.#paused.clear()
     this.#putBack(this.#writing.values())
     return this.#writeAll
   })
@@ -117,7 +127,7 @@ export class NameWriter {
   }
 
   readonly #writeAll = Effect.whileLoop({
-    while: () => this.#isBusy = this.#waiting.size > 0,
+    while: () => this.#isBusy = this.#waiting.size > this.#paused.size,
     body: () => {
       this.#writing = this.#take()
       return this.#writeBatch
@@ -126,13 +136,9 @@ export class NameWriter {
   })
 
   #take(): ReadonlyMap<string, UnwrittenName> {
-    if (this.#waiting.size <= MAX_BATCH) {
-      const all = this.#waiting
-      this.#waiting = new Map()
-      return all
-    }
     const some = new Map<string, UnwrittenName>()
     for (const [key, pending] of this.#waiting) {
+      if (this.#paused.has(key)) continue
       this.#waiting.delete(key)
       if (some.set(key, pending).size === MAX_BATCH) break
     }
@@ -145,8 +151,14 @@ export class NameWriter {
     if (failed.length < batch.length) this.#pauseMs = RETRY_MIN_MS
     if (failed.length === 0) return
     this.#putBack(failed)
-    yield* Effect.sleep(this.#pauseMs)
+    if (this.#isClosing) return yield* this.#pause
+    if (this.#paused.size === 0) this.#parts.fork(Effect.map(this.#pause, () => this.#begin()))
+    for (const { name, sworm } of failed) this.#paused.add(keyOf(sworm, name))
+  })
+
+  readonly #pause = Effect.map(Effect.suspend(() => Effect.sleep(this.#pauseMs)), () => {
     this.#pauseMs = Math.min(RETRY_MAX_MS, this.#pauseMs * 2)
+    this.#paused.clear()
   })
 
   /** Returns the names that it could not write. If they can't even be read, the store is away, and halves are no use. */

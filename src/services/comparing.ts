@@ -18,7 +18,7 @@ import {
 } from "../protocol/rules/settings.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import type { Hosted } from "../hosted/hosted.ts"
-import { info, warn } from "../util/log.ts"
+import { info, logWarning, warn } from "../util/log.ts"
 import { settingsOf } from "../process/settings.ts"
 import type { Core } from "../node/core.ts"
 import { Quorum } from "../placement/quorum.ts"
@@ -207,7 +207,7 @@ export class Comparing {
     const lines: Array<Effect.Effect<void>> = []
     for (const [key, difference] of found) {
       if (!this.#reported.has(key)) {
-        lines.push((difference.matters ? warn : info)(lineOf(difference, difference.nodes[0]!)))
+        lines.push((difference.matters ? logWarning : info)(lineOf(difference, difference.nodes[0]!)))
       }
       this.#reported.set(key, difference)
     }

@@ -2,7 +2,7 @@
  * Logging that can't fail: a logger may throw (a full disk, a user's own logger), and that must not end its caller.
  * Names and errors are escaped, so that each call writes one line.
  */
-import { type Cause, Effect } from "effect"
+import { type Cause, Effect, type Scope } from "effect"
 import { asLine } from "../protocol/wire/text.ts"
 import { variable } from "./environment.ts"
 import { RateLimit } from "./rateLimit.ts"
@@ -13,27 +13,37 @@ export interface Warning {
 }
 
 const MAX_WARNINGS = 100
-let warnings: Array<Warning> = []
+const warnings: Array<Warning> = []
 
 /** The latest warnings of this program, oldest first, for the page and the command. */
 export const lastWarnings = (): ReadonlyArray<Warning> => warnings
 
-/** Takes a warning whose cause has gone out of `lastWarnings`. */
-export const retract = (text: string): void => {
-  const line = asLine(text)
-  warnings = warnings.filter((warning) => warning.text !== line)
-}
+/** Logs a warning of a cause that the doctor checks by itself, so that it is not shown once the cause has gone. */
+export const logWarning = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<void> =>
+  Effect.catchCause(Effect.logWarning(asLine(text), ...cause === undefined ? [] : [cause]), () => Effect.void)
 
 export const warn = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<void> =>
   Effect.clockWith((clock) => {
-    const line = asLine(text)
-    warnings.push({ atMs: clock.currentTimeMillisUnsafe(), text: line })
+    warnings.push({ atMs: clock.currentTimeMillisUnsafe(), text: asLine(text) })
     if (warnings.length > MAX_WARNINGS) warnings.shift()
-    return Effect.catchCause(
-      cause === undefined ? Effect.logWarning(line) : Effect.logWarning(line, cause),
-      () => Effect.void
-    )
+    return logWarning(text, cause)
   })
+
+/** A fact about the setup of this program, which `sworm doctor` shows for as long as it holds. */
+export interface Notice {
+  readonly text: string
+  readonly advice: string
+}
+
+const notices = new Set<Notice>()
+
+export const currentNotices = (): ReadonlyArray<
+  Notice
+> => [...new Map(Array.from(notices, (one) => [one.text, one])).values()]
+
+/** Shows a notice until the scope closes. */
+export const noticeWhile = (notice: Notice): Effect.Effect<void, never, Scope.Scope> =>
+  Effect.acquireRelease(Effect.sync(() => void notices.add(notice)), () => Effect.sync(() => notices.delete(notice)))
 
 /** Logs an internal error that the program survives. In tests it fails the run, even if a caller catches the error. */
 export const fault = (text: string): Effect.Effect<void> => {
