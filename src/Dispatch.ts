@@ -10,6 +10,11 @@ import type { ViewFrame } from "./schemas/viewFrame.ts"
 export interface CallOptions {
   /** How long the caller waits for the response, 24 days at most. Default 5 seconds. */
   readonly timeout?: Duration.Input | undefined
+  /**
+   * Whether the client side of the message's middleware runs, if its `RpcMiddleware.layerClient` is provided to the call.
+   * Default: it doesn't, and the log says so once.
+   */
+  readonly clientMiddleware?: boolean | undefined
 }
 
 /** Address of a call. */
@@ -44,8 +49,13 @@ export interface Dispatch {
   readonly call: (callee: Callee, message: Message, input: unknown) => Effect.Effect<unknown, unknown>
   /** Like `call`, but starts the process if no handler has begun, and calls it again. */
   readonly ensure: (callee: EnsuredCallee, message: Message, input: unknown) => Effect.Effect<unknown, unknown>
-  /** Calls a message whose answer is a stream. The timeout applies to its beginning only. */
-  readonly stream: (callee: Callee, message: Message, input: unknown) => Stream.Stream<unknown, unknown>
+  /** Calls a message whose answer is a stream. The timeout applies to its beginning only, which `begin` makes in place of `call`. */
+  readonly stream: (
+    callee: Callee,
+    message: Message,
+    input: unknown,
+    begin?: (input: unknown) => Effect.Effect<unknown, unknown>
+  ) => Stream.Stream<unknown, unknown>
   /** Sends without waiting for an answer; `false` if there was no process, or no route to it. */
   readonly cast: (sworm: string, name: string, message: Message, input: unknown) => Effect.Effect<boolean, CallError>
   /**

@@ -24,6 +24,7 @@ import type {
 } from "./exposed.ts"
 import { type ConnectOptions, makeLink } from "./link.ts"
 import type { SendMessage } from "./sending.ts"
+import { shared } from "../../src/schemas/structuralSharing.ts"
 
 /** The errors with which following a view from outside can end. */
 export type FollowFailure<W extends AnyView> =
@@ -103,15 +104,17 @@ export const valuesOf = (
   { decode, follow }: ViewSource,
   name: string,
   options: PaceOptions | undefined
-): Stream.Stream<unknown, unknown> =>
-  Stream.mapEffect(
+): Stream.Stream<unknown, unknown> => {
+  let last: unknown
+  return Stream.mapEffect(
     produced<Schema.Json>({ bufferSize: 1, strategy: "sliding" }, (queue) =>
       follow(name, {
         everyMs: everyMsOf(options),
         onValue: (value) => Effect.asVoid(Queue.offer(queue, value))
       })),
-    (value) => decode(name, value)
+    (value) => Effect.map(decode(name, value), (decoded) => last = shared(last, decoded))
   )
+}
 
 const withEffects = ({ create, list, methods, view }: TypeClient): object =>
   Object.assign(

@@ -25,6 +25,7 @@ class LostAttempt {
 
 /** How long a response may be silent: of a server that sends heartbeats, of an unknown one, and of one that sends none. */
 const SILENT_MS = { beating: 3 * HEARTBEAT_MS, unknown: 60_000, quiet: 300_000 } as const
+const PROBE_MS = 10_000
 
 /** Whether `fetch` failed before it had a connection. Browsers don't tell, and Deno only in the text. */
 const isDown = (error: unknown): boolean => {
@@ -63,14 +64,29 @@ export const makeHttpTransport = (url: string, connectMs: number): RemoteTranspo
       { duration: limitMs, orElse: () => Effect.fail(new LostAttempt("the connection broke (it is silent)")) }
     )
 
+  let probe: Promise<unknown> | undefined
+  /** Fails when the server answers nothing at all. A server without heartbeats is silent during a slow call, too. */
+  const frozen = Effect.forever(Effect.delay(
+    within(PROBE_MS, () =>
+      probe ??= fetch(url, { method: "OPTIONS", signal: AbortSignal.timeout(PROBE_MS) }).then(
+        ({ body }) => body?.cancel(),
+        // a refusal says nothing: a server that leaves still answers what it has begun
+        (error) => error?.name === "TimeoutError" && Promise.reject("the connection broke (it is silent)")
+      ).finally(() => probe = undefined)),
+    HEARTBEAT_MS + 1000
+  ))
+
   const exchange = Effect.fnUntraced(function* (request: RemoteRequest, signal: AbortSignal, onResponse: () => void) {
     const init = { method: "POST", headers: { "content-type": "application/json" }, credentials: "include" } as const
     // a millisecond for each character lets a large request pass a slow link
-    const response = yield* within(usualMs + request.frame.length, () => {
+    const responded = within(usualMs + request.frame.length, () => {
       const sent = fetch(url, { ...init, signal, ...sentOnce(request.frame) })
       request.onQueued()
       return sent
     }, isDown)
+    const response = yield* usualMs === SILENT_MS.beating
+      ? responded
+      : Effect.raceFirst(responded, Effect.delay(frozen, request.frame.length))
     if (!response.ok || response.body === null) return yield* Effect.fail(refusalOf(response))
     onResponse()
     const [reader, decoder] = [response.body.getReader(), new TextDecoder()]

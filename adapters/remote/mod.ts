@@ -38,6 +38,7 @@ export {
   client,
   type Closable,
   type ProcessPromises,
+  type PromiseCallOptions,
   type PromiseClient,
   type PromiseClientOptions,
   type PromiseClients,

@@ -27,6 +27,15 @@ export interface AbortOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** Options of one call. */
+export interface PromiseCallOptions extends AbortOptions {
+  /**
+   * Whether the reply waits until this client's stores of the process show the call's change, for 5 seconds at most. Each of
+   * them reads its whole value again. Default `false`.
+   */
+  readonly waitForViews?: boolean | undefined
+}
+
 /** The reply to a call, or its typed error. */
 export type CallResult<A, E> =
   | { readonly ok: true; readonly value: A; readonly error?: undefined }
@@ -45,7 +54,7 @@ type Promised<Answer> = Answer extends Effect.Effect<infer A, infer E> ? CallPro
 /** The client of one process: a method for each exposed message. */
 export type ProcessPromises<T extends Process.Any, Tags extends string> = {
   readonly [Tag in Tags]: RemoteClient<T, Tags>[Tag] extends (...payload: infer Payload) => infer Answer
-    ? (...payload: [...Payload, options?: AbortOptions]) => Promised<Answer>
+    ? (...payload: [...Payload, options?: PromiseCallOptions]) => Promised<Answer>
     : never
 }
 
@@ -149,9 +158,11 @@ const withPromises = (scope: Scope.Scope) => ({ create, list, methods, view }: T
 
   return Object.assign(
     (name: string) =>
-      methods((send, isStream) => (input: unknown, options?: AbortOptions) =>
-        isStream ? iterable(name, elementsOf(send, name, input), options) : call(name, send(name, input), options)
-      ),
+      methods((send, isStream) => (input: unknown, options?: PromiseCallOptions) => {
+        if (isStream) return iterable(name, elementsOf(send, name, input), options)
+        const sent = send(name, input)
+        return call(name, options?.waitForViews ? Effect.tap(sent, () => stores.refresh(name)) : sent, options)
+      }),
     {
       view: (followed: AnyView, name: string, options?: PaceOptions) =>
         stores.get(followed.name, view(followed), name, everyMsOf(options)),

@@ -1,6 +1,6 @@
 /** Sends one message of the typed client: checks its payload, runs its middleware, encodes it, and decodes the response. */
 import { Cause, Context, Effect, Exit, Fiber, Schema, Tracer } from "effect"
-import type { Rpc, RpcMessage } from "effect/rpc"
+import type { Rpc } from "effect/rpc"
 // by name, since esbuild keeps all of a module that is imported through an index
 import { fromInput, merge } from "effect/http/Headers"
 import { CurrentHeaders } from "effect/rpc/RpcClient"
@@ -14,6 +14,7 @@ import { type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./f
 import type { ClientLink } from "./link.ts"
 import type { RemoteRequest } from "./requests.ts"
 import type { CallTurn } from "./turns.ts"
+import type { ClientMiddleware, OutgoingRequest, SendRequest } from "../../src/calls/clientMiddleware.ts"
 
 /** Sends a message to a name. Returns its reply, or ends with its stream, whose elements go to `onElements`. */
 export type SendMessage = (
@@ -29,11 +30,6 @@ interface SentCall {
 }
 
 type Conversion = (name: string, value: unknown) => Exit.Exit<unknown, CallError>
-type OutgoingRequest = RpcMessage.Request<Rpc.Any>
-type SendRequest = (request: OutgoingRequest) => Effect.Effect<unknown, unknown>
-type ClientMiddleware = (
-  options: { readonly rpc: Rpc.AnyWithProps; readonly request: OutgoingRequest; readonly next: SendRequest }
-) => Effect.Effect<unknown, unknown>
 
 const misfit = (name: string, detail: string): CallError => new CallError({ name, reason: "Encoding", detail })
 

@@ -2,14 +2,37 @@
 import { Cause, Effect, type Fiber } from "effect"
 import type { ViewSource } from "./clients.ts"
 import { CONNECTING, type ViewSnapshot, type ViewStore } from "./snapshot.ts"
+import { shared } from "../../src/schemas/structuralSharing.ts"
 
 type AnySnapshot = ViewSnapshot<unknown, unknown>
 
-const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number): ViewStore<unknown, unknown> => {
+/** How long a call waits for its views. */
+const REFRESH_MS = 5000
+
+interface RefreshableStore extends ViewStore<unknown, unknown> {
+  /** Waits for a value that is read after this moment, or for an error. A new stream begins with one, on every server. */
+  readonly refresh: Effect.Effect<void>
+}
+
+const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number): RefreshableStore => {
   /** Each refers to the store, so that one that is followed is not collected. */
   const subscriptions = new Set<{ readonly listener: (snapshot: AnySnapshot) => void; readonly store: object }>()
   let snapshot: AnySnapshot = CONNECTING
   let fiber: Fiber.Fiber<never, unknown> | undefined
+  /** Callers that wait for the stream that is being opened, and for the one after it. */
+  let refreshing: Array<() => void> = []
+  let refreshingNext: Array<() => void> = []
+
+  const refreshed = (goesOn: boolean): void => {
+    const served = goesOn ? refreshing : [...refreshing, ...refreshingNext]
+    refreshing = goesOn ? refreshingNext : []
+    refreshingNext = []
+    if (refreshing.length > 0) {
+      stop()
+      start(snapshot.connection === "live")
+    }
+    for (const resume of served) resume()
+  }
 
   const show = (value: unknown, error: unknown, connection: AnySnapshot["connection"]): void => {
     snapshot = { value, error, connection }
@@ -23,10 +46,10 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
         })
       }
     }
+    refreshed(connection === "live")
   }
 
-  const start = (): void => {
-    let hadValue = false
+  const start = (hadValue = false): void => {
     const own = fiber = Effect.runFork(Effect.andThen(
       // listeners are not called from within `subscribe` a second time
       Effect.yieldNow,
@@ -35,7 +58,7 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
         onValue: (encoded) =>
           Effect.map(decode(name, encoded), (value) => {
             hadValue = true
-            show(value, undefined, "live")
+            show(shared(snapshot.value, value), undefined, "live")
           }),
         onBreak: (error) => show(snapshot.value, error, hadValue ? "reconnecting" : "connecting")
       })
@@ -52,7 +75,14 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
     stopped?.interruptUnsafe()
   }
 
-  const store: ViewStore<unknown, unknown> = {
+  const store: RefreshableStore = {
+    refresh: Effect.callback((resume) => {
+      if (fiber === undefined || snapshot.error !== undefined || snapshot.connection === "ended") {
+        return resume(Effect.void)
+      }
+      refreshingNext.push(() => resume(Effect.void))
+      if (refreshing.length === 0) refreshed(true)
+    }),
     getSnapshot: () => snapshot,
     subscribe: (listener) => {
       const subscription = { listener, store }
@@ -66,6 +96,7 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
           if (subscriptions.size > 0) return
           stop()
           snapshot = CONNECTING
+          refreshed(false)
         })
       }
     },
@@ -81,7 +112,7 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
 
 /** The stores of one process type. Equal arguments give the same store for as long as anything refers to it. */
 export class ViewStores {
-  readonly #stores = new Map<string, readonly [name: string, WeakRef<ViewStore<unknown, unknown>>]>()
+  readonly #stores = new Map<string, readonly [name: string, WeakRef<RefreshableStore>]>()
   readonly #collected = new FinalizationRegistry<string>((key) => {
     if (this.#stores.get(key)?.[1].deref() === undefined) this.#stores.delete(key)
   })
@@ -98,9 +129,16 @@ export class ViewStores {
 
   /** Follows the views of a name again, unless they have its value: it has just been created. */
   retry(created: string): void {
-    for (const [name, known] of this.#stores.values()) {
-      const store = name === created ? known.deref() : undefined
-      if (store?.getSnapshot().connection !== "live") store?.retry()
-    }
+    for (const store of this.#of(created)) if (store.getSnapshot().connection !== "live") store.retry()
+  }
+
+  /** Waits, for a limited time, until the followed views of a name have all that was changed before. */
+  refresh(name: string): Effect.Effect<unknown> {
+    const all = Effect.forEach(this.#of(name), ({ refresh }) => refresh, { concurrency: "unbounded" })
+    return Effect.timeoutOrElse(all, { duration: REFRESH_MS, orElse: () => Effect.void })
+  }
+
+  #of(name: string): ReadonlyArray<RefreshableStore> {
+    return [...this.#stores.values()].flatMap(([its, known]) => its === name && known.deref() || [])
   }
 }

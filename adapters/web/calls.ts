@@ -94,6 +94,8 @@ export const makeHandlers = (
   rules: CallRules
 ): ReadonlyArray<readonly [Rpc.AnyWithProps, CallHandler]> => {
   const { allow, left, lookup, recheckEvery, timeout, turns } = rules
+  // the client side of a middleware has run at the client
+  const options = { timeout, clientMiddleware: false }
   const handlerOf = (rpc: Rpc.AnyWithProps): CallHandler => {
     const { _tag: tag } = rpc
     const stream = streamOf(rpc)
@@ -162,9 +164,9 @@ export const makeHandlers = (
       if (Option.isNone(yield* callee.whereis(key))) yield* mayLookUp(name)
       yield* turn.wait
       if (isCreate) return createProcess(callee, exposed.type, key, { name, input: decoded.value, headers }, rules)
-      if (stream === undefined) return callee.call(exposed.type, key, tag, decoded.value, { timeout })
+      if (stream === undefined) return callee.call(exposed.type, key, tag, decoded.value, options)
       return view === undefined
-        ? callee.client(exposed.type, key, { timeout })[tag]!(decoded.value)
+        ? callee.client(exposed.type, key, options)[tag]!(decoded.value)
         : framesOf(callee.follow(view, key, { atMost: (decoded.value as { readonly everyMs?: number }).everyMs ?? 0 }))
     })
 

@@ -1,6 +1,6 @@
-/** The checks that all routes of `Web.layer` share: the origin of the page, and the content type. */
+/** The checks that all routes of `Web.layer` share: the origin of the page, the method, and the encoding. */
 import { Context, Effect, type Scope } from "effect"
-import { Headers, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { Headers, HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { exactMs } from "../../src/util/clocks.ts"
 import { rareWarnings, warn } from "../../src/util/log.ts"
 import { EXPOSED, type HttpRequest, type HttpResponse, isJson, refuse } from "./access.ts"
@@ -23,8 +23,11 @@ export type AddRoute = (
 
 type ResponseHeaders = Readonly<Record<string, string>>
 
+/** States change, and `allow` decides for each request. */
+const UNCACHED: ResponseHeaders = { "cache-control": "no-store" }
+
 /** Headers of a streamed response, which nginx and caches would collect otherwise. */
-const UNBUFFERED: ResponseHeaders = { "cache-control": "no-store", "x-accel-buffering": "no" }
+const UNBUFFERED: ResponseHeaders = { ...UNCACHED, "x-accel-buffering": "no" }
 
 /**
  * Headers that let a page of another origin read the response. The typed client always sends credentials, and browsers
@@ -62,6 +65,19 @@ const leadsTo = (url: string, pattern: string): boolean => {
   return segmentsOf(pattern).every((segment, at) => segment.startsWith(":") ? at < found.length : segment === found[at])
 }
 
+/** Whether the escapes of a URL are UTF-8. `URLSearchParams` turns others into U+FFFD. */
+const isUtf8 = (url: string): boolean => {
+  try {
+    for (const escapes of url.match(/(%[\da-f]{2})+/gi) ?? []) decodeURIComponent(escapes)
+    return true
+  } catch {
+    return false
+  }
+}
+
+const isUnrouted = (error: unknown): error is HttpServerError.HttpServerError =>
+  HttpServerError.isHttpServerError(error) && error.reason._tag === "RouteNotFound"
+
 const refusedOrigin = (path: string, origin: string, host = ""): string =>
   `A page of "${origin}" was refused at ${path}, where the request came for the host "${host}". If the page is yours, add its ` +
   "origin to the option origins of Web.layer. If it is this server's, have the proxy pass the header Host on " +
@@ -82,11 +98,25 @@ export const makeGuard = Effect.fnUntraced(function* (
     yield* warn(`The entry "${entry}" in the option origins of Web.layer at ${path} can never match: ${why}`)
   }
 
-  const patterns = new Set<string>()
+  /** The methods of each pattern. */
+  const patterns = new Map<string, ReadonlyArray<string>>()
+  // not by routes for the other methods: the program may have its own at these paths
+  yield* router.addGlobalMiddleware((routed) =>
+    Effect.catch(routed, (error) => {
+      if (!isUnrouted(error)) return Effect.fail(error)
+      const { method, url } = (error as HttpServerError.HttpServerError).request
+      const allowed = new Set([...patterns].flatMap(([pattern, methods]) => leadsTo(url, pattern) ? methods : []))
+      if (allowed.size === 0 || allowed.has(method)) return Effect.fail(error)
+      const allow = [...allowed].sort().join(", ")
+      return Effect.succeed(
+        HttpServerResponse.setHeader(refuse(405, `use one of the methods ${allow}`), "allow", allow)
+      )
+    })
+  )
   const filters = yield* CurrentFilters
   // a login check in the server's middleware must not see the cookies of an anonymous page either
   const filter: RequestFilter = (request) =>
-    trustOf(request.headers, origins) === "anonymous" && [...patterns].some((one) => leadsTo(request.url, one))
+    trustOf(request.headers, origins) === "anonymous" && [...patterns.keys()].some((one) => leadsTo(request.url, one))
       ? withoutCredentials(request)
       : request
   if (filters !== undefined && origins.admitsAll) {
@@ -96,7 +126,7 @@ export const makeGuard = Effect.fnUntraced(function* (
     )
   }
 
-  const refusalOf = ({ headers, method }: HttpRequest, trust: PageTrust): HttpResponse | undefined => {
+  const refusalOf = ({ headers, method, url }: HttpRequest, trust: PageTrust): HttpResponse | undefined => {
     // credentials that have passed the filter, as by a rewritten URL, may have satisfied a middleware
     const isUnfiltered = trust === "anonymous" && filters !== undefined && credentialsIn(headers).length > 0
     if (trust === "refused" || isUnfiltered) {
@@ -104,6 +134,7 @@ export const makeGuard = Effect.fnUntraced(function* (
       if (headers["origin"] !== undefined) warnRarely("origin", refusedOrigin(path, headers["origin"], headers["host"]))
       return refuse(403, "pages of this origin may not call: see the option origins of Web.layer")
     }
+    if (!isUtf8(url)) return refuse(400, "the address has escapes that are not UTF-8")
     return method === "POST" && !isJson(headers) ? refuse(415, "send the content type application/json") : undefined
   }
 
@@ -120,7 +151,7 @@ export const makeGuard = Effect.fnUntraced(function* (
       return Effect.map(response, (response) =>
         HttpServerResponse.setHeaders(response, {
           ...corsHeaders(request, trust, pattern === path),
-          ...response.body._tag === "Stream" ? UNBUFFERED : {}
+          ...response.body._tag === "Stream" ? UNBUFFERED : request.method === "GET" ? UNCACHED : {}
         }))
     })
 
@@ -128,6 +159,6 @@ export const makeGuard = Effect.fnUntraced(function* (
     Effect.gen(function* () {
       yield* router.add(method, pattern, guarded(pattern, respond))
       if (!patterns.has(pattern)) yield* router.add("OPTIONS", pattern, guarded(pattern, respond))
-      patterns.add(pattern)
+      patterns.set(pattern, [...patterns.get(pattern) ?? ["OPTIONS"], method])
     })
 })

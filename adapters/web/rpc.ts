@@ -20,11 +20,17 @@ const parse = (text: string): unknown => {
   }
 }
 
+const utf8 = new TextDecoder("utf-8", { fatal: true })
+
 /** Reads a body of at most `maxBytes` as JSON; `undefined` if it is empty. Fails with the response otherwise. */
-export const readJson = ({ text }: HttpRequest, maxBytes: number): Effect.Effect<unknown, HttpResponse> =>
-  text.pipe(
+export const readJson = ({ arrayBuffer }: HttpRequest, maxBytes: number): Effect.Effect<unknown, HttpResponse> =>
+  arrayBuffer.pipe(
     Effect.provideService(HttpServerRequest.MaxBodySize, ByteSize.bytes(maxBytes)),
     Effect.mapError(() => refuse(413, `the body can't be read, or has more than ${maxBytes} bytes`)),
+    // JSON has no other encoding, whatever a charset says: RFC 8259, 8.1 and 11
+    Effect.flatMap((bytes) =>
+      Effect.try({ try: () => utf8.decode(bytes), catch: () => refuse(415, "the body is not UTF-8: encode it so") })
+    ),
     Effect.flatMap((text) => {
       if (text === "") return Effect.undefined
       const value = parse(text)

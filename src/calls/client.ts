@@ -15,6 +15,7 @@ import { manyAtOnce } from "./manyAtOnce.ts"
 import { decodeEntry, type SwormKeys, type SwormMetadata } from "./keys.ts"
 import * as GroupMessages from "./groupMessages.ts"
 import { storedNames } from "./storedNames.ts"
+import { withClientMiddleware } from "./clientMiddleware.ts"
 
 /** The parts that a client is made from. */
 export interface ClientParts {
@@ -58,7 +59,10 @@ const messenger = ({ dispatch, sworm, types }: ClientParts) => {
     input: unknown,
     options?: CallOptions
   ): Effect.Effect<unknown, unknown> =>
-    withMessage(type, name, tag, (message) => dispatch.call(calleeOf(sworm, name, options), message, input))
+    withMessage(type, name, tag, (message) => {
+      const call = (payload: unknown) => dispatch.call(calleeOf(sworm, name, options), message, payload)
+      return withClientMiddleware(message, name, options, call)(input)
+    })
 
   return { callTagged, cast }
 }
@@ -184,13 +188,15 @@ export const makeClient = (parts: ClientParts): Erased => {
 
   const client = (type: Process.Any, key: unknown, options?: CallOptions): Methods => {
     const callee = calleeOf(sworm, nameOf(key), options)
-    return methodsOf(
-      type,
-      (message) =>
-        message.isStream
-          ? (payload) => dispatch.stream(callee, message, payload)
-          : (payload) => dispatch.call(callee, message, payload)
-    )
+    return methodsOf(type, (message) => {
+      const call = withClientMiddleware(
+        message,
+        callee.name,
+        options,
+        (payload) => dispatch.call(callee, message, payload)
+      )
+      return message.isStream ? (payload) => dispatch.stream(callee, message, payload, call) : call
+    })
   }
 
   const follow = (view: AnyView, key: unknown, options: FollowOptions = {}): Stream.Stream<unknown, CallError> => {
@@ -215,7 +221,9 @@ export const makeClient = (parts: ClientParts): Erased => {
     const callee = { ...calleeOf(sworm, name, options), start }
     // no registration is attempted while the process runs
     return methodsOf(type, (message) => (payload) => {
-      const answer = dispatch.ensure(callee, message, payload)
+      const answer = withClientMiddleware(message, name, options, (sent) => dispatch.ensure(callee, message, sent))(
+        payload
+      )
       return message.isStream
         ? Stream.unwrap(answer as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>)
         : answer

@@ -223,9 +223,9 @@ export const make = Effect.fnUntraced(function* (
     call,
     ensure: (callee, message, input) => immediate(beginEnsured, callee, message, input),
     cast,
-    stream: (callee, message, input) =>
+    stream: (callee, message, input, begin = (input) => call(callee, message, input)) =>
       Stream.unwrap(Effect.tap(
-        call(callee, message, input) as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>,
+        begin(input) as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>,
         Effect.map(OnStreamAdmitted, (onAdmitted) => onAdmitted?.())
       )),
     follow: (callee, view, everyMs) => views.follow(callee, view, everyMs),

@@ -26,6 +26,7 @@ import { applyFrame, type ViewFrame } from "../schemas/viewFrame.ts"
 import { LatestValue } from "./latestValue.ts"
 import { codecOf } from "./viewCodecs.ts"
 import { isUnknownView, MIN_EVERY_MS, viewMessage } from "./viewMessages.ts"
+import { shared } from "../schemas/structuralSharing.ts"
 
 /** How many followers one node may have. */
 const MAX_FOLLOWERS = 65_536
@@ -209,8 +210,9 @@ class FollowedView {
   #decode(value: Schema.Json): Exit.Exit<unknown, CallError> {
     if (this.#decoded?.from === value) return this.#decoded.exit
     const decoded = codecOf(this.view).decode(value)
+    const before = this.#decoded?.exit
     const exit = decoded._tag === "Success"
-      ? Exit.succeed(decoded.value)
+      ? Exit.succeed(shared(before?._tag === "Success" ? before.value : undefined, decoded.value))
       : Exit.fail(new CallError({ name: this.callee.name, reason: "Encoding", detail: describe(decoded) }))
     this.#decoded = { from: value, exit }
     return exit

@@ -1,0 +1,42 @@
+/** Structural sharing between two decoded values of a view, so that a page renders only the parts that have changed. */
+import { Equal, Hash, Schema } from "effect"
+
+type Fields = Record<string, unknown>
+
+const isObject = (value: unknown): value is object => typeof value === "object" && value !== null
+
+/** Returns `before` if both are equal; otherwise `after`, whose unchanged parts are replaced by those of `before`. */
+export const shared = (before: unknown, after: unknown): unknown => {
+  if (before === after || !isObject(before) || !isObject(after)) return after
+  return Object.getPrototypeOf(before) === Object.getPrototypeOf(after) && shareParts(before, after) ? before : after
+}
+
+/** Returns whether both are equal. Instances of unknown classes never are, since they may have private fields. */
+const shareParts = (before: object, after: object): boolean => {
+  if (Array.isArray(after)) return shareElements(before as Array<unknown>, after)
+  if (after instanceof Map) {
+    for (const [key, value] of after) after.set(key, shared((before as typeof after).get(key), value))
+  }
+  if (after instanceof Map || after instanceof Set) return shareElements([...before as typeof after], [...after])
+  const type = Object.getPrototypeOf(after)?.constructor ?? Object
+  if (type === Object || Schema.isSchema(type)) return shareFields(before as Fields, after as Fields)
+  return (Equal.isEqual(after) || after instanceof Date || after instanceof Uint8Array) && Equal.equals(before, after)
+}
+
+const shareFields = (before: Fields, after: Fields): boolean => {
+  const [had, has] = [Object.keys(before), Object.keys(after)]
+  for (const key of has) if (Object.hasOwn(before, key)) Reflect.set(after, key, shared(before[key], after[key]))
+  return had.length === has.length && has.every((key, at) => key === had[at] && Object.is(before[key], after[key]))
+}
+
+/** An element that has moved, as after an insertion, is found by its hash. */
+const shareElements = (before: ReadonlyArray<unknown>, after: Array<unknown>): boolean => {
+  let byHash: Map<number, unknown> | undefined
+  for (const [at, element] of after.entries()) {
+    if (!isObject(element)) continue
+    const inPlace = shared(before[at], element)
+    if (inPlace !== before[at]) byHash ??= new Map(before.map((one) => [Hash.hash(one), one]))
+    Reflect.set(after, at, inPlace === before[at] ? inPlace : shared(byHash!.get(Hash.hash(element)), element))
+  }
+  return before.length === after.length && after.every((element, at) => Object.is(element, before[at]))
+}
