@@ -9,6 +9,7 @@ import { guarded } from "./checkers/guarded.ts"
 import { excuses, kept } from "./checkers/kept.ts"
 import { leases } from "./checkers/leases.ts"
 import { links } from "./checkers/links.ts"
+import { mailbox } from "./checkers/mailbox.ts"
 import { open } from "./checkers/open.ts"
 import { isLostInOutage } from "./checkers/registrations.ts"
 import { streams } from "./checkers/streams.ts"
@@ -393,4 +394,18 @@ describe("the plan of a seed without faults", () => {
     assert.strictEqual(registers.length % 2, 0)
     assert.deepStrictEqual((await simulate(plan)).violations, [])
   }, TIMEOUT_MS)
+})
+
+it("the checker of mailboxes finds a call that was overtaken, unless its copy had ended", () => {
+  const foundIn = (order: ReadonlyArray<number>, endedMs?: number): number => {
+    const oracle = new Oracle(1)
+    const place = { sworm: "Cells", name: "mole", node: "n1", epoch: 1 }
+    const copy = { ...place, endedMs } as Copy
+    for (const [atMs, message] of order.entries()) {
+      oracle.looped.set(message, copy)
+      oracle.executions.push({ ...place, message, atMs, history: [] })
+    }
+    return foundBy(mailbox, oracle)
+  }
+  assert.deepStrictEqual([foundIn([1, 2, 3]), foundIn([1, 3, 2]), foundIn([1, 3, 2], 1)], [0, 1, 0])
 })

@@ -1,5 +1,5 @@
 /**
- * Additional requests in some of the seeds: links, leases and streams. They use their own random numbers, so that the
+ * Additional requests in some of the seeds: links, leases, streams and loops. They use their own random numbers, so that the
  * other requests of a seed don't change.
  */
 import { Effect, Stream } from "effect"
@@ -21,9 +21,15 @@ const linked: ReadonlyArray<string> = ["hen", "ibis", "jay", "kite"]
 /** Leases in ms, by name: the registration ends unless it is renewed in time. */
 export const leaseMs: Readonly<Record<string, number>> = { fox: 1000, gnu: 3000 }
 
+/** Every how many seeds callers loop. Lower seeds than `LOOPING_FROM` keep their scripts, for hashes and mutants. */
+const LOOPING_EVERY = 7
+const LOOPING_FROM = 150
+const ROUNDS = 3
+
 export const extras = (seed: number, nodes: ReadonlyArray<string>, fromMs: number, forMs: number): Array<Step> => {
   const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0xe87a)))
   const kinds = [linking, leasing, reading].filter(() => dice.chance(SHARE))
+  if (seed >= LOOPING_FROM && seed % LOOPING_EVERY === 3) kinds.push(looping)
   return kinds.flatMap((steps) => steps(dice, nodes, fromMs, forMs))
 }
 
@@ -96,6 +102,17 @@ const reading: Steps = (dice, nodes, fromMs, forMs) => {
   return steps
 }
 
+/** Begins loops on all nodes, since any may have the process. */
+const looping: Steps = (dice, nodes, fromMs, forMs) => {
+  const target = { sworm: dice.pick(swormIds), name: "mole" }
+  const atMs = Math.round(fromMs + dice.between(100, forMs / 2))
+  const operation: Operation = { _tag: "Loop", ...target, callers: 2 + dice.below(3) }
+  return [
+    asking(dice, nodes)(fromMs, { _tag: "Register", ...target }),
+    ...nodes.map((node) => ({ atMs, node, operation }))
+  ]
+}
+
 /** How long the beginning of a stream may take. */
 const BEGIN_MS = 2000
 
@@ -120,6 +137,19 @@ export const performExtra = (
       }
       case "Renew":
         return yield* client.renew(name)
+      case "Loop": {
+        const { machine } = oracle.asked.find(({ id }) => id === asked)!.node
+        const call = Effect.suspend(() => {
+          const copy = oracle.living.find((one) => one.name === name && one.machine === machine)
+          if (copy === undefined) return Effect.void
+          // above the numbers of all other messages, and no multiple of 3, which would take seconds
+          const message = 1_000_000 + 3 * oracle.looped.size
+          oracle.looped.set(message, copy)
+          return Effect.map(client.client(type, name).Slow({ message }), () => oracle.answers(message))
+        })
+        const loop = Effect.replicateEffect(call, ROUNDS)
+        return yield* Effect.replicateEffect(loop, operation.callers, { concurrency: "unbounded", discard: true })
+      }
       case "Read": {
         const { count, everyMs, message, pauseMs, takes } = operation
         const read = oracle.reads(message)

@@ -45,6 +45,8 @@ export type Extra =
     readonly strategy: "one_for_all" | "rest_for_one"
   }
   | { readonly _tag: "Unlink"; readonly sworm: SwormId; readonly name: string }
+  /** Callers that each make several calls without a pause, while the process is on their node. */
+  | { readonly _tag: "Loop"; readonly sworm: SwormId; readonly name: string; readonly callers: number }
   /** Registers a name that ends unless it is renewed. */
   | { readonly _tag: "Lease"; readonly sworm: SwormId; readonly name: string }
   | { readonly _tag: "Renew"; readonly sworm: SwormId; readonly name: string }

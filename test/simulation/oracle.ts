@@ -187,6 +187,8 @@ export class Oracle {
   readonly answered = new Set<number>()
   /** Casts by message. */
   readonly casts = new Map<number, Cast>()
+  /** Calls of looping callers by message, in rising order, each with the copy that ran on its node when it was made. */
+  readonly looped = new Map<number, Copy>()
   #moment = 0
   /** Elements of streamed answers that their readers have received, by message. */
   readonly read = new Map<number, Array<number>>()

@@ -10,6 +10,7 @@ import { holders } from "./holders.ts"
 import { kept } from "./kept.ts"
 import { leases } from "./leases.ts"
 import { links } from "./links.ts"
+import { mailbox } from "./mailbox.ts"
 import { open } from "./open.ts"
 import { registrations } from "./registrations.ts"
 import { single } from "./single.ts"
@@ -23,6 +24,7 @@ export const checkers: ReadonlyArray<Checker> = [
   registrations,
   calls,
   casts,
+  mailbox,
   deadlines,
   epochs,
   collected,
