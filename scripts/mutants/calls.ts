@@ -26,7 +26,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "floor-not-minded",
     what: "a late copy of a call that its caller has settled is executed again",
     rule: "H21",
-    edits: edit(calls, `    if (seq < floor) return { _tag: "Settled" }\n`, "    void floor\n"),
+    edits: edit(calls, `    if (isSettled(record, process, seq)) return { _tag: "Settled" }\n`, ""),
     seeds: [141],
     test: ["test/protocol/calls.test.ts", "[H21]"]
   },
@@ -34,7 +34,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "answers-forgotten",
     what: "answers are forgotten at the deadline of their calls, whose late copies are executed again",
     rule: "H21",
-    edits: edit(calls, "if (call.deadlineMs + LATE_MS < nowMs)", "if (call.deadlineMs + 0 * LATE_MS < nowMs)"),
+    edits: edit(calls, "isOver = deadlineMs + LATE_MS", "isOver = deadlineMs"),
     test: [
       "test/protocol/calls.test.ts",
       "[H21] remembers an answer until a minute after the call's deadline, because copies of the call may be that late"
@@ -110,5 +110,19 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit("src/requests/exchange.ts", "numbersFrom(startedMs)", "numbersFrom(0)"),
     test: ["test/services/calls/questions.test.ts", "earlier run"]
+  },
+  {
+    id: "mailbox-overtaken",
+    what: "a caller that a reply resumes overtakes the mailbox",
+    rule: "order of messages",
+    edits: edit("src/process/mailbox.ts", "depth < MAX_DEPTH && this.waiting === 0", "depth < MAX_DEPTH"),
+    test: ["test/services/process/fairness.test.ts", "take turns"]
+  },
+  {
+    id: "open-call-settled",
+    what: "the watermark of a name settles calls that are still open",
+    rule: "H21",
+    edits: edit("src/protocol/rules/openCalls.ts", " && !open.includes(seq)", ""),
+    test: ["test/protocol/openCalls.test.ts", "no open call is dropped"]
   }
 ]

@@ -197,5 +197,16 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       ""
     ),
     test: [reported, "that the store can't have"]
+  },
+  {
+    id: "sleeping-alias-taken",
+    what: "an alias is given without asking the name store",
+    rule: "R1",
+    edits: edit(
+      "src/registration/registrar.ts",
+      "spec !== undefined || !this.#core.parts.directory.isStored(sworm)",
+      "true"
+    ),
+    test: ["test/services/durable/asleepOrAwake.test.ts", "keeps its alias"]
   }
 ]

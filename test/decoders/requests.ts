@@ -109,5 +109,6 @@ export const onTheWire: Readonly<Record<keyof typeof Method, readonly [number: n
   ]]],
   wanted: [40, [["S", "one", "two"], null]],
   reset: [41, [[...name, true], "restarts"]],
+  asleep: [43, [name, ["name", "Type", ["alias"], ["group"], 1, [["t", "Tick", 5, 10]]]], [name, null]],
   marked: [42, ["S", [2, "name"]], ["S", [0, null]], ["S", "why"]]
 }

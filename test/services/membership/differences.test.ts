@@ -5,6 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Placement, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { VirtualNetwork } from "@sworm/sworm/testing"
+import { lastWarnings } from "../../../src/util/log.ts"
 import { harnessOn } from "../../etcd/nodes.ts"
 import { itVirtual } from "../../virtualTime.ts"
 import { type App, type NodeSettings, startNode, until } from "../support.ts"
@@ -148,4 +149,20 @@ itVirtual(
       yield* comesTo(nodes[0]!, "placement's choice!: b")
       yield* comesTo(nodes[1]!, "placement's choice!: a")
     }))
+)
+
+itVirtual(
+  "the doctor's warning of a difference is dropped when the other node has left",
+  () =>
+    reading(() =>
+      Effect.gen(function* () {
+        const network = yield* VirtualNetwork.make()
+        const warns = () => lastWarnings().some(({ text }) => /posted.* here, /.test(text))
+        const earlier = yield* start(network, "a", version())
+        yield* start(network, "b", version({ more: { posted: Schema.Int } }))
+        yield* until("it warns", Effect.sync(warns))
+        yield* earlier.stop
+        yield* until("it warns no more", Effect.sync(() => !warns()))
+      })
+    )
 )

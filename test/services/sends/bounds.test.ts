@@ -65,6 +65,29 @@ describe("a full outbox", () => {
   })
 })
 
+describe("a turn with more sends than any outbox holds", () => {
+  it("fails with Encoding, and changes nothing", async () => {
+    const bank = await openAlone()
+    for (const sends of [`1001* >${BO} +1`, `5* >${BO} ${padding(250)}`]) {
+      const error = await bank.town.get(
+        "a",
+        (names) => Effect.flip(names.client(Account, ADA).Do({ steps: ["+debit", sends] }))
+      )
+      assert.propertyVal(error, "reason", "Encoding")
+    }
+    assert.deepStrictEqual([await bank.lines("a", ADA), bank.count("+1")], [[], 0])
+  })
+
+  it("brings its own send back", async () => {
+    const bank = await openAlone()
+    bank.onReturn = (_, { reason }) => [`+${reason}`]
+    await bank.done("a", ADA, `>${BO} 1001* >${ADA} +1`)
+    await bank.settled([ADA])
+    assert.deepStrictEqual(await bank.lines("a", ADA), ["Crashed"])
+    assert.match(bank.details("SendReturned")[0]!, /one turn may make 1000 sends/)
+  })
+})
+
 describe("the size", () => {
   it("of pending sends is limited to 1 MiB together", async () => {
     const bank = await filled()
