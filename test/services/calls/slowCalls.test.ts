@@ -38,3 +38,12 @@ describe("while a slow call is open", () => {
     assert.deepStrictEqual(await add("ada", 1), [22])
   })
 })
+
+it("a slow read that wakes its process holds up no other call", async () => {
+  const { asleep, town } = await openDesks()
+  await town.get("web", (desks) => desks.register("ada@a", Desk, {}))
+  await asleep()
+  town.begin("web", (desks) => desks.client(Desk, "ada@a", { timeout: "1 minute" }).Hang())
+  await town.until("it is awake", () => town.running("a").length === 1)
+  assert.strictEqual(await town.get("web", (desks) => desks.client(Desk, "ada@a").Add()), 1)
+})
