@@ -73,6 +73,7 @@ const underAdapters: Readonly<Record<string, ReadonlyArray<string>>> = {
   observe: ["calls", "hosted", "inspection", "schemas"],
   cli: ["inspection"],
   remote: ["schemas"],
+  setup: ["calls"],
   web: ["calls", "hosted", "process", "schemas"],
   websocket: ["transport"]
 }
@@ -89,6 +90,7 @@ const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   server: ["websocket"],
   observe: ["server", "websocket", "http", "workflow"],
   web: ["remote", "server", "websocket"],
+  setup: ["gossip", "memory", "observe", "postgres", "remote", "sql", "websocket"],
   react: ["remote"],
   preact: ["remote"],
   cli: ["observe", "http", "postgres", "sql", "websocket"]

@@ -7,6 +7,7 @@ import { pathToFileURL } from "node:url"
 import { limits } from "./options/limits.ts"
 import { sections } from "./options/sections.ts"
 import { root } from "./run.ts"
+import { knownOptions } from "./options/known.ts"
 
 export const optionsPage = (): string =>
   [
@@ -20,4 +21,5 @@ export const optionsPage = (): string =>
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
   writeFileSync(join(root, "docs/options.md"), optionsPage())
+  writeFileSync(join(root, "src/util/knownOptions.ts"), knownOptions())
 }

@@ -8,6 +8,8 @@ import type { ErasedImplementation } from "./hosted/hosted.ts"
 import { compileType } from "./process/compile.ts"
 import { Supervisor } from "./Supervisor.ts"
 import { warn } from "./util/log.ts"
+import * as Known from "./util/knownOptions.ts"
+import { reportOptions } from "./util/mistakes.ts"
 
 export interface DaemonOptions {
   /** Selects the nodes that can run it. Default: every node that has the layer, by rendezvous hashing. */
@@ -76,7 +78,13 @@ export const singleton = <E, R>(
   run: Effect.Effect<unknown, E, R>,
   options: DaemonOptions = {}
 ): Layer.Layer<never, never, Exclude<R, Scope.Scope> | DaemonServices> =>
-  pool(`singleton/${name}`, 1, options.placement ?? Placement.rendezvous, () => run, options)
+  pool(
+    `singleton/${name}`,
+    1,
+    options.placement ?? Placement.rendezvous,
+    () => run,
+    reportOptions("Sworm.singleton", Known.singleton, options)
+  )
 
 /**
  * Runs an effect several times in the cluster: `size` times, on different nodes as long as there are enough, or once on
@@ -102,6 +110,7 @@ export const daemons = <E, R>(
   options: DaemonsOptions,
   run: (daemon: Daemon) => Effect.Effect<unknown, E, R>
 ): Layer.Layer<never, never, Exclude<R, Scope.Scope> | DaemonServices> => {
+  reportOptions("Sworm.daemons", Known.daemons, options)
   const { placement, size } = options
   const sworm = `daemons/${name}`
   if (size === "each node") return onEachNode(sworm, run, options)

@@ -8,7 +8,7 @@ import type { AnyView } from "./View.ts"
 import type { ViewFrame } from "./schemas/viewFrame.ts"
 
 export interface CallOptions {
-  /** How long the caller waits for the response, 24 days at most. Default 5 seconds. */
+  /** How long the caller waits for the response, 24 days at most. Default: the node's `callTimeout`. */
   readonly timeout?: Duration.Input | undefined
   /**
    * Whether the client side of the message's middleware runs, if its `RpcMiddleware.layerClient` is provided to the call.
@@ -42,6 +42,8 @@ export interface Following {
 }
 
 export interface Dispatch {
+  /** The timeout of calls without one of their own. */
+  readonly timeoutMs?: number | undefined
   /**
    * Calls a process by name and waits for its answer. Fails with `CallError`, or with an error that the protocol
    * declares.
@@ -67,19 +69,17 @@ export interface Dispatch {
 
 export const Dispatch: Context.Service<Dispatch, Dispatch> = ofBackend<Dispatch>("sworm/Dispatch")
 
-/** Timeout of calls without one of their own, and of casts. */
+/** The default of the option `callTimeout`. */
 export const DEFAULT_TIMEOUT_MS = 5000
 /** Longest delay that timers support. */
 const MAX_TIMEOUT_MS = 0x7fffffff
 
-export const calleeOf = (sworm: string, name: string, options: CallOptions | undefined): Callee => ({
-  sworm,
-  name,
-  timeoutMs: timeoutMillis(options)
-})
-
-const timeoutMillis = (options: CallOptions | undefined): number =>
-  options?.timeout === undefined ? DEFAULT_TIMEOUT_MS : delayOf(options.timeout)
+export const calleeOf = (
+  sworm: string,
+  name: string,
+  options: CallOptions | undefined,
+  defaultMs: number = DEFAULT_TIMEOUT_MS
+): Callee => ({ sworm, name, timeoutMs: options?.timeout === undefined ? defaultMs : delayOf(options.timeout) })
 
 /** A duration in whole ms, no longer than timers support. */
 export const delayOf = (duration: Duration.Input): number =>

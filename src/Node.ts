@@ -6,6 +6,8 @@
 import { Clock, Context, Effect, Layer, Random } from "effect"
 import { type SectionId, sectionId } from "./protocol/rules/ids.ts"
 import { InvalidInput } from "./SwormError.ts"
+import * as Known from "./util/knownOptions.ts"
+import { reportOptions } from "./util/mistakes.ts"
 
 export interface Node {
   /** Unique in the cluster; configured, else `<host>-<8 random characters>`. */
@@ -78,4 +80,5 @@ export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> 
   }
 )
 
-export const layer = (options?: NodeOptions): Layer.Layer<Node, InvalidInput> => Layer.effect(Node)(make(options))
+export const layer = (options?: NodeOptions): Layer.Layer<Node, InvalidInput> =>
+  Layer.effect(Node)(make(reportOptions("Node.layer", Known.node, options)))

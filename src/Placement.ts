@@ -24,6 +24,8 @@
 import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/rules/hash.ts"
 import { compareText } from "./protocol/rules/ids.ts"
 import { gatedPick, pickOf } from "./util/withoutQuorum.ts"
+import * as Known from "./util/knownOptions.ts"
+import { reportOptions } from "./util/mistakes.ts"
 
 /** A member that placement may choose: alive, synced, hosting the sworm and the process type. */
 export interface Candidate {
@@ -421,7 +423,10 @@ export interface SpreadOptions {
  * are more names than nodes or values, they wrap around. Among the nodes with one value, `then` picks. What belongs on a full
  * node goes to the last ones in that order, where the fewest names with its key are.
  */
-export const spread = ({ across, of }: SpreadOptions, then: Placement = rendezvous): Placement =>
+export const spread = (options: SpreadOptions, then: Placement = rendezvous): Placement =>
+  spreading(reportOptions("Placement.spread", Known.spread, options), then)
+
+const spreading = ({ across, of }: SpreadOptions, then: Placement): Placement =>
   over(then, {
     name: `spread/${across ?? "node"}`,
     pick: (name, candidates, context) => {
@@ -470,6 +475,7 @@ export const make = (
   choose: Placement["pick"],
   options: Omit<Placement, "name" | "pick"> = {}
 ): Placement => {
+  reportOptions("Placement.make", Known.placement, options)
   if (Number.isNaN(options.quorum)) {
     throw new RangeError("Placement.make: a quorum of NaN: give a number of nodes, or none")
   }

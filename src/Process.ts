@@ -9,6 +9,8 @@ import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { HandoffAnswer } from "./Handoff.ts"
 import type { BusyTimers, CommittingSelf } from "./hosted/ownCode.ts"
 import type { CallError } from "./SwormError.ts"
+import * as Known from "./util/knownOptions.ts"
+import { reportOptions } from "./util/mistakes.ts"
 
 export type { ProcessRef } from "./SwormError.ts"
 
@@ -239,7 +241,10 @@ export const commit = <A, E, R>(
   change: Effect.Effect<A, E, R>,
   options?: CommitOptions
 ): Effect.Effect<A, E | CallError, R> =>
-  (self as unknown as CommittingSelf).commit(change, Duration.toMillis(options?.timeout ?? 30_000))
+  (self as unknown as CommittingSelf).commit(
+    change,
+    Duration.toMillis(reportOptions("Process.commit", Known.commit, options)?.timeout ?? 30_000)
+  )
 
 /**
  * Marks a process as busy, or ends that. A busy process doesn't become passive, and with a durable name it starts by itself

@@ -21,6 +21,7 @@ import { KeyValueStore } from "effect/persistence"
 import { storageKey } from "./util/storageKey.ts"
 import { markInMemory } from "./util/storesInMemory.ts"
 import { SnapshotStoreError } from "./SwormError.ts"
+import { reportOptions } from "./util/mistakes.ts"
 
 export interface SnapshotStore {
   /** Stores a snapshot durably, and replaces the previous one. */
@@ -119,7 +120,7 @@ export const layerKeyValueStore = (
   options: { readonly prefix?: string | undefined } = {}
 ): Layer.Layer<SnapshotStore, never, KeyValueStore.KeyValueStore> =>
   Layer.effect(SnapshotStore)(Effect.map(KeyValueStore.KeyValueStore, (store) => {
-    const { prefix = "sworm/" } = options
+    const { prefix = "sworm/" } = reportOptions("layerKeyValueStore", { prefix: {} }, options)
     const key = (sworm: string, name: string): string => prefix + storageKey(sworm, name)
     const failing = <A>(
       effect: Effect.Effect<A, KeyValueStore.KeyValueStoreError>

@@ -4,7 +4,7 @@
  * @module
  */
 import { Context, Effect, Layer, type Schema, type Scope } from "effect"
-import type { Rpc } from "effect/rpc"
+import { Rpc } from "effect/rpc"
 import { Dispatch } from "./Dispatch.ts"
 import * as Placement from "./Placement.ts"
 import type * as Process from "./Process.ts"
@@ -47,6 +47,12 @@ export interface Implemented<Sworm, Name extends string> {
 export interface SwormOptions<Processes extends ReadonlyArray<Process.Any>> extends Process.ProcessOptions {
   /** The process types that can run in the sworm. */
   readonly processes: Processes
+  /**
+   * `true`: every answered change survives the loss of all nodes. It stands for `names: "durable"`, `snapshot: "eachCall"`, and
+   * an `idleTimeout` of a minute for types without `run`; a type may set others. The layer needs a store with conditional
+   * writes, and unknown options are errors. `false` says that states may be lost, and ends the warnings of that. Default: neither.
+   */
+  readonly durable?: boolean | undefined
   /** Decides where names live. Must be the same on all nodes. Default `Placement.rendezvous`. */
   readonly placement?: Placement.Placement | undefined
   /** `"active"` (default): processes move to a new node if it has become their home. `"passive"`: they stay. */
@@ -186,6 +192,24 @@ const boundKey = (sworm: string, type: string): Context.Service<Bound, Bound> =>
 /** The receivers that `receiver` has returned, compiled. */
 const receivers = new WeakMap<Sends.Declared, HostedReceiver>()
 
+const SECOND_EFFECT =
+  "The program and Sworm use two copies of the package effect, whose schemas and services may not fit " +
+  "each other. Keep one: npm ls effect shows them, and a clone of Sworm may have its own in node_modules"
+
+const isOfOtherEffect = ({ protocol }: Process.Any): boolean =>
+  protocol.some((rpc) => (rpc as Rpc.Rpc<string>).annotate !== Rpc.make("").annotate)
+
+/** Finds unknown parts of an implementation, and handlers that don't match its protocol. */
+const mistakesOfImplementation = (
+  { name, protocol }: Process.Any,
+  given: ErasedImplementation
+): ReadonlyArray<string> => [
+  ...mistakesIn(`the implementation of "${name}"`, Known.implementation, given),
+  ...protocol.flatMap(({ _tag }) =>
+    given.handlers?.[_tag] === undefined ? `Option handlers of "${name}" lacks ${_tag}` : []
+  )
+]
+
 /** Warns of what a message declares and does not get on this node. */
 const warnOfDeclaration = (message: Message, context: Context.Context<never>): Effect.Effect<void> => {
   const { rpc, tag, type } = message
@@ -222,7 +246,21 @@ export const Service = <Self>() =>
 ): ServiceClass<Self, Id, Processes[number], Key["Type"], Metadata["Type"]> => {
   type Client = SwormClient<Processes[number], Key["Type"], Metadata["Type"]>
   const tag = advising(Context.Service<Self, Client>()(id), NOT_PROVIDED)
-  const { key, metadata, names, ...defaults } = options
+  const { durable } = options
+  const { key, metadata, names = durable === true ? "durable" : undefined, ...defaults } = options
+  const report = (mistakes: ReadonlyArray<string>): void => {
+    const refusal = durable === undefined || durable === false ? undefined : refusalOf(mistakes)
+    if (refusal !== undefined) throw refusal
+    mistakes.forEach(reportMistake)
+  }
+  report([
+    ...mistakesIn(`sworm "${id}"`, Known.sworm, options),
+    ...options.processes.flatMap((type) => mistakesIn(`process type "${type.name}"`, Known.processType, type.options)),
+    ...durable === true && names === "memory"
+      ? [`Option names: "memory" of sworm "${id}" contradicts durable: true`]
+      : []
+  ])
+  if (options.processes.some(isOfOtherEffect)) reportMistake(SECOND_EFFECT)
   const own = check(`sworm "${id}"`, options, rules)
   const warnings = [
     ...own.warnings,
@@ -248,10 +286,10 @@ export const Service = <Self>() =>
   }
   const client = Effect.gen(function* () {
     const [registry, supervisor, dispatch] = [yield* Registry, yield* Supervisor, yield* Dispatch]
-    yield* Effect.forEach(warnings, (text) => warn(text), { discard: true })
+    yield* Effect.forEach(warnings, warnOfMistake, { discard: true })
     if (names === "durable") yield* registry.stored?.declare(id) ?? Effect.void
     yield* Effect.forEach(clientTypes, warnOfLookalikes, { discard: true })
-    const made: unknown = makeClient({
+    const made = makeClient({
       sworm: id,
       isDurable: names === "durable",
       types: new Map(clientTypes.map((type) => [type.name, withOwnCounters(type)])),
@@ -261,7 +299,7 @@ export const Service = <Self>() =>
       supervisor,
       dispatch
     })
-    return made as Client
+    return (yield* explainingTestClock(made)) as Client
   })
   const host = Effect.gen(function* () {
     const made = yield* client
@@ -277,7 +315,7 @@ export const Service = <Self>() =>
       const declared = implementation.sends?.map((one) => receivers.get(one) ?? receiverOf(one as Process.Any))
       types.set(type.name, declared === undefined ? compiled : { ...compiled, receivers: declared })
     }
-    yield* Effect.forEach(unusedOptions(id, defaults, [...types.values()]), (text) => warn(text), { discard: true })
+    yield* Effect.forEach(unusedOptions(id, defaults, [...types.values()]), warnOfMistake, { discard: true })
     const hosted: Hosted = {
       id,
       types,
@@ -285,6 +323,7 @@ export const Service = <Self>() =>
       redistribution: options.redistribution ?? "active",
       maxChildren: own.options.maxChildren ?? Infinity,
       maxResident: own.options.maxResident ?? Infinity,
+      durable,
       names,
       schemas: { names: key, metadata }
     }
@@ -295,6 +334,7 @@ export const Service = <Self>() =>
     type: Process.Any,
     ...rest: readonly [ErasedImplementation] | readonly [ErasedImplementation["acquire"], ErasedImplementation]
   ): Layer.Layer<never, never, never> => {
+    report(mistakesOfImplementation(type, rest.length === 1 ? rest[0] : rest[1]))
     const given = rest.length === 1 ? rest[0] : { ...rest[1], acquire: rest[0] }
     const { sends } = type as Partial<Sends.Sending<ReadonlyArray<Sends.Declared>>>
     const implementation = sends === undefined ? given : { ...given, sends }
@@ -323,3 +363,7 @@ export type {
   ToRegister,
   Watched
 } from "./SwormClient.ts"
+import { explainingTestClock } from "./calls/testClock.ts"
+import * as Known from "./util/knownOptions.ts"
+import { refusalOf, reportMistake, warnOfMistake } from "./util/mistakes.ts"
+import { mistakesIn } from "./util/optionMistakes.ts"

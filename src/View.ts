@@ -7,6 +7,8 @@ import { Duration, type Schema } from "effect"
 import type { RpcMiddleware } from "effect/rpc"
 import type * as Process from "./Process.ts"
 import { InvalidInput } from "./SwormError.ts"
+import * as Known from "./util/knownOptions.ts"
+import { reportOptions } from "./util/mistakes.ts"
 
 /** A view of the states of a process type; its values have the schema `V`, and `M` is its middleware. */
 export interface ViewOf<
@@ -59,8 +61,9 @@ export const of = <T extends Process.Any, V extends Schema.Top, M extends RpcMid
   name: string,
   schema: V,
   show: (state: T["state"]["Type"]) => V["Type"],
-  { middleware = [], recheckEvery = "15 seconds" }: ViewOptions<M> = {}
+  { middleware = [], recheckEvery = "15 seconds", ...others }: ViewOptions<M> = {}
 ): ViewOf<T, V, M> => {
+  reportOptions(`view "${name}"`, Known.view, others)
   if (!(Duration.toMillis(recheckEvery) > 0)) {
     throw new InvalidInput({ what: `recheckEvery of the view "${name}"`, detail: "give a duration above 0" })
   }

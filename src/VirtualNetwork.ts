@@ -11,6 +11,8 @@ import { type Delivery, type Pace, SCHEME, VirtualLinks, type Weather } from "./
 import { attach } from "./transport/virtualTransport.ts"
 import { Transport } from "./Transport.ts"
 import { always, atLeast, type Rules, usable } from "./util/numericOptions.ts"
+import * as Known from "./util/knownOptions.ts"
+import { reportOptions } from "./util/mistakes.ts"
 
 export type { Delivery, Pace, Weather }
 
@@ -85,7 +87,9 @@ const rules: Rules<NetworkOptions> = {
 
 export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> = Effect.fnUntraced(
   function* (given = {}) {
-    const options = yield* Effect.orDie(usable("VirtualNetwork", given, rules))
+    const options = yield* Effect.orDie(
+      usable("VirtualNetwork", reportOptions("VirtualNetwork", Known.network, given), rules)
+    )
     const links = new VirtualLinks(options, options.pace ?? (yield* ownPace))
     const maxFrameBytes = options.maxFrameBytes ?? 1024 * 1024
     return {

@@ -5,6 +5,8 @@ import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export interface ConsulOptions {
   /**
@@ -36,6 +38,7 @@ export const Instances = Schema.fromJsonString(Schema.Array(Schema.Struct({
 
 /** The instances of a service that is registered with Consul. */
 export const consul = (options: ConsulOptions): Source => {
+  reportOptions("Discover.consul", Known.consul, options)
   const name = `Consul's service "${options.service}"`
   const fail = (detail: string) => new SourceError({ source: name, detail })
   const { ca, token, url: base = "http://127.0.0.1:8500" } = options

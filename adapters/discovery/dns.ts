@@ -5,6 +5,8 @@ import { lookup } from "node:dns/promises"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export interface DnsOptions {
   /** The port of the nodes. Default 4100. */
@@ -78,6 +80,7 @@ const addressesOf = (name: string, host: string, options: Pick<DnsOptions, "serv
  * give the full name. A name without addresses counts as a failure, since a faulty server may answer so.
  */
 export const dns = (host: string, options: DnsOptions = {}): Source => {
+  reportOptions("Discover.dns", Known.dns, options)
   const name = `DNS of "${host}"`
   const port = checkedPort(name, options.port)
   return {
@@ -103,6 +106,7 @@ const TARGET_MS = 2000
  * servers.
  */
 export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {}): Source => {
+  reportOptions("Discover.dnsSrv", Known.dns, options)
   const name = `SRV records of "${service}"`
   const found = query(name, options, (resolver) => resolver.resolveSrv(service))
   const resolve = (target: string) =>
@@ -129,6 +133,7 @@ export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {
 
 /** Addresses from the system's resolver, which also uses its hosts file and search domains. */
 export const host = (name: string, options: Pick<DnsOptions, "port"> = {}): Source => {
+  reportOptions("Discover.host", Known.dns, options)
   const source = `The system's look-up of "${name}"`
   const port = checkedPort(source, options.port)
   return {

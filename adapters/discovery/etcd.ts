@@ -7,6 +7,8 @@ import type { EtcdClient } from "../etcd/EtcdClient.ts"
 import type { EtcdError } from "../etcd/EtcdError.ts"
 import { advertised, parseAddress } from "../websocket/address.ts"
 import { type Source, SourceError } from "./Source.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export interface EtcdSourceOptions extends EtcdOptions {
   /**
@@ -25,7 +27,7 @@ const GOODBYE_MS = 1000
  * needs no discovery.
  */
 export const etcd = (options: EtcdSourceOptions): Effect.Effect<Source, never, Scope.Scope | Self> =>
-  Effect.matchEffect(make(options), {
+  Effect.matchEffect(make(reportOptions("Discover.etcd", Known.etcdSource, options)), {
     onSuccess: (client) => on(client, options),
     // invalid options
     onFailure: (error) => Effect.succeed({ name: NAME, look: Effect.fail(unknown(error)) })

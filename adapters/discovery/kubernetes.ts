@@ -9,6 +9,8 @@ import { makeGet } from "./httpGet.ts"
 import { hostsOf, Resource, ResourceEvent, ResourceList } from "./kubernetesResponses.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 /**
  * Selects pods by their labels or by a service. The pod's service account needs the rights `list` and `watch` for that
@@ -52,6 +54,7 @@ const GONE = 410
  * for each request, since Kubernetes renews them.
  */
 export const kubernetes = (options: KubernetesOptions): Source => {
+  reportOptions("Discover.kubernetes", Known.kubernetes, options)
   const { credentials = CREDENTIALS } = options
   const { apiGroup, labels, name, path, resource } = "service" in options
     ? {

@@ -15,6 +15,8 @@ import { DroppedDatagrams } from "./lan/droppedDatagrams.ts"
 import { open, type Sockets } from "./lan/sockets.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export interface MulticastOptions {
   /** The UDP port, the same on all nodes. Default 4100. */
@@ -41,6 +43,7 @@ const FIRST_LOOK_MS = 500
 /** Finds all nodes with the same cluster and secret in the local network, without any configured address. */
 export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source, never, Scope.Scope | Self> =>
   Effect.gen(function* () {
+    reportOptions("Discover.multicast", Known.multicast, options)
     const self = yield* Self
     const clock = yield* Clock.Clock
     const now = steadyMs(clock)

@@ -18,6 +18,9 @@ import type { EtcdError } from "./EtcdError.ts"
 import { type BackendOptions, clientOptions, type EtcdBackendOptions } from "./Options.ts"
 import { storeOf } from "./store.ts"
 import { versionCheck } from "./versions.ts"
+import { knownOf } from "../../src/util/optionMistakes.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export type { EtcdLimits, EtcdOptions } from "./client.ts"
 export { EtcdClient } from "./EtcdClient.ts"
@@ -32,11 +35,13 @@ export type { Services } from "../../src/services/services.ts"
 export const layerClient = (
   options: BackendOptions = {}
 ): Layer.Layer<Services, InvalidInput, Node | Transport | EtcdClient> =>
-  Layer.unwrap(Effect.map(EtcdClient, (client) =>
-    Engine.layerOnStore(storeOf(client), options, {
-      raiseLimit: "raise --max-request-bytes of etcd",
-      check: versionCheck(client)
-    })))
+  Layer.unwrap(
+    Effect.map(EtcdClient, (client) =>
+      Engine.layerOnStore(storeOf(client), reportOptions("Etcd.layerClient", Known.backend, options), {
+        raiseLimit: "raise --max-request-bytes of etcd",
+        check: versionCheck(client)
+      }))
+  )
 
 /**
  * Provides the four services on one node. When the scope closes, the node hands over all its processes and leaves the
@@ -46,8 +51,8 @@ export const layer = (
   options: EtcdBackendOptions
 ): Layer.Layer<Services, InvalidInput | EtcdError, Node | Transport> =>
   Layer.unwrap(Effect.map(
-    usable("Etcd.layer", options, storeRules),
-    (checked) => layerClient(checked).pipe(Layer.provide(layerEtcdClient(clientOptions(checked))))
+    usable("Etcd.layer", reportOptions("Etcd.layer", Known.etcd, options), storeRules),
+    (checked) => layerClient(knownOf(Known.backend, checked)).pipe(Layer.provide(Client.layer(clientOptions(checked))))
   ))
 
 /**
@@ -72,4 +77,4 @@ export const layer = (
  * ```
  */
 export const layerEtcdClient = (options: Client.EtcdOptions): Layer.Layer<EtcdClient, EtcdError> =>
-  Client.layer(options)
+  Client.layer(reportOptions("Etcd.layerEtcdClient", Known.etcdClient, options))

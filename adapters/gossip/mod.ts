@@ -15,6 +15,8 @@ import * as Engine from "../../src/services/layers.ts"
 import { makeBackend } from "./backend.ts"
 import { engineOptions, type GossipOptions, gossipRules } from "./Options.ts"
 import type { Services } from "../../src/services/services.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export type { GossipOptions, Preset } from "./Options.ts"
 export type { Services } from "../../src/services/services.ts"
@@ -41,6 +43,7 @@ export const layer = (
 ): Layer.Layer<Services, never, Node | Transport | Discovery> =>
   Layer.unwrap(Effect.gen(function* () {
     yield* noticeRebuilding("Gossip.layer()")
+    reportOptions("Gossip.layer", Known.backend, options)
     const checked = yield* Effect.orDie(usable("Gossip.layer", options, gossipRules))
     yield* warnOfStrictOptions(checked)
     return Engine.layer(makeBackend(checked), engineOptions(checked))

@@ -13,8 +13,11 @@ import { noticeRebuilding } from "../../src/util/rebuilding.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import { IsAnnounced } from "../../src/services/announcing.ts"
-import { IsOneProgram } from "../../src/services/unmetOptions.ts"
+import { IsOneProgram, IsOnlyNode } from "../../src/services/unmetOptions.ts"
 import * as Gossip from "../gossip/mod.ts"
+import { knownOf } from "../../src/util/optionMistakes.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export interface MemoryOptions extends Node.NodeOptions, Gossip.GossipOptions {
   /** Ids of nodes on the same network to join. Default: none, so the first node forms the cluster. */
@@ -49,15 +52,16 @@ const Names: Layer.Layer<NameStore.NameStore, never, VirtualNetwork.VirtualNetwo
 export const layerNode = (
   options: MemoryOptions = {}
 ): Layer.Layer<Services, InvalidInput, VirtualNetwork.VirtualNetwork> => {
+  reportOptions("Memory.layerNode", Known.memory, options)
   const seeds = Discovery.seeds((options.seeds ?? []).map(VirtualNetwork.addressOf))
-  return Gossip.layer(options).pipe(
+  return Gossip.layer(knownOf(Known.backend, options)).pipe(
     Layer.provide([VirtualNetwork.layerTransport, Discovery.layer(seeds), Names]),
     Layer.provide([
       Layer.succeed(LocalMessages)(options.localMessages ?? "checked"),
       Layer.succeed(IsAnnounced)(false),
       Layer.succeed(IsOneProgram)(true)
     ]),
-    Layer.provideMerge(Node.layer(options))
+    Layer.provideMerge(Node.layer(knownOf(Known.node, options)))
   )
 }
 
@@ -79,7 +83,9 @@ export const layerNode = (
  * // prints: 1
  * ```
  */
-export const layer: Layer.Layer<Services> = Layer.unwrap(Effect.map(noticeRebuilding("Memory.layer"), () => alone({})))
+export const layer: Layer.Layer<Services> = Layer.unwrap(
+  Effect.map(noticeRebuilding("Memory.layer"), () => Layer.provide(alone({}), Layer.succeed(IsOnlyNode)(true)))
+)
 
 /**
  * The same, for tests: messages are encoded as if each process were on a node of its own. So messages fail that would

@@ -3,13 +3,14 @@ import { Clock, type Context, Effect } from "effect"
 import { differences, Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
 import type { Backend } from "../../src/Sworm.ts"
-import { currentNotices, lastWarnings } from "../../src/util/log.ts"
+import { currentNotices } from "../../src/util/log.ts"
 import { makeExecutions } from "../workflow/Executions.ts"
 import { makeClients, workflowsIn } from "../workflow/sworms.ts"
 import { diagnose, type Finding } from "./doctor.ts"
 import { goingBack } from "./goingBack.ts"
 import type { MetricsRefresh } from "./metrics.ts"
 import { stuckExecutions } from "./stuckExecutions.ts"
+import { warningsAndMistakes } from "../../src/inspection/problems.ts"
 
 export const makeDiagnosis = (
   membership: Membership,
@@ -24,7 +25,7 @@ export const makeDiagnosis = (
       outside: inside?.outside(),
       conditions: yield* inside?.conditionsWithProblems ?? Effect.succeed([]),
       differences: yield* Effect.provideService(differences, Membership, membership),
-      warnings: lastWarnings(),
+      warnings: warningsAndMistakes(),
       notices: currentNotices(),
       nowMs: yield* Clock.currentTimeMillis
     })

@@ -21,6 +21,8 @@ import { stored } from "./stored.ts"
 import { views } from "./views.ts"
 import { workflows } from "./workflows.ts"
 import { serve, type ServeOptions } from "./server.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export { type Health, live, ready, started } from "./health.ts"
 export type { ServeOptions } from "./server.ts"
@@ -69,5 +71,5 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
     const look = yield* Layer.build(Metrics.layer)
     const services = Layer.succeedContext(Context.merge(context, look))
     const all = Layer.provide(Layer.mergeAll(routes, dashboard, find, stored, workflows, views, actions), services)
-    return { address: yield* serve(all, options) }
+    return { address: yield* serve(all, reportOptions("Observe.layer", Known.observe, options)) }
   }))

@@ -33,7 +33,14 @@ const operation = "connect"
 const OF_THIS_MACHINE = /^(\/.*|localhost|127(\.\d+){3}|::1)$/i
 
 export const loadPg: Effect.Effect<PgModule, PostgresError> = Effect.tryPromise({
-  try: () => import("@effect/sql-pg/PgClient"),
+  try: async () => {
+    // bundlers leave a missing package to the runtime only if its import is within `try`
+    try {
+      return await import("@effect/sql-pg/PgClient")
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  },
   catch: (error) =>
     new PostgresError({
       reason: "Missing",

@@ -21,6 +21,8 @@ import { checkOf, openPassiveStore, openStore, requireUsable } from "./opening.t
 import type { PostgresError } from "./PostgresError.ts"
 import { makeSqlClient } from "./sqlClient.ts"
 import { rightsOfFencedStore } from "./tables.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export type {
   ClientBackendOptions,
@@ -41,7 +43,7 @@ export type { Services } from "../../src/services/services.ts"
 export const layer = (
   options: PostgresBackendOptions
 ): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport> => {
-  const { ssl, url, ...rest } = options
+  const { ssl, url, ...rest } = reportOptions("Postgres.layer", Known.postgres, options)
   return on(Effect.suspend(() => connectionsTo([url].flat(), ssl)), rest)
 }
 
@@ -52,7 +54,10 @@ export const layer = (
 export const layerClient = (
   options: ClientBackendOptions = {}
 ): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport | SqlClient.SqlClient> =>
-  on(Effect.flatMap(SqlClient.SqlClient, connectionsOf), options)
+  on(
+    Effect.flatMap(SqlClient.SqlClient, connectionsOf),
+    reportOptions("Postgres.layerClient", Known.postgresOnClient, options)
+  )
 
 /**
  * Provides a `SqlClient` for `layerClient`, `layerFencedStore`, `Sql.layer` and your own statements. Unlike `PgClient.layer` it
@@ -62,7 +67,9 @@ export const layerClient = (
 export const layerSqlClient = (
   options: SqlClientOptions
 ): Layer.Layer<SqlClient.SqlClient, InvalidInput | PostgresError> =>
-  Layer.effect(SqlClient.SqlClient)(makeSqlClient(options))
+  Layer.effect(SqlClient.SqlClient)(
+    makeSqlClient(reportOptions("Postgres.layerSqlClient", Known.postgresClient, options))
+  )
 
 /**
  * Opens the store itself, for a backend of your own or for data that belong to a cluster. What it does in the background
@@ -71,7 +78,13 @@ export const layerSqlClient = (
 export const makeStore = (
   options: StoreClientOptions = {}
 ): Effect.Effect<SharedStore, InvalidInput | PostgresError, SqlClient.SqlClient | Scope.Scope> =>
-  Effect.map(openStore(Effect.flatMap(SqlClient.SqlClient, connectionsOf), options), ({ store }) => store)
+  Effect.map(
+    openStore(
+      Effect.flatMap(SqlClient.SqlClient, connectionsOf),
+      reportOptions("Postgres.makeStore", Known.postgresOnClient, options)
+    ),
+    ({ store }) => store
+  )
 
 /**
  * Stores values of processes with their fencing tokens (`Fenced`), so that copies that have lost their name can't change
@@ -82,7 +95,11 @@ export const layerFencedStore = (
 ): Layer.Layer<FencedStore, InvalidInput | PostgresError, SqlClient.SqlClient> =>
   Layer.effect(FencedStore)(Effect.map(
     Effect.tap(
-      openPassiveStore(Effect.flatMap(SqlClient.SqlClient, connectionsOf), options, rightsOfFencedStore),
+      openPassiveStore(
+        Effect.flatMap(SqlClient.SqlClient, connectionsOf),
+        reportOptions("Postgres.layerFencedStore", Known.postgresOnClient, options),
+        rightsOfFencedStore
+      ),
       requireUsable
     ),
     ({ connections: { changes }, settings: { requestMs, tables }, store: { prepared } }) =>

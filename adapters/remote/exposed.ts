@@ -7,6 +7,8 @@ import { CallError, InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView, ViewOf } from "../../src/View.ts"
 import { NotAllowed, Unreachable } from "./errors.ts"
 import { CREATE, LIST } from "./frames.ts"
+import { warnOfOptions } from "./mistakes.ts"
+import * as Known from "../../src/util/knownOptions.ts"
 
 /** Failures of every call from outside, besides those that its message declares. */
 export type RemoteFailure = CallError | NotAllowed | Unreachable
@@ -118,8 +120,9 @@ export const expose = <
 >(
   type: T,
   tags: Tags,
-  { create = false as C, list = false as L, maxBytes = MAX_BYTES, views = [] }: ExposeOptions<V, C, L> = {}
+  { create = false as C, list = false as L, maxBytes = MAX_BYTES, views = [], ...others }: ExposeOptions<V, C, L> = {}
 ): Exposed<T, Tags[number], V, C, L> => {
+  warnOfOptions("Remote.expose", Known.expose, others)
   const missing = tags.find((tag) => type.protocol.every(({ _tag }) => _tag !== tag))
   if (missing !== undefined) {
     throw new InvalidInput({ what: "exposed message", detail: `"${type.name}" has no message "${missing}"` })

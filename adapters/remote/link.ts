@@ -5,11 +5,13 @@ import { makeHttpTransport } from "./http.ts"
 import { noAnswer, type RemoteTransport } from "./requests.ts"
 import { CallTurns } from "./turns.ts"
 import { makeWebSocketTransport, type WebSocketLike } from "./webSocket.ts"
+import { warnOfOptions } from "./mistakes.ts"
+import * as Known from "../../src/util/knownOptions.ts"
 
 export interface ConnectOptions {
   /** The address of `Web.layer`: `https://chat.example/rooms`, or relative to the page: `/rooms`. */
   readonly url: string
-  /** How messages travel. It is `"http"` where the runtime has no `WebSocket`, as on Node 20. Default `"websocket"`. */
+  /** How messages travel. It is `"http"` where the runtime has no `WebSocket`, as on Node 20. Default: a WebSocket, or HTTP if the server takes none. */
   readonly protocol?: "websocket" | "http" | undefined
   /** Sent with each message, for its middleware and for `allow`: `{ authorization: "Bearer …" }`. */
   readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
@@ -26,7 +28,6 @@ interface LinkSettings extends Omit<ConnectOptions, "headers"> {
 export interface ClientLink {
   /** Requests on this transport are interrupted when the scope closes. */
   readonly transport: RemoteTransport
-  readonly isWebSocket: boolean
   readonly connectMs: number
   /** May fail with the reason why there are none. */
   readonly headers: Effect.Effect<Headers.Input, string>
@@ -49,9 +50,10 @@ const addressOf = (url: string, isWebSocket: boolean): string | undefined => {
 }
 
 export const makeLink = (
-  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket }: LinkSettings
+  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket, ...others }: LinkSettings
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>
   Effect.gen(function* () {
+    warnOfOptions("the client", Known.connect, { protocol, ...others })
     const open = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
     const isWebSocket = open !== undefined && protocol !== "http"
     const connectMs = Duration.toMillis(connectTimeout)
@@ -61,7 +63,12 @@ export const makeLink = (
       ? (request) =>
         Effect.fail(noAnswer(request, `the url "${url}" must begin with http:// or https://, or in a page with /`))
       : isWebSocket
-      ? yield* makeWebSocketTransport(address, connectMs, open)
+      ? yield* makeWebSocketTransport(
+        address,
+        connectMs,
+        open,
+        protocol === undefined ? addressOf(url, false) : undefined
+      )
       : makeHttpTransport(address, connectMs)
     const ended = Deferred.makeUnsafe<never>()
     const running = new Set<Fiber.Fiber<unknown, unknown>>()
@@ -83,7 +90,6 @@ export const makeLink = (
       })
     return {
       transport: untilClosed,
-      isWebSocket,
       connectMs,
       headers: Effect.isEffect(headers) ? headers : Effect.succeed(headers),
       services: yield* Effect.context<never>(),

@@ -32,9 +32,6 @@ export {
 } from "./exposed.ts"
 export type { ConnectOptions } from "./link.ts"
 export {
-  type AbortOptions,
-  type CallPromise,
-  type CallResult,
   client,
   type Closable,
   type ProcessPromises,
@@ -46,3 +43,4 @@ export {
   type PromiseListing
 } from "./promises.ts"
 export type { ViewSnapshot, ViewStore } from "./snapshot.ts"
+export type { AbortOptions, CallPromise, CallResult } from "./promising.ts"

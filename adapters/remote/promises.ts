@@ -1,5 +1,5 @@
 /** The typed client with promises, async iterators and stores, for pages that are not written with Effect. */
-import { Cause, Effect, Exit, Pull, type Schema, Scope, Stream } from "effect"
+import { Effect, Exit, type Schema, Scope, type Stream } from "effect"
 import type * as Process from "../../src/Process.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
@@ -8,8 +8,11 @@ import { type CreateArguments, elementsOf, type FollowFailure, type ListedMetada
 import { Unreachable } from "./errors.ts"
 import type { AnyExposed, CreateSchema, Exposed, ListQuery, NamePage, RemoteClient, RemoteFailure } from "./exposed.ts"
 import { type ConnectOptions, makeLink } from "./link.ts"
+import { warnOfOptions } from "./mistakes.ts"
+import { type AbortOptions, type CallPromise, iterableOf, promising } from "./promising.ts"
 import type { ViewStore } from "./snapshot.ts"
 import { ViewStores } from "./store.ts"
+import * as Known from "../../src/util/knownOptions.ts"
 
 type HeaderRecord = Readonly<Record<string, string | undefined>>
 
@@ -21,12 +24,6 @@ export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
   readonly headers?: HeaderRecord | (() => HeaderRecord | Promise<HeaderRecord>) | undefined
 }
 
-/** Options of one call or stream. */
-export interface AbortOptions {
-  /** Interrupts it, and its handler. It rejects with the signal's reason then, and may have been executed. */
-  readonly signal?: AbortSignal | undefined
-}
-
 /** Options of one call. */
 export interface PromiseCallOptions extends AbortOptions {
   /**
@@ -34,17 +31,6 @@ export interface PromiseCallOptions extends AbortOptions {
    * them reads its whole value again. Default `false`.
    */
   readonly waitForViews?: boolean | undefined
-}
-
-/** The reply to a call, or its typed error. */
-export type CallResult<A, E> =
-  | { readonly ok: true; readonly value: A; readonly error?: undefined }
-  | { readonly ok: false; readonly value?: undefined; readonly error: E }
-
-/** The promise of a reply. It rejects with the error itself, so `instanceof` tells errors apart. */
-export interface CallPromise<out A, out E> extends Promise<A> {
-  /** Returns the error as a value, with its type. Still rejects if the call is aborted. */
-  readonly result: () => Promise<CallResult<A, E>>
 }
 
 type Promised<Answer> = Answer extends Effect.Effect<infer A, infer E> ? CallPromise<A, E>
@@ -105,61 +91,17 @@ export interface Closable {
 
 const withPromises = (scope: Scope.Scope) => ({ create, list, methods, view }: TypeClient): object => {
   const stores = new ViewStores()
-
-  const call = <A>(
-    name: string,
-    effect: Effect.Effect<A, unknown>,
-    { signal }: AbortOptions = {}
-  ): CallPromise<A, unknown> => {
-    const isOpen = scope.state._tag !== "Closed"
-    const settled = async (): Promise<CallResult<A, unknown>> => {
-      signal?.throwIfAborted()
-      const exit = await Effect.runPromiseExit(effect, { signal })
-      if (exit._tag === "Success") return { ok: true, value: exit.value }
-      signal?.throwIfAborted()
-      if (Cause.hasDies(exit.cause)) throw Cause.squash(exit.cause)
-      const error = Cause.hasInterruptsOnly(exit.cause)
-        ? new Unreachable({ name, mayHaveRun: isOpen, detail: "the client is closed" })
-        : Cause.squash(exit.cause)
-      return { ok: false, error }
-    }
-    const result = settled()
-    const reply = result.then(({ error, ok, value }) => ok ? value : Promise.reject(error))
-    return Object.assign(reply, {
-      result: () => {
-        // the caller handles the error there
-        reply.catch(() => {})
-        return result
-      }
-    })
-  }
-
-  /** Each iteration opens the stream, and ends it when its loop is left. */
-  const iterable = (name: string, stream: Stream.Stream<unknown, unknown>, options: AbortOptions = {}) => ({
-    async *[Symbol.asyncIterator]() {
-      const own = Scope.makeUnsafe()
-      const end = (): void => void Effect.runFork(Scope.close(own, Exit.void))
-      options.signal?.addEventListener("abort", end)
-      try {
-        const pull = await call(name, Scope.provide(Stream.toPull(stream), own), options)
-        const next = Pull.catchDone(pull, () => Effect.undefined)
-        for (let values; (values = await call(name, next, options)) !== undefined;) {
-          for (const value of values) {
-            options.signal?.throwIfAborted()
-            yield value
-          }
-        }
-      } finally {
-        options.signal?.removeEventListener("abort", end)
-        end()
-      }
-    }
+  const call = promising({
+    isOpen: () => scope.state._tag !== "Closed",
+    run: (effect, signal) => Effect.runPromiseExit(effect, { signal }),
+    closed: (name, mayHaveRun) => new Unreachable({ name, mayHaveRun, detail: "the client is closed" })
   })
 
   return Object.assign(
     (name: string) =>
       methods((send, isStream) => (input: unknown, options?: PromiseCallOptions) => {
-        if (isStream) return iterable(name, elementsOf(send, name, input), options)
+        warnOfOptions("a call", Known.promiseCall, options)
+        if (isStream) return iterableOf(call, name, elementsOf(send, name, input), options)
         const sent = send(name, input)
         return call(name, options?.waitForViews ? Effect.tap(sent, () => stores.refresh(name)) : sent, options)
       }),
@@ -167,7 +109,7 @@ const withPromises = (scope: Scope.Scope) => ({ create, list, methods, view }: T
       view: (followed: AnyView, name: string, options?: PaceOptions) =>
         stores.get(followed.name, view(followed), name, everyMsOf(options)),
       follow: (followed: AnyView, name: string, options?: PaceOptions & AbortOptions) =>
-        iterable(name, valuesOf(view(followed), name, options), options),
+        iterableOf(call, name, valuesOf(view(followed), name, options), options),
       ...create && {
         create: (name: string, input: unknown, options?: AbortOptions) =>
           call(name, Effect.tap(create(name, input), () => Effect.sync(() => stores.retry(name))), options)

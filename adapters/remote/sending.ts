@@ -7,14 +7,13 @@ import { CurrentHeaders } from "effect/rpc/RpcClient"
 import { explained, unfitPayload } from "../../src/schemas/misfits.ts"
 import { plainSchema } from "../../src/schemas/plainSchema.ts"
 import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormError.ts"
-import { clientMiddlewareOf } from "../../src/util/effectInternals.ts"
+import { clientMiddlewareOf, type OutgoingRequest, type SendRequest } from "../../src/util/effectInternals.ts"
 import { Unreachable } from "./errors.ts"
 import { type AnyExposed, errorsOf, hasKey, isRepeatable, streamOf } from "./exposed.ts"
 import { type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./frames.ts"
 import type { ClientLink } from "./link.ts"
 import type { RemoteRequest } from "./requests.ts"
 import type { CallTurn } from "./turns.ts"
-import type { ClientMiddleware, OutgoingRequest, SendRequest } from "../../src/calls/clientMiddleware.ts"
 
 /** Sends a message to a name. Returns its reply, or ends with its stream, whose elements go to `onElements`. */
 export type SendMessage = (
@@ -90,9 +89,7 @@ export const makeSender = (
     ? conversionOf("decode", rpc.successSchema, `reply to "${tag}": `)
     : conversionOf("decode", Schema.Array(stream.success), `elements of "${tag}": `)
   const decodeError = conversionOf("decode", errorsOf(rpc), `error of "${tag}": `)
-  const middleware = [...rpc.middlewares].flatMap((one) =>
-    clientMiddlewareOf<ClientMiddleware>(link.services, one) ?? []
-  )
+  const middleware = [...rpc.middlewares].flatMap((one) => clientMiddlewareOf(link.services, one) ?? [])
 
   const outcomeOf = ({ mayHaveRun, name }: RemoteRequest, exit: EncodedExit): Effect.Effect<unknown, unknown> => {
     if (exit._tag === "Success") return stream === undefined ? decode(name, exit.value) : Effect.void
@@ -117,7 +114,7 @@ export const makeSender = (
       tag: isShared ? qualified(type.name, tag) : tag,
       payload: { name, payload: yield* encode(name, message.payload) },
       headers: Object.entries(message.headers),
-      heartbeats: link.isWebSocket ? undefined : true
+      heartbeats: true
     })
     const bytes = frame.length * 3 <= maxBytes ? 0 : encoder.encode(frame).length
     if (bytes > maxBytes) return yield* misfit(name, `the message has ${bytes} bytes, and maxBytes allows ${maxBytes}`)

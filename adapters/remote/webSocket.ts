@@ -4,12 +4,14 @@
  * - A server that leaves answers what it has begun, and closes with `RESTARTING`. Other requests go to the next server.
  * - After any other break, requests that were sent fail with `mayHaveRun`, unless they may be executed twice.
  * - A connection on which nothing arrives for 15 to 20 seconds counts as broken.
+ * - If no WebSocket opens, before and after the server has answered a plain request, all requests go over HTTP from then on.
  */
 import { Cause, Clock, Effect, Latch, Queue, type Scope } from "effect"
 import { steadyMs } from "../../src/util/clocks.ts"
 import type { Unreachable } from "./errors.ts"
 import { ACCEPT, type FromServer, HEARTBEAT, HEARTBEAT_MS, PART, type RequestId, RESTARTING } from "./frames.ts"
 import { isSpent, MAX_BREAKS, noAnswer, type RemoteRequest, type RemoteTransport, waitMs } from "./requests.ts"
+import { makeHttpTransport } from "./http.ts"
 
 /** The parts of `WebSocket` that all runtimes and the package `ws` have. */
 export interface WebSocketLike {
@@ -49,11 +51,21 @@ interface SocketEnd {
   readonly isFinal?: boolean
 }
 
+/** Whether `Web.layer` is there: it answers a request without an upgrade with 426. */
+const isServed = (url: string): Effect.Effect<boolean> =>
+  Effect.promise(() =>
+    fetch(url, { credentials: "include", signal: AbortSignal.timeout(HEARTBEAT_MS) })
+      .then(({ body, status }) => (body?.cancel(), status === 426), () => false)
+  )
+
+/** `httpUrl`: the address for HTTP, if the client may fall back on that. */
 export const makeWebSocketTransport: (
   url: string,
   connectMs: number,
-  open: (url: string) => WebSocketLike
-) => Effect.Effect<RemoteTransport, never, Scope.Scope> = Effect.fnUntraced(function* (url, connectMs, open) {
+  open: (url: string) => WebSocketLike,
+  httpUrl?: string
+) => Effect.Effect<RemoteTransport, never, Scope.Scope> = Effect.fnUntraced(function* (url, connectMs, open, httpUrl) {
+  let http: RemoteTransport | undefined
   const nowMs = steadyMs(yield* Clock.Clock)
   const absent = `no server accepts connections at ${url}: is that the path of Web.layer?`
   /** Invariant: while `socket` is set, all of these have been sent on it, in this order. */
@@ -167,9 +179,15 @@ export const makeWebSocketTransport: (
   }
 
   yield* Effect.forkScoped(Effect.gen(function* () {
-    for (let failures = 0;;) {
+    for (let failures = 0, wasServed = false;;) {
       yield* wanted.await
       const end = yield* connection
+      if (socket !== undefined || end.isFinal) httpUrl = undefined
+      if (httpUrl !== undefined && wasServed) {
+        http = makeHttpTransport(httpUrl, connectMs)
+        return settle({ ...end, isFinal: true })
+      }
+      wasServed = httpUrl !== undefined && (yield* isServed(httpUrl))
       failures = socket === undefined ? failures + 1 : 0
       settle(end)
       yield* Effect.sleep(waitMs(failures))
@@ -202,8 +220,8 @@ export const makeWebSocketTransport: (
   })
 
   return (request) =>
-    Effect.ensuring(
-      exchange(request),
+    http?.(request) ?? Effect.ensuring(
+      Effect.catch(exchange(request), (error) => http?.(request) ?? Effect.fail(error)),
       Effect.sync(() => {
         if (pending.delete(request.id)) socket?.send(`{"_tag":"Interrupt","requestId":${request.id}}`)
       })

@@ -19,6 +19,8 @@ import * as files from "node:fs/promises"
 import { SnapshotStore } from "../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { makeFileSystem } from "./store.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export interface FileSystemOptions {
   /**
@@ -33,5 +35,7 @@ export interface FileSystemOptions {
  * renamed: after a crash, one of the two is complete. This takes three flushes per snapshot, a few ms on most disks.
  * Fails to start if the directory is not writable.
  */
-export const layerFileSystem = ({ directory }: FileSystemOptions): Layer.Layer<SnapshotStore, SnapshotStoreError> =>
-  Layer.effect(SnapshotStore)(makeFileSystem(directory, files))
+export const layerFileSystem = (options: FileSystemOptions): Layer.Layer<SnapshotStore, SnapshotStoreError> =>
+  Layer.effect(SnapshotStore)(
+    makeFileSystem(reportOptions("layerFileSystem", Known.fileSystem, options).directory, files)
+  )

@@ -5,6 +5,8 @@ import { dirname, resolve } from "node:path"
 import process from "node:process"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { FILE_MODE, openExisting } from "./sqlite.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 /** How long each step may take. Millions of names take minutes. */
 const STEP_MS_MAX = 6 * 60 * 60 * 1000
@@ -28,7 +30,8 @@ export interface BackupContent {
  * To restore it, stop all nodes, delete the store's file and those beside it that end in `-wal` and `-shm`, and put the
  * copy in its place.
  */
-export const backup = ({ copy, file }: BackupOptions): Effect.Effect<BackupContent, SnapshotStoreError> => {
+export const backup = (options: BackupOptions): Effect.Effect<BackupContent, SnapshotStoreError> => {
+  const { copy, file } = reportOptions("Sql.backup", Known.backup, options)
   const partial = `${copy}.partial`
   const failing = (detail: string) => new SnapshotStoreError({ detail })
   const trying = <A>(work: () => Promise<A>) =>

@@ -24,6 +24,8 @@ import { makeSnapshots } from "./snapshots.ts"
 import { openSqlite } from "./sqlite.ts"
 import { prepareTables, tablesOf } from "./tables.ts"
 import { GroupCommit } from "./GroupCommit.ts"
+import { logMistakes, reportOptions } from "../../src/util/mistakes.ts"
+import * as Known from "../../src/util/knownOptions.ts"
 
 export { backup, type BackupContent, type BackupOptions } from "./backup.ts"
 
@@ -39,8 +41,12 @@ export interface SqliteOptions {
  * Stores in one SQLite file, by the module that the runtime brings: Node 22.13 or later, Deno 2.2 or later, or Bun. A
  * write is on the disk when it has succeeded; writes at the same time share one flush.
  */
-export const layerSqlite = ({ file }: SqliteOptions): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError> =>
-  Layer.effectContext(Effect.flatMap(openSqlite(file), (database) => makeStores(database, "sworm_")))
+export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError> =>
+  Layer.effectContext(Effect.gen(function* () {
+    const { file } = reportOptions("Sql.layerSqlite", Known.sqlite, options)
+    yield* logMistakes
+    return yield* makeStores(yield* openSqlite(file), "sworm_")
+  }))
 
 export interface SqlOptions {
   /** Prefix of the table names: lower-case letters, digits and `_`. Default `"sworm_"`. */
@@ -72,7 +78,7 @@ export const layer = (
   options: SqlOptions = {}
 ): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError, SqlClient.SqlClient> =>
   Layer.effectContext(Effect.gen(function* () {
-    const { prefix = "sworm_", schema } = options
+    const { prefix = "sworm_", schema } = reportOptions("Sql.layer", Known.sql, options)
     if (!/^[a-z_][a-z0-9_]{0,29}$/.test(prefix)) {
       const detail = `the prefix "${prefix}" can't begin the names of tables: use up to 30 of a-z, 0-9 and _`
       return yield* new SnapshotStoreError({ detail })

@@ -12,6 +12,9 @@ import { openApi } from "./openapi.ts"
 import { addPlainRoutes } from "./plain.ts"
 import { overHttp, overWebSocket } from "./rpc.ts"
 import { type NameOptionsOf, serveCalls, type Served, served, type ServedOptions } from "./served.ts"
+import { knownOf } from "../../src/util/optionMistakes.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 /** The options of a path, for all its process types. */
 export interface PathOptions {
@@ -72,7 +75,12 @@ export const layer = <
   sworm: Sworm.ServiceClass<Self, Id, P, Key, Metadata>,
   exposed: Exposed<T, Tags, AnyView, C>,
   options: LayerOptions & NoInfer<NameOptionsOf<T, C, Metadata>>
-): Layer.Layer<never, never, Self | HttpRouter.HttpRouter> => routes([served(sworm, exposed, options)], false, options)
+): Layer.Layer<never, never, Self | HttpRouter.HttpRouter> =>
+  routes(
+    [served(sworm, exposed, knownOf(Known.served, options))],
+    false,
+    reportOptions("Web.layer", Known.web, options)
+  )
 
 /**
  * Serves several process types, of any sworms, at one path. A client reaches all of them over one connection. For plain HTTP
@@ -106,7 +114,11 @@ export const layerAll = <Types extends ReadonlyArray<Served<unknown>>>(
     const detail = `"${twice}" is among them twice: give the second one a path of its own`
     throw new InvalidInput({ what: `process types at ${options.path}`, detail })
   }
-  return routes<Effect.Services<Types[number]["sworm"]>>(types as never, true, options)
+  return routes<Effect.Services<Types[number]["sworm"]>>(
+    types as never,
+    true,
+    reportOptions("Web.layerAll", Known.webPath, options)
+  )
 }
 
 const routes = <Self>(

@@ -10,3 +10,5 @@ export { layer, layerAll, type LayerOptions, type PathOptions } from "./layer.ts
 export type { ListFilter } from "./listing.ts"
 export { type NameOptions, type NameOptionsOf, type Served, served, type ServedOptions } from "./served.ts"
 export { layerServer, type ServerOptions } from "./server.ts"
+export { fetchHandler } from "./fetchHandler.ts"
+export { httpStatus } from "./statuses.ts"

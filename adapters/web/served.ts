@@ -15,6 +15,8 @@ import type { Create } from "./creating.ts"
 import { CurrentLeaving } from "./leaving.ts"
 import type { ListFilter } from "./listing.ts"
 import { makeLookupLimit } from "./lookups.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 /** Who may do what with the processes of one type. */
 export interface ServedOptions {
@@ -28,7 +30,7 @@ export interface ServedOptions {
    * for never. Default 15 seconds.
    */
   readonly recheckEvery?: Duration.Input | undefined
-  /** How long a call may take, also one that waits for its turn. Default 5 seconds. */
+  /** How long a call may take, also one that waits for its turn. Default: the node's `callTimeout`. */
   readonly timeout?: Duration.Input | undefined
 }
 
@@ -73,7 +75,7 @@ export const served = <
   const refuse = (option: string, detail: string): never => {
     throw new InvalidInput({ what: `option ${option} for "${exposed.type.name}"`, detail })
   }
-  const { create, list, recheckEvery = 1 } = options
+  const { create, list, recheckEvery = 1 } = reportOptions("Web.served", Known.served, options)
   if (!(Duration.toMillis(recheckEvery) > 0)) refuse("recheckEvery", "give a duration above 0")
   if (create !== undefined && !exposed.create) refuse("create", "give Remote.expose the option create, too")
   if (list !== undefined && !exposed.list) refuse("list", "give Remote.expose the option list, too")

@@ -14,6 +14,8 @@ import { EXPOSED, type HttpRequest, type HttpResponse, NOT_BEGUN, refuse } from 
 import { CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { makeSockets } from "./sockets.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export interface ServerOptions {
   /** The address to listen on, `host:port`; port 0 picks a free one. Default `127.0.0.1:8080`. */
@@ -130,6 +132,7 @@ const make = Effect.fnUntraced(function* (
  */
 export const layerServer = (options: ServerOptions = {}): Layer.Layer<HttpServer.HttpServer, TransportError> =>
   Layer.effectContext(Effect.gen(function* () {
+    reportOptions("Web.layerServer", Known.webServer, options)
     const address = parseAddress(options.listen ?? "127.0.0.1:8080")
     if (address instanceof TransportError) return yield* address
     return yield* make(options, address)

@@ -3,7 +3,7 @@ import { Schema } from "effect"
 import { HttpServerResponse } from "effect/http"
 import type { Rpc } from "effect/rpc"
 import { plainSchema } from "../../src/schemas/plainSchema.ts"
-import type { CallFailure } from "../../src/SwormError.ts"
+import { CallError, type CallFailure, KeyReused } from "../../src/SwormError.ts"
 import { declaredErrorsOf } from "../remote/exposed.ts"
 import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
 import { type HttpResponse, NOT_BEGUN } from "./access.ts"
@@ -25,6 +25,22 @@ export const NOT_ALLOWED = 403
 export const CONFLICT = 409
 /** Status of errors that the message declares. */
 export const DECLARED = 422
+
+const ofOtherErrors = new Map<unknown, number>([
+  ["InvalidInput", 400],
+  ["NotRegistered", 404],
+  ["NameTaken", CONFLICT],
+  ["TooManyProcesses", 503],
+  ["Unavailable", 503]
+])
+
+/** The HTTP status for an error of Sworm, in routes of your own; 500 for any other error. */
+export const httpStatus = (error: unknown): number =>
+  error instanceof KeyReused
+    ? CONFLICT
+    : error instanceof CallError
+    ? statuses[error.reason]
+    : ofOtherErrors.get(Object(error)._tag) ?? 500
 
 export interface EncodedError {
   readonly _tag?: string

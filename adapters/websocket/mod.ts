@@ -23,6 +23,8 @@ import { signing } from "./signing.ts"
 import { type Tls, watchTls } from "./tls.ts"
 import { admittedOf, type VisitorOptions } from "./visitors.ts"
 import { WebSockets } from "./WebSockets.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { reportOptions } from "../../src/util/mistakes.ts"
 
 export type { Secret } from "./secrets.ts"
 export { type Tls, type TlsFiles, tlsFiles } from "./tls.ts"
@@ -110,6 +112,7 @@ export const layer = (options: WebSocketOptions = {}): Layer.Layer<Services, Tra
 const make = Effect.fnUntraced(function* (
   given: WebSocketOptions
 ): Effect.fn.Return<Context.Context<Services>, TransportError | InvalidInput, Scope.Scope> {
+  reportOptions("WebSocketTransport.layer", Known.webSockets, given)
   const options = yield* usable("WebSocketTransport.layer", given, rules)
   const node = yield* Node.make({ ...options, host: hostname().replace(/[^\x21-\x7e]/g, "").slice(0, 64) || "node" })
   const secrets = secretsOf(options.secret)

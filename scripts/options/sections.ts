@@ -9,6 +9,10 @@ export const ofSwormService = (): string => tableOf("src/Sworm.ts", ["SwormOptio
 
 /** Headings, paragraphs and tables, in the order of the page. */
 export const sections = (): ReadonlyArray<string> => [
+  "## Setup",
+  "[`Setup.layer` and `Setup.start`](./setup.md) take these; `signals` is for `start` only.",
+  tableOf("adapters/setup/options.ts", ["SetupOptions", "StartOptions"]),
+
   "## Process.make",
   "`Process.make(name, options)` declares a [process type](./processes.md).",
   ofProcessMake(),
@@ -44,6 +48,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/Supervisor.ts", ["LinkOptions"]),
   "`reset` takes:",
   tableOf("src/Supervisor.ts", ["ResetOptions"]),
+
+  "## Placement and handoff",
   "`Handoff.drain` takes:",
   tableOf("src/Handoff.ts", ["DrainOptions"]),
   "`Placement.spread` takes:",
@@ -137,7 +143,8 @@ export const sections = (): ReadonlyArray<string> => [
   "`Remote.connect` and `Remote.client` take:",
   tableOf("adapters/remote/link.ts", ["ConnectOptions"]),
   "`Remote.client` has its own form of `headers`. Its calls take a `signal`, and views a pace:",
-  tableOf("adapters/remote/promises.ts", ["PromiseClientOptions", "AbortOptions"]),
+  tableOf("adapters/remote/promises.ts", ["PromiseClientOptions", "PromiseCallOptions"]),
+  tableOf("adapters/remote/promising.ts", ["AbortOptions"]),
   tableOf("adapters/remote/clients.ts", ["PaceOptions"]),
 
   "## Observe",

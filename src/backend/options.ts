@@ -1,9 +1,11 @@
 /** Options of the engine, with their defaults. Values may differ between nodes unless noted. */
 import { Duration } from "effect"
-import { always, atLeast, interval, type Rules, time, unlessNaN } from "../util/numericOptions.ts"
+import { always, atLeast, interval, type Rules, time, timer, unlessNaN } from "../util/numericOptions.ts"
 
 /** Options that every backend has. */
 export interface EngineOptions {
+  /** How long this node's calls wait for their responses, unless they have a `timeout`. Default 5 seconds. */
+  readonly callTimeout?: Duration.Input | undefined
   /**
    * How long a leaving node may take to hand over its processes. Those that remain start elsewhere from their snapshots or
    * args. Default: 20 seconds in total, or 10 without progress.
@@ -104,6 +106,7 @@ export interface EngineOptions {
 
 /** Rejects values with which a leaving node, or a superseded copy, would lose its state. */
 export const engineRules: Rules<EngineOptions> = {
+  callTimeout: timer(),
   shutdownTimeout: time(always),
   handoffTimeout: interval(always),
   concurrentMoves: atLeast(1, Number.isNaN),

@@ -16,6 +16,8 @@ import { decodeEntry, type SwormKeys, type SwormMetadata } from "./keys.ts"
 import * as GroupMessages from "./groupMessages.ts"
 import { storedNames } from "./storedNames.ts"
 import { withClientMiddleware } from "./clientMiddleware.ts"
+import * as Known from "../util/knownOptions.ts"
+import { reportOptions } from "../util/mistakes.ts"
 
 /** The parts that a client is made from. */
 export interface ClientParts {
@@ -60,7 +62,12 @@ const messenger = ({ dispatch, sworm, types }: ClientParts) => {
     options?: CallOptions
   ): Effect.Effect<unknown, unknown> =>
     withMessage(type, name, tag, (message) => {
-      const call = (payload: unknown) => dispatch.call(calleeOf(sworm, name, options), message, payload)
+      const call = (payload: unknown) =>
+        dispatch.call(
+          calleeOf(sworm, name, reportOptions("a call", Known.call, options), dispatch.timeoutMs),
+          message,
+          payload
+        )
       return withClientMiddleware(message, name, options, call)(input)
     })
 
@@ -131,6 +138,7 @@ export const makeClient = (parts: ClientParts): Erased => {
   }
 
   const requestOf = (key: unknown, type: Process.Any, args: unknown, given: RegisterOptions): StartRequest => {
+    if (given !== NO_OPTIONS) reportOptions("a registration", Known.register, given)
     const options = withLongStart(type, given)
     return {
       sworm,
@@ -171,6 +179,7 @@ export const makeClient = (parts: ClientParts): Erased => {
 
   const adopt = (key: unknown, ...rest: AdoptArguments) => {
     const [type, handlers, options = {}] = isNamed(rest) ? rest : [undefined, undefined, rest[0]]
+    reportOptions("adopt", Known.adopt, options)
     return Effect.flatMap(Effect.context<never>(), (context) =>
       checked(() => {
         const known = type === undefined ? undefined : typeOf(type)
@@ -187,7 +196,7 @@ export const makeClient = (parts: ClientParts): Erased => {
   }
 
   const client = (type: Process.Any, key: unknown, options?: CallOptions): Methods => {
-    const callee = calleeOf(sworm, nameOf(key), options)
+    const callee = calleeOf(sworm, nameOf(key), reportOptions("client", Known.call, options), dispatch.timeoutMs)
     return methodsOf(type, (message) => {
       const call = withClientMiddleware(
         message,
@@ -200,7 +209,7 @@ export const makeClient = (parts: ClientParts): Erased => {
   }
 
   const follow = (view: AnyView, key: unknown, options: FollowOptions = {}): Stream.Stream<unknown, CallError> => {
-    const callee = calleeOf(sworm, nameOf(key), options)
+    const callee = calleeOf(sworm, nameOf(key), reportOptions("follow", Known.follow, options), dispatch.timeoutMs)
     const { frames, values } = dispatch.follow(callee, view, delayOf(options.atMost ?? 0))
     framesOfValues.set(values, frames)
     return values
@@ -218,7 +227,10 @@ export const makeClient = (parts: ClientParts): Erased => {
       (found) =>
         Option.isSome(found) ? Effect.succeed(false) : Effect.as(registerOrFind(key, type, args, options), true)
     )
-    const callee = { ...calleeOf(sworm, name, options), start }
+    const callee = {
+      ...calleeOf(sworm, name, reportOptions("a registration", Known.register, options), dispatch.timeoutMs),
+      start
+    }
     // no registration is attempted while the process runs
     return methodsOf(type, (message) => (payload) => {
       const answer = withClientMiddleware(message, name, options, (sent) => dispatch.ensure(callee, message, sent))(
@@ -239,7 +251,7 @@ export const makeClient = (parts: ClientParts): Erased => {
   }
 
   const select = ({ where, ...query }: Query = {}) =>
-    Effect.map(registry.select(sworm, query), (entries) => {
+    Effect.map(registry.select(sworm, reportOptions("select", Known.select, query)), (entries) => {
       const decoded = entries.map((entry) => decodeEntry(metadata, entry))
       return where === undefined ? decoded : decoded.filter(where)
     })
@@ -262,7 +274,8 @@ export const makeClient = (parts: ClientParts): Erased => {
     return Stream.map(registry.watch(sworm, target), decodeEvent)
   }
 
-  const stored = (query: DurableQuery = {}) => storedNames(registry, sworm, metadata, query)
+  const stored = (query: DurableQuery = {}) =>
+    storedNames(registry, sworm, metadata, reportOptions("stored", Known.stored, query))
 
   const groupOf = (group: string): GroupMessages.AddressedGroup => ({
     registry,

@@ -1,19 +1,14 @@
 /** Runs the client side of a message's middleware around a call, as effect's `RpcClient` does. */
 import { Effect, Exit } from "effect"
-import { type Rpc, RpcClient, RpcMessage } from "effect/rpc"
+import { RpcClient, RpcMessage } from "effect/rpc"
 import type { CallOptions } from "../Dispatch.ts"
 import type { Message } from "../hosted/hosted.ts"
 import { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
-import { clientMiddlewareOf } from "../util/effectInternals.ts"
+import { clientMiddlewareOf, type SendRequest } from "../util/effectInternals.ts"
 import { warn } from "../util/log.ts"
 
 type Call = (payload: unknown) => Effect.Effect<unknown, unknown>
-export type OutgoingRequest = RpcMessage.Request<Rpc.Any>
-export type SendRequest = (request: OutgoingRequest) => Effect.Effect<unknown, unknown>
-export type ClientMiddleware = (
-  options: { readonly rpc: Rpc.AnyWithProps; readonly request: OutgoingRequest; readonly next: SendRequest }
-) => Effect.Effect<unknown, unknown>
 
 const warned = new WeakSet<Message>()
 
@@ -36,7 +31,7 @@ export const withClientMiddleware = (
   if (middleware === undefined || options?.clientMiddleware === false) return call
   return (payload) =>
     Effect.withFiber((fiber) => {
-      const found = middleware.map((service) => clientMiddlewareOf<ClientMiddleware>(fiber.context, service))
+      const found = middleware.map((service) => clientMiddlewareOf(fiber.context, service))
       const sides = found.filter((side) => side !== undefined)
       const isMissing = middleware.some(({ requiredForClient }, at) => requiredForClient && found[at] === undefined)
       if (sides.length === 0 && !isMissing) return call(payload)

@@ -65,7 +65,8 @@ export const make = Effect.fnUntraced(function* (
   processes: LocalProcesses,
   directory: Locator,
   isAlone: () => boolean = () => false,
-  onDropped: OnDropped = () => {}
+  onDropped: OnDropped = () => {},
+  timeoutMs: number = DEFAULT_TIMEOUT_MS
 ): Effect.fn.Return<LocalDispatch, never, Scope.Scope> {
   const clock = yield* Clock.Clock
   const nowMs = steadyMs(clock)
@@ -199,8 +200,7 @@ export const make = Effect.fnUntraced(function* (
       Effect.try({ try: () => message.make(input), catch: (error) => unfit(name, message, input, error) }).pipe(
         Effect.flatMap((payload) => {
           const headers = currentHeaders(message)
-          const cast = (span?: Tracer.AnySpan) =>
-            caster.cast(sworm, name, message, payload, DEFAULT_TIMEOUT_MS, span, headers)
+          const cast = (span?: Tracer.AnySpan) => caster.cast(sworm, name, message, payload, timeoutMs, span, headers)
           const here = processes.answering(sworm, name)
           return needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
         })
@@ -221,6 +221,7 @@ export const make = Effect.fnUntraced(function* (
 
   return {
     call,
+    timeoutMs,
     ensure: (callee, message, input) => immediate(beginEnsured, callee, message, input),
     cast,
     stream: (callee, message, input, begin = (input) => call(callee, message, input)) =>

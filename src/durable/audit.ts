@@ -38,7 +38,7 @@ export class Audit {
     )
     return Effect.whileLoop({
       while: () => this.#durable.keeps(sworm),
-      body: () => Effect.delay(auditAll, AUDIT_MS),
+      body: () => this.#durable.isPrivate ? this.#durable.nextChange() : Effect.delay(auditAll, AUDIT_MS),
       step: () => {}
     })
   }

@@ -14,6 +14,8 @@ import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
 
 const LOOK_MS = 1000
+/** The longest time between two looks into a private store. */
+const REST_MS = 24 * 60 * 60 * 1000
 const PAGE = 500
 /** Records are written a moment after their time was set. */
 const OVERLAP_MS = 10_000
@@ -70,7 +72,7 @@ export class DueNames {
       Effect.whileLoop({
         while: () => this.#durable.keeps(sworm),
         // the store's errors are logged where they occur
-        body: () => Effect.andThen(Effect.ignore(Effect.suspend(step)), Effect.sleep(LOOK_MS)),
+        body: () => Effect.andThen(Effect.ignore(Effect.suspend(step)), () => this.#pause(sworm)),
         step: () => {}
       })
     const both = [() => this.#look(sworm), () => this.#retry(sworm)]
@@ -78,6 +80,18 @@ export class DueNames {
       this.#core.warming.awaited,
       Effect.forEach(both, repeated, { concurrency: "unbounded", discard: true })
     )
+  }
+
+  /** Waits for the next look. With a private store that is when a name is due, so that a test's month passes at once. */
+  #pause(sworm: string): Effect.Effect<void> {
+    if (!this.#durable.isPrivate || this.#searches.get(sworm)?.pending.size !== 0) return Effect.sleep(LOOK_MS)
+    const { wallMs } = this.#core.parts
+    const query = { after: { dueMs: wallMs() - OVERLAP_MS, name: "" }, untilMs: Number.MAX_SAFE_INTEGER, limit: 1 }
+    const due = Effect.flatMap(
+      this.#durable.access.use("look for due names", (store) => store.due(sworm, query)),
+      ([next]) => Effect.sleep(Math.max(0, Math.min(REST_MS, (next?.dueMs ?? Infinity) - wallMs())))
+    )
+    return Effect.delay(Effect.raceFirst(this.#durable.nextChange(), Effect.ignore(due)), LOOK_MS)
   }
 
   #forget(wallMs: number): Effect.Effect<void, string> {

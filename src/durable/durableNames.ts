@@ -5,7 +5,7 @@
  * In the normal case the holder of a name writes its claim whenever that changes, and `register` and `unregister` answer
  * once it is durable. A name that no node knows is looked up in the store and woken (`waking.ts`).
  */
-import { Effect, Exit } from "effect"
+import { Deferred, Effect, Exit } from "effect"
 import type { NameStore } from "../NameStore.ts"
 import type { Host } from "../placement/hosts.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
@@ -26,6 +26,7 @@ import { NameReader } from "./nameReader.ts"
 import { NameWriter, type NameWriterParts } from "./nameWriter.ts"
 import { RecentRecords } from "./recentRecords.ts"
 import { StoreAccess } from "./storeAccess.ts"
+import { isInMemory } from "../util/storesInMemory.ts"
 
 /** How long a registration or an end waits for the store. */
 const SETTLE_MS = 8000
@@ -41,6 +42,7 @@ export class DurableNames {
   readonly #deadlines: Alarms
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
+  #nextChange: Deferred.Deferred<void> | undefined
   #onRefusal: NameWriterParts["refused"] | undefined
   #onKeptMark: NameWriterParts["keptMark"]
 
@@ -50,6 +52,7 @@ export class DurableNames {
     this.#store = store
     this.#deadlines = new Alarms(nowMs, (millis, run) => fork(later(millis, run)))
     if (store === undefined) return
+    core.parts.changed.listen(() => this.#changed())
     this.#access = new StoreAccess(store, core.reports, this.#deadlines)
     const recent = new RecentRecords(nowMs)
     this.#writer = new NameWriter({
@@ -78,6 +81,25 @@ export class DurableNames {
 
   get hasStore(): boolean {
     return this.#store !== undefined
+  }
+
+  /** Whether only this node can change the store, as in a unit test: then nothing needs to be polled. */
+  get isPrivate(): boolean {
+    return this.#store !== undefined && isInMemory(this.#store) && this.#core.parts.isAlone()
+  }
+
+  /** Completes with this node's next claim, or the next change of the cluster. */
+  nextChange(): Effect.Effect<void> {
+    return Deferred.await(this.#nextChange ??= Deferred.makeUnsafe())
+  }
+
+  #changed(): void {
+    const waiting = this.#nextChange
+    this.#nextChange = undefined
+    // later, since a claim is being written
+    if (waiting !== undefined) {
+      this.#core.parts.fork(Effect.andThen(Effect.yieldNow, Deferred.succeed(waiting, undefined)))
+    }
   }
 
   /** Begins to keep the names of a sworm. Only where `hasStore`. */
@@ -124,6 +146,7 @@ export class DurableNames {
   /** Writes a claim of this node. */
   claimed(sworm: string, name: string, claim: Claim | undefined): void {
     if (claim?.mode !== "live" || !this.keeps(sworm)) return
+    this.#changed()
     const { directory, node, processes, wallMs } = this.#core.parts
     const snapshots = processes.get(sworm, name)?.snapshots
     const mayHaveRival = snapshots !== undefined && this.mayHaveRival(sworm, claim)

@@ -143,6 +143,8 @@ export interface Hosted {
   readonly maxResident: number
   /** As the program has given it. Default `"memory"`. */
   readonly names?: "memory" | "durable" | undefined
+  /** As the program has given it. */
+  readonly durable?: boolean | undefined
   /** Schemas of names and metadata, if the sworm has any. */
   readonly schemas?: { readonly names: Schema.Top | undefined; readonly metadata: Schema.Top | undefined }
 }

@@ -5,6 +5,7 @@ import { lastWarnings, type Warning } from "../util/log.ts"
 import { MAX_WARNINGS } from "../requests/messages/reports.ts"
 import type { InspectedParts } from "./parts.ts"
 import { longSends } from "./pendingSends.ts"
+import { currentMistakes } from "../util/mistakes.ts"
 
 /** How long a warning of the log is shown. */
 const WARNINGS_MS = 10 * 60_000
@@ -39,6 +40,12 @@ export interface Problems {
 export const recentWarnings = (warnings: ReadonlyArray<Warning>, nowMs: number): ReadonlyArray<string> =>
   [...new Set(warnings.filter(({ atMs }) => nowMs - atMs < WARNINGS_MS).map(({ text }) => text))].slice(-MAX_WARNINGS)
 
+/** Mistakes in the setup don't pass with time. */
+export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
+  ...lastWarnings(),
+  ...currentMistakes().map((text) => ({ atMs: Infinity, text }))
+]
+
 const obstaclesOf = (
   { core: { parts: { directory, processes }, reports }, sends }: InspectedParts
 ): ReadonlyArray<Obstacle> => {
@@ -71,5 +78,5 @@ const obstaclesOf = (
 
 export const problemsOf = (engine: InspectedParts): Problems => ({
   obstacles: obstaclesOf(engine),
-  warnings: recentWarnings(lastWarnings(), engine.core.parts.wallMs())
+  warnings: recentWarnings(warningsAndMistakes(), engine.core.parts.wallMs())
 })

@@ -34,6 +34,7 @@ import { causal } from "./causality.ts"
 import { Core } from "./core.ts"
 import { Memory } from "./memory.ts"
 import type { NameListener } from "./parts.ts"
+import { DEFAULT_TIMEOUT_MS, delayOf } from "../Dispatch.ts"
 
 export type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
 
@@ -109,7 +110,8 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     processes,
     locatorOf(directory, ports.calls),
     isAloneHere,
-    (sworm, name, dropped) => ports.calls.connected?.dropped(sworm, name, dropped)
+    (sworm, name, dropped) => ports.calls.connected?.dropped(sworm, name, dropped),
+    delayOf(given.callTimeout ?? DEFAULT_TIMEOUT_MS)
   )
   const core = new Core({
     node,

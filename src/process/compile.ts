@@ -59,20 +59,27 @@ const argsCodec = (schema: Schema.Top): PlainCodec => {
 /** Compiles a process type. `implementation` is `undefined` on a node that only calls its processes. */
 export const compileType = (
   type: Process.Any,
-  defaults: Process.ProcessOptions,
+  { durable, ...defaults }: Process.ProcessOptions & { readonly durable?: boolean | undefined },
   implementation: ErasedImplementation | undefined,
   context: Context.Context<never> = Context.empty()
 ): HostedType => {
   const messages = new Map(type.protocol.map((rpc) => [rpc._tag, compileMessage(type.name, rpc)]))
+  const hasState = type.state !== (Schema.Void as Schema.Top)
+  const hasKeys = [...messages.values()].some(({ hasKey }) => hasKey === true)
+  const ofDurable: Process.ProcessOptions = durable !== true ? {} : {
+    snapshot: hasState || hasKeys ? "eachCall" : undefined,
+    // `run` ends when its process becomes passive
+    idleTimeout: implementation?.run === undefined ? "1 minute" : undefined
+  }
   return {
     name: type.name,
     args: argsCodec(type.args),
     state: plainCodec(type.state),
-    hasState: type.state !== (Schema.Void as Schema.Top),
+    hasState,
     hasReads: type.protocol.some((rpc) => isRead(rpc as Rpc.AnyWithProps)),
-    hasKeys: [...messages.values()].some(({ hasKey }) => hasKey === true),
+    hasKeys,
     messages,
-    options: resolveOptions(type.options, defaults),
+    options: resolveOptions(type.options, defaults, ofDurable),
     implementation,
     context: withScheduler(context),
     declared: type

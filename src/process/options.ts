@@ -5,6 +5,7 @@ import type * as Process from "../Process.ts"
 import type { SpecOptions } from "../protocol/rules/claims.ts"
 import { REMEMBER_MS } from "../protocol/rules/keyedAnswers.ts"
 import { always, atLeast, check, interval, type Rules, time } from "../util/numericOptions.ts"
+import { InvalidInput } from "../SwormError.ts"
 
 type Limit = NonNullable<Process.ProcessOptions["restartLimit"]>
 
@@ -39,6 +40,10 @@ export const checkOptions = (
   options: Process.TypeOptions
 ): { readonly options: Process.TypeOptions; readonly warnings: ReadonlyArray<string> } => {
   const { restartLimit, snapshot } = options
+  if (snapshot !== undefined && snapshot !== "eachCall" && snapshot?.every === undefined) {
+    const detail = `${JSON.stringify(snapshot)} is not allowed: give "eachCall", or { every: "5 seconds" }`
+    throw new InvalidInput({ what: `option snapshot of ${of}`, detail })
+  }
   const own = check(of, options, rules)
   const limit = check(of, restartLimit ?? {}, limitRules, "restartLimit.")
   const copies = check(of, typeof snapshot === "object" ? snapshot : {}, snapshotRules, "snapshot.")

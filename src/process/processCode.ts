@@ -29,6 +29,7 @@ import { ReadingSelf } from "./readingSelf.ts"
 import { CurrentTurn } from "./turn.ts"
 import type { ProcessTimers } from "./timers.ts"
 import { closedInTime, closeInTime, Resources } from "./resources.ts"
+import { reportMistake } from "../util/mistakes.ts"
 
 /** An image with which a process starts: its state replaces the one that `init` returns. */
 export interface GivenState extends Image {
@@ -188,6 +189,14 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   #started(exit: Exit.Exit<unknown, unknown>, handoff: GivenState | undefined): Effect.Effect<void, StartFailed> {
     if (exit._tag === "Failure") {
       return Effect.andThen(this.#closeScope(exit), Exit.fail(this.#startFailed(describe(exit))))
+    }
+    if (
+      !this.type.hasState && exit.value !== undefined && this.hosted.names === "durable" &&
+      this.hosted.durable !== false
+    ) {
+      reportMistake(
+        `The init of "${this.type.name}" returns a state that is not stored: give Process.make its schema as the option state`
+      )
     }
     this.#state = undefined
     this.#firstState = handoff === undefined ? exit.value : handoff.state

@@ -10,6 +10,8 @@ import type { BusyTimers } from "../hosted/ownCode.ts"
 import { describe } from "../util/describe.ts"
 import { unfitPayload } from "../schemas/misfits.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
+import * as Known from "../util/knownOptions.ts"
+import { reportOptions } from "../util/mistakes.ts"
 
 // Limits for each process: its claim contains the timers, and every node stores every claim.
 const MAX_TIMERS = 64
@@ -92,6 +94,7 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       if (encoded._tag === "Failure") throw new InvalidInput({ what: "timer", detail: describe(encoded) })
       const { atMs, everyMs } = when(process.wallMs())
       if (!Number.isFinite(atMs)) throw new InvalidInput({ what: "time", detail: String(atMs) })
+      reportOptions("a timer", Known.timer, options)
       const timer: Timer = { id: options?.id ?? tag, atMs, everyMs, tag, payload: encoded.value }
       checkRoom(process, timer)
       process.changeFor(turn, `timer ${timer.id}`, () => process.setTimer(timer))

@@ -10,6 +10,8 @@ import { nestingOf } from "../protocol/wire/nesting.ts"
 import { unfitPayload } from "../schemas/misfits.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
+import * as Known from "../util/knownOptions.ts"
+import { reportOptions } from "../util/mistakes.ts"
 
 export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array, unknown> => {
   const encoded = codec.encode(value)
@@ -72,6 +74,7 @@ export const encodeSend = (
   const payload = payloadOf(message, input)
   const tooDeep = nestingOf(payload)
   if (tooDeep !== undefined) throw invalidSend(`its payload ${tooDeep}`)
+  reportOptions("send", Known.send, options)
   const start = options?.start === undefined
     ? undefined
     : { args: bytesOrThrow(type.args, options.start), restart: type.options.restart }

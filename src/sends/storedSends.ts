@@ -53,6 +53,8 @@ const STORE_AFTER_MS = 1000
 const UNMARK_AFTER_MS = 5000
 /** How long one attempt to unregister waits for the sends of the process. */
 const SETTLE_MS = 2000
+/** Looks without a pause on a single node with its stores in memory, whose clock may be a test's, and stand still. */
+const INSTANT_LOOKS = 100
 
 const beginLedger = (process: LocalProcess): void => {
   if (ledgerOf(process) === undefined) changeLedger(process, () => firstLedger(process.wallMs()))
@@ -97,7 +99,10 @@ class Office {
 }
 
 export interface StoredSendsParts extends PostParts {
-  readonly durable: Pick<DurableNames, "claimed" | "hasStore" | "keeps" | "onKeptMark" | "read" | "settled">
+  readonly durable: Pick<
+    DurableNames,
+    "claimed" | "hasStore" | "isPrivate" | "keeps" | "onKeptMark" | "read" | "settled"
+  >
   /** Whether the snapshot store has conditional writes. */
   readonly isFenced: boolean
 }
@@ -330,9 +335,10 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   /** Tends a process often, until that is over or for `SETTLE_MS`. */
   #hurry(process: LocalProcess): Effect.Effect<void> {
     const untilMs = process.nowMs() + SETTLE_MS
+    let looks = 0
     return Effect.whileLoop({
       while: () => this.#tended.has(process) && process.nowMs() < untilMs,
-      body: () => Effect.sleep(URGENT_MS),
+      body: () => this.#parts.durable.isPrivate && looks++ < INSTANT_LOOKS ? Effect.yieldNow : Effect.sleep(URGENT_MS),
       step: () => this.#tend(process)
     })
   }

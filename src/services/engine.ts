@@ -45,7 +45,8 @@ import { warn } from "../util/log.ts"
 import { Comparing } from "./comparing.ts"
 import { listenersOf, onClusterChange, type RoomParts } from "./listeners.ts"
 import { Readiness } from "./readiness.ts"
-import { IsOneProgram, UnmetOptions } from "./unmetOptions.ts"
+import { IsOneProgram, IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
+import { watchMistakes } from "../util/mistakes.ts"
 
 /** The parts that the services use. */
 export interface Engine extends RoomParts {
@@ -59,6 +60,7 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   given: EngineOptions,
   makeBackend: MakeBackend<E, R>
 ): Effect.fn.Return<Engine, E, R | Node | Transport | Scope.Scope> {
+  yield* watchMistakes
   // The parts have a scope of their own, which closes after the leave. A closing scope starts no fiber, and the leave needs
   // timers, retries and the handlers of requests.
   const partsScope = yield* Scope.fork(yield* Effect.scope)
@@ -96,7 +98,12 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.giveAway),
     sends: new StoredSends({ core, ...durable, ...registration, isFenced: snapshots.stored.isFenced }),
     comparing: new Comparing(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),
-    unmet: new UnmetOptions(core, { snapshots: snapshotStore, names: nameStore, isOneProgram: yield* IsOneProgram })
+    unmet: new UnmetOptions(core, {
+      snapshots: snapshotStore,
+      names: nameStore,
+      isOneProgram: yield* IsOneProgram,
+      isOnlyNode: yield* IsOnlyNode
+    })
   }
   connect(listenersOf(rooms))
   changed.listen(() => onClusterChange(rooms))

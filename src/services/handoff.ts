@@ -6,6 +6,8 @@ import { AGAIN, again, ASK_TIMEOUT_MS, retrying } from "../node/attempts.ts"
 import type { Engine } from "./engine.ts"
 import { asking } from "../process/tracing.ts"
 import { type BodyOf, Method, type ReplyOf } from "../requests/table.ts"
+import * as Known from "../util/knownOptions.ts"
+import { reportOptions } from "../util/mistakes.ts"
 
 /** Interval of progress events during a drain. */
 const PROGRESS_MS = 200
@@ -29,7 +31,7 @@ export const handoffOf = (engine: Engine): Handoff => {
     moves: moves.stream,
     cordon: (node) => tell(engine, node, "cordon"),
     uncordon: (node) => tell(engine, node, "uncordon"),
-    drain: (options) => drain(engine, options),
+    drain: (options) => drain(engine, reportOptions("drain", Known.drain, options)),
     pause: (node) => tell(engine, node, "pause"),
     resume: (node) => tell(engine, node, "resume")
   }

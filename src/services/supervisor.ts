@@ -15,6 +15,8 @@ import type { Core } from "../node/core.ts"
 import { immediate } from "../util/effectInternals.ts"
 import { explain, plan } from "../inspection/explain.ts"
 import { statusOf } from "../inspection/witnesses.ts"
+import * as Known from "../util/knownOptions.ts"
+import { reportOptions } from "../util/mistakes.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
   const { changes, core, ends, givenUps, registering, resetting, witnesses } = engine
@@ -41,18 +43,21 @@ export const supervisorOf = (engine: Engine): Supervisor => {
         }
         return counts
       }),
-    link: (sworm, options) => link(engine, sworm, options),
+    link: (sworm, options) => link(engine, sworm, reportOptions("link", Known.link, options)),
     unlink: (sworm, name) => changes.change(sworm, name, { _tag: "Link", link: undefined }),
     givenUp: (sworm) => Effect.sync(() => givenUps.list(sworm)),
-    reset: (sworm, name, options) => Effect.suspend(() => resetting.reset(sworm, name, options)),
+    reset: (sworm, name, options) =>
+      Effect.suspend(() => resetting.reset(sworm, name, reportOptions("reset", Known.reset, options))),
     explain: (sworm, name) => explain(engine, sworm, name),
-    plan: (sworm, change) => Effect.sync(() => Option.fromUndefinedOr(plan(core, sworm, change))),
+    plan: (sworm, change) =>
+      Effect.sync(() => Option.fromUndefinedOr(plan(core, sworm, reportOptions("plan", Known.plan, change)))),
     host: (hosted) => Effect.acquireRelease(host(engine, hosted), () => unhost(engine, hosted.id)),
     events: events.stream
   }
 }
 
 const host = Effect.fnUntraced(function* ({ core: { parts }, names, readiness, sends, unmet }: Engine, hosted: Hosted) {
+  yield* unmet.require(hosted)
   yield* sends.check(hosted)
   yield* names.host(hosted)
   parts.processes.host(hosted)

@@ -1,30 +1,27 @@
 /**
- * Warns of options of a sworm that this node's stores, or the cluster, can't meet. Each is logged once, and nothing is
- * refused. A lack of the cluster counts only when it lasts, since nodes start, and are replaced, one after another.
+ * Warns of options of a sworm that this node's stores, or the cluster, can't meet. Each is logged once; only
+ * `durable: true` is refused. A lack of the cluster counts only when it lasts, since nodes start, and are replaced, one after another.
  */
 import { Context, Effect } from "effect"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
-import type { NameStore } from "../NameStore.ts"
 import type { Core } from "../node/core.ts"
-import { hasImage } from "../process/unusedOptions.ts"
-import type { SnapshotStore } from "../SnapshotStore.ts"
+import { SnapshotStore } from "../SnapshotStore.ts"
+import { InvalidInput } from "../SwormError.ts"
 import { warn } from "../util/log.ts"
-import { isInMemory } from "../util/storesInMemory.ts"
+import { warnOfMistake } from "../util/mistakes.ts"
+import { type NodeSetup, SQL, takesSnapshots, whatIsLost, whyNotDurable } from "./durability.ts"
 
 const LASTING_MS = 60_000
-
-const SQL = "Sql.layerSqlite({ file }) or Sql.layer() of @sworm/sworm/sql"
 
 /** Whether the whole cluster is within this program, as with `Memory.layer`. */
 export const IsOneProgram: Context.Reference<boolean> = Context.Reference("sworm/IsOneProgram", {
   defaultValue: () => false
 })
 
-export interface NodeSetup {
-  readonly snapshots: SnapshotStore | undefined
-  readonly names: NameStore | undefined
-  readonly isOneProgram: boolean
-}
+/** See `NodeSetup`. */
+export const IsOnlyNode: Context.Reference<boolean> = Context.Reference("sworm/IsOnlyNode", {
+  defaultValue: () => false
+})
 
 /** Something that a sworm needs of the cluster. */
 interface ClusterNeed {
@@ -46,39 +43,36 @@ export class UnmetOptions {
     this.#setup = setup
   }
 
+  readonly #isStoreMisplaced = Effect.map(
+    Effect.serviceOption(SnapshotStore),
+    (provided) => provided._tag === "Some" && this.#setup.snapshots === undefined
+  )
+
+  /** Called before this node hosts a sworm. */
+  require({ durable, id }: Hosted): Effect.Effect<void> {
+    return Effect.flatMap(this.#isStoreMisplaced, (isMisplaced) => {
+      const detail = durable === true ? whyNotDurable(this.#setup, isMisplaced) : undefined
+      return detail === undefined ? Effect.void : Effect.die(new InvalidInput({ what: `sworm "${id}"`, detail }))
+    })
+  }
+
   /** Called when this node has begun to host a sworm. */
   check(hosted: Hosted): Effect.Effect<void> {
-    const kept = [...hosted.types.values()].filter((type) => type.options.snapshot !== undefined && hasImage(type))
-    for (const type of kept) {
+    for (const type of [...hosted.types.values()].filter(takesSnapshots)) {
       if (this.#needsReplicas(type)) this.#needs.add({ hosted, lack: () => this.#lackOfReplicas(hosted, type) })
     }
     if (hosted.names === "durable" && this.#core.parts.authority === undefined) {
       this.#needs.add({ hosted, lack: () => this.#lackOfKeepers(hosted) })
     }
     this.look()
-    const text = this.#lackOfStores(hosted, kept)
-    return text === undefined ? Effect.void : warn(text)
-  }
-
-  /** `kept`: the types that take snapshots. */
-  #lackOfStores({ id, names: wanted }: Hosted, kept: ReadonlyArray<HostedType>): string | undefined {
     const { authority } = this.#core.parts
-    const { names, snapshots } = this.#setup
-    if (wanted === "memory" && authority !== undefined) {
-      return `Option names: "memory" of sworm "${id}" has no effect: ${authority.store} keeps every name until it ends, ` +
-        "also if all nodes are lost. Leave the option out, and unregister names that are not to come back"
-    }
-    if (wanted !== "durable") return undefined
-    const doNamesLast = authority !== undefined || (names !== undefined && !isInMemory(names))
-    const doStatesLast = snapshots !== undefined && !isInMemory(snapshots)
-    if (doStatesLast && !doNamesLast) {
-      return `Option names: "durable" of sworm "${id}" is not met: this node's store keeps only states, so the names are ` +
-        `in memory, and gone after a restart. Provide a store that keeps both: ${SQL}`
-    }
-    if (doStatesLast || !doNamesLast || kept.length === 0) return undefined
-    const types = kept.map(({ name }) => `"${name}"`).join(", ")
-    return `The names of "${id}" are durable, but no store keeps the snapshots of ${types}: after the loss of all nodes, ` +
-      `these processes start from their args. Provide a store to the backend, such as ${SQL}`
+    return Effect.flatMap(this.#isStoreMisplaced, (isStoreMisplaced) => {
+      const text = hosted.names === "memory" && authority !== undefined
+        ? `Option names: "memory" of sworm "${hosted.id}" has no effect: ${authority.store} keeps every name until it ends, ` +
+          "also if all nodes are lost. Leave the option out, and unregister names that are not to come back"
+        : whatIsLost(hosted, this.#setup, { isStoreMisplaced, isStrict: authority !== undefined })
+      return text === undefined ? Effect.void : warnOfMistake(text)
+    })
   }
 
   /** One replica is the default, which a store replaces, and which a cluster within one program has no use for. */

@@ -12,6 +12,7 @@
  * | `onExitOfBegun` | the finalizer always runs before the outer ones | it may run only when its fiber has ended   |
  */
 import { Context, Effect, Effectable, Exit, Fiber, Scheduler } from "effect"
+import type { Rpc, RpcMessage } from "effect/rpc"
 
 type AnyFiber = Fiber.Fiber<unknown, unknown>
 type AnyEffect = Effect.Effect<unknown, unknown>
@@ -198,11 +199,17 @@ const onExitOrEnd = <A, E>(
 
 // ---- client middleware
 
+export type OutgoingRequest = RpcMessage.Request<Rpc.Any>
+export type SendRequest = (request: OutgoingRequest) => Effect.Effect<unknown, unknown>
+type ClientMiddleware = (
+  options: { readonly rpc: Rpc.AnyWithProps; readonly request: OutgoingRequest; readonly next: SendRequest }
+) => Effect.Effect<unknown, unknown>
+
 /**
  * The service that `RpcMiddleware.layerClient` provides for a middleware. Effect has no public way to read it, so this has no
  * fallback.
  */
-export const clientMiddlewareOf = <M>(
+export const clientMiddlewareOf = (
   services: Context.Context<never>,
   { key }: { readonly key: string }
-): M | undefined => Context.getOrUndefined(services, Context.Service<M>(`${key}/Client`))
+): ClientMiddleware | undefined => Context.getOrUndefined(services, Context.Service<ClientMiddleware>(`${key}/Client`))

@@ -5,7 +5,7 @@
  */
 import { Duration, Effect, Option } from "effect"
 import { InvalidInput } from "../SwormError.ts"
-import { warn } from "./log.ts"
+import { logMistakes, warnOfMistake } from "./mistakes.ts"
 
 /** Accepted values of an option. */
 export interface Rule {
@@ -114,9 +114,10 @@ export const usable = <Options extends object>(
   options: Options,
   rules: Readonly<Record<string, Rule>>
 ): Effect.Effect<Options, InvalidInput> =>
-  Effect.suspend(() => {
+  // a misspelt option may be why this layer is about to fail
+  Effect.flatMap(logMistakes, () => {
     const { options: checked, refused, warnings } = check(of, options, rules)
     return refused === undefined
-      ? Effect.as(Effect.forEach(warnings, (text) => warn(text), { discard: true }), checked)
+      ? Effect.as(Effect.forEach(warnings, warnOfMistake, { discard: true }), checked)
       : Effect.fail(refused)
   })

@@ -46,6 +46,7 @@ type Refuses<Options> = Readonly<Record<NumericKey<Options>, boolean>>
 
 const engine: Refuses<EngineOptions> = {
   shutdownTimeout: true,
+  callTimeout: false,
   handoffTimeout: true,
   concurrentMoves: true,
   maxStateBytes: false,

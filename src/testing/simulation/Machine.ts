@@ -14,10 +14,14 @@ interface TrueTime {
   readonly nowMs: number
   /** Runs a function at a time; returns a function that cancels it. */
   at(atMs: number, run: () => void, cancelled: () => void): () => void
+  after?(work: Promise<unknown>, run: () => void): void
 }
 
 /** The start of every simulation's wall clock, in ms: a constant, so that a seed has one history. */
 export const EPOCH_MS = 1_800_000_000_000
+
+/** The key of effect's `WebCrypto`, whose module the oldest supported effect lacks. */
+const WebCrypto = Context.Service<unknown>("effect/crypto/WebCrypto")
 
 const NANOS = 1_000_000n
 
@@ -139,6 +143,7 @@ export class Machine {
   get context(): Context.Context<never> {
     const context = Context.make(Scheduler.Scheduler, this.#scheduler).pipe(
       Context.add(Clock.Clock, this.#clock),
+      Context.add(WebCrypto, this.#crypto),
       Context.add(Random.Random, {
         nextIntUnsafe: () => Math.floor(this.#random() * 0x7fffffff),
         nextDoubleUnsafe: this.#random
@@ -152,6 +157,21 @@ export class Machine {
 
   #localMs(): number {
     return this.#since.localMs + (this.#reachedMs - this.#since.trueMs) * this.#rate
+  }
+
+  /** WebCrypto that takes no virtual time: it works on other threads, and effect makes the ids of workflows by it. */
+  readonly #crypto = {
+    getRandomValues: (bytes: Uint8Array<ArrayBuffer>) => crypto.getRandomValues(bytes),
+    randomUUID: () => crypto.randomUUID(),
+    subtle: new Proxy({}, {
+      get: (_, method) => (...args: ReadonlyArray<unknown>) => {
+        const work: Promise<unknown> = Reflect.get(crypto.subtle, method).apply(crypto.subtle, args)
+        return new Promise((resolve, reject) => {
+          const settle = (): void => this.soon(() => void work.then(resolve, reject))
+          this.#timeline.after === undefined ? settle() : this.#timeline.after(work, settle)
+        })
+      }
+    })
   }
 
   readonly #logger = Logger.make<unknown, void>(({ logLevel, message }) => {

@@ -32,6 +32,7 @@ export class Timeline {
   #order = 0
   readonly #hasPromises: boolean
   #breaths = 0
+  readonly #awaited: Array<() => Promise<void>> = []
 
   constructor(seed: number, hasPromises = true) {
     this.#random = seededRandom(seed)
@@ -47,6 +48,12 @@ export class Timeline {
       due.run = undefined
       cancelled()
     }
+  }
+
+  /** Lets no time pass until work on another thread is done, and then calls `run`, in the order of these calls. */
+  after(work: Promise<unknown>, run: () => void): void {
+    const settled = Promise.allSettled([work])
+    this.#awaited.push(() => settled.then(run))
   }
 
   /** Advances the time up to a limit, or until a condition holds, which is checked between two instants. */
@@ -70,6 +77,7 @@ export class Timeline {
   /** Runs all code that can run now, machine by machine in random order. */
   async #settle(): Promise<void> {
     for (;;) {
+      while (this.#awaited.length > 0) await this.#awaited.shift()!()
       const runnable = this.machines.filter((machine) => machine.isRunnable)
       if (runnable.length === 0) return
       while (runnable.length > 0) {

@@ -11,6 +11,8 @@ import { Machine } from "./Machine.ts"
 import { type NodeStores, Stores } from "./Stores.ts"
 import { Timeline } from "./Timeline.ts"
 import { Trace } from "./Trace.ts"
+import * as Known from "../../util/knownOptions.ts"
+import { reportOptions } from "../../util/mistakes.ts"
 
 export interface WorldOptions<A, E> {
   /** The seed of all random choices. */
@@ -65,7 +67,7 @@ export class World<A, E = never> {
   readonly #random: () => number
 
   constructor(options: WorldOptions<A, E>) {
-    const { seed } = options
+    const { seed } = reportOptions("World", Known.world, options)
     this.#options = options
     this.#random = seededRandom(mix32(seed ^ 0x51ab))
     this.timeline = new Timeline(mix32(seed ^ 0x7133), options.promises)

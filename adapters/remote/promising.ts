@@ -1,0 +1,90 @@
+/** Turns effects into promises with typed errors, and streams into async iterables. */
+import { Cause, Effect, Exit, Pull, Scope, Stream } from "effect"
+
+/** Options of one call or stream. */
+export interface AbortOptions {
+  /** Interrupts it, and its handler. It rejects with the signal's reason then, and may have been executed. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** The reply to a call, or its typed error. */
+export type CallResult<A, E> =
+  | { readonly ok: true; readonly value: A; readonly error?: undefined }
+  | { readonly ok: false; readonly value?: undefined; readonly error: E }
+
+/** The promise of a reply. It rejects with the error itself, so `instanceof` tells errors apart. */
+export interface CallPromise<out A, out E> extends Promise<A> {
+  /** Returns the error as a value, with its type. Still rejects if the call is aborted. */
+  readonly result: () => Promise<CallResult<A, E>>
+}
+
+/** A client or a node that runs effects until it is closed. */
+export interface PromiseRunner {
+  readonly isOpen: () => boolean
+  readonly run: <A>(
+    effect: Effect.Effect<A, unknown>,
+    signal: AbortSignal | undefined
+  ) => Promise<Exit.Exit<A, unknown>>
+  /** The error of an effect that the close has interrupted. */
+  readonly closed: (name: string, mayHaveRun: boolean) => unknown
+}
+
+export type PromiseOf = <A>(
+  name: string,
+  effect: Effect.Effect<A, unknown>,
+  options?: AbortOptions
+) => CallPromise<A, unknown>
+
+export const promising = (runner: PromiseRunner): PromiseOf =>
+<A>(
+  name: string,
+  effect: Effect.Effect<A, unknown>,
+  { signal }: AbortOptions = {}
+): CallPromise<A, unknown> => {
+  const isOpen = runner.isOpen()
+  const settled = async (): Promise<CallResult<A, unknown>> => {
+    signal?.throwIfAborted()
+    const exit = await runner.run(effect, signal)
+    if (exit._tag === "Success") return { ok: true, value: exit.value }
+    signal?.throwIfAborted()
+    if (Cause.hasDies(exit.cause)) throw Cause.squash(exit.cause)
+    const error = Cause.hasInterruptsOnly(exit.cause) ? runner.closed(name, isOpen) : Cause.squash(exit.cause)
+    return { ok: false, error }
+  }
+  const result = settled()
+  const reply = result.then(({ error, ok, value }) => ok ? value : Promise.reject(error))
+  return Object.assign(reply, {
+    result: () => {
+      // the caller handles the error there
+      reply.catch(() => {})
+      return result
+    }
+  })
+}
+
+/** Each iteration opens the stream, and ends it when its loop is left. */
+export const iterableOf = (
+  call: PromiseOf,
+  name: string,
+  stream: Stream.Stream<unknown, unknown>,
+  options: AbortOptions = {}
+): AsyncIterable<unknown> => ({
+  async *[Symbol.asyncIterator]() {
+    const own = Scope.makeUnsafe()
+    const end = (): void => void Effect.runFork(Scope.close(own, Exit.void))
+    options.signal?.addEventListener("abort", end)
+    try {
+      const pull = await call(name, Scope.provide(Stream.toPull(stream), own), options)
+      const next = Pull.catchDone(pull, () => Effect.undefined)
+      for (let values; (values = await call(name, next, options)) !== undefined;) {
+        for (const value of values) {
+          options.signal?.throwIfAborted()
+          yield value
+        }
+      }
+    } finally {
+      options.signal?.removeEventListener("abort", end)
+      end()
+    }
+  }
+})

@@ -1,0 +1,28 @@
+/**
+ * The short way to a node whose states survive: one option chooses the transport, the backend and the stores.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Layer, Ref, Schema } from "effect"
+ * import { Rpc } from "effect/rpc"
+ * import { Process, Sworm } from "@sworm/sworm"
+ * import * as Setup from "@sworm/sworm/setup"
+ *
+ * const Till = Process.make("Till", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })
+ * class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], durable: true }) {}
+ * const TillLayer = Tills.toLayer(Till, {
+ *   init: () => Effect.succeed(0),
+ *   handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
+ * })
+ *
+ * const node = await Setup.start(Tills.layer.pipe(Layer.provide(TillLayer)), { database: ":memory:" })
+ * console.log(await node.sworm(Tills).ensure(Till, "front", {}).Add()) // prints: 1
+ * await node.close()
+ * ```
+ *
+ * @module setup
+ */
+export { layer, layerConfig, type Services, type SetupError } from "./layers.ts"
+export { config, type SetupOptions, type StartOptions } from "./options.ts"
+export type { PromisedProcess, PromisedSworm } from "./promised.ts"
+export { start, type StartedNode } from "./start.ts"

@@ -1,0 +1,100 @@
+/** Runs a node for a program that uses promises. */
+import { Context, Effect, Exit, FiberSet, Layer, Scope, Stream } from "effect"
+import process from "node:process"
+import { type ConvertResult, mapClient } from "../../src/calls/mapClient.ts"
+import type * as Process from "../../src/Process.ts"
+import type * as Sworm from "../../src/Sworm.ts"
+import { CallError, InvalidInput } from "../../src/SwormError.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { refusalOf } from "../../src/util/mistakes.ts"
+import { mistakesIn } from "../../src/util/optionMistakes.ts"
+import { type AbortOptions, type CallPromise, iterableOf, type PromiseOf, promising } from "../remote/promising.ts"
+import { layer, type Services } from "./layers.ts"
+import type { StartOptions } from "./options.ts"
+import type { PromisedSworm } from "./promised.ts"
+
+/** A running node. `Provided` are the services of the program's layer. */
+export interface StartedNode<in Provided> {
+  /** The client of a sworm. */
+  readonly sworm: <Self extends Provided, Id extends string, P extends Process.Any, Key, Metadata>(
+    sworm: Sworm.ServiceClass<Self, Id, P, Key, Metadata>
+  ) => PromisedSworm<P, Key, Metadata>
+  /** Runs an effect with the node's services. Its scope is that of the node. */
+  readonly run: <A, E>(
+    effect: Effect.Effect<A, E, Provided | Services | Scope.Scope>,
+    options?: AbortOptions
+  ) => CallPromise<A, E>
+  /** Waits up to 5 seconds for this node's calls, hands its processes over, and leaves the cluster. Later calls fail. */
+  readonly close: () => Promise<void>
+}
+
+const FINISH_MS = 5000
+const SIGNALS = ["SIGTERM", "SIGINT"] as const
+
+/** Starts a node with the program's layer. Rejects with the error of the setup, or of that layer. */
+export const start = async <Provided, E>(
+  program: Layer.Layer<Provided, E, Services>,
+  options: StartOptions
+): Promise<StartedNode<Provided>> => {
+  const refusal = refusalOf(mistakesIn("Setup", Known.start, options))
+  if (refusal !== undefined) throw refusal
+  const { signals = false, ...setup } = { ...options }
+  const scope = Scope.makeUnsafe()
+  const opened = Effect.all([Layer.build(Layer.provideMerge(program, layer(setup))), FiberSet.make(), FiberSet.make()])
+  const [services, calls, pulls] = await Effect.runPromise(
+    Effect.onError(Scope.provide(opened, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
+  )
+  const fork = Effect.runForkWith(Context.add(services, Scope.Scope, scope))
+
+  let closing: Promise<void> | undefined
+  const promisingIn = (fibers: FiberSet.FiberSet): PromiseOf =>
+    promising({
+      isOpen: () => closing === undefined,
+      closed: (name, mayHaveRun) =>
+        new CallError({ name, reason: mayHaveRun ? "OutcomeUnknown" : "Stopped", detail: "this node is closed" }),
+      run: (effect, signal) =>
+        new Promise((resolve) => {
+          if (closing !== undefined) return resolve(Exit.interrupt())
+          const fiber = fork(effect, { signal })
+          FiberSet.addUnsafe(fibers, fiber)
+          fiber.addObserver(resolve)
+        })
+    })
+  const [call, pull] = [promisingIn(calls), promisingIn(pulls)]
+  const convert: ConvertResult = (result, what, args) => {
+    const { signal } = Object(args.at(-1)) as AbortOptions
+    const abort = signal instanceof AbortSignal ? { signal } : {}
+    return Stream.isStream(result)
+      ? iterableOf(pull, what, result as Stream.Stream<unknown, unknown>, abort)
+      : call(what, result as Effect.Effect<unknown, unknown>, abort)
+  }
+
+  const close = (): Promise<void> => {
+    // a second signal ends the program at once
+    for (const signal of SIGNALS) process.off(signal, onSignal)
+    const finished = Effect.timeoutOption(FiberSet.awaitEmpty(calls), FINISH_MS)
+    return closing ??= Effect.runPromise(Effect.andThen(finished, Scope.close(scope, Exit.void)))
+  }
+  const onSignal = (): void => {
+    const isOnlyListener = SIGNALS.every((signal) => process.listenerCount(signal) === 1)
+    close().then(() => isOnlyListener && process.exit())
+  }
+  if (signals) { for (const signal of SIGNALS) process.prependListener(signal, onSignal) }
+
+  const clients = new Map<object, object>()
+  return {
+    sworm: (sworm) => {
+      const client = Context.getOrUndefined(services, sworm)
+      if (client === undefined) {
+        throw new InvalidInput({
+          what: `sworm "${sworm.key}"`,
+          detail: "merge its layer into the one that Setup.start gets"
+        })
+      }
+      if (!clients.has(client)) clients.set(client, mapClient(client, convert, (...value) => () => convert(...value)))
+      return clients.get(client) as never
+    },
+    run: (effect, abort) => call("run", effect as Effect.Effect<never>, abort) as never,
+    close
+  }
+}

@@ -1,0 +1,56 @@
+// deno-fmt-ignore-file
+/** The options of each public function. Generated from their types by `node scripts/options.ts`. */
+import type { OptionShape } from "./optionMistakes.ts"
+
+export const processType: OptionShape = {args: {}, state: {}, protocol: {}, rememberKeys: {}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}}}}
+export const implementation: OptionShape = {init: {}, handlers: {}, run: {}, beginHandoff: {}, resolveConflict: {}, stop: {}, returned: {}}
+export const timer: OptionShape = {id: {}}
+export const commit: OptionShape = {timeout: {}}
+export const send: OptionShape = {start: {}}
+export const view: OptionShape = {middleware: {}, recheckEvery: {}}
+export const sworm: OptionShape = {processes: {}, durable: {words: [false, true]}, placement: {}, redistribution: {words: ["active", "passive"]}, maxChildren: {}, maxResident: {}, names: {words: ["durable", "memory"]}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}}}, key: {}, metadata: {}}
+export const daemons: OptionShape = {size: {}, placement: {}, backoff: {}}
+export const singleton: OptionShape = {placement: {}, backoff: {}}
+export const register: OptionShape = {restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, metadata: {}, lease: {}, timeout: {}, clientMiddleware: {words: [false, true]}}
+export const adopt: OptionShape = {metadata: {}, lease: {}}
+export const call: OptionShape = {timeout: {}, clientMiddleware: {words: [false, true]}}
+export const follow: OptionShape = {atMost: {}, timeout: {}}
+export const select: OptionShape = {prefix: {}, node: {}, type: {}, group: {}, where: {}}
+export const stored: OptionShape = {after: {}, prefix: {}, group: {}, type: {}, where: {}}
+export const link: OptionShape = {strategy: {words: ["one_for_all", "rest_for_one"]}, names: {}}
+export const reset: OptionShape = {dropState: {words: [false, true]}}
+export const plan: OptionShape = {placement: {}, without: {}, with: {}}
+export const drain: OptionShape = {node: {}, deadline: {}}
+export const spread: OptionShape = {across: {}, of: {}}
+export const placement: OptionShape = {name: {}, pick: {}, allows: {}, isSticky: {words: [false, true]}, limit: {}, quorum: {}, survives: {}}
+export const node: OptionShape = {id: {}, cluster: {}, labels: {}, host: {}}
+export const network: OptionShape = {seed: {}, maxFrameBytes: {}, silenceTimeoutMs: {}, pace: {}, delay: {}, loss: {}, duplication: {}, reordering: {}}
+export const world: OptionShape = {seed: {}, node: {}, weather: {}, silenceTimeoutMs: {}, promises: {words: [false, true]}}
+export const backend: OptionShape = {preset: {words: ["lan", "local", "wan"]}, redialInterval: {}, expect: {}, formDelay: {}, forgetAfter: {}, callTimeout: {}, shutdownTimeout: {}, handoffTimeout: {}, concurrentMoves: {}, maxStateBytes: {}, movesPerSecond: {}, minResidence: {}, redistributeAfter: {}, cordoned: {words: [false, true]}, syncInterval: {}, settleTimeout: {}, maxTombs: {}, onReturn: {words: ["register", "stop"]}, tombAge: {}, stopWithin: {}, snapshotBytes: {}, maxMemoryBytes: {}, joinGrace: {}, prefix: {}, leaseTtl: {}, maxKeptBytes: {}, sleepingNames: {words: [false, true]}}
+export const memory: OptionShape = {seeds: {}, localMessages: {words: ["checked", "direct", "encoded"]}, id: {}, cluster: {}, labels: {}, host: {}, preset: {words: ["lan", "local", "wan"]}, redialInterval: {}, expect: {}, formDelay: {}, forgetAfter: {}, callTimeout: {}, shutdownTimeout: {}, handoffTimeout: {}, concurrentMoves: {}, maxStateBytes: {}, movesPerSecond: {}, minResidence: {}, redistributeAfter: {}, cordoned: {words: [false, true]}, syncInterval: {}, settleTimeout: {}, maxTombs: {}, onReturn: {words: ["register", "stop"]}, tombAge: {}, stopWithin: {}, snapshotBytes: {}, maxMemoryBytes: {}, joinGrace: {}, prefix: {}, leaseTtl: {}, maxKeptBytes: {}, sleepingNames: {words: [false, true]}}
+export const postgres: OptionShape = {prefix: {}, leaseTtl: {}, maxKeptBytes: {}, sleepingNames: {words: [false, true]}, shutdownTimeout: {}, callTimeout: {}, handoffTimeout: {}, concurrentMoves: {}, maxStateBytes: {}, movesPerSecond: {}, minResidence: {}, redistributeAfter: {}, cordoned: {words: [false, true]}, syncInterval: {}, tombAge: {}, snapshotBytes: {}, maxMemoryBytes: {}, joinGrace: {}, schema: {}, tablePrefix: {}, requestTimeout: {}, notify: {words: [false, true]}, pollInterval: {}, url: {}, ssl: {words: [false, true], fields: {ca: {}, cert: {}, key: {}, passphrase: {}, servername: {}, rejectUnauthorized: {words: [false, true]}}}, preset: {words: ["lan", "local", "wan"]}, redialInterval: {}, expect: {}, formDelay: {}, forgetAfter: {}, settleTimeout: {}, maxTombs: {}, onReturn: {words: ["register", "stop"]}, stopWithin: {}}
+export const postgresOnClient: OptionShape = {prefix: {}, leaseTtl: {}, maxKeptBytes: {}, sleepingNames: {words: [false, true]}, shutdownTimeout: {}, callTimeout: {}, handoffTimeout: {}, concurrentMoves: {}, maxStateBytes: {}, movesPerSecond: {}, minResidence: {}, redistributeAfter: {}, cordoned: {words: [false, true]}, syncInterval: {}, tombAge: {}, snapshotBytes: {}, maxMemoryBytes: {}, joinGrace: {}, schema: {}, tablePrefix: {}, requestTimeout: {}, notify: {words: [false, true]}, pollInterval: {}, preset: {words: ["lan", "local", "wan"]}, redialInterval: {}, expect: {}, formDelay: {}, forgetAfter: {}, settleTimeout: {}, maxTombs: {}, onReturn: {words: ["register", "stop"]}, stopWithin: {}}
+export const postgresClient: OptionShape = {maxConnections: {}, url: {}, ssl: {words: [false, true], fields: {ca: {}, cert: {}, key: {}, passphrase: {}, servername: {}, rejectUnauthorized: {words: [false, true]}}}}
+export const etcd: OptionShape = {requestTimeout: {}, maxKeptBytes: {}, prefix: {}, leaseTtl: {}, sleepingNames: {words: [false, true]}, shutdownTimeout: {}, callTimeout: {}, handoffTimeout: {}, concurrentMoves: {}, maxStateBytes: {}, movesPerSecond: {}, minResidence: {}, redistributeAfter: {}, cordoned: {words: [false, true]}, syncInterval: {}, tombAge: {}, snapshotBytes: {}, maxMemoryBytes: {}, joinGrace: {}, endpoints: {}, auth: {}, tls: {fields: {ca: {}, cert: {}, key: {}}}, maxAnswerBytes: {}, retryFor: {}, watchIdle: {}, watchRetryFor: {}, preset: {words: ["lan", "local", "wan"]}, redialInterval: {}, expect: {}, formDelay: {}, forgetAfter: {}, settleTimeout: {}, maxTombs: {}, onReturn: {words: ["register", "stop"]}, stopWithin: {}}
+export const etcdClient: OptionShape = {endpoints: {}, auth: {}, tls: {fields: {ca: {}, cert: {}, key: {}}}, maxAnswerBytes: {}, requestTimeout: {}, retryFor: {}, watchIdle: {}, watchRetryFor: {}}
+export const webSockets: OptionShape = {listen: {}, advertise: {}, secret: {}, visitors: {}, visitor: {words: [false, true]}, tls: {fields: {cert: {}, key: {}, ca: {}, name: {}, optional: {words: [false, true]}}}, discovery: {}, maxFrameBytes: {}, maxBufferedBytes: {}, maxConnections: {}, handshakeTimeout: {}, silenceTimeout: {}, id: {}, cluster: {}, labels: {}}
+export const dns: OptionShape = {port: {}, servers: {}}
+export const kubernetes: OptionShape = {namespace: {}, port: {}, url: {}, credentials: {}, labelSelector: {}, service: {}}
+export const consul: OptionShape = {service: {}, url: {}, token: {}, port: {}, ca: {}}
+export const multicast: OptionShape = {port: {}, group: {}, interface: {}, broadcast: {words: [false, true]}}
+export const etcdSource: OptionShape = {prefix: {}, endpoints: {}, auth: {}, tls: {fields: {ca: {}, cert: {}, key: {}}}, maxAnswerBytes: {}, requestTimeout: {}, retryFor: {}, watchIdle: {}, watchRetryFor: {}}
+export const sql: OptionShape = {prefix: {}, schema: {}}
+export const sqlite: OptionShape = {file: {}}
+export const backup: OptionShape = {file: {}, copy: {}}
+export const fileSystem: OptionShape = {directory: {}}
+export const workflows: OptionShape = {keepFor: {}, finishWithin: {}, placement: {}}
+export const web: OptionShape = {path: {}, origins: {}, headers: {}, lookupsPerSecond: {}, allow: {}, recheckEvery: {}, timeout: {}, create: {}, list: {}}
+export const webPath: OptionShape = {path: {}, origins: {}, headers: {}, lookupsPerSecond: {}}
+export const served: OptionShape = {allow: {}, recheckEvery: {}, timeout: {}, create: {}, list: {}}
+export const webServer: OptionShape = {listen: {}, readyPath: {}, notice: {}, leaveTimeout: {}, idleTimeout: {}, maxMessageBytes: {}, maxConnections: {}}
+export const expose: OptionShape = {views: {}, create: {}, list: {}, maxBytes: {}}
+export const connect: OptionShape = {url: {}, protocol: {words: ["http", "websocket"]}, headers: {}, connectTimeout: {}, webSocket: {}}
+export const promiseCall: OptionShape = {waitForViews: {words: [false, true]}, signal: {}, atMost: {}}
+export const observe: OptionShape = {listen: {}, token: {}}
+export const setup: OptionShape = {database: {}, peers: {}, listen: {}, advertise: {}, secret: {}, tls: {fields: {cert: {}, key: {}, ca: {}, name: {}, optional: {words: [false, true]}}}, observe: {fields: {listen: {}, token: {}}}, id: {}, schema: {}, callTimeout: {}}
+export const start: OptionShape = {signals: {words: [false, true]}, database: {}, peers: {}, listen: {}, advertise: {}, secret: {}, tls: {fields: {cert: {}, key: {}, ca: {}, name: {}, optional: {words: [false, true]}}}, observe: {fields: {listen: {}, token: {}}}, id: {}, schema: {}, callTimeout: {}}

@@ -1,0 +1,51 @@
+/** Finds unknown options and wrong words. Node, Deno and Bun run a program without checking its types. */
+
+/** The options of a function, with the texts and flags that each accepts, and its own options. */
+export type OptionShape = {
+  readonly [name: string]: { readonly words?: ReadonlyArray<string | boolean>; readonly fields?: OptionShape }
+}
+
+/** The Levenshtein distance. */
+const distance = (a: string, b: string): number => {
+  let row = Array.from({ length: b.length + 1 }, (_, at) => at)
+  for (const letter of a) {
+    let left = 0
+    row = row.map((above, at, last) =>
+      left = at === 0 ? above + 1 : Math.min(above + 1, left + 1, last[at - 1]! + Number(letter !== b[at - 1]))
+    )
+  }
+  return row[b.length]!
+}
+
+const adviceFor = (name: string, known: ReadonlyArray<string>): string => {
+  const distances = known.map((other) => distance(name.toLowerCase(), other.toLowerCase()))
+  const least = Math.min(...distances)
+  return least <= name.length / 2
+    ? `Did you mean ${known[distances.indexOf(least)]}?`
+    : `Known are: ${known.join(", ")}`
+}
+
+/** Returns a sentence for each mistake. `of` names the function, or the thing that has the options. */
+export const mistakesIn = (of: string, shape: OptionShape, options: unknown, under = ""): ReadonlyArray<string> => {
+  if (options?.constructor !== Object) return []
+  return Object.entries(options as object).flatMap(([name, value]) => {
+    if (value === undefined) return []
+    const option = `Option ${under}${name} of ${of}`
+    if (!Object.hasOwn(shape, name)) return `${option} is unknown. ${adviceFor(name, Object.keys(shape))}`
+    const { fields, words } = shape[name]!
+    if (words === undefined || Object(value) === value || value === null || words.includes(value)) {
+      return fields === undefined || Symbol.iterator in Object(value) ? [] : mistakesIn(of, fields, value, `${name}.`)
+    }
+    const allowed = [
+      ...words.map((word) => JSON.stringify(word)),
+      ...fields ? [`{ ${Object.keys(fields).join(", ")} }`] : []
+    ]
+    return `${option} can't be ${typeof value === "string" ? `"${value}"` : value}. Give ${allowed.join(" or ")}`
+  })
+}
+
+/** Selects the options of a shape, for a function that passes some of its own on. */
+export const knownOf = <Options extends object>(shape: OptionShape, options: Options): Options =>
+  Object.fromEntries(
+    Object.keys(shape).flatMap((name) => name in options ? [[name, options[name as keyof Options]]] : [])
+  ) as Options
