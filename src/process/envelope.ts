@@ -50,6 +50,8 @@ export interface Envelope {
   readonly isMoved?: boolean | undefined
   /** The time that the message has waited in the inbox of the node. */
   readonly waitedMs?: number | undefined
+  /** Set for a message that only reads, once a turn has stored the state for it. */
+  hasWaitedForStore?: boolean | undefined
   /** Set if the call is timed. */
   timing?: Timing | undefined
 }

@@ -24,12 +24,13 @@ import { isOver } from "../util/done.ts"
 import type { ResolvedProcessOptions } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { fault } from "../util/log.ts"
-import { type BeforeAnswer, callError, type Envelope, isRead, type WaitingProcess } from "./envelope.ts"
+import { type BeforeAnswer, callError, type Envelope, isRead, NO_CHAIN, type WaitingProcess } from "./envelope.ts"
 import { mayBecome, type ProcessStatus } from "./status.ts"
 import { handling } from "./tracing.ts"
 import type { Timing, Timings } from "./timings.ts"
 import { isInterrupted, type Turn } from "./turn.ts"
 import { exitForCaller } from "./untaken.ts"
+import { OwnTurn } from "./ownTurns.ts"
 
 // A reply resumes its caller synchronously, and that may call again. Beyond this depth, calls and replies continue in a
 // microtask: a long chain would overflow the stack.
@@ -210,8 +211,8 @@ export abstract class Mailbox implements WaitingProcess {
       if (isServing && (this.isReadable || this.#isCycle(envelope))) return this.#read(envelope)
     }
     if (this.status === "running" && this.isFree) {
-      if (depth < MAX_DEPTH && this.waiting === 0) return this.#handle(envelope)
-      // a reply has resumed this sender, and the first queued message is about to begin
+      if (depth < MAX_DEPTH && this.waiting === 0 && !isRead(envelope)) return this.#handle(envelope)
+      // the first queued message is about to begin
       this.#enqueue(envelope, 1)
       queueMicrotask(() => this.pump())
       return
@@ -539,9 +540,26 @@ export abstract class Mailbox implements WaitingProcess {
       const envelope = this.#queue.shift()!
       if (this.guard === undefined || this.guard(envelope)) {
         if (isRead(envelope) && this.isReadable) this.#read(envelope)
+        else if (isRead(envelope) && envelope.hasWaitedForStore !== true) this.#storeFor(envelope)
         else this.#handle(envelope)
       } else this.#refuse(envelope)
     }
+  }
+
+  /** Stores the state in an empty turn, so that a slow read doesn't become that turn, and hold up the mailbox. */
+  #storeFor(read: Envelope): void {
+    read.hasWaitedForStore = true
+    this.#queue!.unshift(read)
+    const answer: Envelope["answer"] = (exit) =>
+      void (exit._tag === "Failure" && this.cancel(read) && read.answer(exit))
+    this.#handle({
+      message: OwnTurn,
+      payload: () => Exit.void,
+      from: undefined,
+      chain: NO_CHAIN,
+      answer,
+      forward: read.forward
+    })
   }
 
   /** The queued messages, in order. */

@@ -8,7 +8,7 @@ import { type CallError, InvalidInput } from "../SwormError.ts"
 import type { Alarms } from "../util/alarms.ts"
 import { within } from "../util/timeLimit.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
-import type { Mailbox } from "./mailbox.ts"
+import type { ProcessStatus } from "./status.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
 
 /** How often a commit looks whether its process serves again. */
@@ -28,7 +28,12 @@ export const OwnTurn: Message = {
   untimed: Infinity
 }
 
-interface Committer extends Pick<Mailbox, "cancel" | "name" | "queued" | "receive" | "status"> {
+interface Committer {
+  readonly name: string
+  readonly status: ProcessStatus
+  readonly queued: ReadonlyArray<Envelope>
+  receive(envelope: Envelope): void
+  cancel(envelope: Envelope): boolean
   readonly snapshots: { readonly isEachCall: boolean } | undefined
   readonly isServing: boolean
   readonly hasRun: boolean
