@@ -33,6 +33,10 @@ const asSqlError = (cause: PostgresError | SqlError.SqlError): SqlError.SqlError
     reason: new SqlError.ConnectionError({ cause, message: cause.message, operation: "connect" })
   })
 
+/** Whether the server has refused a connection since it has too many. pgbouncer has no code of its own for that. */
+export const isCrowded = (error: SqlError.SqlError): boolean =>
+  codeOf(error) === "53300" || /\(53300\)|no more connections/.test(`${error.message} ${error.reason.cause}`)
+
 /** The driver wraps a session anew for each use. If it hides the session, the role is checked with each use. */
 const sessionOf = (reserved: SqlConnection.Connection): object =>
   (reserved as { readonly connection?: { readonly base?: object } }).connection?.base ?? reserved
@@ -47,9 +51,14 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
   const limits = new Map<string, Semaphore.Semaphore>()
   const checked = new WeakSet<object>()
   let latest: ServerPool | undefined
+  let primary: { readonly config: PgConfig } | undefined
 
   const open = Effect.gen(function* () {
-    const { config } = yield* Effect.scoped(openPrimary(pg, servers, settled))
+    const { config } = primary = yield* Effect.catch(
+      Effect.scoped(openPrimary(pg, servers, settled)),
+      // a full server is not silent, and statements wait for its connections
+      (error) => primary !== undefined && isCrowded(asSqlError(error)) ? Effect.succeed(primary) : Effect.fail(error)
+    )
     const client = yield* Effect.provideService(
       pg.make({ ...config, maxConnections }),
       Reactivity.Reactivity,
@@ -96,7 +105,10 @@ const observed = (
   const observe = <A>(run: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SqlError.SqlError> =>
     Effect.suspend(() => {
       pool.askedMs ??= performance.now()
-      return Effect.tapError(Effect.tap(run, answered), onError)
+      return Effect.tapError(
+        Effect.tap(run, answered),
+        (error) => codeOf(error) === undefined ? Effect.void : Effect.andThen(answered, onError(error))
+      )
     })
   const batch = connection.executeBatch?.bind(connection)
   return {

@@ -6,8 +6,8 @@ import { InvalidInput } from "../../src/SwormError.ts"
 import { ownConnections } from "../sql/reserving.ts"
 import { loadPg, type PgServer, serversAt } from "./dialling.ts"
 import type { SqlClientOptions } from "./Options.ts"
-import { codeOf, type PostgresError } from "./PostgresError.ts"
-import { makePrimaryPool } from "./primaryPool.ts"
+import type { PostgresError } from "./PostgresError.ts"
+import { isCrowded, makePrimaryPool } from "./primaryPool.ts"
 
 /** The servers of each client, to which the backend opens connections of its own. */
 export const serversOfClients: WeakMap<SqlClient.SqlClient, ReadonlyArray<PgServer>> = new WeakMap()
@@ -16,11 +16,6 @@ export const serversOfClients: WeakMap<SqlClient.SqlClient, ReadonlyArray<PgServ
 const STORE_CONNECTIONS = 4
 /** How long the stores share the program's pool after the server has refused a connection. */
 const CROWDED_MS = 10 * 60_000
-
-/** The error of a first connection has only the server's text. pgbouncer has no code of its own for this. */
-const isCrowded = (error: SqlError.SqlError): boolean =>
-  codeOf(error) === "53300" ||
-  /too many (clients|connections)|connection slots|no more connections/.test(`${error.message} ${error.reason.cause}`)
 
 export const makeSqlClient = (
   { maxConnections = 10, ssl, url }: SqlClientOptions
