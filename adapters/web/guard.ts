@@ -58,10 +58,11 @@ const preflight = ({ headers }: HttpRequest): HttpResponse =>
 const withoutCredentials = (request: HttpRequest): HttpRequest =>
   request.modify({ headers: credentialsIn(request.headers).reduce(Headers.remove, request.headers) })
 
-/** Whether a URL leads to a route, which may be below a prefix. */
-const leadsTo = (url: string, pattern: string): boolean => {
+/** Whether a URL leads to a route, which may be below a prefix unless `isExact`. */
+const leadsTo = (url: string, pattern: string, isExact = false): boolean => {
   const segmentsOf = (path: string) => path.toLowerCase().split("/").filter((segment) => segment !== "").reverse()
   const found = segmentsOf(url.split("?")[0]!)
+  if (isExact && found.length !== segmentsOf(pattern).length) return false
   return segmentsOf(pattern).every((segment, at) => segment.startsWith(":") ? at < found.length : segment === found[at])
 }
 
@@ -105,7 +106,7 @@ export const makeGuard = Effect.fnUntraced(function* (
     Effect.catch(routed, (error) => {
       if (!isUnrouted(error)) return Effect.fail(error)
       const { method, url } = (error as HttpServerError.HttpServerError).request
-      const allowed = new Set([...patterns].flatMap(([pattern, methods]) => leadsTo(url, pattern) ? methods : []))
+      const allowed = new Set([...patterns].flatMap(([pattern, methods]) => leadsTo(url, pattern, true) ? methods : []))
       if (allowed.size === 0 || allowed.has(method)) return Effect.fail(error)
       const allow = [...allowed].sort().join(", ")
       return Effect.succeed(

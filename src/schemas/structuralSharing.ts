@@ -16,15 +16,23 @@ const shareParts = (before: object, after: object): boolean => {
   if (Array.isArray(after)) return shareElements(before as Array<unknown>, after)
   if (after instanceof Map) {
     for (const [key, value] of after) after.set(key, shared((before as typeof after).get(key), value))
+    return areSame([...before as typeof after].flat(), [...after].flat())
   }
-  if (after instanceof Map || after instanceof Set) return shareElements([...before as typeof after], [...after])
+  if (after instanceof Set) return shareElements([...before as typeof after], [...after])
   const type = Object.getPrototypeOf(after)?.constructor ?? Object
   if (type === Object || Schema.isSchema(type)) return shareFields(before as Fields, after as Fields)
   return (Equal.isEqual(after) || after instanceof Date || after instanceof Uint8Array) && Equal.equals(before, after)
 }
 
+const areSame = (a: ReadonlyArray<unknown>, b: ReadonlyArray<unknown>): boolean =>
+  a.length === b.length && a.every((element, at) => Object.is(element, b[at]))
+
+/** The `message` and `cause` of an error are not enumerable. */
+const fieldsOf = (value: object): ReadonlyArray<string> =>
+  Object.getOwnPropertyNames(value).filter((key) => key !== "stack" || !(value instanceof Error))
+
 const shareFields = (before: Fields, after: Fields): boolean => {
-  const [had, has] = [Object.keys(before), Object.keys(after)]
+  const [had, has] = [fieldsOf(before), fieldsOf(after)]
   for (const key of has) if (Object.hasOwn(before, key)) Reflect.set(after, key, shared(before[key], after[key]))
   return had.length === has.length && has.every((key, at) => key === had[at] && Object.is(before[key], after[key]))
 }
@@ -34,9 +42,11 @@ const shareElements = (before: ReadonlyArray<unknown>, after: Array<unknown>): b
   let byHash: Map<number, unknown> | undefined
   for (const [at, element] of after.entries()) {
     if (!isObject(element)) continue
-    const inPlace = shared(before[at], element)
-    if (inPlace !== before[at]) byHash ??= new Map(before.map((one) => [Hash.hash(one), one]))
-    Reflect.set(after, at, inPlace === before[at] ? inPlace : shared(byHash!.get(Hash.hash(element)), element))
+    const hash = Hash.hash(element)
+    const moved = hash === Hash.hash(before[at])
+      ? undefined
+      : (byHash ??= new Map(before.map((one) => [Hash.hash(one), one]))).get(hash)
+    Reflect.set(after, at, shared(moved ?? before[at], element))
   }
-  return before.length === after.length && after.every((element, at) => Object.is(element, before[at]))
+  return areSame(before, after)
 }
