@@ -277,7 +277,7 @@ export const Method = {
   /** any node → the holder, or a host of the sworm: why is it where it is, what waits in its mailbox, which views and sends has it? */
   inspect: request(39, name, Reports.inspection, declined),
   /** any node → a host of the sworm: what has the store of this name or alias? Don't wake it */
-  asleep: request(43, name, maybe(Reports.claimSummary), { ...allowed, ifUnknown: { reply: undefined } }),
+  asleep: request(43, name, maybe(orText(Reports.claimSummary)), { ...allowed, ifUnknown: { reply: undefined } }),
   /** any node → a host of the sworm: has the store names with stored sends? A text says why you can't tell */
   marked: request(42, text, orText(fields({ count, example: nullable(text) })), declined),
   /** a node whose page is open → every node: what have you recorded since this position? */

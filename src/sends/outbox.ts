@@ -174,6 +174,6 @@ const overloaded = (name: string, { pending }: Rules.Ledger): Overloaded => {
   const detail =
     `it has ${pending.length} pending sends, and no room for more: ${Rules.MAX_PENDING_SENDS} are allowed, of ` +
     `${Rules.MAX_PENDING_BYTES} bytes together. The oldest is to "${first?.name}" of "${first?.sworm}". This message has ` +
-    "changed nothing: repeat it later"
+    "changed nothing: repeat it later, unless its own sends exceed that"
   return new Overloaded({ name, reason: "MailboxFull", detail })
 }

@@ -10,7 +10,7 @@ import { adopt } from "../registration/adopting.ts"
 import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { entryOf } from "../registry/nameEntries.ts"
-import { findAsleep } from "../inspection/sleepingNames.ts"
+import { askAsleep } from "../inspection/sleepingNames.ts"
 
 export const registryOf = (engine: Engine): Registry => {
   const { changes, core, ends, lookups } = engine
@@ -76,7 +76,7 @@ const monitor = (engine: Engine, sworm: string, name: string): Stream.Stream<Mon
     engine.core.parts.directory.watches.monitor(sworm, name),
     (event) =>
       event._tag === "Down" && event.reason === "NotRegistered"
-        ? Effect.map(findAsleep(engine, sworm, name), (found): MonitorEvent =>
+        ? Effect.map(askAsleep(engine, sworm, name), (found): MonitorEvent =>
           found === undefined ? event : { ...event, reason: "Stopped", isFinal: false })
         : Effect.succeed(event)
   )
