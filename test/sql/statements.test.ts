@@ -91,11 +91,11 @@ describe.for([1, 32])("%i callers at once", (callers) => {
   const each = <A, E>(call: (name: string) => Effect.Effect<A, E>) =>
     Effect.forEach(names, (name) => call(name), { concurrency: "unbounded" })
 
-  it.effect("of new names share four reads and three transactions", () =>
+  it.effect("of new names share five reads and three transactions", () =>
     Effect.gen(function* () {
       const { add, countsOf } = yield* start(["first"])
-      // record, alias, record under the registrar's lock, snapshot; then record, snapshot, record that has a snapshot
-      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 4, transactions: 3, statements: 3 })
+      // record, alias, both again under the registrar's lock, snapshot; then record, snapshot, record that has a snapshot
+      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 5, transactions: 3, statements: 3 })
     }))
 
   it.effect("of sleeping names share two reads and three statements, whatever their groups", () =>
