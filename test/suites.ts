@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url"
  * - `always`: in real time, with each run of CI.
  * - `shared`: in real time; each run of CI has a share of these files.
  * - `cases`: conformance in real time; each run of CI has a share of the cases of each file.
- * - `whole`: builds of the whole project, in `npm run test:all` only.
+ * - `whole`: builds of the whole project and installs of runtimes, in `npm run test:all` only.
  */
 export type Suite = "quick" | "long" | "always" | "shared" | "cases" | "whole"
 
@@ -60,6 +60,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("services/placement/", "scarceRoom", "vouchingForSilence"),
     ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
     ...within("services/sends/", "operating"),
+    ...within("", "sql/lockedWrites"),
     ...within("", "simulation/bank/transferSeeds", "simulation/hashes", "simulation/tally", "workflow/faults")
   ],
   always: [
@@ -69,7 +70,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
   cases: within("", "etcd/conformance", "postgres/conformance", "conformance/websocket", "store/sqlite"),
   // with all files that are not listed
   shared: ["released/", "cluster/", "etcd/", "postgres/", ""],
-  whole: [...within("", "site"), "package/"]
+  whole: [...within("", "site", "sql/oldestRuntimes"), "package/"]
 }
 
 /** Tests whose outcome depends on the runtime. CI runs these on Deno and Bun, too; `npm run test:all` runs all. */

@@ -27,14 +27,14 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "bad-row-fails-batch",
     what: "a row that the database refuses fails the others of its transaction",
     rule: "stores",
-    edits: edit("adapters/sql/GroupCommit.ts", "isAboutRows(error) ? split(error) : failAll(error)", "failAll(error)"),
+    edits: edit("adapters/sql/GroupCommit.ts", "isOfRows: isAboutRows(error)", "isOfRows: false"),
     test: ["test/sql/groupCommit.test.ts", "fails only the row that the database refuses"]
   },
   {
     id: "unknown-commit-repeated",
     what: "a transaction that may have been committed is repeated in halves",
     rule: "stores",
-    edits: edit("adapters/sql/GroupCommit.ts", "isAboutRows(error) ? split(error) : failAll(error)", "split(error)"),
+    edits: edit("adapters/sql/GroupCommit.ts", "isOfRows: isAboutRows(error)", "isOfRows: true"),
     test: ["test/sql/groupCommit.test.ts", "repeats no transaction that may have been committed"]
   }
 ]

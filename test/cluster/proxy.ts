@@ -54,7 +54,7 @@ export const isolate = (
 const HOST = "127.0.0.1"
 
 /** A server on a free port; the sockets it has are cut with it. */
-const serve = (onSocket: (socket: Socket) => void, port = 0): Effect.Effect<number, never, Scope.Scope> =>
+export const serve = (onSocket: (socket: Socket) => void, port = 0): Effect.Effect<number, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.callback<{ readonly server: Server; readonly sockets: Set<Socket> }>((resume) => {
       const sockets = new Set<Socket>()
