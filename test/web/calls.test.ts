@@ -179,7 +179,7 @@ describe("plain HTTP", () => {
         [post(`${url}/kitchen/Break`, ""), 500, undefined],
         [post(`${url}/kitchen/Say`, { text: "hello" }, { "content-type": "text/plain" }), 415, undefined],
         [request(`${url}/kitchen/Lines`), 200, []],
-        [request(`${url}/kitchen/Say?text=hello`), 404, undefined],
+        [request(`${url}/kitchen/Say?text=hello`), 405, undefined],
         [request(url), 426, undefined]
       ] as const
       for (const [response, status, expected] of responses) {
