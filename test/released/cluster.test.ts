@@ -6,7 +6,7 @@ import { seeEachOther, survivors, type TestNode, timeout_ms } from "../cluster/h
 import { named } from "../cluster/load.ts"
 import { callWithoutFail } from "./calls.ts"
 import { callMoveAndKill, startAll, startOne, type Version } from "./mixed.ts"
-import { releasesSince } from "./version.ts"
+import { latest, releasesSince } from "./version.ts"
 
 /** The first version of each cluster, and those to which all its nodes are changed in turn. */
 const upgrades: ReadonlyArray<readonly [Version, ...Array<Version>]> = [
@@ -22,6 +22,10 @@ describe("[U3] nodes of the released versions and of this one", () => {
   )
 
   // `latest/cluster.test.ts` has the latest release with this version alone
+  for (const release of releasesSince("7371b6d").filter((release) => release !== latest)) {
+    it.live(`do so with ${release} alone`, () => callMoveAndKill([release, "today", "today", release]), timeout_ms)
+  }
+
   for (const release of releasesSince("7371b6d")) {
     it.live(
       `do so with ${release} beside the first releases`,

@@ -78,7 +78,7 @@ const share = (release: Release, setup: Setup) =>
     yield* pay(again, "without the node of today", again)
   })
 
-/** The released node counts on a complete registry, and doesn't use the store of names. */
+/** The released node counts on a complete registry; that of 7371b6d doesn't use the store of names. */
 const sleepBeside = (release: Release) =>
   Effect.gen(function* () {
     const backend = yield* makeDatabase("backend")

@@ -48,13 +48,16 @@ for (const release of releases) {
 describe("[U1] the released programs", () => {
   it("have the right types", async () => {
     const include: Array<string> = []
+    const exclude: Array<string> = []
     for (const release of releases) {
       const { today } = foldersOf[release]
       for (const file of ["api.test-d.ts", "features.test-d.ts"]) allowMore(today, `test/types/${file}`)
       include.push(`${today}/**/*.ts`)
+      // the first needs a browser's types, and the second tests the engine's own
+      exclude.push(`${today}/examples/auction/page`, `${today}/test/types/requests.test-d.ts`)
     }
     const config = join(root, ".reports/released-types.json")
-    writeFileSync(config, JSON.stringify({ extends: "../tsconfig.json", include }))
+    writeFileSync(config, JSON.stringify({ extends: "../tsconfig.json", include, exclude }))
     const { code, output } = await runTool("ts7/bin/tsc", ["--noEmit", "--project", config], { capture: true })
     expect(output, `exit code ${code}`).toBe("")
   }, compilerTime_ms)

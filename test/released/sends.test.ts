@@ -1,4 +1,4 @@
-// A node of a released version would erase pending sends, so it never runs a process that has sends or senders.
+// A node of 7371b6d would erase pending sends, so it never runs a process that has sends or senders.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"
@@ -8,7 +8,7 @@ import { needing } from "../needs.ts"
 import { withPostgres } from "../postgres/servers.ts"
 import { becomes, failureOf, makeDatabase, type Setup } from "./banks.ts"
 import type { Commands } from "./payer.ts"
-import { type Release, releasesSince, sourcesOf, unpack } from "./version.ts"
+import { type Release, sourcesOf, unpack } from "./version.ts"
 
 type Payer = TestNode<Commands>
 
@@ -89,11 +89,9 @@ const upgradeAndGoBack = (release: Release, setup: Setup) =>
     assert.deepStrictEqual([yield* read("ada"), yield* read("bo")], [[-7], [7]])
   })
 
-for (const release of releasesSince("7371b6d")) {
-  describe(`a process with stored sends stays away from nodes of ${release}, until the doctor allows going back`, () => {
-    it.live("on one SQLite store", () => upgradeAndGoBack(release, "sqlite"), timeout_ms)
-    needing(withPostgres).live("on the PostgreSQL backend", () => upgradeAndGoBack(release, "backend"), timeout_ms)
-  })
-}
+describe(`a process with stored sends stays away from nodes of 7371b6d, until the doctor allows going back`, () => {
+  it.live("on one SQLite store", () => upgradeAndGoBack("7371b6d", "sqlite"), timeout_ms)
+  needing(withPostgres).live("on the PostgreSQL backend", () => upgradeAndGoBack("7371b6d", "backend"), timeout_ms)
+})
 
 afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))

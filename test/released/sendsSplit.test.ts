@@ -1,4 +1,4 @@
-// Stored sends beside a node of each released version, also one that a split has kept from learning of the mark. Both versions
+// Stored sends beside a node of each release without them, also one that a split has kept from learning of the mark. Both versions
 // run in one program, on one virtual network.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger, Option } from "effect"
@@ -6,8 +6,9 @@ import * as today from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { allAre, type NodeSettings, startNode, TIMEOUT_MS, until } from "../services/support.ts"
 import { type Library, payersOf } from "./payers.ts"
-import { importReleased, type Release, releases, releasesSince } from "./version.ts"
+import { importReleased, type Release, releasesBefore, releasesSince } from "./version.ts"
 
+const withoutSends = releasesBefore("9e2a6c6")
 const hasStores = (release: Release): boolean => releasesSince("7371b6d").includes(release)
 
 /** The released node "a" has "bo", and the node "x" of today has "ada". */
@@ -65,7 +66,7 @@ const split = Effect.fnUntraced(function* (release: Release) {
 
 const quietly = Effect.provide(Logger.layer([]))
 
-describe.each(releases)("beside a node of %s, a pending send arrives once", (release) => {
+describe.each(withoutSends)("beside a node of %s, a pending send arrives once", (release) => {
   it.live("after its sender has waited for a node of today", () =>
     Effect.gen(function* () {
       const { a, arrivesOn, start, x } = yield* mixed(release)
@@ -78,7 +79,7 @@ describe.each(releases)("beside a node of %s, a pending send arrives once", (rel
     }).pipe(Effect.scoped, quietly), TIMEOUT_MS)
 })
 
-describe.each(releases.filter((release) => !hasStores(release)))(
+describe.each(withoutSends.filter((release) => !hasStores(release)))(
   "beside a node of %s, a sender keeps its sends",
   (release) => {
     it.live("after a split in which that node has taken it for lost", () =>
@@ -92,7 +93,7 @@ describe.each(releases.filter((release) => !hasStores(release)))(
   }
 )
 
-describe.each(releases.filter(hasStores))("while a node of %s may be behind a split", (release) => {
+describe.each(withoutSends.filter(hasStores))("while a node of %s may be behind a split", (release) => {
   it.live("a first send is refused, and succeeds after the split", () =>
     Effect.gen(function* () {
       const { a, arrivesOn, network, x } = yield* mixed(release)

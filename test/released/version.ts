@@ -11,13 +11,16 @@ import { root } from "../../scripts/run.ts"
 import type { Snippet } from "../../scripts/snippets.ts"
 
 /** The released versions by their commits, the earliest first. */
-export const releases = ["3f20f73", "38bb211", "7371b6d"] as const
+export const releases = ["3f20f73", "38bb211", "7371b6d", "9e2a6c6"] as const
 export type Release = typeof releases[number]
 
 export const latest: Release = releases.at(-1)!
 
 /** Returns a release and all later ones. */
 export const releasesSince = (first: Release): ReadonlyArray<Release> => releases.slice(releases.indexOf(first))
+
+/** Returns the releases before this one. */
+export const releasesBefore = (next: Release): ReadonlyArray<Release> => releases.slice(0, releases.indexOf(next))
 
 export interface Released {
   readonly commit: string

@@ -172,10 +172,10 @@ for (const versions of pairs) {
   }
 }
 
-describe.for(releasesSince("7371b6d"))("a server of %s", (server) => {
+describe("a server of 7371b6d", () => {
   it.live("serves a store, and executes nothing that is meant for one of several process types", () =>
     Effect.gen(function* () {
-      const { RoomApi, Texts, url } = yield* open({ server }, "websocket")
+      const { RoomApi, Texts, url } = yield* open({ server: "7371b6d" }, "websocket")
       const options = { url, headers: { authorization: TOKEN } }
       const closing = <C extends Remote.Closable>(client: C) =>
         Effect.acquireRelease(Effect.succeed(client), ({ close }) => Effect.promise(close))

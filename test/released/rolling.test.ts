@@ -1,0 +1,26 @@
+// A cluster with keyed calls, sends and workflows is upgraded and downgraded node by node. Each version leaves once, and is
+// killed once, beside a node of the other.
+import { afterAll, assert, describe, it } from "@effect/vitest"
+import { survivors, timeout_ms } from "../cluster/harness.ts"
+import { withEtcd } from "../etcd/servers.ts"
+import { needing } from "../needs.ts"
+import { withPostgres } from "../postgres/servers.ts"
+import { replaceNodes } from "./rolling.ts"
+import type { Backend } from "./shops.ts"
+import { releasesSince } from "./version.ts"
+
+for (const release of releasesSince("9e2a6c6")) {
+  const test = (backend: Backend) => () =>
+    replaceNodes(release, backend, ["terminate", "today"], ["terminate", release], ["terminate", "today"], [
+      "kill",
+      release
+    ], ["kill", "today"])
+
+  describe(`[U3] nodes of ${release} and of this version replace each other, and lose no key, send or workflow`, () => {
+    it.live("on gossip", test("gossip"), timeout_ms)
+    needing(withPostgres).live("on PostgreSQL", test("postgres"), timeout_ms)
+    needing(withEtcd).live("on etcd", test("etcd"), timeout_ms)
+  })
+}
+
+afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))
