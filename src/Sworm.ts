@@ -350,6 +350,10 @@ export const Service = <Self>() =>
   }) as unknown as ServiceClass<Self, Id, Processes[number], Key["Type"], Metadata["Type"]>
 }
 
+/** Warns of the options that are not among `known`, as Sworm's own functions do. For modules that are built on Sworm. */
+export const warnOfUnknownOptions = (of: string, known: ReadonlyArray<string>, options: object): void =>
+  mistakesIn(of, Object.fromEntries(known.map((name) => [name, {}])), options).forEach(reportMistake)
+
 export { type Daemon, type DaemonOptions, daemons, type DaemonsOptions, singleton } from "./Daemons.ts"
 export type { CallOptions } from "./Dispatch.ts"
 export type { AdoptOptions } from "./Registry.ts"

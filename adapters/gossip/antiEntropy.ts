@@ -7,12 +7,9 @@ import { Channel } from "../../src/protocol/wire/wire.ts"
 import type { Transport } from "../../src/Transport.ts"
 import { later } from "../../src/util/alarms.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
-import type { Ticker } from "../../src/util/ticking.ts"
+import type { Ticker, tidyMs } from "../../src/util/ticking.ts"
 import type { ResolvedGossipOptions } from "./Options.ts"
 import type { Replication } from "./replication.ts"
-
-/** Interval of garbage collection on a node that is alone and idle. */
-const TIDY_MS = 10 * 60_000
 
 /** `tend` is called after each comparison; writes wake the `ticker`. */
 export const drive = Effect.fnUntraced(function* (
@@ -41,7 +38,7 @@ export const drive = Effect.fnUntraced(function* (
       written = replication.replica.version(replication.replica.own)
     },
     isIdle: () => written === writtenBefore && isAlone(),
-    restMs: () => TIDY_MS
+    restMs: tidyMs
   })
   const endReceive = transport.receive(Channel.sync, (from, body) => replication.receive(from, body))
   const endEvents = transport.subscribe({

@@ -30,7 +30,7 @@
 import { Context, Duration, Effect, Layer, Option } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { WorkflowEngine } from "effect/workflow"
-import { type Placement, type Sworm, SwormError } from "../../mod.ts"
+import { type Placement, Sworm, SwormError } from "../../mod.ts"
 import { type HostSettings, makeEngine } from "./engine.ts"
 import { Executions, makeExecutions } from "./Executions.ts"
 import { Insisting } from "./insisting.ts"
@@ -87,13 +87,15 @@ const engineWith = (
 
 /** An engine that runs the workflows whose layers it is provided to, and can start and signal all others. */
 export const layer = (
-  { finishWithin = "20 seconds", keepFor = "7 days", placement }: WorkflowOptions = {}
-): Layer.Layer<WorkflowServices, never, Sworm.Backend> =>
-  engineWith(Effect.all({
+  { finishWithin = "20 seconds", keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
+): Layer.Layer<WorkflowServices, never, Sworm.Backend> => {
+  Sworm.warnOfUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
+  return engineWith(Effect.all({
     keepMs: millisOf("keepFor", keepFor, MIN_KEEP_MS),
     finishMs: millisOf("finishWithin", finishWithin, 0),
     placement: Effect.succeed(placement)
   }))
+}
 
 /** An engine that starts, signals, polls and lists executions, and runs none. Its backend needs no store. */
 export const layerClient: Layer.Layer<WorkflowServices, never, Sworm.Backend> = engineWith(Effect.undefined)

@@ -51,7 +51,6 @@ const sources: Readonly<Record<string, string>> = {
   sqlite: "adapters/sql/mod.ts#SqliteOptions",
   backup: "adapters/sql/backup.ts#BackupOptions",
   fileSystem: "adapters/snapshots/mod.ts#FileSystemOptions",
-  workflows: "adapters/workflow/mod.ts#WorkflowOptions",
   web: `adapters/web/layer.ts#PathOptions ${SERVED}`,
   webPath: "adapters/web/layer.ts#PathOptions",
   served: SERVED,

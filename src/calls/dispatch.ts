@@ -24,7 +24,7 @@ import { type CallObserver, makeObserving, OnStreamAdmitted, TracesLocalCalls } 
 import { ensured } from "./ensured.ts"
 import type { Message } from "../hosted/hosted.ts"
 import { begun, immediate } from "../util/effectInternals.ts"
-import { ticking } from "../util/ticking.ts"
+import { ticking, tidyMs } from "../util/ticking.ts"
 import { LocalMessages, sendingAs } from "./localMessages.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
@@ -55,8 +55,6 @@ export interface LocalDispatch extends Dispatch {
 /** Time for a lost connection to come back before its streams fail. */
 const RECONNECT_MS = 3000
 const TEND_MS = 250
-/** Interval on a node without others, which only drops old data. */
-const TIDY_MS = 10 * 60_000
 
 /** Creates the routing over a transport. */
 export const make = Effect.fnUntraced(function* (
@@ -152,7 +150,7 @@ export const make = Effect.fnUntraced(function* (
     },
     // without other nodes nothing can be in flight
     isIdle: isAlone,
-    restMs: () => TIDY_MS
+    restMs: tidyMs
   })
 
   const tracesHere = yield* TracesLocalCalls

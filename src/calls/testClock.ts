@@ -1,6 +1,7 @@
 /** Says why a test hangs: on effect's `TestClock` no sleep and no timeout ends until the test moves the clock. */
 import { type Clock, Effect } from "effect"
 import { type ConvertResult, mapClient } from "./mapClient.ts"
+import { isTestClock } from "../util/clocks.ts"
 
 /** Real time, below the 5 seconds after which test runners give up. */
 const HANG_MS = 3000
@@ -23,5 +24,5 @@ const watching = (clock: Clock.Clock): ConvertResult => (result, what) =>
 
 export const explainingTestClock = (client: object): Effect.Effect<unknown> =>
   Effect.clockWith((clock) =>
-    Effect.succeed("adjust" in clock ? mapClient(client, watching(clock), (value) => value) : client)
+    Effect.succeed(isTestClock(clock) ? mapClient(client, watching(clock), (value) => value) : client)
   )

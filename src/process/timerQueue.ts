@@ -3,7 +3,7 @@ import { Clock, Effect, Equal, type Scope } from "effect"
 import type { Timer } from "../protocol/rules/claims.ts"
 import { nextAt } from "../protocol/rules/claimExtras.ts"
 import { afterInScope, type Alarm, Alarms } from "../util/alarms.ts"
-import { wallMs } from "../util/clocks.ts"
+import { isTestClock, wallMs } from "../util/clocks.ts"
 import type { LocalProcess } from "./localProcess.ts"
 
 interface Armed extends Alarm {
@@ -81,5 +81,8 @@ export class TimerQueue {
 
 export const make: Effect.Effect<TimerQueue, never, Scope.Scope> = Effect.gen(function* () {
   const nowMs = wallMs(yield* Clock.Clock)
-  return new TimerQueue(new Alarms(nowMs, yield* afterInScope), nowMs)
+  return new TimerQueue(
+    new Alarms(nowMs, yield* afterInScope, isTestClock(yield* Clock.Clock) ? Infinity : undefined),
+    nowMs
+  )
 })

@@ -7,6 +7,7 @@ import { Effect, Semaphore } from "effect"
 import type { Core } from "../node/core.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"
 import { info } from "../util/log.ts"
+import { isTestClock } from "../util/clocks.ts"
 
 /** A key that no sworm and name can have. */
 const KEY = ["", "used by cluster"] as const
@@ -113,7 +114,9 @@ export class StoreUse {
 
   #renew(): void {
     this.#isRenewed = true
-    this.#core.parts.fork(Effect.forever(Effect.andThen(Effect.sleep(RENEW_MS), this.refusalNow)))
+    const renew = Effect.forever(Effect.andThen(Effect.sleep(RENEW_MS), this.refusalNow))
+    // a month of a test would take half a million renewals
+    this.#core.parts.fork(Effect.clockWith((clock) => isTestClock(clock) ? Effect.void : renew))
   }
 
   /** Removes the mark when the last node of the cluster leaves. */

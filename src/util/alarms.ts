@@ -20,13 +20,15 @@ const MIN_COMPACTED = 64
 
 export class Alarms {
   readonly #nowMs: () => number
+  readonly #longestMs: number
   #after: After
   #heap: Array<Alarm> = []
   #cancelled = 0
   /** When the runtime timer ends; `Infinity` if none runs. */
   #timerMs = Infinity
 
-  constructor(nowMs: () => number, after: After) {
+  constructor(nowMs: () => number, after: After, longestMs: number = LONGEST_MS) {
+    this.#longestMs = longestMs
     this.#nowMs = nowMs
     this.#after = after
   }
@@ -87,7 +89,7 @@ export class Alarms {
   #startTimer(now: number): void {
     const { nextMs } = this
     if (nextMs === Infinity) return
-    const endMs = this.#timerMs = Math.max(now, Math.min(nextMs, now + LONGEST_MS))
+    const endMs = this.#timerMs = Math.max(now, Math.min(nextMs, now + this.#longestMs))
     this.#after(Math.ceil(endMs - now), () => this.#ring(endMs))
   }
 

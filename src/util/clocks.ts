@@ -12,3 +12,5 @@ export const exactMs = (clock: Clock.Clock) => (): number => Number(clock.monoto
 
 /** Ms since 1970. */
 export const wallMs = (clock: Clock.Clock) => (): number => clock.currentTimeMillisUnsafe()
+
+export const isTestClock = (clock: Clock.Clock): boolean => "adjust" in clock

@@ -43,7 +43,6 @@ export const sql: OptionShape = {prefix: {}, schema: {}}
 export const sqlite: OptionShape = {file: {}}
 export const backup: OptionShape = {file: {}, copy: {}}
 export const fileSystem: OptionShape = {directory: {}}
-export const workflows: OptionShape = {keepFor: {}, finishWithin: {}, placement: {}}
 export const web: OptionShape = {path: {}, origins: {}, headers: {}, lookupsPerSecond: {}, allow: {}, recheckEvery: {}, timeout: {}, create: {}, list: {}}
 export const webPath: OptionShape = {path: {}, origins: {}, headers: {}, lookupsPerSecond: {}}
 export const served: OptionShape = {allow: {}, recheckEvery: {}, timeout: {}, create: {}, list: {}}

@@ -9,14 +9,17 @@ export interface Ticking {
   readonly startsNow?: boolean
   /** Whether ticks have nothing to do until `wake` is called. */
   readonly isIdle: () => boolean
-  /** Interval of ticks while idle, for cleanup and timeouts. Default: no ticks. */
-  readonly restMs?: () => number
+  /** Interval of ticks while idle, for cleanup and timeouts. `idleMs`: since the last work. Default: no ticks. */
+  readonly restMs?: (idleMs: number) => number
   /** Called after each rest, so that the next tick does not take it for a delay. */
   readonly onResume?: () => void
 }
 
 /** Ticks go on for this long after the last work, for cleanup, and so that short pauses do not change the rhythm. */
 const IDLE_AFTER_MS = 10_000
+
+/** The interval for dropping old data: ten minutes, and up to a day when there has been no work for long. */
+export const tidyMs = (idleMs: number): number => Math.min(24 * 60 * 60_000, Math.max(10 * 60_000, idleMs / 4))
 
 /** Wakes periodic work that is started later, for parts that have work before they are connected. */
 export class Ticker {
@@ -57,7 +60,7 @@ export const ticking = (
     const rest = Effect.suspend(() => {
       isResting = true
       woken.closeUnsafe()
-      const limitMs = restMs()
+      const limitMs = restMs(nowMs() - busyAtMs)
       const isOver = limitMs === Infinity ? woken.await : Effect.raceFirst(
         woken.await,
         Effect.sleep(Math.max(0, limitMs - everyMs))
