@@ -19,6 +19,8 @@ import { CoolFrom } from "../../src/registry/restingNames.ts"
 import type { StoreOptions } from "../../src/store/options.ts"
 import { ProgramMemory, type ReadMemory } from "../../src/util/memory.ts"
 import type { App, ThingsClient } from "./support.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { knownOf } from "../../src/util/optionMistakes.ts"
 
 export type NodeSettings = Gossip.GossipOptions & Omit<Node.NodeOptions, "id">
 
@@ -77,14 +79,14 @@ export class Town<Self, Client = ThingsClient> {
       const settings = settingsOf(id)
       const strict = options.strict?.(id)
       const backend = strict === undefined
-        ? Gossip.layer(settings)
+        ? Gossip.layer(knownOf(Known.backend, settings))
         : Engine.layerOnStore(stores.strict, { shutdownTimeout: settings.shutdownTimeout, ...strict })
       return this.#appOf(id).layer.pipe(
         Layer.provideMerge(
           backend.pipe(
             Layer.provide([VirtualNetwork.layerTransportOn(id), Discovery.layer(discovery(id)), store, memory(id)]),
             Layer.provide([namesOf(id), cooling]),
-            Layer.provideMerge(Node.layer({ ...settings, id: options.idOn?.(id) ?? id }))
+            Layer.provideMerge(Node.layer({ ...knownOf(Known.node, settings), id: options.idOn?.(id) ?? id }))
           )
         )
       )
