@@ -144,6 +144,7 @@ export class Caller {
     return {
       nowMs: this.#parts.nowMs,
       deadlines: this.#deadlines,
+      pacer: this.#parts.workload.pacer,
       forward: (call, timeoutMs) => {
         const seq = this.#pending.next()
         return [seq, this.#forwarding.forward(seq, call.process, call, timeoutMs)]

@@ -31,7 +31,7 @@ import { describe } from "../util/describe.ts"
 import { CastReceiver, type CastReceiverParts } from "./castReceiver.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { type Envelope, NO_CHAIN } from "../process/envelope.ts"
-import { wasUntaken } from "../process/untaken.ts"
+import { wasShed, wasUntaken } from "../process/untaken.ts"
 import { type EncodedResponse, encodeExit, encodeReply, TOO_LARGE } from "./responses.ts"
 import { findSendMessage } from "./sendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
@@ -166,6 +166,8 @@ export class CallDelivery {
       timer,
       isMoved,
       waitedMs,
+      deadlineMs: seq === undefined ? undefined : forwarded.deadlineMs - waitedMs,
+      timeoutMs: undefined,
       timing: undefined
     }
     if (seq !== undefined) this.#runs(caller, seq, { process, envelope, repeats: 0 })
@@ -253,7 +255,11 @@ export class CallDelivery {
       return
     }
     const [kind, value] = this.#encode(process, message, caller, exit)
-    this.calls.answer(caller, seq, [kind, value])
+    if (kind === CALL_ERROR && wasShed(exit)) {
+      // the answers of a process are part of its snapshots, which refusals would bloat
+      this.calls.forget(caller, seq)
+      this.calls.refuse(caller, seq)
+    } else this.calls.answer(caller, seq, [kind, value])
     if (!this.reply(caller, seq, kind, value)) this.#cannotAnswer(process, message, caller, TOO_LARGE)
   }
 

@@ -35,6 +35,7 @@ import { calling, casting, isTraced } from "../process/tracing.ts"
 import { unfitPayload } from "../schemas/misfits.ts"
 import { CallReceiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
+import type { Workload } from "../process/workload.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
@@ -61,6 +62,7 @@ export const make = Effect.fnUntraced(function* (
   node: RoutingParts["node"],
   transport: Transport,
   processes: LocalProcesses,
+  workload: Workload,
   directory: Locator,
   isAlone: () => boolean = () => false,
   onDropped: OnDropped = () => {},
@@ -70,7 +72,7 @@ export const make = Effect.fnUntraced(function* (
   const nowMs = steadyMs(clock)
   const context = yield* Effect.context<never>()
   const after = yield* afterInScope
-  const parts = { node, transport, processes, directory, nowMs, after }
+  const parts = { node, transport, processes, workload, directory, nowMs, after }
   const caller: Caller = new Caller({ ...parts, startedMs: clock.currentTimeMillisUnsafe() }, () => receiver)
   const fork = Effect.runForkWith(context)
   const scope = yield* Effect.scope
@@ -83,7 +85,6 @@ export const make = Effect.fnUntraced(function* (
     drops,
     fork: inScope,
     caller,
-    later: (run) => void fork(Effect.andThen(Effect.yieldNow, Effect.sync(run))),
     forkStream: fork,
     warn,
     refuse: makeRefuse(nowMs, inScope)
@@ -145,7 +146,7 @@ export const make = Effect.fnUntraced(function* (
     tick: () => {
       caller.resend()
       delivery.streams.resend()
-      receiver.expire(nowMs())
+      delivery.expire(nowMs())
       caster.expire(nowMs())
     },
     // without other nodes nothing can be in flight
@@ -200,7 +201,11 @@ export const make = Effect.fnUntraced(function* (
           const headers = currentHeaders(message)
           const cast = (span?: Tracer.AnySpan) => caster.cast(sworm, name, message, payload, timeoutMs, span, headers)
           const here = processes.answering(sworm, name)
-          return needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
+          const sent = needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
+          const { pacer } = workload
+          return here !== undefined && pacer.holdsBack(pacer.admitted)
+            ? Effect.andThen(pacer.wait(pacer.admitted), sent)
+            : sent
         })
       )
   })

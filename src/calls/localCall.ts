@@ -9,7 +9,10 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Envelope } from "../process/envelope.ts"
 import type { Mailbox } from "../process/mailbox.ts"
 import type { Timing } from "../process/timings.ts"
-import { isUntaken } from "../process/untaken.ts"
+import { isOpen } from "../process/status.ts"
+import { isUntaken, shedCall } from "../process/untaken.ts"
+import type { Lane } from "../util/lane.ts"
+import { mayWait, type Pacer } from "../util/pacer.ts"
 import { errorOf } from "../util/done.ts"
 
 /** A call, as its caller makes it. */
@@ -32,6 +35,7 @@ export interface OutgoingCall {
 export interface Detours {
   readonly nowMs: () => number
   readonly deadlines: Alarms
+  readonly pacer: Pacer
   /** Forwards the call with its process, under this number. */
   readonly forward: (call: LocalCall, timeoutMs: number) => readonly [seq: number, forwarded: Forwarded]
   /** Cancels a forwarded call. */
@@ -60,13 +64,14 @@ export class LocalCall implements Envelope {
   readonly headers: Headers.Headers | undefined
   readonly process: LocalProcess
   timing: Timing | undefined
+  waitedMs = 0
   readonly #detours: Detours
-  readonly #timeoutMs: number
+  readonly timeoutMs: number
   #exit: Exit.Exit<unknown, unknown> | undefined
   #resume: ((exit: Effect.Effect<unknown, unknown>) => void) | undefined
   #forwardedAs: number | undefined
-  /** Computed only if the call has to wait and may be forwarded. */
-  #deadlineMs = 0
+  /** Computed only if the call has to wait. */
+  deadlineMs: number | undefined
 
   constructor(
     detours: Detours,
@@ -87,13 +92,48 @@ export class LocalCall implements Envelope {
     this.headers = headers
     this.process = process
     this.#detours = detours
-    this.#timeoutMs = timeoutMs
+    this.timeoutMs = timeoutMs
   }
 
   /** Hands the call to its process. Returns the answer, or an effect that waits for it. */
   begin(): Effect.Effect<unknown, unknown> {
+    const { pacer } = this.#detours
+    const lane = this.from === undefined && this.message.isOfSends !== true ? pacer.messages : pacer.admitted
+    return pacer.holdsBack(lane) && mayWait() ? this.#beginInTurn(lane) : this.#hand()
+  }
+
+  #hand(): Effect.Effect<unknown, unknown> {
     this.process.receive(this)
     return this.#exit ?? this.#wait()
+  }
+
+  /** Waits for the processor, as the calls of other nodes do. */
+  #beginInTurn(lane: Lane): Effect.Effect<unknown, unknown> {
+    const { deadlines, nowMs, pacer } = this.#detours
+    const { process, timeoutMs } = this
+    return Effect.callback<unknown, unknown>((done) => {
+      const sinceMs = nowMs()
+      const deadlineMs = this.deadlineMs = sinceMs + timeoutMs
+      const alarm = deadlines.in(timeoutMs, () => done(timedOut(process.name, timeoutMs, "this node is busy")))
+      const leave = (next: () => Effect.Effect<unknown, unknown>): boolean => {
+        if (alarm.isCancelled) return false
+        deadlines.cancel(alarm)
+        done(next())
+        return true
+      }
+      const refuse = (why: string): void =>
+        void (leave(() => shedCall(process.name, why)) && process.workload.refused())
+      const run = (): boolean => {
+        this.waitedMs = nowMs() - sinceMs
+        // the process may have moved meanwhile
+        return this.waitedMs < timeoutMs && leave(() => isOpen(process) ? this.#hand() : this.#again())
+      }
+      const isNew = lane === pacer.messages
+      const why = isNew ? lane.refuses(timeoutMs, false) : undefined
+      if (why !== undefined) return refuse(why)
+      lane.add({ run, call: isNew ? { deadlineMs, timeoutMs, refuse } : undefined })
+      return Effect.sync(() => deadlines.cancel(alarm))
+    })
   }
 
   answer(exit: Exit.Exit<unknown, unknown>): void {
@@ -114,18 +154,18 @@ export class LocalCall implements Envelope {
   }
 
   #remainingMs(): number {
-    return Math.max(0, this.#deadlineMs - this.#detours.nowMs())
+    return Math.max(0, (this.deadlineMs ?? 0) - this.#detours.nowMs())
   }
 
   #wait(): Effect.Effect<unknown, unknown> {
     const { deadlines, nowMs } = this.#detours
-    const timeoutMs = this.#timeoutMs
-    this.#deadlineMs = nowMs() + timeoutMs
+    const { timeoutMs } = this
+    this.deadlineMs ??= nowMs() + timeoutMs
     // callers in a loop would resume each other for ever, as a convoy that never lets the event loop turn
     const yields = this.process.isFree && this.process.status === "running" && this.process.waiting > 1
     return Effect.callback<unknown, unknown>((done) => {
       if (this.#exit !== undefined) return done(this.#exit)
-      const deadline = deadlines.in(timeoutMs, () => {
+      const deadline = deadlines.in(timeoutMs - this.waitedMs, () => {
         this.#resume = undefined
         this.#giveUp()
         done(timedOut(this.process.name, timeoutMs))

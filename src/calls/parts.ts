@@ -4,11 +4,13 @@ import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Transport } from "../Transport.ts"
 import type { After } from "../util/alarms.ts"
 import type { Locator } from "./locator.ts"
+import type { Workload } from "../process/workload.ts"
 
 export interface RoutingParts {
   readonly node: { readonly id: string; readonly section: SectionId }
   readonly transport: Transport
   readonly processes: LocalProcesses
+  readonly workload: Workload
   readonly directory: Locator
   readonly nowMs: () => number
   /** Runs a function after a delay, while the node lives. */

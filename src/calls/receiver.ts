@@ -2,7 +2,6 @@
  * Receives the frames of other nodes' calls, casts and streams, and of responses to this node's own calls. Calls wait in the
  * inbox if they arrive faster than the node handles them; `delivery.ts` hands them to their processes.
  */
-import { Effect, Metric } from "effect"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { nodeOf, type SectionId, sectionId } from "../protocol/rules/ids.ts"
 import { asArray, asCount, asText, asTexts, Channel } from "../protocol/wire/wire.ts"
@@ -34,8 +33,6 @@ import type { InboundStreams } from "./streams.ts"
 import { decodeSpan } from "../process/tracing.ts"
 
 export interface ReceiverParts extends Omit<DeliveryParts, "transmit"> {
-  /** Runs a function after everything that is due now. */
-  readonly later: (run: () => void) => void
   /** Logs that a visitor has sent a frame that it may not send. */
   readonly refuse: Refuse
   readonly caller: AnswerTaker
@@ -50,17 +47,11 @@ interface AnswerTaker {
 
 const ANSWERS: ReadonlySet<unknown> = new Set([REPLY, CHUNK, END])
 
-export const overloaded = Metric.counter("sworm_calls_refused", {
-  description: "Calls from other nodes that were refused, because too many were waiting"
-})
-
 export class CallReceiver {
   readonly delivery: CallDelivery
   readonly inbox: Inbox
   /** Time that the current message has waited in the inbox. */
   #waitedMs = 0
-  /** Calls that were refused since the last report. */
-  #overloaded = 0
   readonly #parts: ReceiverParts
   #last: { readonly peer: Peer; readonly section: SectionId } | undefined
 
@@ -70,7 +61,7 @@ export class CallReceiver {
     this.delivery = new CallDelivery({ ...parts, transmit: (to, frame) => this.#transmit(to, frame) })
     this.inbox = new Inbox({
       nowMs,
-      later: parts.later,
+      pacer: parts.workload.pacer,
       handle: (caller, frame, copies, waitedMs) => {
         this.#waitedMs = waitedMs
         if (copies === 0) this.frame(caller, frame)
@@ -98,7 +89,7 @@ export class CallReceiver {
   #admit(caller: SectionId, frame: ReadonlyArray<unknown>): void {
     if (frame[0] !== CALL) return this.inbox.take(caller, frame)
     if (this.inbox.addCopy(caller, frame)) return
-    const why = this.inbox.refuses(asCount(frame[8]))
+    const why = this.#parts.workload.pacer.messages.refuses(asCount(frame[8]), asArray(frame[9]).length > 0)
     if (why === undefined) this.inbox.take(caller, frame)
     else this.#called(caller, frame, why)
   }
@@ -167,7 +158,7 @@ export class CallReceiver {
       this.delivery.calls.settleExcept(caller, process.key, asArray(frame[13]).map(asCount), deadlineMs)
     }
     if (why !== undefined && this.delivery.calls.find(caller, seq) === undefined) {
-      this.#overloaded++
+      this.#parts.workload.refused()
       this.delivery.calls.refuse(caller, seq)
       const [kind, value] = refusal(why)
       return void this.delivery.reply(caller, seq, kind, value)
@@ -186,16 +177,5 @@ export class CallReceiver {
     const { directory, node } = this.#parts
     const own = directory.find(sworm, name)
     return own?.section !== node.section || own.continuity === continuity
-  }
-
-  /** Reports refused calls, and forgets settled ones; called periodically. */
-  expire(nowMs: number): void {
-    if (this.#overloaded > 0) {
-      Effect.runFork(Metric.update(overloaded, this.#overloaded))
-      const why = "this node is overloaded. Find out which handlers are slow, or add nodes to the cluster"
-      this.#parts.warn("overloaded", `${this.#overloaded} calls were refused: ${why}`)
-    }
-    this.#overloaded = 0
-    this.delivery.expire(nowMs)
   }
 }

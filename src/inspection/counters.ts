@@ -1,7 +1,7 @@
 /** Counters of rejections, losses and merged conflicts. The metrics show each from 0 on. */
 import type { Metric } from "effect"
 import { dropped, lost } from "../calls/droppedCasts.ts"
-import { overloaded } from "../calls/receiver.ts"
+import { overloaded } from "../process/workload.ts"
 import { sendsDropped, statesDropped, statesLost, timersDropped, timersFailed } from "../node/reports.ts"
 import { notKept } from "../snapshots/ownSnapshots.ts"
 import { settled } from "../supervision/merging.ts"

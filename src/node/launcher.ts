@@ -131,9 +131,10 @@ export class Launcher {
     const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
     processes.add(process)
     this.#core.parts.listener.part.made(process)
+    const { isBusy } = this.#core.parts.workload.pacer
     const begun = late === undefined ? process.startNow(handoff) : process.startLate(late)
     if (!isDone(begun)) {
-      this.slow.add(hostedType)
+      if (!isBusy) this.slow.add(hostedType)
       return this.#finish(process, Effect.flatMap(begun, () => this.#started(process, handoff)))
     }
     const started = this.#started(process, handoff)

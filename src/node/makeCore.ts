@@ -35,6 +35,7 @@ import { Core } from "./core.ts"
 import { Memory } from "./memory.ts"
 import type { NameListener } from "./parts.ts"
 import { DEFAULT_TIMEOUT_MS, delayOf } from "../Dispatch.ts"
+import { makeWorkload } from "./makeWorkload.ts"
 
 export type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
 
@@ -104,10 +105,12 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     letsSleep: authority?.letsSleep
   })
   const processes = new LocalProcesses()
+  const workload = yield* makeWorkload(() => authority === undefined && isAloneHere(), changed)
   const dispatch = yield* Dispatching.make(
     node,
     transport,
     processes,
+    workload,
     locatorOf(directory, ports.calls),
     isAloneHere,
     (sworm, name, dropped) => ports.calls.connected?.dropped(sworm, name, dropped),
@@ -130,6 +133,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     processes,
     memory: new Memory(yield* ProgramMemory, options.maxMemoryBytes, nowMs),
     timings: new Timings(exactMs(clock), isInRealTime(context) ? realDelay : undefined),
+    workload,
     dispatch,
     owner: ports.processes,
     listener: ports.names,

@@ -17,6 +17,7 @@ import type { Signal } from "../util/signal.ts"
 import type { Topic } from "../util/topic.ts"
 import type { Memory } from "./memory.ts"
 import type { Requests } from "../requests/requests.ts"
+import type { Workload } from "../process/workload.ts"
 
 /** The core's reports about this node's names. */
 export interface NameListener {
@@ -61,6 +62,7 @@ export interface CoreParts {
   readonly processes: LocalProcesses
   readonly memory: Memory
   readonly timings: Timings
+  readonly workload: Workload
   readonly dispatch: LocalDispatch
   readonly owner: Port<ProcessOwner>
   readonly listener: Port<NameListener>

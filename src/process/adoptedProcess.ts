@@ -44,9 +44,10 @@ const hostedOf = (sworm: string, type: HostedType): Hosted => ({
 const nothing = (): void => {}
 
 /** The services that an adopted object needs: it has no restarts, timers, snapshots or moves. */
-type Owner = Pick<ProcessOwner, "maxAnswerBytes" | "node" | "nowMs" | "remembers" | "timings" | "wallMs">
+type Owner = Pick<ProcessOwner, "maxAnswerBytes" | "node" | "nowMs" | "remembers" | "timings" | "wallMs" | "workload">
 
-const ownerOf = ({ maxAnswerBytes, node, nowMs, remembers, timings, wallMs }: Owner): ProcessOwner => ({
+const ownerOf = ({ maxAnswerBytes, node, nowMs, remembers, timings, wallMs, workload }: Owner): ProcessOwner => ({
+  workload,
   node,
   nowMs,
   wallMs,

@@ -50,6 +50,9 @@ export interface Envelope {
   readonly isMoved?: boolean | undefined
   /** The time that the message has waited in the inbox of the node. */
   readonly waitedMs?: number | undefined
+  /** The time limit of a call. It has one of the two, and gets the other when it is queued. */
+  deadlineMs?: number | undefined
+  timeoutMs?: number | undefined
   /** Set for a message that only reads, once a turn has stored the state for it. */
   hasWaitedForStore?: boolean | undefined
   /** Set if the call is timed. */

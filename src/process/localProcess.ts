@@ -41,6 +41,7 @@ import { emptied } from "../protocol/rules/sends.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
 import { Turn } from "./turn.ts"
 import type { CallError, ProcessRef } from "../SwormError.ts"
+import type { Workload } from "./workload.ts"
 
 export type ProcessOwner = OwnerOf<LocalProcess>
 
@@ -102,6 +103,10 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
 
   protected get timings(): Timings {
     return this.#owner.timings
+  }
+
+  get workload(): Workload {
+    return this.#owner.workload
   }
 
   protected get beforeAnswer(): BeforeAnswer | undefined {

@@ -6,7 +6,7 @@
  * needs no fiber. With `snapshot: "eachCall"`, `beforeAnswer` delays the reply until the state is replicated.
  *
  * Faults:
- * - A full queue refuses messages: the call fails with `MailboxFull`.
+ * - A full queue refuses messages: the call fails with `MailboxFull`. So does one that is too slow (`shedding.ts`).
  * - A closed process, or one whose node has lost the quorum (`guard`), fails calls with `Stopped`. In all other states
  *   the queue accepts messages, and the process handles them later.
  * - A call to a process that waits for the caller, directly or through others, would be a deadlock: it fails with
@@ -31,6 +31,9 @@ import type { Timing, Timings } from "./timings.ts"
 import { isInterrupted, type Turn } from "./turn.ts"
 import { exitForCaller } from "./untaken.ts"
 import { OwnTurn } from "./ownTurns.ts"
+import { UNMEASURED } from "../util/pacer.ts"
+import { Shedding } from "./shedding.ts"
+import type { Workload } from "./workload.ts"
 
 // A reply resumes its caller synchronously, and that may call again. Beyond this depth, calls and replies continue in a
 // microtask: a long chain would overflow the stack.
@@ -56,8 +59,11 @@ interface Nested {
   readonly fiber: Fiber.Fiber<unknown, unknown>
 }
 
-/** Messages that are handled beside the current one; allocated only for processes that get some. */
+/** State of the messages that wait or run beside the current one; allocated only for processes that get some. */
 class Concurrent {
+  shedding: Shedding | undefined
+  /** Whether the queue waits for the pacer. */
+  isPaced = false
   /** Reentrant calls. */
   nested: Map<Envelope, Nested> | undefined
   /** Messages that only read. */
@@ -105,6 +111,8 @@ export abstract class Mailbox implements WaitingProcess {
   /** Identifies the process in chains; the same on every node. */
   abstract get key(): string
   protected abstract readonly timings: Timings
+  abstract readonly workload: Workload
+  abstract nowMs(): number
   /** The time that the snapshot store took for the last snapshot. */
   protected abstract readonly storeMs: number
   /** Calls the handler. Returns an exit if the handler is synchronous, otherwise the effect to run. */
@@ -214,6 +222,8 @@ export abstract class Mailbox implements WaitingProcess {
       if (depth < MAX_DEPTH && this.waiting === 0 && !isRead(envelope)) return this.#handle(envelope)
       // the first queued message is about to begin
       this.#enqueue(envelope, 1)
+      // this message has had its turn at the pacer, and passes it on: pacing alone must not fill a mailbox
+      if (this.#concurrent?.isPaced === true && depth < MAX_DEPTH && !this.stopsAfter) this.#next()
       queueMicrotask(() => this.pump())
       return
     }
@@ -256,6 +266,9 @@ export abstract class Mailbox implements WaitingProcess {
     if (queue.length >= this.options.mailboxCapacity + extraRoom) {
       if (envelope.isAnswered !== false) this.timings.refused(this.sworm, envelope.message, envelope.timing)
       return envelope.answer(callError(this, "MailboxFull", `${queue.length} messages wait already`))
+    }
+    if (!((this.#concurrent ??= new Concurrent()).shedding ??= new Shedding(this)).admits(envelope)) {
+      return this.timings.refused(this.sworm, envelope.message, envelope.timing)
     }
     queue.push(envelope)
     envelope.from?.waitFor(this)
@@ -313,20 +326,42 @@ export abstract class Mailbox implements WaitingProcess {
     this.touch()
     depth++
     try {
+      const beganMs = this.workload.pacer.begin()
       const effect = envelope.span === undefined ? this.invoke(envelope) : this.#traced(envelope, envelope.span)
-      if (isOver(effect)) return this.#handled(envelope, effect)
-      nextMailbox = this
-      nextEffect = effect
-      const fiber = Effect.runForkWith(this.context!)(Mailbox.#first)
-      const exit = fiber.pollUnsafe()
+      const fiber = isOver(effect) ? undefined : this.#fork(effect)
+      if (beganMs !== UNMEASURED) this.workload.ran(beganMs, this, envelope.message.tag)
+      const exit = fiber === undefined ? effect as Exit.Exit<unknown, unknown> : fiber.pollUnsafe()
       if (exit !== undefined) return this.#handled(envelope, exit)
       envelope.from?.waitFor(this)
-      fiber.addObserver((late) => this.#answerLater(() => this.#handled(envelope, late)))
+      this.#await(envelope, fiber!, this.#handled)
     } catch (defect) {
       this.#handled(envelope, Exit.die(defect))
     } finally {
       depth--
     }
+  }
+
+  #fork(effect: Effect.Effect<unknown, unknown>): Fiber.Fiber<unknown, unknown> {
+    nextMailbox = this
+    nextEffect = effect
+    return Effect.runForkWith(this.context!)(Mailbox.#first)
+  }
+
+  /** Calls `ended` when a handler has ended that waits for something. */
+  #await(
+    envelope: Envelope,
+    fiber: Fiber.Fiber<unknown, unknown>,
+    ended: (this: Mailbox, envelope: Envelope, exit: Exit.Exit<unknown, unknown>) => void
+  ): void {
+    const { workload } = this
+    workload.pacer.suspended(envelope.message)
+    fiber.addObserver((exit) => {
+      if (!isInterrupted(exit)) {
+        workload.pacer.resumed(envelope.message)
+        workload.resumed(this, envelope.message.tag)
+      }
+      this.#answerLater(() => ended.call(this, envelope, exit))
+    })
   }
 
   #traced(envelope: Envelope, span: Tracer.AnySpan): Effect.Effect<unknown, unknown> {
@@ -345,13 +380,14 @@ export abstract class Mailbox implements WaitingProcess {
     this.touch()
     depth++
     try {
+      const beganMs = this.workload.pacer.begin()
       const effect = envelope.span === undefined ? this.invoke(envelope) : this.#traced(envelope, envelope.span)
-      if (isOver(effect)) return this.#hasRead(envelope, effect)
-      const fiber = Effect.runForkWith(this.context!)(effect)
-      const exit = fiber.pollUnsafe()
+      const fiber = isOver(effect) ? undefined : Effect.runForkWith(this.context!)(effect)
+      if (beganMs !== UNMEASURED) this.workload.ran(beganMs, this, envelope.message.tag)
+      const exit = fiber === undefined ? effect as Exit.Exit<unknown, unknown> : fiber.pollUnsafe()
       if (exit !== undefined) return this.#hasRead(envelope, exit)
-      reads.set(envelope, fiber)
-      fiber.addObserver((late) => this.#answerLater(() => this.#hasRead(envelope, late)))
+      reads.set(envelope, fiber!)
+      this.#await(envelope, fiber!, this.#hasRead)
     } catch (defect) {
       this.#hasRead(envelope, Exit.die(defect))
     } finally {
@@ -397,7 +433,7 @@ export abstract class Mailbox implements WaitingProcess {
       }))
       const exit = fiber.pollUnsafe()
       if (exit !== undefined) return this.#handledNested(envelope, exit)
-      fiber.addObserver((late) => this.#answerLater(() => this.#handledNested(envelope, late)))
+      this.#await(envelope, fiber, this.#handledNested)
     } finally {
       depth--
     }
@@ -535,15 +571,34 @@ export abstract class Mailbox implements WaitingProcess {
   protected pump(): void {
     while (this.status === "running" && this.isFree) {
       if (this.stopsAfter) return this.stopped()
-      if (this.#queue === undefined || this.#queue.length === 0) return
+      const concurrent = this.#concurrent
+      if (concurrent === undefined) return
+      if (this.waiting === 0) return void (concurrent.shedding = undefined)
       if (depth >= MAX_DEPTH) return queueMicrotask(() => this.pump())
-      const envelope = this.#queue.shift()!
-      if (this.guard === undefined || this.guard(envelope)) {
-        if (isRead(envelope) && this.isReadable) this.#read(envelope)
-        else if (isRead(envelope) && envelope.hasWaitedForStore !== true) this.#storeFor(envelope)
-        else this.#handle(envelope)
-      } else this.#refuse(envelope)
+      if (this.workload.pacer.isBusy) return this.#pumpInTurn(concurrent)
+      this.#next()
     }
+  }
+
+  #pumpInTurn(concurrent: Concurrent): void {
+    if (concurrent.isPaced) return
+    concurrent.isPaced = true
+    const run = (): void => {
+      concurrent.isPaced = false
+      this.pump()
+    }
+    this.workload.pacer.admitted.add({ run })
+  }
+
+  /** Begins the first queued message. */
+  #next(): void {
+    const envelope = this.status === "running" && this.isFree ? this.#queue?.shift() : undefined
+    if (envelope === undefined) return
+    if (this.guard !== undefined && !this.guard(envelope)) this.#refuse(envelope)
+    else if (isRead(envelope) && this.isReadable) this.#read(envelope)
+    else if (isRead(envelope) && envelope.hasWaitedForStore !== true) this.#storeFor(envelope)
+    else this.#handle(envelope)
+    this.#concurrent!.shedding?.served()
   }
 
   /** Stores the state in an empty turn, so that a slow read doesn't become that turn, and hold up the mailbox. */

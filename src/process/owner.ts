@@ -14,6 +14,7 @@ import type { ClaimOutcome, StorageOutcome } from "./commits.ts"
 import type { Taken } from "./takeSnapshots.ts"
 import type { Timings } from "./timings.ts"
 import type { Alarms } from "../util/alarms.ts"
+import type { Workload } from "./workload.ts"
 
 /** The arguments of `self.send`. */
 export interface SendArguments {
@@ -56,6 +57,7 @@ export interface OwnerOf<P> {
   readonly wallMs: () => number
   /** Durations of calls. */
   readonly timings: Timings
+  readonly workload: Workload
   /** Returns the epoch of a restart, or `undefined` if the process has lost its name. */
   readonly renew: (process: P) => number | undefined
   readonly crashed: (process: P, exit: Failed) => void

@@ -30,6 +30,7 @@ import { CurrentTurn } from "./turn.ts"
 import type { ProcessTimers } from "./timers.ts"
 import { closedInTime, closeInTime, Resources } from "./resources.ts"
 import { reportMistake } from "../util/mistakes.ts"
+import { UNMEASURED } from "../util/pacer.ts"
 
 /** An image with which a process starts: its state replaces the one that `init` returns. */
 export interface GivenState extends Image {
@@ -39,6 +40,9 @@ export interface GivenState extends Image {
 
 type Init = ErasedImplementation["init"]
 type Started = ReturnType<Init>
+
+/** The end of a start that has waited for the pacer while its process was closed. */
+const STOPPED = Exit.fail("it was stopped while it started")
 
 /** Time limit for interrupted handlers to end. */
 const HANDLER_END_MS = 1000
@@ -83,7 +87,6 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   abstract get node(): string
   abstract get token(): FencingToken
   abstract get timers(): ProcessTimers
-  abstract nowMs(): number
   abstract wallMs(): number
   /** Limit for the answers to messages with a key. */
   abstract get maxAnswerBytes(): number
@@ -172,7 +175,14 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     const args = this.type.args.decode(this.spec.args)
     if (args._tag === "Failure") return Exit.fail(this.#startFailed(`the args do not decode: ${describe(args)}`))
     if (handoff !== undefined && this.status === "starting") installAttachments(this, handoff)
-    return Effect.flatMapEager(this.#init(implementation, args.value, handoff), (exit) => this.#started(exit, handoff))
+    const { pacer } = this.workload
+    const begun = pacer.isBusy
+      ? Effect.flatMap(
+        pacer.wait(pacer.lifecycle),
+        () => this.status === "closed" ? Exit.succeed(STOPPED) : this.#init(implementation, args.value, handoff)
+      )
+      : this.#init(implementation, args.value, handoff)
+    return Effect.flatMapEager(begun, (exit) => this.#started(exit, handoff))
   }
 
   /** Sets the state without calling `init`: the process acquires its resources later. */
@@ -214,12 +224,14 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     const snapshotAge = handoff?.ageMs === undefined ? undefined : Duration.millis(handoff.ageMs)
     const context = { args, sworm, name, epoch, handoff: handoff?.state, snapshotAge, timers, held: undefined }
     if (acquire !== undefined) this.#acquired = { held: this.held, isAcquiring: true }
+    const beganMs = this.workload.pacer.begin()
     let started: Started
     try {
       started = acquire === undefined ? init(context) : this.#initWith(acquire(context), init, context)
     } catch (defect) {
-      return Exit.succeed(Exit.die(defect))
+      started = Exit.die(defect)
     }
+    if (beganMs !== UNMEASURED) this.workload.ran(beganMs, this)
     // a synchronous `init` needs neither a fiber nor a timeout
     return Exit.isExit(started) ? Exit.succeed(started) : this.#initInTime(started)
   }
@@ -232,11 +244,15 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   }
 
   #initInTime(started: Started): Effect.Effect<Exit.Exit<unknown, unknown>> {
-    return Effect.provideContext(started, this.context!).pipe(
+    const inTime = Effect.provideContext(started, this.context!).pipe(
       Effect.timeoutOrElse({
         duration: this.options.startTimeoutMs,
         orElse: () => Effect.fail(`init took longer than ${this.options.startTimeoutMs} ms`)
-      }),
+      })
+    )
+    return this.workload.pacer.lifecycleTurn.pipe(
+      Effect.flatMap(() => this.status === "closed" ? STOPPED : inTime),
+      Effect.tap(() => Effect.sync(() => this.workload.resumed(this))),
       // releases what `init` has acquired so far
       Effect.onInterrupt(() => this.#closeScope(Exit.void)),
       Effect.exit,
@@ -406,6 +422,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
       ? clearHeld
       : Effect.ensuring(Effect.provideContext(Effect.suspend(() => stop(reason, this)), resources.context), clearHeld)
     const closed = this.closing = Deferred.makeUnsafe<void>()
-    return closeInTime(resources, Effect.andThen(resources.stopRun(), hook), waitMs, closed)
+    const inTurn = Effect.andThen(this.workload.pacer.lifecycleTurn, hook)
+    return closeInTime(resources, Effect.andThen(resources.stopRun(), inTurn), waitMs, closed)
   }
 }

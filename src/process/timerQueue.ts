@@ -5,6 +5,7 @@ import { nextAt } from "../protocol/rules/claimExtras.ts"
 import { afterInScope, type Alarm, Alarms } from "../util/alarms.ts"
 import { isTestClock, wallMs } from "../util/clocks.ts"
 import type { LocalProcess } from "./localProcess.ts"
+import { type Pacer, unpaced } from "../util/pacer.ts"
 
 interface Armed extends Alarm {
   readonly process: LocalProcess
@@ -22,8 +23,10 @@ export class TimerQueue {
   readonly #alarms: Alarms
   readonly #nowMs: () => number
   readonly #of = new Map<LocalProcess, Map<string, Armed>>()
+  readonly #pacer: Pacer
 
-  constructor(alarms: Alarms, nowMs: () => number) {
+  constructor(alarms: Alarms, nowMs: () => number, pacer: Pacer = unpaced()) {
+    this.#pacer = pacer
     this.#alarms = alarms
     this.#nowMs = nowMs
   }
@@ -37,7 +40,7 @@ export class TimerQueue {
       this.#alarms.cancel(before)
     }
     const atMs = timer.everyMs === undefined ? timer.atMs : nextAt(timer.atMs, timer.everyMs, this.#nowMs())
-    const armed: Armed = { process, timer, atMs, isCancelled: false, ring: this.#fire }
+    const armed: Armed = { process, timer, atMs, isCancelled: false, ring: this.#ring }
     timers.set(timer.id, armed)
     this.#alarms.set(armed)
   }
@@ -62,7 +65,14 @@ export class TimerQueue {
     if (timers.size === 0) this.#of.delete(process)
   }
 
-  readonly #fire = (armed: Armed, now: number): void => {
+  readonly #ring = (armed: Armed, now: number): void => {
+    const { timers } = this.#pacer
+    if (!this.#pacer.holdsBack(timers)) return this.#fire(armed, now)
+    const isArmed = (): boolean => this.#of.get(armed.process)?.get(armed.timer.id) === armed
+    timers.add({ run: () => isArmed() && this.#fire(armed, this.#nowMs()) })
+  }
+
+  #fire(armed: Armed, now: number): void {
     const { process, timer } = armed
     const isTaken = process.takesTimer()
     if (timer.everyMs !== undefined) armed.atMs = nextAt(timer.atMs, timer.everyMs, now)
@@ -79,10 +89,11 @@ export class TimerQueue {
   }
 }
 
-export const make: Effect.Effect<TimerQueue, never, Scope.Scope> = Effect.gen(function* () {
+export const make = Effect.fnUntraced(function* (pacer?: Pacer): Effect.fn.Return<TimerQueue, never, Scope.Scope> {
   const nowMs = wallMs(yield* Clock.Clock)
   return new TimerQueue(
     new Alarms(nowMs, yield* afterInScope, isTestClock(yield* Clock.Clock) ? Infinity : undefined),
-    nowMs
+    nowMs,
+    pacer
   )
 })

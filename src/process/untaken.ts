@@ -3,7 +3,7 @@
  * the mark, even if the handler got it from a call of its own.
  */
 import { Exit } from "effect"
-import { CallError, type CallFailure } from "../SwormError.ts"
+import { CallError, type CallFailure, Overloaded } from "../SwormError.ts"
 import { errorOf } from "../util/done.ts"
 
 const untaken = new WeakSet<object>()
@@ -14,6 +14,17 @@ export const failedCall = (name: string, reason: CallFailure, detail: string): C
   if (reason === "Stopped" || reason === "NotRegistered") untaken.add(error)
   return error
 }
+
+const shed = new WeakSet<object>()
+
+/** Creates the reply to a call that would be too late. */
+export const shedCall = (name: string, detail: string): Exit.Exit<never, CallError> => {
+  const exit = Exit.fail(new Overloaded({ name, reason: "MailboxFull", detail }))
+  shed.add(exit)
+  return exit
+}
+
+export const wasShed = (exit: Exit.Exit<unknown, unknown>): boolean => shed.has(exit)
 
 export const isUntaken = (error: unknown): error is CallError => error instanceof CallError && untaken.has(error)
 
@@ -29,7 +40,7 @@ export const exitForCaller = (exit: Exit.Exit<unknown, unknown>): Exit.Exit<unkn
   const failure = reasons.find(({ _tag }) => _tag === "Fail")
   if (failure?._tag !== "Fail") return exit
   const { error } = failure
-  if (!isUntaken(error)) return failure === reasons[0] ? exit : Exit.fail(error)
+  if (!isUntaken(error)) return failure === reasons[0] && !wasShed(exit) ? exit : Exit.fail(error)
   const { detail, name, reason } = error
   return Exit.fail(new CallError({ name, reason, detail }))
 }

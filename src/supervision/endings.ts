@@ -72,6 +72,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     nowMs,
     wallMs,
     timings,
+    workload: core.parts.workload,
     renew: (process) => {
       const { isFollowing, name, sworm } = process
       const claim = claimOf(process)

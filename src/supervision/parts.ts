@@ -48,7 +48,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
     links: new Links(core),
     givenUps,
     resetting: new Resetting({ core, givenUps, takeovers, registering, changes, stored, waking }),
-    timers: yield* TimerQueues.make,
+    timers: yield* TimerQueues.make(core.parts.workload.pacer),
     snapshotQueue: yield* SnapshotQueues.makeQueue,
     residency: new Residency(core.parts.nowMs, (process) => {
       core.reports.emit({ _tag: "Passivated", ref: process.ref })

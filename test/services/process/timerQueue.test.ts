@@ -270,7 +270,7 @@ describe("TimerQueue", () => {
 })
 
 describe("the fiber that fires timers", () => {
-  const make = Effect.map(TimerQueues.make, (queue) => {
+  const make = Effect.map(TimerQueues.make(), (queue) => {
     const fired: Array<string> = []
     const process = {
       takesTimer: () => true,

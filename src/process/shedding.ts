@@ -1,0 +1,57 @@
+/** Refuses the calls to a process that has more of them than it can answer in time. `Backlog` has the rules. */
+import { Backlog, type Deadline } from "../util/backlog.ts"
+import { type Envelope, isRead } from "./envelope.ts"
+import { shedCall } from "./untaken.ts"
+import type { Workload } from "./workload.ts"
+
+interface BusyProcess {
+  readonly sworm: string
+  readonly name: string
+  readonly workload: Workload
+  readonly queued: ReadonlyArray<Envelope>
+  nowMs(): number
+  cancel(envelope: Envelope): boolean
+}
+
+/** Timers and casts have no deadline, and a send would only come again. */
+const deadlineOf = (envelope: Envelope): Deadline | undefined =>
+  envelope.deadlineMs === undefined || envelope.message.isOfSends === true || isRead(envelope)
+    ? undefined
+    : envelope as Deadline
+
+/** Exists while messages wait in a mailbox. */
+export class Shedding {
+  readonly #process: BusyProcess
+  readonly #backlog: Backlog
+
+  constructor(process: BusyProcess) {
+    this.#process = process
+    this.#backlog = new Backlog(process.nowMs())
+  }
+
+  /** Returns whether a message may be queued; otherwise it has been answered. */
+  admits(envelope: Envelope): boolean {
+    if (envelope.deadlineMs === undefined && envelope.timeoutMs === undefined) return true
+    const nowMs = this.#process.nowMs()
+    const leftMs = (envelope.deadlineMs ??= nowMs + envelope.timeoutMs!) - nowMs
+    envelope.timeoutMs ??= leftMs
+    const { length } = this.#process.queued
+    if (deadlineOf(envelope) === undefined || !this.#backlog.refuses(length, leftMs, false, nowMs)) return true
+    this.#refuse(envelope, length)
+    return false
+  }
+
+  /** Called when a queued message has begun. */
+  served(): void {
+    const process = this.#process
+    const [nowMs, { length }] = [process.nowMs(), process.queued]
+    if (!this.#backlog.served(1, length, nowMs)) return
+    const late = [...this.#backlog.late(process.queued, deadlineOf, nowMs)].filter((one) => process.cancel(one))
+    for (const envelope of late) this.#refuse(envelope, length)
+  }
+
+  #refuse(envelope: Envelope, size: number): void {
+    this.#process.workload.refused(this.#process)
+    envelope.answer(shedCall(this.#process.name, this.#backlog.describe(size, "in its mailbox")))
+  }
+}

@@ -1,0 +1,102 @@
+/** Reports what the program's code does to its node: stalls of the event loop, and calls that are refused for overload. */
+import { Effect, Metric } from "effect"
+import type { Pacer } from "../util/pacer.ts"
+
+/** The shortest stall that is reported: from about this length on, other nodes suspect this one. */
+export const STALL_MS = 2000
+export const LOOK_MS = 500
+const REFUSALS_MS = 250
+
+export const overloaded: Metric.Counter<number> = Metric.counter("sworm_calls_refused", {
+  description: "Calls that were refused, because too many were waiting"
+})
+
+interface NamedProcess {
+  readonly sworm: string
+  readonly name: string
+}
+
+export interface WorkloadParts {
+  readonly pacer: Pacer
+  readonly nowMs: () => number
+  readonly after: (millis: number, run: () => void) => void
+  /** Logs a warning, rate-limited by kind. */
+  readonly warn: (kind: string, text: string) => void
+}
+
+export interface Stall {
+  readonly text: string
+  readonly endedMs: number
+}
+
+const codeOf = ({ name, sworm }: NamedProcess, tag: string | undefined): string =>
+  `${tag === undefined ? "the start" : `the handler "${tag}"`} of "${name}" of "${sworm}"`
+
+export class Workload {
+  readonly pacer: Pacer
+  readonly #parts: WorkloadParts
+  /** When `look` is due; `Infinity` while the node rests. */
+  #dueMs = Infinity
+  #lastStall: Stall | undefined
+  #refusals = 0
+
+  constructor(parts: WorkloadParts) {
+    this.#parts = parts
+    this.pacer = parts.pacer
+  }
+
+  get lastStall(): Stall | undefined {
+    this.#check()
+    return this.#lastStall
+  }
+
+  /** Ends a measurement of the pacer. `tag`: that of the message, or `undefined` for `init`. */
+  ran(beganMs: number, process: NamedProcess, tag?: string): void {
+    const tookMs = this.pacer.end(beganMs)
+    // a handler that has called the culprit has taken as long
+    if (tookMs < STALL_MS || (this.#lastStall?.endedMs ?? -Infinity) > beganMs) return
+    this.#stalled(tookMs, `, in ${codeOf(process, tag)}`)
+  }
+
+  /** Called when code has ended that has waited for something. */
+  resumed(process: NamedProcess, tag?: string): void {
+    if (this.#dueMs !== Infinity) this.#check(process, tag)
+  }
+
+  /** Called every `LOOK_MS`. `goesOn`: whether the next call is sure to follow in time. */
+  look(goesOn: boolean): void {
+    this.#check()
+    this.#dueMs = goesOn ? this.#parts.nowMs() + LOOK_MS : Infinity
+  }
+
+  #check(process?: NamedProcess, tag?: string): void {
+    const lateMs = this.#parts.nowMs() - this.#dueMs
+    if (lateMs < STALL_MS) return
+    this.#stalled(lateMs + LOOK_MS / 2, process === undefined ? "" : `, and then ${codeOf(process, tag)} ended`)
+  }
+
+  #stalled(forMs: number, where: string): void {
+    const endedMs = this.#parts.nowMs()
+    if (this.#dueMs !== Infinity) this.#dueMs = endedMs
+    const text = `blocked for ${Math.round(forMs / 1000)} s${where}`
+    this.#lastStall = { text, endedMs }
+    this.#parts.warn(
+      "blocked",
+      `This node was ${text}. It has answered nobody meanwhile. Move long computations to a worker, or split them with ` +
+        "Effect.yieldNow; otherwise look for a paused machine, swapping, or a limit on its processor"
+    )
+  }
+
+  /** Counts a call that is refused, by the mailbox of a process or else by the node. */
+  refused(process?: NamedProcess): void {
+    if (this.#refusals++ > 0) return
+    const why = process === undefined
+      ? "this node is overloaded. Find out which handlers are slow, or add nodes to the cluster"
+      : `"${process.name}" of "${process.sworm}" is overloaded. Make its handlers quicker, or spread its work over more names`
+    this.#parts.after(REFUSALS_MS, () => {
+      Effect.runFork(Metric.update(overloaded, this.#refusals))
+      this.#parts.warn("overloaded", `${this.#refusals} calls were refused: ${why}`)
+      this.#refusals = 0
+    })
+  }
+}

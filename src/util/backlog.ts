@@ -1,0 +1,117 @@
+/**
+ * Admission control for a queue of calls, from the time when it has formed until it is empty.
+ *
+ * A burst is left alone: the queue refuses nothing until it has grown for a second, or has outlasted a timeout. Then it
+ * refuses the calls that would be too late at its pace. That proves an overload, during which calls may wait for only a
+ * share of their timeouts: otherwise each would begin just before its deadline, and none would end.
+ *
+ * After Nichols and Jacobson, "Controlling Queue Delay", 2012, which also tells a burst from a standing queue.
+ */
+
+/** The pace is measured in periods of at least this length. */
+const PERIOD_MS = 125
+const PERIODS = 16
+/** Minimum for an estimate: a busy machine may suspend a node several times in a row. */
+const LEAST_PERIODS = 4
+const GROWN_MS = 1000
+/** Share of its timeout that a new call may wait during an overload. */
+const WAIT_SHARE = 1 / 4
+/** Share of the timeout that a waiting call needs for its handler and its reply during an overload. */
+const MARGIN_SHARE = 1 / 8
+
+interface Period {
+  readonly tookMs: number
+  readonly served: number
+  /** Length of the queue at its end. */
+  readonly size: number
+}
+
+/** The time limit of a call, by the steady clock of its node. */
+export interface Deadline {
+  readonly deadlineMs: number
+  readonly timeoutMs: number
+}
+
+export class Backlog {
+  readonly #sinceMs: number
+  readonly #periods: Array<Period> = []
+  #periodSinceMs: number
+  #served = 0
+  /** Estimated time for each entry; 0 while unknown. */
+  #paceMs = 0
+  /** The overload concerns timeouts up to this one: an impatient caller proves nothing about patient ones. */
+  #missedTimeoutMs = 0
+  #overloadedUntilMs = 0
+
+  constructor(nowMs: number) {
+    this.#sinceMs = this.#periodSinceMs = nowMs
+  }
+
+  /** Counts entries that have begun, and left `size` behind. Returns whether there is a new estimate. */
+  served(count: number, size: number, nowMs: number): boolean {
+    this.#served += count
+    const tookMs = nowMs - this.#periodSinceMs
+    if (tookMs < PERIOD_MS || this.#served === 0) return false
+    if (this.#periods.push({ tookMs, served: this.#served, size }) > PERIODS) this.#periods.shift()
+    this.#periodSinceMs = nowMs
+    this.#served = 0
+    this.#paceMs = paceOf(this.#periods)
+    return this.#paceMs > 0
+  }
+
+  /** Whether to refuse a new call behind `size` entries. `isNested`: a handler waits for it, whose work would be lost. */
+  refuses(size: number, timeoutMs: number, isNested: boolean, nowMs: number): boolean {
+    const share = this.#isOverloaded(timeoutMs, nowMs) && !isNested ? WAIT_SHARE : 1
+    return size > 0 && this.#misses(size, timeoutMs * share, timeoutMs, nowMs)
+  }
+
+  /** The waiting calls that can't be in time: many may have come before there was an estimate. */
+  late<A>(queue: Iterable<A>, deadlineOf: (entry: A) => Deadline | undefined, nowMs: number): Set<A> {
+    const late = new Set<A>()
+    let ahead = 0
+    for (const entry of queue) {
+      const call = deadlineOf(entry)
+      if (call !== undefined && this.#isLate(ahead, call, nowMs)) late.add(entry)
+      else ahead++
+    }
+    return late
+  }
+
+  /** The detail of a refusal. */
+  describe(size: number, where: string): string {
+    return `${size} messages are queued ${where}, for about ${Math.ceil(size * this.#paceMs)} ms`
+  }
+
+  #isLate(ahead: number, { deadlineMs, timeoutMs }: Deadline, nowMs: number): boolean {
+    const marginMs = this.#isOverloaded(timeoutMs, nowMs) ? timeoutMs * MARGIN_SHARE : 0
+    return this.#misses(ahead, deadlineMs - nowMs - marginMs, timeoutMs, nowMs)
+  }
+
+  #isOverloaded(timeoutMs: number, nowMs: number): boolean {
+    // calls with the same timeout arrive with different remainders of it
+    return nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
+  }
+
+  /** Whether a call behind `ahead` entries takes longer than `limitMs` in a standing queue. If so, that is an overload. */
+  #misses(ahead: number, limitMs: number, timeoutMs: number, nowMs: number): boolean {
+    if (this.#paceMs === 0 || (ahead + 1) * this.#paceMs <= limitMs) return false
+    if (!this.#isOverloaded(timeoutMs, nowMs)) {
+      const isGrowing = this.#periods.at(-1)!.size > this.#periods.at(-LEAST_PERIODS)!.size
+      if (nowMs - this.#sinceMs < (isGrowing ? Math.min(GROWN_MS, timeoutMs) : timeoutMs)) return false
+      this.#missedTimeoutMs = timeoutMs
+    }
+    this.#overloadedUntilMs = nowMs + this.#missedTimeoutMs / 2
+    return true
+  }
+}
+
+/** Ignores the slowest period, in which the machine may have been suspended. */
+const paceOf = (periods: ReadonlyArray<Period>): number => {
+  let [tookMs, served, slowest] = [0, 0, periods[0]!]
+  for (const period of periods) {
+    tookMs += period.tookMs
+    served += period.served
+    if (period.tookMs / period.served > slowest.tookMs / slowest.served) slowest = period
+  }
+  return periods.length < LEAST_PERIODS ? 0 : (tookMs - slowest.tookMs) / (served - slowest.served)
+}

@@ -1,0 +1,75 @@
+/** A FIFO queue of work that waits for the processor; see `pacer.ts`. */
+import { Backlog, type Deadline } from "./backlog.ts"
+
+/** Limit of the calls that wait. */
+const MAX_WAITING = 100_000
+
+export interface Job {
+  /** Does the work; returns `false` if it is no longer wanted. Must not throw. */
+  run(): boolean | void
+  /** Set for a call. */
+  readonly call?: (Deadline & { refuse(why: string): void }) | undefined
+}
+
+export class Lane {
+  readonly #nowMs: () => number
+  readonly #onAdded: () => void
+  #jobs: Array<Job> = []
+  /** Index of the first job that has not run. */
+  #first = 0
+  #backlog: Backlog | undefined
+  /** When its last slice ended, or its first job came. */
+  idleSinceMs = 0
+
+  constructor(nowMs: () => number, onAdded: () => void) {
+    this.#nowMs = nowMs
+    this.#onAdded = onAdded
+  }
+
+  get size(): number {
+    return this.#jobs.length - this.#first
+  }
+
+  add(job: Job): void {
+    this.#backlog ??= new Backlog(this.idleSinceMs = this.#nowMs())
+    this.#jobs.push(job)
+    this.#onAdded()
+  }
+
+  /** Returns why a new call is to be refused, if so. */
+  refuses(timeoutMs: number, isNested: boolean): string | undefined {
+    const { size } = this
+    if (size === 0) return undefined
+    const isLong = size >= MAX_WAITING || this.#backlog!.refuses(size, timeoutMs, isNested, this.#nowMs())
+    return isLong ? this.#why() : undefined
+  }
+
+  #why(): string {
+    return this.#backlog!.describe(this.size, "on its node")
+  }
+
+  /** Runs jobs while `mayGoOn` allows it. */
+  work(mayGoOn: () => boolean): void {
+    let served = 0
+    while (this.size > 0 && mayGoOn()) if (this.#jobs[this.#first++]!.run() !== false) served++
+    this.idleSinceMs = this.#nowMs()
+    // jobs that have run are removed in batches
+    if (this.#first >= this.size) this.#keep(this.#jobs.slice(this.#first))
+    if (this.#backlog?.served(served, this.size, this.idleSinceMs) === true) this.#refuseLate(this.#backlog)
+  }
+
+  #keep(jobs: Array<Job>): void {
+    this.#jobs = jobs
+    this.#first = 0
+    if (jobs.length === 0) this.#backlog = undefined
+  }
+
+  #refuseLate(backlog: Backlog): void {
+    const jobs = this.#jobs.slice(this.#first)
+    const late = backlog.late(jobs, ({ call }) => call, this.idleSinceMs)
+    if (late.size === 0) return
+    const why = this.#why()
+    this.#keep(jobs.filter((job) => !late.has(job)))
+    for (const { call } of late) call!.refuse(why)
+  }
+}
