@@ -1,0 +1,101 @@
+import { expect, it } from "@effect/vitest"
+import { ConfigProvider, Duration, Effect, Layer, Redacted } from "effect"
+import { inspect } from "node:util"
+import * as Setup from "../../adapters/setup/mod.ts"
+import { freePort } from "../examples/server.ts"
+import { needing } from "../needs.ts"
+import { startServer, withPostgres } from "../postgres/servers.ts"
+import { Account, Bank, Live } from "./bank.ts"
+import { loggingTo, newFile } from "./support.ts"
+
+const PASSWORD = "hunter2"
+const gossip = { peers: [], listen: "127.0.0.1:0" }
+const shown = (value: unknown) => `${value} ${inspect(value, { depth: 20 })}`
+const environment = (env: Record<string, string>) => ConfigProvider.layer(ConfigProvider.fromEnv({ env }))
+
+/** Deposits a cent in each of two lives of a node. */
+const expectChoice = Effect.fnUntraced(function* (node: Layer.Layer<Setup.Services, unknown>, line: string, cents = 2) {
+  const lines: Array<string> = []
+  const life = Effect.flatMap(Bank, (bank) => bank.ensure(Account, "ada", {}).Deposit({ cents: 1 }))
+    .pipe(Effect.provide(Layer.provide(Live, node)), Effect.provide(loggingTo(lines)))
+  yield* life
+  expect(lines.filter((one) => /Sworm runs|^Warn|^Error/.test(one))).toEqual([expect.stringContaining(line)])
+  expect(yield* life).toBe(cents)
+  expect(lines.join()).not.toContain(PASSWORD)
+})
+
+it.live(":memory: keeps nothing", () => expectChoice(Setup.layer({ database: ":memory:" }), "nothing survives", 1))
+
+for (const [choice, options] of [["as one node", {}], ["on gossip", gossip]] as const) {
+  it.live(`a file runs ${choice}`, () =>
+    Effect.flatMap(
+      newFile,
+      (database) => expectChoice(Setup.layer({ database, ...options }), `${choice} with SQLite in ${database}`)
+    ))
+}
+
+needing(withPostgres).live("PostgreSQL runs the strict backend, or gossip with peers", () =>
+  Effect.gen(function* () {
+    const { port, url } = yield* startServer()
+    const database = url.replace("@", `:${PASSWORD}@`)
+    const at = `with PostgreSQL at 127.0.0.1:${port}`
+    yield* expectChoice(Setup.layer({ database }), `the strict backend ${at}`)
+    yield* expectChoice(Setup.layer({ database: Redacted.make(database), schema: "other", ...gossip }), `gossip ${at}`)
+  }))
+
+it.live("shows no password when the server is away, or its address is wrong", () =>
+  Effect.gen(function* () {
+    const port = yield* Effect.promise(() => freePort())
+    for (const rest of [`${port}/shop`, "port/shop", `${port}/shop?sslmode=maybe`]) {
+      const lines: Array<string> = []
+      const node = Setup.layer({ database: `postgres://ada:${PASSWORD}@127.0.0.1:${rest}` })
+      const error = yield* Layer.build(node).pipe(Effect.flip, Effect.provide(loggingTo(lines)))
+      expect(shown([error, lines])).not.toContain(PASSWORD)
+    }
+  }))
+
+const account = `ada:${PASSWORD}@127.0.0.1/shop`
+it.each<unknown>([
+  ...[undefined, null, "", " ", "undefined", 5, { password: PASSWORD }, Redacted.make("")],
+  ...[":memory", "sqlite://app.db", "file:app.db", "~/app.db", "$DATABASE_URL", `host=127.0.0.1 password=${PASSWORD}`],
+  ...["", "mysql://", "postgres:/", "postgres//", '"postgres://', "jdbc:postgresql://"].map((start) => start + account)
+])("refuses the database %j", async (database) => {
+  const error = await Setup.start(Live, { database } as never).then((node) => node.close(), (error) => error)
+  expect(error).toMatchObject({ _tag: "InvalidInput", what: "option database of Setup" })
+  expect(shown(error)).not.toContain(PASSWORD)
+})
+
+it.live("layerConfig runs the node of the environment", () =>
+  Effect.flatMap(
+    newFile,
+    (file) => expectChoice(Layer.provide(Setup.layerConfig, environment({ DATABASE_URL: file })), file)
+  ))
+
+it.live("config reads each option, and names a variable that is missing or wrong", () =>
+  Effect.gen(function* () {
+    const read = (env: Record<string, string>) => Effect.provide(Setup.config, environment(env))
+    const base = { DATABASE_URL: `postgres://${account}`, SWORM_SECRET: PASSWORD, SWORM_TOKEN: PASSWORD }
+    const options = yield* read({
+      ...base,
+      SWORM_PEERS: "a,b",
+      SWORM_LISTEN: "c",
+      SWORM_ADVERTISE: "d",
+      SWORM_SHOWN_AT: "e",
+      SWORM_ID: "f",
+      SWORM_SCHEMA: "g",
+      SWORM_CALL_TIMEOUT: "3 seconds"
+    })
+    expect(options).toMatchObject({
+      peers: ["a", "b"],
+      listen: "c",
+      advertise: "d",
+      observe: { listen: "e" },
+      id: "f",
+      schema: "g",
+      callTimeout: Duration.seconds(3)
+    })
+    expect(shown(options)).not.toContain(PASSWORD)
+    expect(`${yield* Effect.flip(read({}))}`).toContain("DATABASE_URL")
+    expect(`${yield* Effect.flip(read({ ...base, SWORM_TLS_CERT: "cert.pem" }))}`).toContain("SWORM_TLS_KEY")
+    expect(`${yield* Effect.flip(read({ ...base, SWORM_CALL_TIMEOUT: "soon" }))}`).toContain("SWORM_CALL_TIMEOUT")
+  }))
