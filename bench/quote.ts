@@ -9,7 +9,7 @@ import { type RuntimeName, runtimeNames } from "../scripts/runtimes.ts"
 import { families, headlines } from "./families.ts"
 import { goalOf, goalText, verdictOf, workloads } from "./goals.ts"
 import type { Line } from "./measure.ts"
-import { crowdRows, otherRows, referenceRows, type Row, workflowRows } from "./quoted.ts"
+import { crowdRows, otherRows, readmeRows, referenceRows, type Row, workflowRows } from "./quoted.ts"
 import { hasRun, loadRun, type Run, type RunName } from "./results.ts"
 import { bestOf } from "./table.ts"
 
@@ -76,7 +76,7 @@ const table = (head: Cells, rows: ReadonlyArray<Cells>): string =>
 /** A figure with several yardsticks has its description and value in the first of its rows only. */
 export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
   table(
-    ["", "beside", ...runtimesOf(run).map(titleOf)],
+    ["", "compared with", ...runtimesOf(run).map(titleOf)],
     rows.map(({ beside, id, what }, index) => {
       const isFurther = rows[index - 1]?.what === what
       const show = (line: Line): string | undefined => {
@@ -86,11 +86,6 @@ export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
       }
       return [isFurther ? "" : what, beside ?? "", ...cellsOf(run, id, show)]
     })
-  )
-
-export const readmeRows = ({ lines }: Run): Array<Row> =>
-  referenceRows.filter(({ id, inReadme }) =>
-    inReadme === "always" || (inReadme === "ifAhead" && lines.some((line) => line.id === id && speedOf(line)! < 1))
   )
 
 const goalTable = (run: Run, name: RunName): string =>
@@ -143,7 +138,7 @@ const sections = (tableOf: (run: Run, name: RunName, rows: ReadonlyArray<Row>) =
 export const readQuotes = (): Readonly<Record<string, string>> => {
   const reference = loadRun("reference")
   return {
-    "README.md": `${figureTable(reference, readmeRows(reference))}\n\n${runText(reference)}.`,
+    "README.md": `${figureTable(reference, readmeRows)}\n\n${runText(reference)}.`,
     "docs/performance.md": sections((run, _, rows) => figureTable(run, rows)),
     "bench/README.md": `${sections(goalTable)}\n\n## What is measured\n\n${workloadTable()}`
   }

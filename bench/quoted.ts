@@ -7,19 +7,16 @@ export interface Row {
   readonly what: string
   /** The yardstick of that line; without it the row has only the value. */
   readonly beside?: string
-  /** Whether the README has the row always, or only if its yardstick is ahead on a runtime. */
-  readonly inReadme?: "always" | "ifAhead"
 }
 
-type Beside = readonly [suffix: string, beside: string, inReadme?: Row["inReadme"]]
+type Beside = readonly [suffix: string, beside: string]
 
 /** A row for each yardstick of a figure. The suffix of its first one is empty. */
 const rows = (id: string, what: string, ...besides: ReadonlyArray<Beside>): Array<Row> =>
-  besides.length === 0 ? [{ id, what }] : besides.map(([suffix, beside, inReadme]) => ({
+  besides.length === 0 ? [{ id, what }] : besides.map(([suffix, beside]) => ({
     id: suffix === "" ? id : `${id}.${suffix}`,
     what,
-    beside,
-    ...inReadme !== undefined && { inReadme }
+    beside
   }))
 
 const TITLES: Readonly<Record<Kind, string>> = { sqlite: "SQLite", postgres: "PostgreSQL" }
@@ -33,17 +30,12 @@ const RPC = "effect's `RpcServer` alone"
 const storedOn = (kind: Kind): Array<Row> => {
   const [id, on] = [`stored.${kind}`, TITLES[kind]]
   return [
-    ...rows(`${id}.call`, `${on}: stored calls, one caller`, ["", "a bare upsert", "always"], [
-      "entity",
-      ENTITY,
-      "ifAhead"
-    ]),
+    ...rows(`${id}.call`, `${on}: stored calls, one caller`, ["", "a bare upsert"], ["entity", ENTITY]),
     ...rows(`${id}.call.100`, `${on}: stored calls, 100 callers`, ["", "bare upserts, 100 to a transaction"], [
       "entity",
-      ENTITY,
-      "always"
+      ENTITY
     ]),
-    ...rows(`${id}.first`, `${on}: new names with a first call`, ["", ENTITY, "ifAhead"]),
+    ...rows(`${id}.first`, `${on}: new names with a first call`, ["", ENTITY]),
     ...rows(`${id}.wake`, `${on}: calls that wake a name`, ["", "Sworm's stored calls"]),
     ...rows(`${id}.send`, `${on}: transfers by \`send\``, ["", "Sworm's stored calls"])
   ]
@@ -51,27 +43,37 @@ const storedOn = (kind: Kind): Array<Row> => {
 
 export const referenceRows: ReadonlyArray<Row> = [
   ...KINDS.flatMap(storedOn),
-  ...rows("stored.http", "SQLite behind HTTP, one caller", ["", OBJECTS, "ifAhead"]),
-  ...rows("stored.http.100", "SQLite behind HTTP, 100 callers", ["", OBJECTS, "always"]),
-  ...rows("web.websocket", "`Web.layer` on a WebSocket, 100 callers", ["", RPC, "ifAhead"]),
-  ...rows("web.http", "`Web.layer` over HTTP, 100 callers", ["", RPC, "ifAhead"]),
+  ...rows("stored.http", "SQLite behind HTTP, one caller", ["", OBJECTS]),
+  ...rows("stored.http.100", "SQLite behind HTTP, 100 callers", ["", OBJECTS]),
+  ...rows("web.websocket", "`Web.layer` on a WebSocket, 100 callers", ["", RPC]),
+  ...rows("web.http", "`Web.layer` over HTTP, 100 callers", ["", RPC]),
   ...rows(
     "call.local",
     "calls in memory, one caller",
-    ["", "effect/cluster", "always"],
-    ["moleculer", "moleculer, which has no mailbox or state", "ifAhead"],
-    ["nact", "nact", "ifAhead"]
+    ["", "effect/cluster"],
+    ["moleculer", "moleculer, which has no mailbox or state"],
+    ["nact", "nact"]
   ),
   ...rows(
     "call.remote.100",
     "calls to another node, 100 callers",
-    ["effect-cluster", "effect/cluster", "always"],
-    ["moleculer", "moleculer", "ifAhead"],
+    ["effect-cluster", "effect/cluster"],
+    ["moleculer", "moleculer"],
     ["", "round trips over raw `ws`"]
   ),
-  { id: "failover.1k", what: "1,000 names on three gossip nodes, one is killed: until all answer", inReadme: "always" },
-  { id: "memory.million", what: "memory of a node with a million processes", inReadme: "always" }
+  { id: "failover.1k", what: "1,000 names on three gossip nodes, one is killed: until all answer" },
+  { id: "memory.million", what: "memory of a node with a million processes" }
 ]
+
+/** The README has at most six rows, and a peer is ahead in one of them. */
+export const readmeRows: ReadonlyArray<Row> = [
+  "stored.postgres.call.entity",
+  "stored.postgres.call.100.entity",
+  "stored.http.100",
+  "call.remote.100.effect-cluster",
+  "failover.1k",
+  "memory.million"
+].map((id) => referenceRows.find((row) => row.id === id)!)
 
 export const workflowRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
   ...rows(`stored.${kind}.workflow`, `${TITLES[kind]}: steps, one caller`, ["", ENGINE]),

@@ -24,13 +24,12 @@ import {
   cellsOf,
   figureTable,
   quotedIn,
-  readmeRows,
   readQuotes,
   runOf,
   timesAsFast,
   valueText
 } from "../bench/quote.ts"
-import { crowdRows, otherRows, referenceRows, workflowRows } from "../bench/quoted.ts"
+import { crowdRows, otherRows, readmeRows, referenceRows, workflowRows } from "../bench/quoted.ts"
 import type { Run } from "../bench/results.ts"
 import { openDatabases } from "../bench/stored/databases.ts"
 import { CALLERS, Load, NAMES, timedRound } from "../bench/stored/load.ts"
@@ -295,11 +294,9 @@ describe("the docs", () => {
     expect(headlines.filter((id) => !referenceRows.some((row) => row.id === id))).toEqual([])
   })
 
-  it("have a row in the README for a peer that is ahead on any runtime", () => {
-    const hasRow = (ratio: number): boolean =>
-      readmeRows(runWith([line({ id: "web.http" }), line({ id: "web.http", runtime: "deno", ratio })]))
-        .some(({ id }) => id === "web.http")
-    expect([hasRow(0.99), hasRow(1.01)]).toEqual([true, false])
+  it("have at most six rows in the README, and one in which a peer is ahead", () => {
+    expect(readmeRows.length).toBeLessThanOrEqual(6)
+    expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\(0\.\d+ ×\)/)
   })
 
   it("give a figure's value once, and a factor for each of its yardsticks", () => {
@@ -308,7 +305,7 @@ describe("the docs", () => {
       { id: "call.local.nact", what: "calls", beside: "other" }
     ]
     expect(figureTable(runWith([line(), line({ id: "call.local.nact", ratio: 0.5 })]), rows).split("\n")).toEqual([
-      "|  | beside | Bun |",
+      "|  | compared with | Bun |",
       "| --- | --- | ---: |",
       "| calls | one | 1,000/s (10 ×) |",
       "|  | other | (0.50 ×) |"
