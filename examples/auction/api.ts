@@ -45,9 +45,7 @@ export const Lot = Process.make("Lot", {
     Rpc.make("Close"),
     Rpc.make("Charged", { payload: { cents: Cents } }),
     Rpc.make("PayOut", { payload: { cents: Cents, failures: Schema.Int } })
-  ],
-  snapshot: "eachCall",
-  idleTimeout: "1 minute"
+  ]
 })
 export const Bidding = View.of(Lot, "Bidding", LotState, (lot) => lot)
 
@@ -57,9 +55,7 @@ const WalletState = Schema.Struct({ cents: Schema.Int, purchases: Schema.Array(S
 export const Wallet = Process.make("Wallet", {
   args: { cents: Schema.Int },
   state: WalletState,
-  protocol: [Rpc.make("Charge", { payload: purchase, error: NoFunds })],
-  snapshot: "eachCall",
-  idleTimeout: "1 minute"
+  protocol: [Rpc.make("Charge", { payload: purchase, error: NoFunds })]
 })
 export const Statement = View.of(Wallet, "Statement", WalletState, (wallet) => wallet)
 

@@ -16,8 +16,8 @@ import { Closed, Lot, type LotState, NoFunds, OwnLot, TooLow, User, Wallet } fro
 import { AuthLayer } from "./login.ts"
 import { Payments } from "./payments.ts"
 
-export class Lots extends Sworm.Service<Lots>()("Lots", { processes: [Lot], names: "durable" }) {}
-export class Wallets extends Sworm.Service<Wallets>()("Wallets", { processes: [Wallet], names: "durable" }) {}
+export class Lots extends Sworm.Service<Lots>()("Lots", { processes: [Lot], durable: true }) {}
+export class Wallets extends Sworm.Service<Wallets>()("Wallets", { processes: [Wallet], durable: true }) {}
 
 /** Limit of the bids and purchases in a state, which is stored whole at each change. */
 const MAX_LISTED = 10

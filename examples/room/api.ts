@@ -14,9 +14,7 @@ export type Line = typeof Line.Type
 export const Room = Process.make("Room", {
   state: Schema.Array(Line),
   // a line that a page sends again is said once
-  protocol: [Rpc.make("Say", { payload: said, primaryKey: ({ id }) => id })],
-  // `Say` is answered once the line is in the store, so that the loss of all nodes loses nothing
-  snapshot: "eachCall"
+  protocol: [Rpc.make("Say", { payload: said, primaryKey: ({ id }) => id })]
 })
 
 export const Latest = View.of(Room, "Latest", Schema.Array(Line), (lines) => lines)

@@ -3,7 +3,8 @@ import { Effect, Ref } from "effect"
 import { Sworm } from "@sworm/sworm"
 import { type Line, Room } from "./api.ts"
 
-export class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], names: "durable" }) {}
+// `Say` is answered once the line is in the store, so that the loss of all nodes loses nothing
+export class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], durable: true }) {}
 
 const latest = (lines: ReadonlyArray<Line>): ReadonlyArray<Line> => lines.slice(-100)
 

@@ -1,12 +1,11 @@
 /** `node.ts <file>`: runs three orders on a SQLite file, and prints how they end. Kill it at any time, and start it again. */
 import { Console, Effect, Layer } from "effect"
 import process from "node:process"
-import { Memory } from "@sworm/sworm"
-import * as Sql from "@sworm/sworm/sql"
+import * as Setup from "@sworm/sworm/setup"
 import * as Workflows from "@sworm/sworm/workflow"
 import { Order, OrderLive } from "./order.ts"
 
-const Backend = Memory.layer.pipe(Layer.provide(Sql.layerSqlite({ file: process.argv[2] ?? "orders.db" })))
+const Backend = Setup.layer({ database: process.argv[2] ?? "orders.db" })
 const App = OrderLive.pipe(Layer.provideMerge(Workflows.layer()), Layer.provide(Backend))
 
 const program = Effect.gen(function* () {

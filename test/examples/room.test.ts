@@ -6,6 +6,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import process from "node:process"
 import { WebSocket } from "ws"
+import { SnapshotStore } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as Remote from "@sworm/sworm/remote"
 import { Latest, Room, RoomApi } from "../../examples/room/api.ts"
@@ -146,7 +147,7 @@ describe("a room after a split", () => {
         for (const { id, run } of nodes) {
           yield* soon(`${id} knows both`, Effect.map(run(texts), (all) => /^before,(a,b|b,a)$/.test(all)))
         }
-      })
+      }).pipe(Effect.provide(SnapshotStore.layerFencedMemory))
     )), LIMIT)
 })
 
