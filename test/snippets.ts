@@ -13,12 +13,17 @@ const isLogged = (line: string): boolean => /^\[\d\d:\d\d:\d\d\.\d{3}\] |^\s+at 
 export const linesOf = ({ stdout = "" }: Outcome): ReadonlyArray<string> =>
   stdout.split("\n").filter((line) => !isLogged(line)).map((line) => line.trim()).filter((line) => line !== "")
 
+/** A warning of a mistake in the setup, which no example may have. */
+const MISTAKE = /WARN.*(\boptions?\b|durable|a restart loses|two copies of the package)/i
+
 const isAsSaid = ({ prints }: Snippet, outcome: Outcome | undefined): boolean =>
-  outcome?.code === 0 && (prints === undefined || JSON.stringify(linesOf(outcome)) === JSON.stringify(prints))
+  outcome?.code === 0 && !MISTAKE.test(outcome.stdout ?? "") &&
+  (prints === undefined || JSON.stringify(linesOf(outcome)) === JSON.stringify(prints))
 
 export const verify = async (snippet: Snippet, folder: string): Promise<void> => {
   const outcome = await runSnippet(snippet, folder)
   expect(outcome.code, `${snippet.where} ended with ${outcome.code}:\n${outcome.output}`).toBe(0)
+  expect(outcome.output, snippet.where).not.toMatch(MISTAKE)
   if (snippet.prints !== undefined) expect(linesOf(outcome), snippet.where).toEqual(snippet.prints)
 }
 

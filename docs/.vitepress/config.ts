@@ -29,7 +29,7 @@ const page = (text: string, link: string): Item => ({ text, link })
 
 /** For people who use Sworm, in the order of what they do. */
 const using: Array<Item> = [
-  { text: "Start", items: [page("Getting started", "/start"), page("Concepts", "/concepts")] },
+  { text: "Start", items: [page("Getting started", "/start"), page("Setup", "/setup"), page("Concepts", "/concepts")] },
   {
     text: "Build",
     items: [

@@ -2,7 +2,7 @@
 // The report is a JSON array with a list of problems for each file. Files are written only beside the report.
 import { Cause, Context, Effect, Exit, Layer, Option, Scope } from "effect"
 import { HttpRouter } from "effect/http"
-import { writeFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 import { dirname } from "node:path"
 import process from "node:process"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -69,7 +69,9 @@ const load = async (file: string): Promise<{ layers: ReadonlyArray<NamedLayer>; 
   layers.push(...takeLayers(), ...exportedLayers(module ?? {}))
   if (process.exitCode) failure ??= `it sets the exit code ${process.exitCode}`
   if (reason === "layers" && !isOver) failure ??= "it doesn't end: mark it `no-run stays-up`"
-  if (layers.length === 0) failure ??= "it makes no layer with an adapter of Sworm, and exports none"
+  // `Setup.start` has built its layers if the file has loaded
+  const hasStarted = module !== undefined && readFileSync(file, "utf8").includes("await Setup.start(")
+  if (layers.length === 0 && !hasStarted) failure ??= "it makes no layer with an adapter of Sworm, and exports none"
   return { layers, problems: failure === undefined ? [] : [failure] }
 }
 

@@ -110,7 +110,10 @@ export const sections = (): ReadonlyArray<string> => [
   "`Discover.dns` takes these; `dnsSrv` only `servers`, and `host` only `port`.",
   tableOf("adapters/discovery/dns.ts", ["DnsOptions"]),
   "`Discover.kubernetes` needs either `labelSelector` or `service`.",
-  tableOf("adapters/discovery/kubernetes.ts", ["KubernetesOptions"]),
+  tableOf("adapters/discovery/kubernetes.ts", ["KubernetesOptions"]).replaceAll(
+    "| required |",
+    "| one of the two is required |"
+  ),
   "`Discover.consul` takes:",
   tableOf("adapters/discovery/consul.ts", ["ConsulOptions"]),
   "`Discover.multicast` takes:",
