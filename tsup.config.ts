@@ -18,7 +18,6 @@ export default defineConfig([
     // the page's script is in adapters/observe/page/js.ts
     entry: ["mod.ts", "src/**/*.ts", "adapters/**/*.ts", "!adapters/observe/page/browser/**"],
     bundle: false,
-    sourcemap: true,
     clean: true
   },
   { ...common, entry: { "bundled/ws": "node_modules/ws/wrapper.mjs" }, banner: { js: banner } }

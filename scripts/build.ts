@@ -1,5 +1,5 @@
 // Builds dist/, the npm package: JavaScript, types and a package.json whose `exports` name them.
-import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
 import { root, runTool } from "./run.ts"
@@ -37,6 +37,10 @@ const manifest = (): Record<string, unknown> => {
     "name",
     "version",
     "description",
+    "keywords",
+    "repository",
+    "homepage",
+    "bugs",
     "license",
     "type",
     "engines",
@@ -50,16 +54,36 @@ const manifest = (): Record<string, unknown> => {
     bin: { sworm: "./adapters/cli/main.js" },
     exports: { ...Object.fromEntries(built), ...types },
     imports,
-    files: ["**/*.js", "**/*.js.map", "**/*.d.ts"]
+    files: ["**/*.js", "**/*.d.ts", "**/*.md"]
   }
 }
+
+/** The README for a registry's page: without what needs a clone. */
+const withoutClone = (readme: string): string =>
+  readme
+    .replace(/^In a clone, .*?^```\n/ms, "")
+    .replace(/^Sworm is not on npm yet.*?\.\s+(?=In a folder)/ms, "")
+    .replace(/"git\+file:.*" effect */, (source) => "@sworm/sworm effect".padEnd(source.length))
+    .replace(/ `npm run demo -- --look`.*?\.png\)/s, "")
+    .replace(
+      /^`npm run docs`.*/m,
+      "The manual is in this package's folder `docs`; examples and internals are in the repository."
+    )
+
+/** Turns relative links into text: a registry can resolve them only by the manifest's `repository`. */
+const withoutLinks = (page: string): string => page.replace(/\[([^\]]+)\]\((?!#|https?:)[^)]+\)/g, "$1")
 
 const { code } = await runTool("tsup/dist/cli-default.js", ["--silent"])
 if (code !== 0) process.exit(code)
 const { code: declared } = await runTool("ts7/bin/tsc", ["--project", "tsconfig.build.json"])
 if (declared !== 0) process.exit(declared)
 renameImports()
-writeFileSync(join(root, "dist/package.json"), JSON.stringify(manifest(), null, 2) + "\n")
-for (const file of ["README.md", "LICENSE"]) {
-  if (existsSync(join(root, file))) copyFileSync(join(root, file), join(root, "dist", file))
+const built = manifest()
+writeFileSync(join(root, "dist/package.json"), JSON.stringify(built, null, 2) + "\n")
+const readme = withoutClone(readFileSync(join(root, "README.md"), "utf8"))
+writeFileSync(join(root, "dist/README.md"), built["repository"] === undefined ? withoutLinks(readme) : readme)
+const manual = readdirSync(join(root, "docs")).filter((name) => name.endsWith(".md") && name !== "index.md")
+mkdirSync(join(root, "dist/docs"), { recursive: true })
+for (const file of ["CHANGELOG.md", "LICENSE", ...manual.map((name) => `docs/${name}`)]) {
+  copyFileSync(join(root, file), join(root, "dist", file))
 }

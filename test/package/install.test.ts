@@ -5,6 +5,7 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process"
 import {
   copyFileSync,
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -31,7 +32,10 @@ const blocksOf = (page: string, title: string): ReadonlyArray<string> => {
 }
 const counter = /```ts\n(\/\/ file: counter\.ts\n.*?)```/s.exec(readFileSync(join(root, "README.md"), "utf8"))![1]!
 const [fromUrl = ""] = blocksOf("README.md", "Install")
-const [, fromPackage = "", forDeno = ""] = blocksOf("docs/start.md", "Install")
+const [fromPackage = ""] = blocksOf("docs/start.md", "Build the package once")
+const [forDeno = "", forBun = ""] = blocksOf("docs/start.md", "Import mod.ts")
+const [tsconfig = ""] = blocksOf("docs/start.md", "Check the types")
+const [counting = ""] = blocksOf("docs/start.md", "Use it in one program")
 
 const [declared = ""] = blocksOf("docs/start.md", "Declare a process type")
 const [clustered = "", terminals = ""] = blocksOf("docs/start.md", "Run three nodes")
@@ -73,6 +77,31 @@ const folder = (name: string): string => {
   return name
 }
 
+const tsc = join(root, "node_modules/ts7/bin/tsc")
+
+/** Writes the tutorial's first program, which here kills itself after one call, and the README's. */
+const writeTutorial = (folder: string, edit = (text: string): string => text): void => {
+  const killed = counting.replace(/yield\* Effect\.sleep.*/, 'process.kill(process.pid, "SIGKILL")')
+  mkdirSync(join(place, folder))
+  for (const [name, text] of Object.entries({ "counter.ts": declared, "one.ts": killed, "readme.ts": counter })) {
+    writeFileSync(join(place, folder, name), edit(text))
+  }
+}
+
+/** Each command continues the count of the one before, and logs no warning. */
+const assertCounts = (folder: string, ...commands: ReadonlyArray<string>): void =>
+  commands.forEach((command, at) => {
+    const output = sh(folder, `NO_COLOR=1 ${command} || test $? = 137`)
+    assert.match(output, new RegExp(`^${at + 1} \\(try`, "m"), command)
+    assert.notInclude(output, "WARN", command)
+  })
+
+const byPath = (program: string): string =>
+  program.replace('"@sworm/sworm"', '"../sworm/mod.ts"').replace(
+    /"@sworm\/sworm\/(\w+)"/g,
+    '"../sworm/adapters/$1/mod.ts"'
+  )
+
 /** Where that release of Node is: on this machine, or from npm. */
 const nodeOf = (release: string): string => {
   for (const folder of (process.env["PATH"] ?? "").split(delimiter)) {
@@ -83,10 +112,41 @@ const nodeOf = (release: string): string => {
   return join(place, `node${release}/node_modules/node/bin`)
 }
 
+beforeAll(() => {
+  mkdirSync(runtimes)
+  for (const name of ["node", "deno", "bun"] as const) symlinkSync(commandOf(name), join(runtimes, name))
+})
+
+afterAll(() => rmSync(place, { recursive: true, force: true }), timeout_ms)
+
+describe.each(["fresh", "installed"])("mod.ts, from outside a clone that is %s", (clone) => {
+  beforeAll(() => {
+    sh("", `git clone --quiet "file://${root}" ${clone}/sworm`)
+    if (clone === "installed") symlinkSync(join(root, "node_modules"), join(place, clone, "sworm/node_modules"))
+  }, timeout_ms)
+
+  it("runs in Deno, with one copy of effect and no type errors", () => {
+    const app = `${clone}/deno`
+    writeTutorial(app, byPath)
+    writeFileSync(join(place, app, "deno.json"), forDeno)
+    sh(app, "deno install && deno check one.ts readme.ts")
+    assertCounts(app, "deno run -A one.ts", "deno run -A one.ts")
+  }, timeout_ms)
+
+  it("runs in Bun likewise, and warns of the second copy that an import by path loads", () => {
+    const app = `${clone}/bun`
+    writeTutorial(app)
+    writeFileSync(join(place, app, "tsconfig.json"), tsconfig)
+    sh(app, `${forBun}node ${tsc}`)
+    assert.match(sh(app, `bun -p 'require.resolve("@sworm/sworm")'`), /sworm\/mod\.ts$/m)
+    assertCounts(app, "bun one.ts", "bun one.ts")
+    writeFileSync(join(place, app, "readme.ts"), byPath(counter))
+    assert.include(sh(app, "bun readme.ts"), "two copies of the package effect")
+  }, timeout_ms)
+})
+
 describe("[U6] the installed package", () => {
   beforeAll(() => {
-    mkdirSync(runtimes)
-    for (const name of ["node", "deno", "bun"] as const) symlinkSync(commandOf(name), join(runtimes, name))
     sh("", `git clone --quiet "file://${root}" sworm`)
     // as `npm ci` would leave it
     symlinkSync(join(root, "node_modules"), join(place, "sworm/node_modules"))
@@ -96,7 +156,40 @@ describe("[U6] the installed package", () => {
     writeFileSync(join(place, "package/nodes/node.ts"), ours(clustered))
   }, timeout_ms)
 
-  afterAll(() => rmSync(place, { recursive: true, force: true }))
+  it("is fit for a registry's page", () => {
+    const read = (file: string): string => readFileSync(join(place, "package/node_modules/@sworm/sworm", file), "utf8")
+    const { keywords, repository } = JSON.parse(read("package.json")) as Record<string, unknown>
+    assert.isNotEmpty(keywords)
+    assert.include(read("README.md"), "npm install @sworm/sworm effect")
+    assert.notMatch(read("README.md"), /not on npm|clone|npm run d/)
+    if (repository === undefined) assert.notMatch(read("README.md"), /\]\((?!#|https:)/)
+    for (const file of ["CHANGELOG.md", "docs/setup.md"]) assert.isNotEmpty(read(file))
+    assert.notInclude(read("mod.js"), "sourceMappingURL")
+  })
+
+  describe("the setup on SQLite, without the package for PostgreSQL", () => {
+    const app = "package/setup"
+    beforeAll(() => {
+      writeTutorial(app)
+      sh("package", "npm install --save-dev @types/node@24")
+      assert.isFalse(existsSync(join(place, "package/node_modules/@effect/sql-pg")))
+    }, timeout_ms)
+
+    it("survives kill -9", () => assertCounts(app, "node one.ts", "deno run -A one.ts", "bun one.ts"), timeout_ms)
+
+    it("has no type errors", () => {
+      writeFileSync(join(place, app, "tsconfig.json"), tsconfig)
+      sh(app, `node ${tsc} --skipLibCheck false`)
+    }, timeout_ms)
+
+    it.each([
+      ["esbuild", `${join(root, "node_modules/.bin/esbuild")} --bundle --format=esm --platform=node`, "node"],
+      ["bun", "bun build --target=bun", "bun --no-install"]
+    ])("is bundled by %s", (name, bundle, runtime) => {
+      sh(app, `${bundle} one.ts --outfile=../../by-${name}/one.mjs`)
+      assertCounts(`by-${name}`, `${runtime} one.mjs`, `${runtime} one.mjs`)
+    }, timeout_ms)
+  })
 
   it("runs the first example on Node, with the newest effect", () => {
     assert.strictEqual(sh("package", "node counter.ts"), "42\n")
@@ -186,7 +279,6 @@ describe("[U6] the installed package", () => {
     copyFileSync(join(root, program), join(place, "package/api.ts"))
     copyFileSync(join(root, "test/package/conform.ts"), join(place, "package/conform.ts"))
     sh("package", "npm install --save-dev @types/node@24")
-    const tsc = join(root, "node_modules/ts7/bin/tsc")
     const everyWay = [["nodenext", "nodenext"], ["esnext", "bundler"]]
     for (const [version, settings] of [["latest", everyWay], [oldest, everyWay.slice(0, 1)]] as const) {
       sh("package", `npm install effect@${version}`)
