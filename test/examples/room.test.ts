@@ -142,8 +142,11 @@ describe("a room after a split", () => {
           yield* soon(`${id} has a room`, Effect.map(run(holder), ({ node }) => node === id))
         }
         // the store takes the lines of one side: visitors of the other get no answer before the split has healed
-        yield* Effect.forEach(nodes, ({ id, run }) => Effect.exit(run(say(id))), { concurrency: 2 })
+        const unanswered = yield* Effect.filter(nodes, ({ id, run }) => Effect.isFailure(run(say(id))))
+        assert.lengthOf(unanswered, 1)
         network.heal()
+        // a page repeats its line until it is answered
+        for (const { id, run } of unanswered) yield* soon(`${id} is answered`, Effect.as(run(say(id)), true))
         for (const { id, run } of nodes) {
           yield* soon(`${id} knows both`, Effect.map(run(texts), (all) => /^before,(a,b|b,a)$/.test(all)))
         }
