@@ -27,16 +27,17 @@ const optionOf = (field: ts.PropertySignature, file: ts.SourceFile): Option => {
   const [, comment = ""] = /\/\*\*(.*)\*\//s.exec(file.text.slice(field.pos, field.getStart(file))) ?? []
   const text = comment.replace(/^[ *]+/gm, "").replace(/\s+/g, " ").trim()
   const [sentence = "", stated, marked] = DEFAULT.exec(text) ?? []
+  const required = ts.isUnionTypeNode(field.parent.parent) ? "one of these is required" : "required"
   return {
     name: field.name.getText(file),
     text: (stated === undefined ? text : text.replace(sentence, "")).trim(),
-    default: stated ?? marked ?? (field.questionToken === undefined ? "required" : "none")
+    default: stated ?? marked ?? (field.questionToken === undefined ? required : "none")
   }
 }
 
 /** The options that the interface or type `name` declares itself; `path` is relative to the repository. */
 export const optionsOf = (path: string, name: string): ReadonlyArray<Option> => {
-  const file = ts.createSourceFile(path, readFileSync(join(root, path), "utf8"), ts.ScriptTarget.Latest)
+  const file = ts.createSourceFile(path, readFileSync(join(root, path), "utf8"), ts.ScriptTarget.Latest, true)
   const declaration = file.statements.find((one) =>
     (ts.isInterfaceDeclaration(one) || ts.isTypeAliasDeclaration(one)) && one.name.text === name
   )

@@ -110,10 +110,7 @@ export const sections = (): ReadonlyArray<string> => [
   "`Discover.dns` takes these; `dnsSrv` only `servers`, and `host` only `port`.",
   tableOf("adapters/discovery/dns.ts", ["DnsOptions"]),
   "`Discover.kubernetes` needs either `labelSelector` or `service`.",
-  tableOf("adapters/discovery/kubernetes.ts", ["KubernetesOptions"]).replaceAll(
-    "| required |",
-    "| one of the two is required |"
-  ),
+  tableOf("adapters/discovery/kubernetes.ts", ["KubernetesOptions"]),
   "`Discover.consul` takes:",
   tableOf("adapters/discovery/consul.ts", ["ConsulOptions"]),
   "`Discover.multicast` takes:",
