@@ -387,6 +387,9 @@ export const make = <
   definition: Definition<Args, State, Rpcs>
 ): ProcessType<Name, Schema.Struct<Args>, State, Rpcs[number]> => {
   const { args, protocol, state, ...options } = definition
+  if (state !== undefined && !S.isSchema(state)) {
+    throw new TypeError(`Option state of "${name}" is no schema: put its fields into Schema.Struct`)
+  }
   return {
     name,
     args: S.Struct(args ?? ({} as Args)),
@@ -476,6 +479,16 @@ export interface Implementation<
   readonly resolveConflict?: ((mine: State, theirs: State, context: ConflictContext) => State) | undefined
   /** Runs before the process's scope closes. */
   readonly stop?: ((reason: StopReason, self: Self<State, Rpcs, Args, Held>) => Effect.Effect<void>) | undefined
+  /** For a `run` that works through steps. Without it, all of `run` is one attempt, which waits during a quarantine. */
+  readonly quarantine?: Quarantine<State, Self<State, Rpcs, Args, Held>> | undefined
+}
+
+/** A process is put into quarantine when nodes die again and again during the same attempt of it. */
+export interface Quarantine<State, OfSelf> {
+  /** Names the step that `run` attempts in this state, as in `"its step 3"`; `undefined` if it only waits. */
+  readonly attempt: (state: State) => string | undefined
+  /** Runs before `run` in place of the pause, and must keep `run` from making the attempt again. */
+  readonly instead?: ((reason: string, self: OfSelf) => Effect.Effect<void>) | undefined
 }
 
 /** The typed client of one process, with a method for each message of its protocol. */

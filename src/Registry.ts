@@ -203,7 +203,7 @@ export interface Registry {
     name: string,
     guarantee: Guarantee
   ) => Effect.Effect<Lookup, Unavailable>
-  /** Every name of the sworm, in order of name. */
+  /** Every name of the sworm except those that sleep, in order of name. */
   readonly registered: (sworm: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
   /** The entries that match a query, in order of name. */
   readonly select: (sworm: string, query?: Query) => Effect.Effect<ReadonlyArray<Entry>>

@@ -162,7 +162,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     (name: Key): Effect.Effect<Option.Option<ProcessRef>>
     (name: Key, guarantee: Guarantee): Effect.Effect<Lookup, Unavailable>
   }
-  /** All names, in order. */
+  /** All names except those that sleep, in order. */
   readonly registered: Effect.Effect<ReadonlyArray<ProcessRef>>
   /** Returns everything that is registered with a name. */
   readonly entry: (name: Key) => Effect.Effect<Option.Option<Entry<Metadata | undefined>>>

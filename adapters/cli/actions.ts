@@ -114,3 +114,21 @@ export const drain = Command.make(
 
 export const cordon = makeCordon("cordon", "Gives a node no new processes", "The node gets no new processes")
 export const uncordon = makeCordon("uncordon", "Ends a cordon or a drain", "The node gets new processes again")
+
+const IF_IT_RUNS =
+  "If it still runs behind a partition, it joins as a new node later: states that only it has can be lost " +
+  "then, and names that have ended meanwhile can come back"
+
+export const forget = Command.make(
+  "forget",
+  { ...common, node: Argument.String("node") },
+  reporting(function* ({ node }) {
+    yield* post("/forget", { node })
+    return done(`"${node}" is forgotten. ${IF_IT_RUNS}`)
+  })
+).pipe(
+  Command.withDescription(
+    `Forgets a dead node that never returns, so that idle names leave memory again. ${IF_IT_RUNS}`
+  ),
+  Command.withShortDescription("Forgets a dead node that never returns")
+)

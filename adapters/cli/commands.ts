@@ -3,7 +3,7 @@
  */
 import { Argument, Command, Flag } from "effect/cli"
 import { availableParallelism } from "node:os"
-import { call, cordon, drain, end, move, restart, uncordon } from "./actions.ts"
+import { call, cordon, drain, end, forget, move, restart, uncordon } from "./actions.ts"
 import { backupStore } from "./backup.ts"
 import { copy } from "./copy.ts"
 import { doctor, events, explain, find, ls, members, status, top } from "./queries.ts"
@@ -60,6 +60,7 @@ export const sworm = Command.make("sworm").pipe(
     end,
     cordon,
     uncordon,
+    forget,
     drain,
     runNodes,
     backupStore,

@@ -5,7 +5,7 @@ import process from "node:process"
 import { createInterface } from "node:readline"
 import type { EnvFiles } from "./envFiles.ts"
 import { bad, faint, good } from "./output.ts"
-import { awaitReady } from "./readiness.ts"
+import { askReady, awaitReady } from "./readiness.ts"
 import { startWatchdog } from "./watchdog.ts"
 import { parsePort, WebPorts } from "./webPorts.ts"
 import { stdout } from "./writing.ts"
@@ -26,6 +26,7 @@ const LEAVE_WITHIN = `${LEAVE_SECONDS} seconds` as const
 export const READY_WITHIN = "60 seconds"
 /** Time in which a node that is ready may still fail, for example because a port of its own is in use. */
 const SETTLE = "100 millis"
+const FAILING_LINE = /This node is not ready: no process starts/
 /** A node that has run for this long was stable: its next restart is not delayed. */
 const STABLE_MS = 30_000
 const MIN_DELAY_MS = 500
@@ -41,6 +42,8 @@ export interface RunningNode {
   readonly child: ChildProcess
   readonly startedMs: number
   readonly ended: Deferred.Deferred<void>
+  /** Done when it logs that no process starts on it. */
+  readonly failsStarts: Deferred.Deferred<void>
   /** When the node has logged that it is ready. */
   readyLoggedMs: number | undefined
   /** Whether it has logged that a port is in use. */
@@ -136,6 +139,7 @@ export class LocalNodes {
       child,
       startedMs: performance.now(),
       ended: Deferred.makeUnsafe<void>(),
+      failsStarts: Deferred.makeUnsafe<void>(),
       readyLoggedMs: undefined,
       hasPortConflict: false,
       isStarting: false,
@@ -154,6 +158,7 @@ export class LocalNodes {
     for (const output of [child.stdout, child.stderr]) {
       createInterface({ input: output }).on("line", (line) => {
         if (READY_LINE.test(line)) node.readyLoggedMs ??= performance.now()
+        if (FAILING_LINE.test(line)) Deferred.doneUnsafe(node.failsStarts, Effect.void)
         if (PORT_IN_USE_LINE.test(line)) node.hasPortConflict = true
         log(at, this.#webPorts.withPublicUrls(at, line))
       })
@@ -183,12 +188,13 @@ export class LocalNodes {
   }
 
   /** Waits until a node is ready; `false` if it ends before, or takes too long. */
-  becomesReady(node: RunningNode): Effect.Effect<boolean> {
+  becomesReady(node: RunningNode, settle: Duration.Input = SETTLE): Effect.Effect<boolean> {
     const addresses = { listen: this.#listenOf(node.at), shownAt: this.#shownAtOf(node.at) }
     return Effect.sync(() => void (node.isStarting = true)).pipe(
       Effect.andThen(awaitReady(addresses, () => node.readyLoggedMs)),
-      Effect.andThen(Effect.sleep(SETTLE)),
-      Effect.as(true),
+      Effect.andThen(Effect.sleep(settle)),
+      Effect.andThen(Effect.map(askReady(addresses.shownAt), (isReady) => isReady !== false)),
+      Effect.raceFirst(Effect.as(Deferred.await(node.failsStarts), false)),
       Effect.raceFirst(Effect.as(Deferred.await(node.ended), false)),
       Effect.timeoutOrElse({ duration: READY_WITHIN, orElse: () => Effect.succeed(false) }),
       Effect.ensuring(Effect.sync(() => void (node.isStarting = false)))

@@ -18,7 +18,7 @@ const SILENT_MS = 5000
 const LOGGED_MS = 200
 
 /** Requests `/ready`; `undefined` if nothing listens there. */
-const askReady = (shownAt: string): Effect.Effect<boolean | undefined> =>
+export const askReady = (shownAt: string): Effect.Effect<boolean | undefined> =>
   Effect.promise(() =>
     fetchPastProxies(`http://${shownAt}/ready`, { signal: AbortSignal.timeout(ANSWER_MS) }).then(
       ({ ok }) => ok,

@@ -2,11 +2,13 @@
  * Renews the nodes of `sworm run` without losing a state. One more node starts with the new code. If it becomes ready,
  * it takes over processes while the others are replaced one after the other, and then leaves. If not, nothing else changes.
  */
-import { Effect } from "effect"
+import { Deferred, Effect } from "effect"
 import { type LocalNodes, log, portAdvice, READY_WITHIN, type RunningNode } from "./nodes.ts"
 import { bad, good } from "./output.ts"
 import { stdout } from "./writing.ts"
 
+/** How long the first node with new code has to stay ready: processes are moved to it meanwhile, and may fail to start. */
+const MIN_READY = "1 second"
 const MAX_FILES = 3
 const listed = (files: ReadonlyArray<string>): string => {
   if (files.length === 0) return ""
@@ -21,7 +23,7 @@ export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<str
     // a renewal that failed on its way has left the additional node, which may hold the only copy of states
     if (!nodes.isRunning(count)) {
       const additional = nodes.spawn(count)
-      if (!(yield* nodes.becomesReady(additional))) {
+      if (!(yield* nodes.becomesReady(additional, MIN_READY))) {
         const why = whyNot(additional, count)
         yield* nodes.stop(count)
         return stdout.line(bad(why))
@@ -43,6 +45,10 @@ export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<str
 const whyNot = (node: RunningNode, count: number): string => {
   const { exitCode, signalCode } = node.child
   const hasEnded = exitCode !== null || signalCode !== null
-  const why = hasEnded ? "does not start with its new code" : `was not ready within ${READY_WITHIN}`
+  const why = hasEnded
+    ? "does not start with its new code"
+    : Deferred.isDoneUnsafe(node.failsStarts)
+    ? "starts no process with its new code"
+    : `was not ready within ${READY_WITHIN}`
   return `The program ${why}, so the old ${count === 1 ? "node goes" : "nodes go"} on${portAdvice(node)}`
 }

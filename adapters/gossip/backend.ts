@@ -25,6 +25,9 @@ import { Replication } from "./replication.ts"
 import { makeVisitorsBackend } from "./visitorBackend.ts"
 import { isAlone, sectionOf } from "../../src/backend/views.ts"
 
+/** How long a dead member is dialled before an operator may forget it. */
+const FORGET_DIAL_MS = 2000
+
 /** Ids of the other members, cached while the membership is the same: it is read with each change of a section. */
 const othersOf = (viewOf: () => View, self: string): () => ReadonlyArray<string> => {
   let of: View | undefined
@@ -156,6 +159,10 @@ export const makeBackend = (given: GossipOptions) =>
         raiseFloor: (epoch) => replication.raiseFloor(epoch),
         isForgotten: (section) => members.isForgotten(section),
         forgetLongestDead: (leastMs) => members.forgetLongestDead(leastMs),
+        forget: (other) => {
+          const dialled = Effect.timeout(transport.connect(members.member(other)?.address ?? ""), FORGET_DIAL_MS)
+          return Effect.map(Effect.ignore(dialled), () => members.forget(other))
+        },
         rejoin: () => {
           const sinceMs = nowMs()
           isJoining = true

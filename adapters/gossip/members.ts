@@ -31,6 +31,8 @@ export interface GossipMembers extends Members {
   readonly isForgotten: (section: SectionId) => boolean
   /** Evicts the member that has been dead longest, if for at least `leastMs` (R11); returns its id. */
   readonly forgetLongestDead: (leastMs: number) => string | undefined
+  /** Evicts a member; `false` if it is not dead, or has a connection. */
+  readonly forget: (id: string) => boolean
   /**
    * Dials every address from discovery and every unconnected member; completes when each dial has succeeded or failed.
    */
@@ -236,6 +238,12 @@ export const make = Effect.fnUntraced(function* (
       const longest = swim.roster.longestDead(leastMs, now())
       if (longest !== undefined) perform(swim.evict(longest, now()))
       return longest?.id
+    },
+    forget: (other) => {
+      const member = swim.members.get(other)
+      if (member?.status !== "dead" || transport.peers().some((peer) => peer.id === other)) return false
+      perform(swim.evict(member, now()))
+      return true
     },
     self: () => swim.self,
     announce: (change) => {

@@ -159,6 +159,7 @@ const makeMembers = Effect.fnUntraced(function* (
     renew: () => {},
     isForgotten: () => false,
     forgetLongestDead: () => undefined,
+    forget: () => false,
     self: () => self,
     announce: (change) => {
       const before = self

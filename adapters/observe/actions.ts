@@ -107,6 +107,14 @@ export const actions = Layer.effectDiscard(Effect.gen(function* () {
   )
   yield* add("POST", "/cordon", withBody(NodeBody, ({ node }) => done(handoff.cordon(node))))
   yield* add("POST", "/uncordon", withBody(NodeBody, ({ node }) => done(handoff.uncordon(node))))
+  yield* add(
+    "POST",
+    "/forget",
+    withBody(
+      Schema.Struct({ node: text }),
+      ({ node }) => done(inside?.forget(node) ?? Effect.fail("not by this backend"))
+    )
+  )
   yield* add("POST", "/drain", drain(handoff))
   yield* add("POST", "/call", call(inside, dispatch))
 }))

@@ -41,12 +41,16 @@ const readyNow = (membership: Membership): Effect.Effect<Health> =>
   Effect.map(membership.self, (self) => {
     if (self.status === "leaving" || self.status === "left") return not("the node is leaving the cluster")
     if (self.cordoned) return not("the node is cordoned, or was drained")
+    // the cause is for `sworm doctor`: this route needs no token
+    if (lookInside(membership)?.whyFailing() !== undefined) {
+      return not("no process starts on the node; see sworm doctor")
+    }
     return self.synced && lookInside(membership)?.isReady() === false ? UNANNOUNCED : startedOf(membership, self)
   })
 
 /**
  * Readiness: whether the node should get traffic. Not before it has joined and all other nodes know it, and not while
- * it is cordoned, drained or leaving.
+ * it is cordoned, drained or leaving, or while all processes that are moved to it fail to start.
  */
 export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   Membership,

@@ -13,6 +13,10 @@ const advices: Readonly<Record<ObstacleKind, string>> = {
   "unreadable state":
     "run a program that can read it; sworm explain says what doesn't fit. A reset of the name deletes the state",
   pause: "correct the cause, which sworm explain shows; sworm restart ends the pause",
+  quarantine:
+    "it keeps its data, and is tried again after a growing pause. Correct the cause; then sworm restart resumes it, or sworm end ends it",
+  "failing starts": "that node is not ready: roll its deploy back, or give it what its processes need",
+  "dead member": "start it again; if it is gone for good, run sworm forget with its id",
   "crashed timer": "correct the cause, which sworm explain shows; then sworm restart fires the timer again",
   "unreadable timer": "run a program that has its message, with a payload that fits",
   "pending send":
@@ -39,8 +43,12 @@ export const obstacles = (conditions: ReadonlyArray<Condition>): ReadonlyArray<F
       return [{ of: "store", isWell: false, isCritical: true, text, advice }]
     }
     const counts = found.map(({ count }) => count)
-    // names that wait are on no node, and every node reports them
-    const others = (kind === "unreadable state" ? Math.max(...counts) : counts.reduce((sum, count) => sum + count)) - 1
+    // every node reports the same dead members, and the names that wait on no node
+    const others = (kind === "unreadable state" || kind === "dead member"
+      ? Math.max(...counts)
+      : counts.reduce((sum, count) =>
+        sum + count
+      )) - 1
     const text = others === 0 ? first.text : `${first.text} (and ${others} more like this)`
     return [{ of: "processes", isWell: false, text, advice }]
   })

@@ -1,7 +1,7 @@
 /** The functions of a `WorkflowEngine`: those for callers send messages to executions, and `register` hosts a workflow's sworm. */
-import { Cause, Clock, Context, Effect, Layer, Option, type Scope, Stream, Tracer } from "effect"
+import { Cause, Clock, Context, Effect, Layer, Option, type Scope, Semaphore, Stream, Tracer } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
-import { type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
+import { Log, type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
 import { childKey, deferredKey, discardedKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
 import {
   Execution,
@@ -31,6 +31,9 @@ export interface HostSettings {
 
 type EngineService = WorkflowEngine.WorkflowEngine["Service"]
 
+/** Further starts wait before their timeouts begin: otherwise a burst would time out together, and return together. */
+const CONCURRENT_STARTS = 200
+
 const spanOfCaller = Effect.map(
   Effect.serviceOption(Tracer.ParentSpan),
   Option.match({ onNone: () => null, onSome: ({ sampled, spanId, traceId }) => ({ traceId, spanId, sampled }) })
@@ -40,6 +43,8 @@ const spanOfCaller = Effect.map(
 class Messenger {
   readonly #clients: Clients
   readonly #insisting: Insisting
+  /** By workflow, since one that no node runs must not hold up the others. */
+  readonly #starts = new Map<string, Semaphore.Semaphore>()
 
   constructor(clients: Clients, insisting: Insisting) {
     this.#clients = clients
@@ -65,16 +70,19 @@ class Messenger {
     const start = { ...message, span: yield* spanOfCaller }
     const startedMs = yield* Clock.currentTimeMillis
     const metadata = { status: "Running", startedMs, sinceMs: startedMs } as const
+    const line = this.#starts.get(at.workflow) ?? Semaphore.makeUnsafe(CONCURRENT_STARTS)
+    this.#starts.set(at.workflow, line)
     let outcome: ExecutionOutcome = NOT_STARTED
     while (true) {
-      outcome = yield* this.#send(
-        outcome.status === "Running" ? "result" : "start",
-        at,
-        (sworm) =>
-          outcome.status === "Running"
-            ? orAbsent(sworm.client(Execution, at.id, { timeout: 2 * AWAIT_MS }).Await(), NOT_STARTED)
-            : sworm.ensure(Execution, at.id, {}, { metadata }).Start(start)
-      )
+      outcome = yield* outcome.status === "Running"
+        ? this.#send(
+          "result",
+          at,
+          (sworm) => orAbsent(sworm.client(Execution, at.id, { timeout: 2 * AWAIT_MS }).Await(), NOT_STARTED)
+        )
+        : line.withPermits(1)(
+          this.#send("start", at, (sworm) => sworm.ensure(Execution, at.id, {}, { metadata }).Start(start))
+        )
       // an execution that has expired is being removed
       if (outcome.status === "NotStarted") yield* Effect.sleep(100)
       else if (outcome.status !== "Running" || !awaits) return outcome
@@ -180,6 +188,10 @@ const makeRegister = (
       init: (context) =>
         Effect.as(context.handoff === undefined ? Process.markBusy(context, true) : Effect.void, NOT_STARTED),
       run: (self) => new RunningExecution({ ...parts, registered }, self).run,
+      quarantine: {
+        attempt: ({ journal, status }) => status === "Running" ? `its step ${Log.length(journal)}` : undefined,
+        instead: (reason, self) => new RunningExecution({ ...parts, registered }, self).getStuck(reason)
+      },
       handlers
     })
     const services = Context.merge(backend, yield* Effect.context<Scope.Scope>())

@@ -7,6 +7,8 @@ import { SwormError } from "../../mod.ts"
 
 const FIRST_PAUSE_MS = 10
 const MAX_PAUSE_MS = 1000
+/** A pause grows with the number of calls that pause, so that a node repeats about 500 a second. */
+const PAUSE_PER_CALL_MS = 2
 /** How long a call fails before that is logged, and the time between two such warnings of a node. */
 const WARN_MS = 10_000
 
@@ -48,6 +50,7 @@ export class Insisting {
   readonly #calls = new Set<Fiber.Fiber<unknown>>()
   #isClosed = false
   #warnedMs = -Infinity
+  #pausing = 0
 
   /** Calls end, as interrupted, when the scope closes. */
   static readonly make: Effect.Effect<Insisting, never, Scope.Scope> = Effect.acquireRelease(
@@ -70,11 +73,22 @@ export class Insisting {
             this.#warnedMs = nowMs
             yield* Effect.logWarning(`The ${what()} waits, and is tried again: ${causeOf(error)}`)
           }
-          yield* Effect.sleep(Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** failures) * (0.5 + (yield* Random.next)))
+          yield* this.#pause(failures, 0.5 + (yield* Random.next))
           return sinceMs ?? nowMs
         }).pipe(Effect.flatMap((firstMs) => attempt(pass, failures + 1, firstMs)))
       })
     return Effect.flatMap(CurrentPass, (pass) => attempt(pass, 0))
+  }
+
+  #pause(failures: number, jitter: number): Effect.Effect<void> {
+    return Effect.acquireUseRelease(
+      Effect.sync(() => this.#pausing++),
+      (others) =>
+        Effect.sleep(
+          Math.max(Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** failures), others * PAUSE_PER_CALL_MS) * jitter
+        ),
+      () => Effect.sync(() => this.#pausing--)
+    )
   }
 
   /** For any caller. A call on a node that has closed would wait for its timeout. */

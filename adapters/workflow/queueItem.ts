@@ -107,6 +107,8 @@ export const layerItems = (insisting: Insisting): Layer.Layer<Sworm.Implemented<
     // the timer ends an item whose offer never arrives
     init: ({ handoff, timers }) => Effect.as(handoff === undefined ? timers.after("Due", LEASE_MS) : Effect.void, NEW),
     run: list(insisting),
+    // workers run the program's code, and the item counts their attempts
+    quarantine: { attempt: () => undefined },
     handlers: {
       Offer: ({ delayMs, element, isRenewable }, self) => {
         const state = Ref.getUnsafe(self.state)

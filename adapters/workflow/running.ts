@@ -43,6 +43,19 @@ export class RunningExecution {
     yield* this.#commit(this.#self.stop)
   }).pipe(Effect.ensuring(Effect.suspend(() => this.#abandon())))
 
+  /** Keeps `run` from making another pass, until the execution is resumed. */
+  getStuck(reason: string): Effect.Effect<void> {
+    const outcome = stuckBy(reason)
+    const stored = this.#commit(this.#once(this.#finish(outcome, [])))
+    return Effect.all([this.#list(outcome), this.#warn(outcome), stored], { discard: true })
+  }
+
+  #warn({ reason }: PassOutcome): Effect.Effect<void> {
+    return Effect.logWarning(
+      `The execution "${this.#self.name}" of "${this.#workflow}" is stuck until it is resumed: ${reason}`
+    )
+  }
+
   get #workflow(): string {
     return this.#parts.registered.workflow._tag
   }
@@ -86,11 +99,7 @@ export class RunningExecution {
     if (hasEnded(outcome.status)) yield* this.#closeScopes()
     // first, since nothing would correct the list after a crash once the busy mark is gone
     yield* this.#list(outcome)
-    if (outcome.status === "Stuck") {
-      yield* Effect.logWarning(
-        `The execution "${self.name}" of "${this.#workflow}" is stuck until it is resumed: ${outcome.reason}`
-      )
-    }
+    if (outcome.status === "Stuck") yield* this.#warn(outcome)
     const missed = outcome.status === "Suspended" ? [...pass.missed.keys()] : []
     const finish = Effect.flatMap(keysInTurn(self), (has) => {
       const isOvertaken = Ref.getUnsafe(self.state).pokes !== loaded.pokes || missed.some(has)

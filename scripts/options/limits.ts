@@ -57,8 +57,8 @@ const ofCalls = (): ReadonlyArray<Limit> => [
     `${bytes("src/supervision/endings.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
   ],
   [
-    "calls from other nodes that wait for a busy node",
-    `${count("src/calls/inbox.ts", "MAX_WAITING")}, or half of their deadline; then \`Overloaded\``
+    "calls that wait for a busy node",
+    `${count("src/util/lane.ts", "MAX_WAITING")}, or as many as fit their deadlines; then \`Overloaded\``
   ],
   [
     "refused calls that a node remembers",

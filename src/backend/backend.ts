@@ -108,6 +108,8 @@ export interface Convergence {
   readonly isSuperseded: (section: SectionId) => boolean
   /** Whether every member has dropped a section. */
   readonly isBuriedByAll: (section: SectionId) => boolean
+  /** Evicts a dead member, unless it can be reached. Absent for a visitor. */
+  readonly forget?: ((id: string) => Effect.Effect<boolean>) | undefined
   /** Raises the minimum epoch. */
   readonly raiseFloor: (epoch: number) => void
   /** Whether a section belongs to an evicted run. */

@@ -47,6 +47,9 @@ import { failedCall } from "../process/untaken.ts"
 const LOOK_MS = 50
 const LOOK_MS_MAX = 400
 const QUICK_LOOKS = 3
+/** A call is not repeated after this many nodes were lost with it. */
+const MAX_LOST = 2
+const DEADLY = "two nodes were lost with this call under way. It is not repeated, since it may be the cause"
 const BY_HAND = "the name is adopted, and has no process that answers calls"
 
 export interface CallerParts extends RoutingParts {
@@ -280,6 +283,7 @@ export class Caller {
     let sentTo = before?.sentTo
     let missed: string | undefined = before?.missed
     let tried = before !== undefined
+    const lostWith = new Set(sentTo === undefined ? [] : [sentTo.section])
     let looks = 0
     let isServing = false
     while (true) {
@@ -303,6 +307,9 @@ export class Caller {
       if (at !== "moving" && sentTo !== undefined && at?.continuity !== sentTo.continuity) {
         // the process that may have executed the call is gone, together with its responses
         return yield* Effect.fail(callError(name, "OutcomeUnknown", "its process was lost with the call under way"))
+      }
+      if (at !== "moving" && lostWith.size >= MAX_LOST && at !== undefined && !lostWith.has(at.section)) {
+        return yield* Effect.fail(callError(name, "OutcomeUnknown", DEADLY))
       }
       if (at === undefined) return yield* Effect.fail(failedCall(name, "NotRegistered", ""))
       if (at !== "moving" && at.isAdopted) return yield* Effect.fail(callError(name, "NotRegistered", BY_HAND))
@@ -337,6 +344,7 @@ export class Caller {
       const isCertain = reply._tag === "Answer" || (reply._tag === "Refused" && sentTo === undefined)
       if (isCertain) return yield* this.#readAnswer(seq, name, message, reply)
       if (this.#mayHaveRun(seq, reply)) sentTo ??= at
+      if (reply._tag === "Lost") lostWith.add(at.section)
       missed = attempt
     }
   })

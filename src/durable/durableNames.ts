@@ -53,7 +53,7 @@ export class DurableNames {
     this.#deadlines = new Alarms(nowMs, (millis, run) => fork(later(millis, run)))
     if (store === undefined) return
     core.parts.changed.listen(() => this.#changed())
-    this.#access = new StoreAccess(store, core.reports, this.#deadlines)
+    this.#access = new StoreAccess(store, core.reports, core.parts)
     const recent = new RecentRecords(nowMs)
     this.#writer = new NameWriter({
       access: this.#access,
@@ -178,7 +178,7 @@ export class DurableNames {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")
     const late = Effect.failSync(() => this.#access?.trouble ?? "the store of names has not answered yet")
-    return within(this.#deadlines, SETTLE_MS, outcome, late)
+    return within(this.#deadlines, Math.max(SETTLE_MS, 1.5 * this.#access!.patience.limitMs), outcome, late)
   }
 
   /** Writes what is left when the node ends. */
@@ -186,7 +186,10 @@ export class DurableNames {
     this.#writer === undefined || this.#writer.size === 0
       ? Effect.void
       : Effect.timeoutOrElse(this.#writer.close, { duration: SETTLE_MS, orElse: () => Effect.void })
-  ).pipe(Effect.andThen(() => outlive(this.#deadlines)))
+  ).pipe(
+    Effect.andThen(() => outlive(this.#deadlines)),
+    Effect.andThen(() => this.#access?.patience.outlive ?? Effect.void)
+  )
 
   /** Reads the record of a name. What this node has written before is in it. */
   read(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {

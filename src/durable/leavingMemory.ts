@@ -3,7 +3,7 @@
  * registry. Then only the store knows the name, and the next message, timer or look-up wakes it.
  *
  * A name stays in the registry, where a passive process takes less than a running one,
- * - on gossip, while a member is dead: it may come back with an older copy, which would be the only one that others see;
+ * - on gossip, while a member is dead and not forgotten: it may come back with an older copy, which would be the only one that others see;
  * - while another node has an entry of the name, since that would bring an older claim back;
  * - while a member still has the section of a dead node that this one has dropped, which may contain such an entry;
  *   for a limited time, since a large cluster whose nodes are replaced often always has one;
@@ -13,7 +13,7 @@
  * - if its state is in no store.
  */
 import { Effect } from "effect"
-import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { dueAt } from "../protocol/rules/durableNames.ts"
 import { expireAnswers } from "../process/keyedCalls.ts"
@@ -64,7 +64,9 @@ export class LeavingMemory {
     for (const process of this.#passive.keys()) if (process.status !== "passive") this.#passive.delete(process)
     const isWhole = members.self().status === "alive" &&
       (authority?.holds() ??
-        members.everyone().every(({ status, synced }) => status === "left" || (status === "alive" && synced)))
+        members.everyone().every(({ forgotten, status, synced }) =>
+          status === "left" || forgotten === true || (status === "alive" && synced)
+        ))
     if (!isWhole || this.#passive.size === 0) return Effect.void
     const leaving: Array<LocalProcess> = []
     const latestMs = sections.replica.hasBurialMarks ? nowMs() - BURIAL_MS : Infinity
@@ -86,6 +88,7 @@ export class LeavingMemory {
     if (claim === undefined || process.status !== "passive" || process.waiting > 0 || process.isFollowed) return false
     const isStored = process.snapshots !== undefined && this.#core.parts.hasSnapshotStore
     if (!isStored && expireAnswers(process)) return false
+    if (process.quarantine !== undefined) return false
     const { leaseMs, link } = extrasOf(claim)
     const nowMs = this.#core.parts.wallMs()
     const dueMs = dueAt(claim, nowMs) ?? Infinity
@@ -112,7 +115,8 @@ export class LeavingMemory {
       const claim = this.#onlyClaim(process)
       if (kept !== "kept" || claim === undefined) return
       // with the time of the next timer as it is now
-      this.#durable.claimed(sworm, name, claim)
+      // and without a suspicion, since waking it is no takeover
+      this.#durable.claimed(sworm, name, withExtras(claim, { suspicion: undefined }))
       const outcome = yield* Effect.orElseSucceed(this.#durable.settled(sworm, name, "store"), () => "outdated")
       if (outcome !== "written" || this.#onlyClaim(process) !== claim) return
       if (process.status !== "passive" || process.waiting > 0 || process.isFollowed) return

@@ -32,7 +32,7 @@ export class PacedWaking {
   constructor(core: Core, waking: Waking) {
     this.#core = core
     this.#waking = waking
-    this.#places = new Places(PLACES, STALL_MS, core.parts.nowMs)
+    this.#places = new Places(PLACES, STALL_MS, core.parts)
     this.#look = new TimeLimit(LOOK_MS, core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
   }
 

@@ -4,12 +4,11 @@ import type { NameStore, StoredName } from "../NameStore.ts"
 import type { Reports } from "../node/reports.ts"
 import { decodeDurableName, type DurableName } from "../protocol/rules/durableNames.ts"
 import { textOf } from "../protocol/wire/failures.ts"
-import type { Alarms } from "../util/alarms.ts"
+import type { CoreParts } from "../node/parts.ts"
 import { describe } from "../util/describe.ts"
-import { within } from "../util/timeLimit.ts"
+import { Patience } from "../node/patience.ts"
 
 const TIMEOUT_MS = 5000
-const TOO_LATE = Effect.fail(`no answer within ${TIMEOUT_MS} ms`)
 
 export const UNREADABLE_RECORD = "its record in the store of names can't be read, and is kept as it is. Run the " +
   "release that has written it, or restore the record from a backup"
@@ -17,13 +16,13 @@ export const UNREADABLE_RECORD = "its record in the store of names can't be read
 export class StoreAccess {
   readonly #store: NameStore
   readonly #reports: Reports
-  readonly #deadlines: Alarms
+  readonly patience: Patience
   #trouble: string | undefined
 
-  constructor(store: NameStore, reports: Reports, deadlines: Alarms) {
+  constructor(store: NameStore, reports: Reports, parts: Pick<CoreParts, "fork" | "nowMs" | "workload">) {
     this.#store = store
     this.#reports = reports
-    this.#deadlines = deadlines
+    this.patience = new Patience(parts, TIMEOUT_MS)
   }
 
   get id(): string {
@@ -37,7 +36,7 @@ export class StoreAccess {
 
   /** Runs an operation. `what` names it in errors, as in "read names". */
   use<A, E>(what: string, operation: (store: NameStore) => Effect.Effect<A, E>): Effect.Effect<A, string> {
-    return within(this.#deadlines, TIMEOUT_MS, Effect.suspend(() => operation(this.#store)), TOO_LATE).pipe(
+    return this.patience.run(Effect.suspend(() => operation(this.#store))).pipe(
       Effect.matchCauseEffect({
         onFailure: (cause) => {
           const failure = `${what}: ${describe(Exit.failCause(cause))}`

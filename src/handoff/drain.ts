@@ -118,7 +118,7 @@ export class Draining {
     const movable: Array<LocalProcess> = []
     let isWaiting = false
     for (const process of this.#core.parts.processes.all()) {
-      if (process.status !== "running" && process.status !== "passive") isWaiting = true
+      if (!process.isMovable) isWaiting = true
       else if (this.#refusal(process) === undefined && this.#target(drain, process) !== undefined) movable.push(process)
     }
     return { movable, isWaiting }

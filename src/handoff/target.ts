@@ -125,7 +125,11 @@ export class MoveTarget {
     const started = core.launcher.startNow(sworm, name, spec, epoch, handoff, late)
     if (isDone(started)) return Exit.succeed(prepared(started.value))
     return Effect.matchEffect(started, {
-      onFailure: (error) => refuse("Refused", error._tag === "TooManyProcesses" ? whyFull(error) : error.message),
+      onFailure: (error) => {
+        if (error._tag === "TooManyProcesses") return refuse("Refused", whyFull(error))
+        if (type?.implementation !== undefined) core.firstStarts.failed({ sworm, name }, error.detail)
+        return refuse("Refused", error.message)
+      },
       // another node may have claimed the name while the process started
       onSuccess: (process) =>
         directory.view(sworm, name).highestEpoch < epoch

@@ -107,6 +107,7 @@ export interface ErasedImplementation {
     | ((mine: unknown, theirs: unknown, context: Process.ConflictContext) => unknown)
     | undefined
   readonly stop: ((reason: Process.StopReason, self: Process.Self<unknown>) => Effect.Effect<void>) | undefined
+  readonly quarantine?: Process.Quarantine<unknown, Process.Self<unknown>> | undefined
   readonly sends?: ReadonlyArray<Declared> | undefined
   readonly returned?: ((send: unknown, self: Process.Self<unknown>) => Effect.Effect<void>) | undefined
 }

@@ -15,6 +15,7 @@ import { decodeLedger, encodeLedger } from "../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../schemas/unknownFields.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
 import { type AttachedBytes, pack, type PackedState, unpack } from "./packedState.ts"
+import { ownTimers } from "../protocol/wire/suspicion.ts"
 
 // ---- the state
 
@@ -62,7 +63,7 @@ const encodeAgenda = ({ ended, isStopping, timers }: Agenda): unknown => [timers
 
 const decodeAgenda = (u: unknown): Agenda => {
   const [timers, isStopping, ended] = asArray(u)
-  return { timers: asArray(timers).map(decodeTimer), ended: asTexts(ended), isStopping: asFlag(isStopping) }
+  return { timers: ownTimers(asArray(timers).map(decodeTimer)), ended: asTexts(ended), isStopping: asFlag(isStopping) }
 }
 
 const NO_ANSWERS: AttachedBytes = { recent: new Uint8Array(), blocks: [], bytes: 0 }

@@ -22,6 +22,8 @@ import { type SendTotals, sendTotals } from "./pendingSends.ts"
 import { makeRestart, type RestartByHand } from "./restarting.ts"
 import { type FindView, makeFindView } from "./viewing.ts"
 import { statusOf } from "./witnesses.ts"
+import { forgetMember } from "./forgetting.ts"
+import type { Unavailable } from "../SwormError.ts"
 
 /** Processes grouped by type and status: there may be a million. */
 export interface SeenProcesses {
@@ -43,6 +45,10 @@ export interface Page {
 export interface Inside extends ConditionRequests {
   /** Whether the node is ready: it has learned the cluster, and all members know it. If not, it announces itself. */
   readonly isReady: () => boolean
+  /** Set while all starts on this node fail. */
+  readonly whyFailing: () => string | undefined
+  /** Evicts a dead member. */
+  readonly forget: (id: string) => Effect.Effect<void, Unavailable>
   /** Totals of what ended with this node because no other node took it over. */
   readonly ended: () => { readonly processes: number; readonly states: number }
   /** Set while the node stays outside its cluster, because another run has its id. */
@@ -113,6 +119,8 @@ export const insideOf = (engine: InspectedParts): Inside => {
     restart: makeRestart(engine),
     memoryFull: () => memory.fullness(),
     isReady: () => readiness.isReady,
+    whyFailing: () => core.firstStarts.whyFailing,
+    forget: (id) => forgetMember(core, id),
     ended: () => ended,
     sworms: () => directory.sworms(),
     names: (sworm) => directory.count(sworm),

@@ -6,6 +6,7 @@ import { MAX_WARNINGS } from "../requests/messages/reports.ts"
 import type { InspectedParts } from "./parts.ts"
 import { longSends } from "./pendingSends.ts"
 import { currentMistakes } from "../util/mistakes.ts"
+import { awaitedMembers } from "./forgetting.ts"
 
 /** How long a warning of the log is shown. */
 const WARNINGS_MS = 10 * 60_000
@@ -19,6 +20,9 @@ export type ObstacleKind =
   | "crashed timer"
   | "unreadable timer"
   | "pause"
+  | "quarantine"
+  | "failing starts"
+  | "dead member"
   | "pending send"
 
 /** All obstacles of one kind: a store that fails, processes and timers that don't run, or sends that wait. */
@@ -42,13 +46,12 @@ export const recentWarnings = (warnings: ReadonlyArray<Warning>, nowMs: number):
 
 /** Mistakes in the setup don't pass with time. */
 export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
-  ...lastWarnings(),
-  ...currentMistakes().map((text) => ({ atMs: Infinity, text }))
+  ...currentMistakes().map((text) => ({ atMs: Infinity, text })),
+  ...lastWarnings()
 ]
 
-const obstaclesOf = (
-  { core: { parts: { directory, processes }, reports }, sends }: InspectedParts
-): ReadonlyArray<Obstacle> => {
+const obstaclesOf = ({ core, sends }: InspectedParts): ReadonlyArray<Obstacle> => {
+  const { firstStarts: { whyFailing }, parts: { directory, processes }, reports } = core
   const found = new Map<ObstacleKind, Obstacle>()
   const add = (kind: ObstacleKind, text: string): void => {
     const before = found.get(kind)
@@ -64,12 +67,21 @@ const obstaclesOf = (
   }
   for (const process of processes.all()) {
     const { name, sworm } = process
+    if (process.quarantine !== undefined) {
+      add("quarantine", `"${name}" of "${sworm}" is in quarantine: ${process.quarantine}`)
+    }
     if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
     for (const { hasCrashed, id } of keptTimersOf(process)) {
       const timer = `Timer "${id}" of "${name}" of "${sworm}" is kept, and does not fire`
       if (hasCrashed) add("crashed timer", `${timer}: it has crashed its process too often`)
       else add("unreadable timer", `${timer}: its message can't be read`)
     }
+  }
+  if (whyFailing !== undefined) add("failing starts", whyFailing)
+  const [dead] = awaitedMembers(core)
+  if (dead !== undefined && directory.sworms().some((sworm) => directory.isStored(sworm))) {
+    const text = `Idle names stay in memory, since the dead node "${dead.id}" may return`
+    found.set("dead member", { kind: "dead member", count: awaitedMembers(core).length, text })
   }
   const long = longSends(sends)
   if (long !== undefined) found.set("pending send", { kind: "pending send", ...long })

@@ -22,7 +22,9 @@ export const makeRestart = (engine: InspectedParts): RestartByHand => {
     const process = processes.get(sworm, name)
     if (process === undefined) return false
     if (process.isPaused) return process.resume(false)
-    if (process.status !== "passive" || keptTimersOf(process).length === 0) return process.restartByHand()
+    const isHeldBack = process.quarantine !== undefined ||
+      (process.status === "passive" && keptTimersOf(process).length > 0)
+    if (!isHeldBack) return process.restartByHand()
     // the timers wake it
     process.resume(false)
     return true

@@ -13,6 +13,7 @@ import { Names } from "./names.ts"
 import { Operations } from "./operations.ts"
 import { type Adopted, Launcher } from "./launcher.ts"
 import { WantedNames } from "./wantedNames.ts"
+import { FirstStarts } from "./firstStarts.ts"
 
 const MAX_RESTORED = 64
 
@@ -47,6 +48,7 @@ export class Core {
   readonly quorum: Quorum
   readonly placing: Placing
   readonly wanted: WantedNames
+  readonly firstStarts: FirstStarts
 
   constructor(parts: CoreParts) {
     this.parts = parts
@@ -63,6 +65,7 @@ export class Core {
     const { hosts, quorum } = this
     this.placing = new Placing({ ...parts, self, hosts, quorum, warn: (text) => this.reports.warn(text) })
     this.wanted = new WantedNames(parts, hosts)
+    this.firstStarts = new FirstStarts(parts, (text, kind) => this.reports.warn(text, kind))
     this.launcher = new Launcher(this)
   }
 

@@ -105,7 +105,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     letsSleep: authority?.letsSleep
   })
   const processes = new LocalProcesses()
-  const workload = yield* makeWorkload(() => authority === undefined && isAloneHere(), changed)
+  const workload = yield* makeWorkload(() => authority === undefined && isAloneHere(), changed, fork)
   const dispatch = yield* Dispatching.make(
     node,
     transport,

@@ -11,7 +11,8 @@ import { ticking } from "../util/ticking.ts"
 /** `isIdle`: whether nobody would notice a stall; it changes only with `changed`. */
 export const makeWorkload = Effect.fnUntraced(function* (
   isIdle: () => boolean,
-  changed: Signal
+  changed: Signal,
+  inScope: (effect: Effect.Effect<unknown>) => void
 ): Effect.fn.Return<Workload, never, Scope.Scope> {
   const clock = yield* Clock.Clock
   const nowMs = exactMs(clock)
@@ -22,7 +23,7 @@ export const makeWorkload = Effect.fnUntraced(function* (
     soon: (run) => void fork(Effect.andThen(Effect.yieldNow, Effect.sync(run))),
     after: (millis, run) => void fork(later(millis, run))
   })
-  const workload = new Workload({ pacer, nowMs, after: yield* afterInScope, warn: rareWarnings(nowMs, fork) })
+  const workload = new Workload({ pacer, nowMs, after: yield* afterInScope, warn: rareWarnings(nowMs, inScope) })
   if (isTestClock(clock)) return workload
   changed.listen(yield* ticking({ everyMs: LOOK_MS, tick: () => workload.look(!isIdle()), isIdle }))
   return workload

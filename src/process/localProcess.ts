@@ -42,6 +42,7 @@ import type { Declared, SendOptions } from "../Sends.ts"
 import { Turn } from "./turn.ts"
 import type { CallError, ProcessRef } from "../SwormError.ts"
 import type { Workload } from "./workload.ts"
+import { attemptOfSend, type Probation } from "./attempts.ts"
 
 export type ProcessOwner = OwnerOf<LocalProcess>
 
@@ -52,6 +53,9 @@ class LaterStarts {
   isFollowing = false
   isDraining = false
   restarts: Restarts | undefined
+  probation: Probation | undefined
+  /** The state from which it restarts after its pause. */
+  pausedWith: GivenState | undefined
   /** The fiber of the last one. */
   fiber: Fiber.Fiber<void> | undefined
 }
@@ -180,6 +184,25 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
     this.recallTimerMessages()
     if (this.waiting > 0) recallOwnTurns(this)
     this.#owner.serves(this, false)
+    this.probation?.ceased()
+  }
+
+  // ---- probation
+
+  protected get probation(): Probation | undefined {
+    return this.#again?.probation
+  }
+
+  /** Why its timers, its `run` and sends to it are held back, if they are. */
+  get quarantine(): string | undefined {
+    return this.probation?.quarantine
+  }
+
+  protected holdsBack(envelope: Envelope): boolean {
+    if (this.probation === undefined || envelope.onAnswered !== undefined || !this.isServing) return false
+    const attempt = attemptOfSend(this, envelope, (envelope) => this.receive(envelope))
+    if (attempt !== undefined) this.probation.attempt(attempt)
+    return attempt !== undefined
   }
 
   // ---- sends
@@ -239,6 +262,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
   override stored(): void {
     super.stored()
     if (this.isAtomic) this.#owner.sends?.stored(this)
+    this.probation?.stored()
   }
 
   // ---- turns
@@ -316,6 +340,9 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
     const before = this.status
     this.epoch = epoch
     this.hasArrived(before === "prepared")
+    const isFirst = before === "starting" || before === "prepared"
+    const probation = isFirst ? this.#owner.probationOf?.(this, before === "prepared") : undefined
+    if (probation !== undefined) this.#later.probation = probation
     if (this.late !== undefined) {
       if (before === "prepared") this.#owner.arrived?.(this, "moved")
       // `acquire` may take long, and the source may be gone by then
@@ -328,6 +355,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
     else if (this.spec.restart === "permanent" || !this.#staysForSends()) return this.stopped()
     this.publish()
     this.#owner.serves(this, true)
+    if (!isFirst) this.probation?.serves()
     this.snapshots?.serves()
     this.#keepResident()
     if (before === "starting") this.#owner.arrived?.(this, "started")
@@ -507,7 +535,10 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
         const restarts = this.#later.restarts ??= new Restarts()
         if (counts && !(yield* restarts.allow(this.options, this.#owner.nowMs()))) {
           if (this.hosted.names !== "durable") return this.#owner.ended(this, "GivenUp", why)
-          if (yield* this.#pause(restarts, why)) {
+          this.#later.pausedWith = kept
+          const dropsState = yield* this.#pause(restarts, why)
+          this.#later.pausedWith = undefined
+          if (dropsState) {
             kept = undefined
             this.#dropSends()
             this.#beginAnew()
@@ -559,7 +590,10 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
       }
       this.#owner.crashed(this, exit)
       // read again: `tried` may have grown meanwhile
-      if (this.late !== undefined && this.#owner.moveOn(this, this.late)) return
+      if (
+        this.late !== undefined && this.late.from !== this.#owner.node.section &&
+        this.#owner.moveOn(this, this.late, describe(exit))
+      ) return
       this.#startAgain("Crashed", describe(exit), state, true)
     })
     this.#later.fiber = Effect.runForkWith(this.type.context)(wake)
@@ -614,6 +648,22 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
       this.freezeNow()
       return this.idle()
     })
+  }
+
+  /** Ends a pause for a move, with the state from which it would restart. If the move fails, it starts here. */
+  freezePaused(): boolean {
+    const epoch = this.isPaused ? this.#owner.renew(this) : undefined
+    if (epoch === undefined) return false
+    this.#later.fiber?.interruptUnsafe()
+    this.rise(epoch)
+    this.startLate({ from: this.#owner.node.section, state: this.#later.pausedWith, tried: [] })
+    this.become("frozen")
+    return true
+  }
+
+  /** Whether it is in a status from which it can be moved. */
+  get isMovable(): boolean {
+    return this.status === "running" || this.status === "passive" || this.isPaused
   }
 
   get isFrozen(): boolean {

@@ -117,6 +117,8 @@ export abstract class Mailbox implements WaitingProcess {
   protected abstract readonly storeMs: number
   /** Calls the handler. Returns an exit if the handler is synchronous, otherwise the effect to run. */
   protected abstract invoke(envelope: Envelope): Effect.Effect<unknown, unknown>
+  /** Whether a probation has taken this send, to deliver or answer it later. */
+  protected abstract holdsBack(envelope: Envelope): boolean
   protected abstract touch(): void
   protected abstract wake(): void
   protected abstract stopped(): void
@@ -210,6 +212,7 @@ export abstract class Mailbox implements WaitingProcess {
 
   /** Handles a message immediately if the process is idle; otherwise queues it, or refuses it with an error. */
   receive(envelope: Envelope): void {
+    if (envelope.message.isOfSends === true && this.holdsBack(envelope)) return
     if (envelope.message.untimed! > 0) envelope.message.untimed!--
     else this.#time(envelope)
     if (this.guard !== undefined && !this.guard(envelope)) return this.#refuse(envelope)
@@ -498,6 +501,7 @@ export abstract class Mailbox implements WaitingProcess {
     envelope.from?.waitFor(undefined)
     if (envelope.timing !== undefined) this.#timed(envelope, envelope.timing)
     const reply = this.#answerOf(envelope, exit)
+    if (envelope.onAnswered !== undefined) queueMicrotask(envelope.onAnswered)
     if (crash !== undefined && this.status !== "closed" && this.status !== "restarting") this.crash(crash, envelope)
     else if (this.stopsAfter && this.status === "running" && this.isFree) {
       this.stopped()

@@ -43,7 +43,7 @@ interface Committer {
 /** The answer to a commit that has left the mailbox without a turn. */
 const RECALLED: unique symbol = Symbol("recalled")
 
-const forward = (): never => {
+export const forward = (): never => {
   throw new Error("a commit can't be forwarded")
 }
 

@@ -15,6 +15,7 @@ import type { Taken } from "./takeSnapshots.ts"
 import type { Timings } from "./timings.ts"
 import type { Alarms } from "../util/alarms.ts"
 import type { Workload } from "./workload.ts"
+import type { Probation } from "./attempts.ts"
 
 /** The arguments of `self.send`. */
 export interface SendArguments {
@@ -84,7 +85,9 @@ export interface OwnerOf<P> {
   /** Called when the process serves on this node for the first time. */
   readonly arrived?: ((process: P, how: "started" | "moved") => void) | undefined
   /** Moves a process that failed to start here back, or to a third node; `false` if no node is left to try. */
-  readonly moveOn: (process: P, late: Late) => boolean
+  readonly moveOn: (process: P, late: Late, detail: string) => boolean
+  /** Called before the process first serves here. Absent: it is never taken over. */
+  readonly probationOf?: ((process: P, isMoved: boolean) => Probation | undefined) | undefined
   /** Called on each use of a process that becomes passive when idle. */
   readonly used: (process: P) => void
   /** Replicates a snapshot. */

@@ -31,6 +31,8 @@ import type { ProcessTimers } from "./timers.ts"
 import { closedInTime, closeInTime, Resources } from "./resources.ts"
 import { reportMistake } from "../util/mistakes.ts"
 import { UNMEASURED } from "../util/pacer.ts"
+import { type Probation, runOnProbation } from "./attempts.ts"
+import { checkRead } from "./codeMistakes.ts"
 
 /** An image with which a process starts: its state replaces the one that `init` returns. */
 export interface GivenState extends Image {
@@ -88,6 +90,9 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   abstract get token(): FencingToken
   abstract get timers(): ProcessTimers
   abstract wallMs(): number
+  abstract get isBusy(): boolean
+  /** Set if it was taken over. */
+  protected abstract readonly probation: Probation | undefined
   /** Limit for the answers to messages with a key. */
   abstract get maxAnswerBytes(): number
   /** Called with the first answer to a message with a key: expired ones are forgotten from then on. */
@@ -286,9 +291,12 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   // ---- handlers and `run`
 
   protected startRun(): void {
-    const run = this.type.implementation?.run
-    if (run === undefined) return
-    this.#opened?.run(Effect.suspend(() => run(this)), (exit) => {
+    const { probation, type: { implementation } } = this
+    if (implementation?.run === undefined) return
+    const run = probation === undefined
+      ? Effect.suspend(() => implementation.run!(this))
+      : runOnProbation(this, probation, implementation)
+    this.#opened?.run(run, (exit) => {
       if (this.status === "running") this.crash(exit)
     })
   }
@@ -339,7 +347,11 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     if (message.hasKey === true && timer === undefined) {
       return handleOnce(this, envelope, () => handler(payload, this) as Effect.Effect<unknown, unknown>)
     }
-    const result = handler(payload, message.isRead === true ? this.#reader(envelope) : this)
+    const self = message.isRead === true ? this.#reader(envelope) : this
+    if (self !== this && !message.isStream) {
+      return checkRead(message, self.state, () => handler(payload, self) as Effect.Effect<unknown, unknown>)
+    }
+    const result = handler(payload, self)
     return message.isStream ? Exit.succeed(result) : result as Effect.Effect<unknown, unknown>
   }
 

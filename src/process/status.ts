@@ -14,6 +14,7 @@
  * | `frozen`                                 | the status before   | the move or merge has failed, or the merge is done         |
  * | `running`, `passive`, `waking`, `frozen` | `restarting`        | it has crashed or ended by itself, or follows one that did |
  * | `restarting`                             | `running`           | it has started                                             |
+ * | `restarting`                             | `frozen`            | it is moved during a pause                                 |
  * | any                                      | `closed`            | it ends here, for good                                     |
  */
 export type ProcessStatus =
@@ -44,7 +45,7 @@ export const mayBecome = (from: ProcessStatus, to: ProcessStatus): boolean => {
     case "passive":
       return to === "waking" || to === "frozen" || to === "restarting" || to === "closed"
     case "restarting":
-      return to === "running" || to === "closed"
+      return to === "running" || to === "frozen" || to === "closed"
     case "waking":
     case "frozen":
       return to !== "starting" && to !== "prepared"

@@ -37,11 +37,15 @@ import {
 import { momentOf } from "./keyedCalls.ts"
 import type { BeforeAnswer } from "./envelope.ts"
 import { bytesOf, equal, type PackedState, unpackState } from "../image/packedState.ts"
+import { checkFields } from "./codeMistakes.ts"
 
 /** Delay after the snapshot store has refused a snapshot; longer, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
 /** Interval of snapshots for changes that `run` makes, which no message follows. For `eachCall`. */
 const RUN_LOOK_MS = 1000
+
+/** Number of a process's first snapshots that are checked for fields which the schema lacks. */
+const CHECKED_SNAPSHOTS = 8
 
 /** A snapshot that is to be replicated. */
 export interface Taken {
@@ -328,6 +332,7 @@ export class ProcessSnapshots {
     const image = this.isEachCall ? capture(this.#process) : { ...capture(this.#process), agenda: undefined }
     const encoded = encodeState(this.#process.type, image)
     if (encoded._tag === "Failure") return `its state does not encode: ${describe(encoded)}`
+    if (this.#seq < CHECKED_SNAPSHOTS) checkFields(this.#process.type, image.state)
     try {
       return { image, state: packImage(encoded.value, image, this.#last) }
     } catch (error) {

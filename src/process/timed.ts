@@ -185,12 +185,12 @@ export abstract class TimedProcess extends Followable {
   fire({ id }: Timer): void {
     const timer = this.listedTimers?.find((listed) => listed.id === id)
     if (timer === undefined) return
-    if (this.#isExact(timer)) return this.#hasMessageOf(timer) ? undefined : this.#send(timer, timer)
+    if (this.#isExact(timer)) return this.#hasMessageOf(timer) ? undefined : this.#attempt(timer, timer)
     // a tick is skipped while the last one is still queued or handled: ticks would pile up behind a slow handler
     if (this.atHand?.timer === id || this.queued.some((envelope) => envelope.timer === id)) return
     if (this.isAtomic) return this.#beginAgenda(timer)
     if (timer.everyMs! >= LONG_PERIOD_MS) this.listTimers(List.madeExact(this.#present, this.wallMs()))
-    this.#send(timer, undefined)
+    this.#attempt(timer, undefined)
   }
 
   /** Turns the first tick of a repeated timer that only the claim has into a timer that is consumed like a single one. */
@@ -201,7 +201,21 @@ export abstract class TimedProcess extends Followable {
     this.listTimers([...others, ...List.withMissedTicks([timer], nowMs - timer.everyMs! + 1, nowMs)])
   }
 
-  #send(timer: Timer, firing: Timer | undefined): void {
+  #attempt(timer: Timer, firing: Timer | undefined): void {
+    if (this.probation === undefined) return this.#send(timer, firing)
+    const isListed = (other: Timer): boolean =>
+      firing === undefined ? other.id === timer.id && other.tag === timer.tag : List.isSameFiring(other, firing)
+    this.probation.attempt({
+      label: `its ${timer.id === List.ownId(timer) ? "" : "overdue "}timer "${List.ownId(timer)}"`,
+      begin: (ended) => {
+        if (this.listedTimers?.some(isListed) && !this.#hasMessageOf(timer)) return this.#send(timer, firing, ended)
+        ended()
+        this.armTimers()
+      }
+    })
+  }
+
+  #send(timer: Timer, firing: Timer | undefined, ended?: () => void): void {
     const { payload: encoded, tag } = timer
     const message = this.type.messages.get(tag)
     const payload = message?.payload.decode(encoded)
@@ -209,6 +223,7 @@ export abstract class TimedProcess extends Followable {
       Retries.suspend(this, timer, this.wallMs())
       const why = payload === undefined ? `"${this.type.name}" has no message "${tag}"` : describe(payload)
       this.reportTimer(timer, `can't be read here: ${why}. It is kept for a program that can`)
+      ended?.()
       return this.armTimers()
     }
     const id = List.ownId(timer)
@@ -223,6 +238,7 @@ export abstract class TimedProcess extends Followable {
           this.reportTimer(timer, `was answered with an error, and is not tried again: ${describe(exit)}`)
         }
         if (firing !== undefined) this.#answered(firing)
+        ended?.()
       },
       forward: () => ({
         caller: callerOfTimer(id),
@@ -247,6 +263,7 @@ export abstract class TimedProcess extends Followable {
   /** Ends the pauses of timers whose handlers have died, when an operator has removed the cause. */
   protected retryTimers(): void {
     if (Retries.forgetAll(this)) this.armTimers()
+    this.probation?.release()
   }
 
   /** Removes the messages of unconsumed timers from the mailbox, when the process ceases to serve. */

@@ -23,6 +23,8 @@ import type { AttemptOutcome, Registered, RegisterRequest, Registration } from "
 import { Method } from "../requests/table.ts"
 import type { Registrar } from "./registrar.ts"
 import type { StartAttempt } from "./start.ts"
+import { Places } from "../util/places.ts"
+import { CurrentProcess } from "../process/currentProcess.ts"
 
 export type RegisterOutcome = Exit.Exit<ProcessRef, RegisterError>
 
@@ -48,6 +50,11 @@ const grouping: Grouping<RegisterRequest, AttemptOutcome> = {
 const madeIn = (outcome: AttemptOutcome): Registered | undefined =>
   outcome._tag === "Success" && outcome.value !== AGAIN ? outcome.value : undefined
 
+/** Registrations that use a store at a time. The timeouts of others begin with their turn. */
+const PLACES = 1024
+const STALL_MS = 2000
+const MAX_WAITING = 1_000_000
+
 const NOTHING_SEEN: RegisterRequest["seen"] = []
 
 const operationOf = ({ registration: { name } }: Wanted): string => `register "${name}"`
@@ -57,12 +64,14 @@ export class Registering {
   readonly #core: Core
   readonly #registrar: Registrar
   readonly #stored: Pick<StoredEnds, "isKeptBy">
+  readonly #line: Places
   #lastSeq = 0
 
   constructor(core: Core, registrar: Registrar, stored: Pick<StoredEnds, "isKeptBy">) {
     this.#stored = stored
     this.#core = core
     this.#registrar = registrar
+    this.#line = new Places(PLACES, STALL_MS, core.parts)
   }
 
   register(registration: Registration): Effect.Effect<ProcessRef, RegisterError> {
@@ -110,10 +119,31 @@ export class Registering {
     if (!("reg" in wanted)) return Exit.fail(wanted)
     const { parts: { authority }, warming } = this.#core
     if (authority !== undefined) {
-      return authority.unlessAway(operationOf(wanted), Effect.suspend(() => this.#retry(wanted)))
+      return this.#inTurn(
+        wanted,
+        () => authority.unlessAway(operationOf(wanted), Effect.suspend(() => this.#retry(wanted)))
+      )
+    }
+    if (this.#core.parts.directory.isStored(wanted.registration.sworm)) {
+      return Effect.andThen(warming.awaited, this.#inTurn(wanted, () => this.#beginHere(wanted)))
     }
     // not by retries, which would sleep: a test whose clock stands still would hang
     return warming.isHere ? this.#beginHere(wanted) : Effect.flatMap(warming.awaited, () => this.#beginHere(wanted))
+  }
+
+  #inTurn(
+    wanted: Wanted,
+    begin: () => Effect.Effect<ProcessRef, RegisterError>
+  ): Effect.Effect<ProcessRef, RegisterError> {
+    return Effect.flatMap(CurrentProcess, (process) => {
+      // an `init` that registers another name has a place already
+      if (process?.status === "starting") return begin()
+      if (this.#line.waiting < MAX_WAITING) {
+        return Effect.flatMap(this.#line.take, (free) => Effect.ensuring(Effect.suspend(begin), Effect.sync(free)))
+      }
+      const detail = `${MAX_WAITING} registrations wait on this node already. Make fewer at a time`
+      return Exit.fail(new Unavailable({ operation: operationOf(wanted), detail }))
+    })
   }
 
   /** Makes the first attempt. Nearly all succeed, so nothing is prepared for a retry before one is due. */

@@ -44,6 +44,7 @@ export const listenersOf = (rooms: RoomParts): CoreListeners => ({
 
 /** Members, hosts or a quorum have changed: `CoreParts.changed`. */
 export const onClusterChange = (rooms: RoomParts): void => {
+  if (rooms.core.parts.authority?.holds() === false) rooms.recall.parked.parkAll()
   rooms.reconciler.lookAtAll()
   rooms.redistribution.clusterChanged()
   rooms.comparing.look()
@@ -54,7 +55,7 @@ export const onClusterChange = (rooms: RoomParts): void => {
 }
 
 const backendListener = (
-  { core, garbageCollector, keeper, names, reconciler, snapshots }: RoomParts
+  { core, garbageCollector, keeper, names, recall, reconciler, snapshots }: RoomParts
 ): BackendListener => {
   const { launcher, operations, quorum, reports } = core
   const { changed, convergence, directory, fork, members, node, options, sections } = core.parts
@@ -88,6 +89,7 @@ const backendListener = (
     lease: (isHeld) => {
       reports.emit({ _tag: isHeld ? "LeaseRegained" : "LeaseLost", node: node.id })
       launcher.leaseChanged(isHeld)
+      if (isHeld) recall.parked.leaseRegained()
     },
     isBusy: (sworm, name) => operations.isUnderWay(sworm, name),
     isNeeded: () => quorum.isNeeded,

@@ -26,6 +26,7 @@ import {
 } from "./gathering.ts"
 import type { SetAside } from "./setAside.ts"
 import type { Stored, Unstored } from "./stored.ts"
+import { ParkedStates } from "./parkedStates.ts"
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -76,12 +77,14 @@ export class Recall {
   readonly #gathering: Gathering
   readonly #stored: Stored
   readonly #setAside: SetAside
+  readonly parked: ParkedStates
 
   constructor(core: Core, gathering: Gathering, stored: Stored, setAside: SetAside) {
     this.#core = core
     this.#gathering = gathering
     this.#stored = stored
     this.#setAside = setAside
+    this.parked = new ParkedStates(core)
   }
 
   #typeOf(sworm: string, type: string): HostedType | undefined {
@@ -110,7 +113,14 @@ export class Recall {
     const asked = this.#mayBeAnywhere(slot, spec) ? this.#gathering.others() : this.#leftBy(slot)
     const plan = this.#typeOf(sworm, spec.type)?.options.snapshot
     // an `"eachCall"` copy that this node has never heard of may acknowledge a change between this read and the first write
-    return Effect.map(this.#gathering.gather(slot, epoch, asked, plan?.everyMs === 0), (gathered): Recollection => {
+    const snapshots = this.#mayHaveSnapshot(slot, spec)
+      ? this.#gathering.gather(slot, epoch, asked, plan?.everyMs === 0)
+      : Effect.succeed<Gathered>({ found: [] })
+    const all = Effect.flatMapEager(
+      this.parked.fetch(slot),
+      (parked) => Effect.map(snapshots, (gathered) => ({ ...gathered, found: [...gathered.found, ...parked] }))
+    )
+    return Effect.map(all, (gathered): Recollection => {
       const found = this.#combine(sworm, name, spec.type, gathered, held, anyway)
       const { failure } = gathered
       if (failure === undefined || plan === undefined) return found
@@ -195,8 +205,12 @@ export class Recall {
     return left.map(({ section }) => section)
   }
 
-  /** Whether any node could have a snapshot of the name. */
+  /** Whether any node could have a state of the name. */
   mayFind(slot: Slot, spec: Spec): boolean {
+    return this.#mayHaveSnapshot(slot, spec) || this.parked.holderOf(slot) !== undefined
+  }
+
+  #mayHaveSnapshot(slot: Slot, spec: Spec): boolean {
     return this.#mayBeAnywhere(slot, spec) || this.#leftBy(slot).length > 0
   }
 

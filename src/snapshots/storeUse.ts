@@ -13,6 +13,7 @@ import { isTestClock } from "../util/clocks.ts"
 const KEY = ["", "used by cluster"] as const
 const TIMEOUT_MS = 2000
 const RENEW_MS = 5000
+const TEST_RENEWALS = 120
 /** Expiry of the mark after a crash of the whole cluster. */
 const EXPIRY_MS = 20_000
 /** How often a cluster that is kept out checks the mark, at most. */
@@ -114,9 +115,13 @@ export class StoreUse {
 
   #renew(): void {
     this.#isRenewed = true
-    const renew = Effect.forever(Effect.andThen(Effect.sleep(RENEW_MS), this.refusalNow))
+    const renew = Effect.andThen(Effect.sleep(RENEW_MS), this.refusalNow)
     // a month of a test would take half a million renewals
-    this.#core.parts.fork(Effect.clockWith((clock) => isTestClock(clock) ? Effect.void : renew))
+    this.#core.parts.fork(
+      Effect.clockWith((clock) =>
+        isTestClock(clock) ? Effect.repeat(renew, { times: TEST_RENEWALS }) : Effect.forever(renew)
+      )
+    )
   }
 
   /** Removes the mark when the last node of the cluster leaves. */

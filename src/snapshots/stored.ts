@@ -1,8 +1,8 @@
 /** Snapshots in the program's `SnapshotStore`, if it provides one: they outlive the cluster. */
 import { Cause, Effect, Exit } from "effect"
-import { later } from "../util/alarms.ts"
+import { Patience } from "../node/patience.ts"
 import { describe } from "../util/describe.ts"
-import { TimeLimit } from "../util/timeLimit.ts"
+import { keyOf } from "../util/keyOf.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { type ClaimId, nodeOf, sectionOfClaim } from "../protocol/rules/ids.ts"
@@ -22,7 +22,6 @@ import { type NamedProcess, StoredAnswers } from "./storedAnswers.ts"
 import { StoreUse } from "./storeUse.ts"
 
 const TIMEOUT_MS = 2000
-const TOO_LATE = Effect.fail(`no answer within ${TIMEOUT_MS} ms`)
 /** How often a snapshot is read again, if another one replaces it meanwhile. */
 const READS = 3
 
@@ -49,7 +48,7 @@ export class Stored {
   readonly #use: StoreUse | undefined
   readonly #answers: StoredAnswers<Unstored> | undefined
   readonly #removals: Removals
-  readonly #limit: TimeLimit
+  readonly #limit: Patience
   /** `undefined` without a store. */
   readonly logParts: LogParts | undefined
   #onRefusal: ((process: NamedProcess, stored: Snapshot) => void) | undefined
@@ -57,7 +56,7 @@ export class Stored {
   constructor(core: Core, store: SnapshotStore | undefined, finalEpoch: FinalEpoch) {
     this.#core = core
     this.#store = store
-    this.#limit = new TimeLimit(TIMEOUT_MS, core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
+    this.#limit = new Patience(core.parts, TIMEOUT_MS)
     this.#removals = new Removals(core, finalEpoch, (...drop) => this.drop(...drop), store?.fenced !== undefined)
     this.#use = store === undefined ? undefined : new StoreUse(core, store)
     this.logParts = store && makeLogParts(core.parts.node.section, store, (what, ask) => this.#trying(what, ask))
@@ -83,8 +82,8 @@ export class Stored {
   }
 
   /** Runs a store operation with a timeout; logs a warning if it fails. */
-  #trying<A, E>(what: string, ask: () => Effect.Effect<A, E>): Effect.Effect<A, Unstored> {
-    return Effect.catchCause(this.#limit.run(Effect.suspend(ask), TOO_LATE), (cause) => {
+  #trying<A, E>(what: string, ask: () => Effect.Effect<A, E>, record?: string): Effect.Effect<A, Unstored> {
+    return Effect.catchCause(this.#limit.run(Effect.suspend(ask), record), (cause) => {
       const detail = `The snapshot store failed to ${what}: ${describe(Exit.failCause(cause))}`
       const error = Cause.squash(cause)
       const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
@@ -104,7 +103,9 @@ export class Stored {
     const store = this.#store!
     return this.#trying(
       what,
-      () => store.fenced?.put(sworm, name, bytes(), writer) ?? Effect.as(store.put(sworm, name, bytes()), true)
+      () => store.fenced?.put(sworm, name, bytes(), writer) ?? Effect.as(store.put(sworm, name, bytes()), true),
+      // a store with conditional writes refuses a late one of an earlier epoch
+      `${store.fenced === undefined ? "" : writer.epoch} ${keyOf(sworm, name)}`
     )
   }
 

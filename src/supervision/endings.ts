@@ -23,6 +23,7 @@ import { moveOn } from "../handoff/moveOn.ts"
 import type { HandoffParts } from "../handoff/parts.ts"
 import type { RegistrationParts } from "../registration/parts.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
+import { makeProbations } from "./probations.ts"
 
 /** The parts that a process reaches through its owner. */
 export type OwnerParts =
@@ -163,6 +164,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       names.attempt(sworm, name, { _tag: "Change", change: { _tag: "Timers", timers } })
     },
     armTimers,
+    probationOf: makeProbations(core, durable),
     timerFired: (process, { tag }) => directory.history.fired(process, tag),
     timerFailed: ({ ref }, timer, detail) => reports.emit({ _tag: "TimerFailed", ref, timer: ownId(timer), detail }),
     warn: (text, kind) => reports.warn(text, kind),
@@ -172,6 +174,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         snapshotQueue.forget(process)
         return residency.forget(process)
       }
+      if (process.isResident) core.firstStarts.succeeded()
       if (names.extras(process.sworm, process.name) === undefined) return
       armTimers(process)
       links.serves(process)
@@ -181,7 +184,10 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       if (how === "moved") reports.arrived()
       redistribution.arrived(process, how)
     },
-    moveOn: (process, late) => moveOn(core, mover, process, late),
+    moveOn: (process, late, detail) => {
+      core.firstStarts.failed(process, detail)
+      return moveOn(core, mover, process, late)
+    },
     used: (process) => residency.used(process),
     sends,
     deadlines: new Alarms(nowMs, (millis, run) => fork(later(millis, run))),

@@ -35,6 +35,7 @@ import { Method } from "../requests/table.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
 import { storeTrouble, UndecodableNames } from "./unreadable.ts"
+import { countTakeover } from "./probations.ts"
 
 const RETRY_MIN_MS = 200
 const RETRY_MAX_MS = 10_000
@@ -406,7 +407,7 @@ export class Takeovers {
       }
     }
     const first = core.names.withEarly(process, extras === undefined ? claim : startedAnew(core, process, claim))
-    core.names.apply(sworm, name, { _tag: "Start", claim: first })
+    core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(process, first) })
     const ref = { sworm, name, node: node.id, epoch }
     core.reports.emit({ _tag: "Started", ref })
     if (recalled?.skipped !== undefined) {

@@ -3,7 +3,7 @@
 import type { OptionShape } from "./optionMistakes.ts"
 
 export const processType: OptionShape = {args: {}, state: {}, protocol: {}, rememberKeys: {}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}}}}
-export const implementation: OptionShape = {init: {}, handlers: {}, run: {}, beginHandoff: {}, resolveConflict: {}, stop: {}, returned: {}}
+export const implementation: OptionShape = {init: {}, handlers: {}, run: {}, beginHandoff: {}, resolveConflict: {}, stop: {}, quarantine: {}, returned: {}}
 export const timer: OptionShape = {id: {}}
 export const commit: OptionShape = {timeout: {}}
 export const send: OptionShape = {start: {}}

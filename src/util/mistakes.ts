@@ -2,7 +2,9 @@
  * Mistakes in the setup of this program. Each is logged once, and `sworm doctor` shows it for as long as the program has a
  * node. Many are found before there is a logger, as by `Process.make`: those wait for the first node.
  */
-import { Effect, type Scope } from "effect"
+import { Clock, Effect, type Scope } from "effect"
+import { isTestClock } from "./clocks.ts"
+import { isInRealTime } from "./scheduler.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { logWarning } from "./log.ts"
 import { mistakesIn, type OptionShape } from "./optionMistakes.ts"
@@ -11,9 +13,8 @@ const MAX_MISTAKES = 100
 
 const mistakes = new Set<string>()
 const unlogged: Array<string> = []
-let nodes = 0
-/** Runs an effect with the logger of the latest node. */
-let run: ((effect: Effect.Effect<void>) => unknown) | undefined
+/** For each open node, a function that runs an effect with its logger. */
+const nodes = new Set<(effect: Effect.Effect<void>) => unknown>()
 
 export const currentMistakes = (): ReadonlyArray<string> => [...mistakes]
 
@@ -32,7 +33,7 @@ const remember = (text: string): boolean => {
 export const reportMistake = (text: string): void => {
   if (!remember(text)) return
   unlogged.push(text)
-  run?.(logMistakes)
+  Array.from(nodes).at(-1)?.(logMistakes)
 }
 
 /** Like `reportMistake`, for a node that has a logger. */
@@ -54,13 +55,15 @@ export const refusalOf = (found: ReadonlyArray<string>): InvalidInput | undefine
 
 /** Logs mistakes until the scope of a node closes. */
 export const watchMistakes: Effect.Effect<void, never, Scope.Scope> = Effect.gen(function* () {
-  run = Effect.runForkWith(yield* Effect.context<never>())
-  nodes++
+  const context = yield* Effect.context<never>()
+  // a simulated node may never close, and would keep its world in memory, and later mistakes from the log
+  if (!isInRealTime(context) && !isTestClock(yield* Clock.Clock)) return yield* logMistakes
+  const run = Effect.runForkWith(context)
+  nodes.add(run)
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      if (--nodes > 0) return
-      run = undefined
-      mistakes.clear()
+      nodes.delete(run)
+      if (nodes.size === 0) mistakes.clear()
     })
   )
   yield* logMistakes

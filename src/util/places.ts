@@ -4,48 +4,81 @@
  */
 import { Effect } from "effect"
 
+export interface PlacesParts {
+  readonly nowMs: () => number
+  readonly fork: (effect: Effect.Effect<unknown>) => void
+}
+
+type Free = () => void
+
 export class Places {
   readonly #max: number
   readonly #stallMs: number
-  readonly #nowMs: () => number
-  readonly #taken = new Set<() => void>()
-  readonly #waiting = new Set<() => void>()
+  readonly #parts: PlacesParts
+  readonly #taken = new Set<Free>()
+  readonly #waiting = new Set<(free: Free) => void>()
   /** When a place was last taken or returned. */
   #movedMs = 0
+  #isAdvancing = false
+  #isWatching = false
 
-  constructor(max: number, stallMs: number, nowMs: () => number) {
+  constructor(max: number, stallMs: number, parts: PlacesParts) {
     this.#max = max
     this.#stallMs = stallMs
-    this.#nowMs = nowMs
+    this.#parts = parts
+  }
+
+  get waiting(): number {
+    return this.#waiting.size
   }
 
   /** Waits for a place; the result is the function that returns it. */
-  readonly take: Effect.Effect<() => void> = Effect.suspend(() => {
-    const leftMs = this.#movedMs + this.#stallMs - this.#nowMs()
-    if (this.#taken.size >= this.#max) {
-      if (leftMs > 0) return Effect.andThen(Effect.timeoutOption(this.#freed, leftMs), this.#takeSoon)
-      this.#taken.clear()
-    }
+  readonly take: Effect.Effect<Free> = Effect.callback<Free>((resume) => {
+    const admit = (free: Free): void => resume(Effect.succeed(free))
+    if (this.#waiting.size === 0 && this.#taken.size < this.#max) return admit(this.#place())
+    this.#waiting.add(admit)
+    if (!this.#isWatching) this.#parts.fork(this.#watch)
+    return Effect.sync(() => void this.#waiting.delete(admit))
+  })
+
+  #place(): Free {
     const free = (): void => {
       if (!this.#taken.delete(free)) return
-      this.#movedMs = this.#nowMs()
-      const [first] = this.#waiting
-      first?.()
+      this.#movedMs = this.#parts.nowMs()
+      if (this.#isAdvancing || this.#waiting.size === 0) return
+      this.#isAdvancing = true
+      // after a break: places are mostly returned together, and the next ones then share their requests
+      this.#parts.fork(Effect.map(Effect.yieldNow, () => this.#advance(this.#max - this.#taken.size)))
     }
     this.#taken.add(free)
-    this.#movedMs = this.#nowMs()
-    return Effect.succeed(free)
-  })
+    this.#movedMs = this.#parts.nowMs()
+    return free
+  }
 
-  /** Takes a place after a break: places are mostly returned together, and then need no further wait. */
-  readonly #takeSoon: Effect.Effect<() => void> = Effect.andThen(Effect.yieldNow, this.take)
-
-  readonly #freed = Effect.callback<void>((resume) => {
-    const wake = (): void => {
-      this.#waiting.delete(wake)
-      resume(Effect.void)
+  #advance(count: number): void {
+    this.#isAdvancing = false
+    for (const admit of this.#waiting) {
+      if (count-- <= 0) return
+      this.#waiting.delete(admit)
+      admit(this.#place())
     }
-    this.#waiting.add(wake)
-    return Effect.sync(() => void this.#waiting.delete(wake))
-  })
+  }
+
+  /** When the node ends, all that wait go on, and fail by themselves. */
+  readonly #watch = Effect.onInterrupt(
+    Effect.whileLoop({
+      while: () => this.#isWatching = this.#waiting.size > 0,
+      body: () => Effect.sleep(Math.max(1, this.#movedMs + this.#stallMs - this.#parts.nowMs())),
+      step: () => {
+        if (this.#parts.nowMs() < this.#movedMs + this.#stallMs) return
+        this.#taken.clear()
+        this.#advance(this.#max)
+      }
+    }),
+    () =>
+      Effect.sync(() => {
+        this.#isWatching = false
+        this.#advance(this.#waiting.size)
+      })
+  )
 }

@@ -118,8 +118,7 @@ const mistakes: Record<string, readonly [RegExp, Program]> = {
   "a new required field": [/owner/, {
     later: { type: { state: Schema.Struct({ cents: Schema.Int, owner: Schema.String }) } }
   }],
-  "a renamed type": [/Account/, { later: { typeName: "Wallet" } }],
-  "a renamed sworm": [/Bank/, { later: { swormName: "Shop" } }]
+  "a renamed type": [/Account/, { later: { typeName: "Wallet" } }]
 }
 
 it.live("the right program keeps its deposit without a warning", () =>

@@ -19,9 +19,9 @@ export const NO_EXTRAS: Extras = {
 
 export const extrasOf = ({ extras }: { readonly extras?: Extras | undefined }): Extras => extras ?? NO_EXTRAS
 
-const isEmpty = ({ aliases, hasSends, isDown, leaseMs, link, replicas, timers }: Extras): boolean =>
+const isEmpty = ({ aliases, hasSends, isDown, leaseMs, link, replicas, suspicion, timers }: Extras): boolean =>
   aliases.length === 0 && timers.length === 0 && leaseMs === undefined && link === undefined && !isDown &&
-  replicas === undefined && hasSends === undefined
+  replicas === undefined && hasSends === undefined && suspicion === undefined
 
 const SENDS_MARK = "\nsends"
 

@@ -16,6 +16,7 @@ import {
 } from "./ids.ts"
 import type { RestartLimit } from "./restarts.ts"
 import type { SnapshotId } from "./snapshots.ts"
+import type { Suspicion } from "./suspicion.ts"
 
 /**
  * How to start a process: all that must survive the loss of its node. `args` are encoded by the process type's schema.
@@ -105,6 +106,8 @@ export interface Extras {
   readonly replicas: Replicas | undefined
   /** Set while the store may have pending sends of the process, or senders that it must remember. */
   readonly hasSends?: true | undefined
+  /** Set after a takeover, for a process with work that Sworm repeats by itself. */
+  readonly suspicion?: Suspicion | undefined
 }
 
 export interface Replicas extends SnapshotId {

@@ -46,6 +46,7 @@ import {
   union
 } from "./claims.ts"
 import type { RegistrationId, SectionId } from "./ids.ts"
+import type { Suspicion } from "./suspicion.ts"
 
 /** The parts of a claim that are merged from another copy of its process. */
 export type MergedClaim = Pick<Claim, "registrations" | "groups" | "extras" | "merged">
@@ -104,6 +105,8 @@ export type ClaimChange =
   | { readonly _tag: "Kept"; readonly replicas: Replicas }
   /** The process is about to store sends or senders, or has stored that none are left. */
   | { readonly _tag: "Sends"; readonly hasSends: boolean }
+  /** A marked attempt of the process begins or ends. */
+  | { readonly _tag: "Suspicion"; readonly suspicion: Suspicion }
   /** An adopted name was registered again, and gets back its groups and extras. */
   | { readonly _tag: "Restore"; readonly groups: Claim["groups"]; readonly extras: Claim["extras"] }
 
@@ -130,6 +133,8 @@ const changed = (claim: Claim, change: ClaimChange): Claim => {
       const hasSends = change.hasSends || undefined
       return hasSends === claim.extras?.hasSends ? claim : withExtras(claim, { hasSends })
     }
+    case "Suspicion":
+      return withExtras(claim, { suspicion: change.suspicion })
     case "Restore":
       return { ...claim, groups: change.groups, extras: change.extras }
     default:

@@ -29,6 +29,7 @@ import {
   fail,
   optional
 } from "./reading.ts"
+import { splitSuspicion, withSuspicion } from "./suspicion.ts"
 
 // ---- claims
 
@@ -118,9 +119,11 @@ const decodeReplicas = (u: unknown): Replicas => {
   }
 }
 
-const encodeExtras = ({ aliases, isDown, leaseMs, link, replicas, timers }: Extras): ReadonlyArray<unknown> => [
+const encodeExtras = (
+  { aliases, isDown, leaseMs, link, replicas, suspicion, timers }: Extras
+): ReadonlyArray<unknown> => [
   aliases,
-  timers.map(encodeTimer),
+  withSuspicion(timers, suspicion).map(encodeTimer),
   leaseMs ?? null,
   link === undefined ? null : encodeLink(link),
   isDown,
@@ -131,7 +134,7 @@ const decodeExtras = (u: unknown): Extras => {
   const [aliases, timers, leaseMs, link, isDown, replicas] = asArray(u, 6)
   return {
     aliases: asTexts(aliases),
-    timers: asArray(timers).map(decodeTimer),
+    ...splitSuspicion(asArray(timers).map(decodeTimer)),
     leaseMs: optional(leaseMs, asMillis),
     link: optional(link, decodeLink),
     isDown: asFlag(isDown),

@@ -1,0 +1,102 @@
+/**
+ * The time limit for the operations of one store. It is short while the store is quick, so that an outage is noticed soon, and
+ * grows with the times of the store's answers, late ones included: a slow store makes calls slow, not impossible.
+ */
+import { Effect, type Exit, Fiber } from "effect"
+import { Alarms, later } from "../util/alarms.ts"
+import { outlive } from "../util/timeLimit.ts"
+import type { CoreParts } from "./parts.ts"
+
+/** An operation is given up for good after this time. */
+const LONGEST_MS = 30_000
+/** The limit is this multiple of the slowest recent answer. */
+const TIMES = 3
+const RECENT_MS = 30_000
+
+export class Patience {
+  readonly #parts: Pick<CoreParts, "fork" | "nowMs" | "workload">
+  readonly #leastMs: number
+  readonly #alarms: Alarms
+  #slowest = { tookMs: 0, atMs: 0 }
+  /** Writes that go on without their callers, by record. One late read does so, too, to learn how long it takes. */
+  readonly #late = new Map<string | undefined, Fiber.Fiber<unknown, unknown>>()
+
+  constructor(parts: Pick<CoreParts, "fork" | "nowMs" | "workload">, leastMs: number) {
+    this.#parts = parts
+    this.#leastMs = leastMs
+    this.#alarms = new Alarms(parts.nowMs, (millis, run) => parts.fork(later(millis, run)))
+  }
+
+  get limitMs(): number {
+    const { atMs, tookMs } = this.#slowest
+    const isRecent = tookMs > 0 && this.#parts.nowMs() - atMs < RECENT_MS
+    return isRecent ? Math.min(LONGEST_MS, TIMES * tookMs) : this.#leastMs
+  }
+
+  /** Keeps the limit after the node's scope has closed. */
+  readonly outlive: Effect.Effect<void> = Effect.suspend(() => outlive(this.#alarms))
+
+  /**
+   * Runs an operation, or fails with a text when it is late. `record` is set for a write: the next write of that record
+   * waits for it, since it would replace a newer one if it arrived later.
+   */
+  run<A, E>(operation: Effect.Effect<A, E>, record?: string): Effect.Effect<A, E | string> {
+    return Effect.withFiber(({ context }): Effect.Effect<A, E | string> => {
+      const before = record === undefined ? undefined : this.#late.get(record)
+      if (before !== undefined) return Effect.flatMap(this.#inTime(before), () => this.run(operation, record))
+      const sinceMs = this.#parts.nowMs()
+      const fiber = Effect.runForkWith(context)(operation)
+      const early = fiber.pollUnsafe()
+      if (early !== undefined) return early
+      fiber.addObserver(({ _tag }) => _tag === "Success" && this.#answered(sinceMs))
+      return Effect.flatten(this.#inTime(fiber, () => this.#leave(fiber, sinceMs, record)))
+    })
+  }
+
+  #inTime<A, E>(fiber: Fiber.Fiber<A, E>, onLeft?: () => void): Effect.Effect<Exit.Exit<A, E>, string> {
+    return Effect.callback((resume) => {
+      const { limitMs } = this
+      let sinceMs = this.#parts.nowMs()
+      const ring = (): void => {
+        // the answer may be there, and unread
+        if (this.#hasStalledSince(sinceMs)) {
+          sinceMs = this.#parts.nowMs() + 1
+          return void (alarm = this.#alarms.in(limitMs, ring))
+        }
+        leave()
+        resume(Effect.fail(`no answer within ${limitMs} ms`))
+      }
+      let alarm = this.#alarms.in(limitMs, ring)
+      const unobserve = fiber.addObserver((exit) => {
+        this.#alarms.cancel(alarm)
+        resume(Effect.succeed(exit))
+      })
+      const leave = (): void => {
+        this.#alarms.cancel(alarm)
+        unobserve()
+        onLeft?.()
+      }
+      return Effect.sync(leave)
+    })
+  }
+
+  #hasStalledSince(sinceMs: number): boolean {
+    return (this.#parts.workload.lastStall?.endedMs ?? -Infinity) > sinceMs
+  }
+
+  #answered(sinceMs: number): void {
+    const atMs = this.#parts.nowMs()
+    const tookMs = atMs - sinceMs
+    if (TIMES * tookMs > this.limitMs && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
+    // an answer that is nearly as slow keeps the limit up
+    else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs
+  }
+
+  #leave(fiber: Fiber.Fiber<unknown, unknown>, sinceMs: number, record: string | undefined): void {
+    if (this.#late.has(record)) return fiber.interruptUnsafe()
+    this.#late.set(record, fiber)
+    fiber.addObserver(() => this.#late.delete(record))
+    const awaited = Effect.timeoutOption(Fiber.await(fiber), sinceMs + LONGEST_MS - this.#parts.nowMs())
+    this.#parts.fork(Effect.ensuring(awaited, Effect.sync(() => fiber.interruptUnsafe())))
+  }
+}

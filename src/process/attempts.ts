@@ -1,0 +1,102 @@
+/** The work that Sworm repeats by itself after a failover, as a process hands it to its probation. */
+import { Effect, Exit, Ref } from "effect"
+import type { ErasedImplementation } from "../hosted/hosted.ts"
+import type { Self } from "../Process.ts"
+import type { SendBatch } from "../protocol/rules/sends.ts"
+import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
+import { forward, OwnTurn } from "./ownTurns.ts"
+
+/** How long messages wait for a `run` that is held back. Mostly it only waits for the claim to be stored. */
+const RUN_FIRST_MS = 500
+
+export interface Attempt {
+  /** Names it in a sentence. */
+  readonly label: string
+  /** Runs it, and calls `ended` afterwards. */
+  readonly begin: (ended: () => void) => void
+  /** Called if it doesn't begin: its process has ceased to serve, or a repetition has replaced it. */
+  readonly dropped?: () => void
+  /** Called in place of `begin` during a quarantine. Absent: it waits for the end of that. */
+  readonly quarantined?: ((why: string, release: () => void) => void) | undefined
+  /** Set for `run`: whether it has got past this attempt, by the state that was just stored. */
+  readonly isOver?: () => boolean
+}
+
+/** Watches the attempts of a process that was taken over: see `supervision/probations.ts`. */
+export interface Probation {
+  attempt(attempt: Attempt): void
+  /** Why its attempts are held back for long. */
+  readonly quarantine: string | undefined
+  /** Ends the quarantine. */
+  release(): void
+  stored(): void
+  ceased(): void
+  serves(): void
+}
+
+/** A stored send, or one that comes back; `undefined` for internal messages that run no code of the program. */
+export const attemptOfSend = (
+  process: { readonly name: string },
+  envelope: Envelope,
+  receive: (envelope: Envelope) => void
+): Attempt | undefined => {
+  const { message: { tag }, payload } = envelope
+  if (tag !== "Deliver" && tag !== "TakeBack") return undefined
+  return {
+    label: tag === "Deliver" ? `a send from "${(payload as SendBatch).from.name}"` : "the return of a send",
+    begin: (ended) => {
+      envelope.onAnswered = ended
+      receive(envelope)
+    },
+    dropped: () => envelope.answer(callError(process, "Stopped", "Superseded")),
+    quarantined: (why) => envelope.answer(callError(process, "MailboxFull", `it is in quarantine: ${why}`))
+  }
+}
+
+interface RunningProcess extends Self<unknown, never> {
+  readonly isBusy: boolean
+  receive(envelope: Envelope): void
+}
+
+/** Returns the `run` of a process on probation. */
+export const runOnProbation = (
+  process: RunningProcess,
+  probation: Probation,
+  { quarantine, run }: ErasedImplementation
+): Effect.Effect<unknown, unknown> =>
+  Effect.callback<unknown, unknown>((resume) => {
+    const own = Effect.suspend(() => run!(process))
+    const wasBusy = process.isBusy
+    const labelNow = (): string | undefined =>
+      quarantine !== undefined ? quarantine.attempt(Ref.getUnsafe(process.state)) : "its run"
+    const label = labelNow()
+    if (label === undefined) return resume(own)
+    let onBegun: (() => void) | undefined
+    let isWaiting = true
+    const goOn = (next: Effect.Effect<unknown, unknown>): void => {
+      isWaiting = false
+      resume(next)
+      onBegun?.()
+    }
+    const instead = quarantine?.instead
+    probation.attempt({
+      label,
+      begin: (ended) => isWaiting ? goOn(Effect.ensuring(own, Effect.sync(ended))) : ended(),
+      isOver: () => labelNow() !== label || (wasBusy && !process.isBusy),
+      quarantined: instead && ((why, release) => goOn(Effect.andThen(Effect.map(instead(why, process), release), own)))
+    })
+    if (isWaiting) holdMessages(process, Effect.callback<void>((done) => void (onBegun = () => done(Exit.void))))
+    return Effect.sync(() => void (isWaiting = false))
+  })
+
+/** Handlers may rely on `run` having begun, as when they publish what it subscribes to. */
+const holdMessages = (process: RunningProcess, begun: Effect.Effect<void>): void =>
+  process.receive({
+    message: OwnTurn,
+    payload: () => Effect.timeoutOption(begun, RUN_FIRST_MS),
+    from: undefined,
+    chain: NO_CHAIN,
+    answer: () => {},
+    forward,
+    isAnswered: false
+  })

@@ -1,0 +1,30 @@
+/** Notices mistakes in the code of a process that would lose changes without a sign. */
+import { Effect, Exit, Ref } from "effect"
+import type { HostedType, Message } from "../hosted/hosted.ts"
+import { reportMistake } from "../util/mistakes.ts"
+
+/** Warns of a field of the state that its schema lacks, and so drops. */
+export const checkFields = ({ name, state: { schema: struct } }: HostedType, state: unknown): void => {
+  if (struct._tag !== "Objects" || struct.indexSignatures.length > 0 || struct.propertySignatures.length === 0) return
+  const field = Object.keys(state as object).find((key) => !struct.propertySignatures.some((one) => one.name === key))
+  if (field !== undefined) {
+    reportMistake(`The field "${field}" of the state of "${name}" is not stored: add it to the schema`)
+  }
+}
+
+/** Warns if the handler of a message that only reads has changed its copy of the state. */
+export const checkRead = (
+  { tag, type }: Message,
+  state: Ref.Ref<unknown>,
+  handle: () => Effect.Effect<unknown, unknown>
+): Effect.Effect<unknown, unknown> => {
+  const before = Ref.getUnsafe(state)
+  return Effect.flatMapEager(handle(), (answer) => {
+    if (!Object.is(Ref.getUnsafe(state), before)) {
+      reportMistake(
+        `"${tag}" of "${type}" changes the state, which is lost, since it only reads: remove Process.Reads from it`
+      )
+    }
+    return Exit.succeed(answer)
+  })
+}
