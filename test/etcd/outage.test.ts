@@ -138,7 +138,7 @@ describe("while etcd is unavailable", () => {
   )
 
   itVirtual(
-    "for longer than a lease, for all nodes: all processes stop, and start again from their args or stored states",
+    "for longer than a lease, for all nodes: all processes stop, and start again with their states",
     () =>
       Effect.gen(function* () {
         const { etcd, start } = yield* startTown("2 seconds")
@@ -180,7 +180,7 @@ describe("while etcd is unavailable", () => {
         const members = Effect.map(outside.range({ prefix: "sworm/default/m/" }), ({ count }) => count)
         yield* waitUntil("both leases have ended", Effect.map(members, (count) => count === 0))
         for (const client of ["a", "b"]) yield* etcd.fault(undefined, { client })
-        for (const name of names) assert.strictEqual(yield* answered(a, name), 1, "its state was in it alone")
+        for (const name of names) assert.isAtLeast(yield* answered(a, name), 2, "its node has kept its state")
         assert.strictEqual(yield* answered(b, "kept"), 2)
         assert.isAbove((yield* a.run(refOf("x"))).epoch, before.epoch)
         const leases = ["a", "b"].flatMap((id) => [`${id} LeaseLost`, `${id} LeaseRegained`])

@@ -3,6 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Inbox } from "../../../src/calls/inbox.ts"
 import { CALL, CAST } from "../../../src/protocol/wire/callFrames.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import { Pacer, UNMEASURED } from "../../../src/util/pacer.ts"
+
+const measured = (pacer: Pacer, work: () => unknown): void => {
+  const beganMs = pacer.begin()
+  work()
+  if (beganMs !== UNMEASURED) pacer.end(beganMs)
+}
 
 /** A node on which each message takes this long, and time passes only through that. */
 const makeNode = (takesMs: () => number) => {
@@ -13,9 +20,10 @@ const makeNode = (takesMs: () => number) => {
   const copies = new Map<number, number>()
   const due: Array<() => void> = []
   let now = 0
-  const inbox: Inbox = new Inbox({
+  const pacer = new Pacer({ nowMs: () => now, soon: (run) => void due.push(run), after: () => {} })
+  const inbox = new Inbox({
     nowMs: () => Math.floor(now),
-    later: (run) => void due.push(run),
+    pacer,
     broke: (caller) => void broke.push(caller),
     refuse: (_, frame, __, times) => {
       refused.push(frame[1] as number)
@@ -23,7 +31,7 @@ const makeNode = (takesMs: () => number) => {
     },
     handle: (_, frame, times) => {
       copies.set(frame[1] as number, times)
-      now += takesMs()
+      measured(pacer, () => now += takesMs())
       if (frame[2] === "broken") throw new TypeError("Not a message")
       handled.push(frame[1] as number)
     }
@@ -38,17 +46,17 @@ const makeNode = (takesMs: () => number) => {
   const call = (seq: number, timeoutMs = 5000): void => inbox.take("5/a", frameOf(seq, timeoutMs))
   /** Sends another copy of the call; returns whether it shares the outcome of the first. */
   const again = (seq: number, timeoutMs = 5000): boolean => inbox.addCopy("5/a", frameOf(seq, timeoutMs))
-  return { inbox, handled, refused, broke, due, turn, call, again, copies, nowMs: () => now }
+  return { inbox, lane: pacer.messages, handled, refused, broke, due, turn, call, again, copies, nowMs: () => now }
 }
 
 const upTo = (count: number): ReadonlyArray<number> => Array.from({ length: count }, (_, i) => i)
 
 describe("messages from other nodes", () => {
   it("are handled at once if the node is idle", () => {
-    const { call, handled, inbox } = makeNode(() => 0.01)
+    const { call, handled, lane } = makeNode(() => 0.01)
     for (const seq of upTo(100)) call(seq)
     assert.deepStrictEqual(handled, upTo(100))
-    assert.strictEqual(inbox.size, 0)
+    assert.strictEqual(lane.size, 0)
   })
 
   it("are handled once and in order, in short turns", () => {
@@ -66,30 +74,32 @@ describe("messages from other nodes", () => {
   })
 
   it("are refused if their callers would give up before their turn, and accepted again afterwards", () => {
-    const { again, call, due, handled, inbox, turn } = makeNode(() => 1)
-    for (const seq of upTo(2000)) call(seq)
-    // how fast it is shows only with the first turns
-    assert.isUndefined(inbox.refuses(5000))
-    for (let i = 0; i < 16; i++) turn()
-    assert.match(inbox.refuses(1000)!, /^19\d\d messages .* for about 19\d\d ms$/)
-    assert.isUndefined(inbox.refuses(5000))
+    const { again, call, due, handled, lane, nowMs, turn } = makeNode(() => 1)
+    for (const seq of upTo(3000)) call(seq)
+    // a burst is left alone until it has outlasted the timeout
+    assert.isUndefined(lane.refuses(1000, false))
+    while (nowMs() < 1050) turn()
+    assert.match(lane.refuses(1000, false)!, /^19\d\d messages .* for about 19\d\d ms$/)
+    assert.isUndefined(lane.refuses(5000, false))
     assert.isTrue(again(1999))
     assert.isFalse(again(handled.at(-1)!))
     while (due.length > 0) turn()
-    assert.isUndefined(inbox.refuses(1))
+    assert.isUndefined(lane.refuses(1, false))
     assert.isFalse(again(1999))
-    assert.lengthOf(handled, 2000)
+    assert.lengthOf(handled, 3000)
   })
 
-  it("are refused if it turns out that too many have arrived at once", () => {
+  it("are refused if it turns out that too many have arrived", () => {
     const { again, call, due, handled, nowMs, refused, turn } = makeNode(() => 8)
-    for (const seq of upTo(2500)) call(seq)
-    for (let i = 0; i < 9; i++) turn()
-    assert.isAbove(refused.length, 1800)
-    assert.isFalse(again(2499))
+    for (const seq of upTo(2500)) {
+      call(seq)
+      if (seq % 17 === 0) turn()
+    }
+    assert.isAbove(refused.length, 1400)
+    assert.isFalse(again(refused[0]!))
     while (due.length > 0) turn()
-    assert.deepStrictEqual([...handled, ...refused.toReversed()], upTo(2500))
-    assert.isBelow(nowMs(), 5100)
+    assert.sameMembers([...handled, ...refused], [...upTo(2500)])
+    assert.isBelow(nowMs(), 6300)
   })
 
   it("[H21] count once with all their copies while they wait, accepted or refused", () => {
@@ -99,8 +109,13 @@ describe("messages from other nodes", () => {
     assert.isAbove(waiting.length, 990)
     for (const seq of upTo(1000)) assert.strictEqual(again(seq), waiting.includes(seq))
     again(999)
+    // only a queue that grows refuses calls
+    for (let seq = 1000; seq < 1300; seq++) {
+      call(seq)
+      if (seq % 2 === 0) turn()
+    }
     while (due.length > 0) turn()
-    assert.deepStrictEqual([...handled, ...refused.toReversed()], upTo(1000))
+    assert.sameMembers([...handled, ...refused], [...upTo(1300)])
     assert.isAbove(refused.length, 300)
     for (const seq of waiting) assert.strictEqual(copies.get(seq), seq === 999 ? 2 : 1)
   })
@@ -123,20 +138,23 @@ describe("messages from other nodes", () => {
       now += ms + (ranMs >= 12 ? 24 : 0)
       ranMs %= 12
     }
-    const inbox: Inbox = new Inbox({
+    const pacer = new Pacer({ nowMs: () => now, soon: (run) => void due.push(run), after: () => {} })
+    const inbox = new Inbox({
       nowMs: () => Math.floor(now),
-      later: (run) => void due.push(run),
+      pacer,
       broke: () => {},
       refuse: () => {},
       handle: (_, frame) => {
-        work(2)
+        measured(pacer, () => work(2))
         lateness.push(now - Number(frame[1]))
       }
     })
     for (let cameMs = 0; now < 20_000;) {
       // 5,000 a second, in time or as soon as this node looks
       for (; cameMs <= now; cameMs += 0.2) {
-        if (inbox.refuses(5000) === undefined) inbox.take("5/a", [CALL, cameMs, 0, "", "", "", "", null, 5000])
+        if (pacer.messages.refuses(5000, false) === undefined) {
+          inbox.take("5/a", [CALL, cameMs, 0, "", "", "", "", null, 5000])
+        }
       }
       work(1)
       for (const run of due.splice(0)) run()
@@ -148,11 +166,11 @@ describe("messages from other nodes", () => {
   it("are not refused because the machine has stood still now and then", () => {
     for (const stoodAt of [[0], [1], [40], [200], [3, 4, 10]]) {
       let count = 0
-      const { call, due, inbox, refused, turn } = makeNode(() => stoodAt.includes(count++) ? 1000 : 0.1)
+      const { call, due, lane, refused, turn } = makeNode(() => stoodAt.includes(count++) ? 1000 : 0.1)
       for (const seq of upTo(500)) call(seq)
       while (due.length > 0) {
         turn()
-        assert.isUndefined(inbox.refuses(5000))
+        assert.isUndefined(lane.refuses(5000, false))
       }
       assert.deepStrictEqual(refused, [])
     }

@@ -80,6 +80,11 @@ it(
     for (let i = 0; i < 250; i++) call("a", "one@b")
     await town.pass(700)
     town.world.hold("b", false)
+    // only a queue that grows refuses calls
+    for (let i = 0; i < 700; i++) {
+      call("a", "one@b")
+      await town.pass(2)
+    }
     const failed = await failures()
     neverRefused(executed, failed)
     assert.isAbove([...failed.values()].filter((reason) => reason === "MailboxFull").length, 50)

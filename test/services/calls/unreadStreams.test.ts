@@ -9,6 +9,7 @@ import type { LocalProcess } from "../../../src/process/localProcess.ts"
 import type { LocalProcesses } from "../../../src/process/localProcesses.ts"
 import type { Envelope } from "../../../src/process/envelope.ts"
 import type { Transport } from "../../../src/Transport.ts"
+import { idleWorkload } from "../idleWorkload.ts"
 
 const section = "1/a"
 const codec = plainCodec(Schema.Unknown)
@@ -35,6 +36,7 @@ const calling = (isHere: boolean, take: (envelope: Envelope) => void) => {
     transport: { maxFrameBytes: 1 << 20, send: () => true } as unknown as Transport,
     processes: processes as unknown as LocalProcesses,
     directory: { find: () => at, locate: () => Effect.succeed(at), watch: () => () => {} },
+    workload: idleWorkload(),
     nowMs: () => 0,
     after: () => {}
   }, () => assert.fail("nothing is sent to itself"))

@@ -13,7 +13,7 @@ import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import type { Directory } from "../../../src/registry/directory.ts"
 import type { Exchange, RequestHandler } from "../../../src/requests/exchange.ts"
 import { makeRequests } from "../../../src/requests/requests.ts"
-import { Alarms } from "../../../src/util/alarms.ts"
+import { idleWorkload } from "../idleWorkload.ts"
 import { itVirtual } from "../../virtualTime.ts"
 
 const claimOf = (metadata: string, groups: ReadonlyArray<string>): Claim => ({
@@ -51,7 +51,7 @@ const makeCluster = () => {
       list: (...args) => Effect.tap(store.list(...args), () => events.afterRead)
     },
     { warn: () => {}, storeFailures: { report: () => {} } } as never,
-    new Alarms(() => 0, () => {})
+    { nowMs: () => 0, fork: () => {}, workload: idleWorkload() }
   )
   let answer: RequestHandler | undefined
   const exchange: Exchange = {

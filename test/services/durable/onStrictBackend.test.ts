@@ -84,16 +84,15 @@ describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
     assert.isEmpty(await town.get("b", (rooms) => Stream.runCollect(rooms.stored())))
   })
 
-  it("is woken by its alias, and wakes without one that another process has got meanwhile", async () => {
+  it("is woken by its alias, which no other process can get meanwhile", async () => {
     const { add, asleep, lines, town } = await open(WITH, "a", "b")
     await add()
     await town.get("a", (rooms) => rooms.alias("hall", NAME))
     await asleep()
     assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
     await asleep()
-    await town.get("a", (rooms) => rooms.register("hall", Room, {}))
-    assert.deepStrictEqual(await lines("b"), Exit.succeed(["first"]))
-    await town.always("each has its own name", () => town.names("b").length === 2, 500)
+    assert.strictEqual(failureOf(await town.ask("a", (rooms) => rooms.register("hall", Room, {}))), "NameTaken")
+    assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
   })
 
   it.each(["wakes", "is registered"])("has its state read only by its owner when it %s", async (how) => {

@@ -7,7 +7,7 @@ import { RecentRecords } from "../../../src/durable/recentRecords.ts"
 import { StoreAccess } from "../../../src/durable/storeAccess.ts"
 import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import type { NameWrite } from "../../../src/protocol/rules/durableNames.ts"
-import { Alarms } from "../../../src/util/alarms.ts"
+import { idleWorkload } from "../idleWorkload.ts"
 
 const claimAt = (epoch: number, holder: string): Claim => ({
   ...{ epoch, start: 1, continuity: 1, mode: "live", registrations: [`1/${holder}`] },
@@ -24,7 +24,7 @@ const writerOn = (store: NameStore.NameStore, holder: string) => {
     write: (...args) => (operations.push("write"), store.write(...args))
   }
   const writer = new NameWriter({
-    access: new StoreAccess(counted, {} as never, new Alarms(() => 0, () => {})),
+    access: new StoreAccess(counted, {} as never, { nowMs: () => 0, fork: () => {}, workload: idleWorkload() }),
     recent: new RecentRecords(() => clock.nowMs),
     fork: (effect) => void Effect.runFork(effect),
     refused: () => {}

@@ -157,12 +157,16 @@ itVirtual(
     reading(() =>
       Effect.gen(function* () {
         const network = yield* VirtualNetwork.make()
-        const warns = () => lastWarnings().some(({ text }) => /posted.* here, /.test(text))
         const earlier = yield* start(network, "a", version())
-        yield* start(network, "b", version({ more: { posted: Schema.Int } }))
-        yield* until("it warns", Effect.sync(warns))
+        const { context: services } = yield* start(network, "b", version({ more: { posted: Schema.Int } }))
+        const warns = Effect.map(
+          Effect.provideContext(Membership.differences, services),
+          (all) => all.some(({ matters }) => matters)
+        )
+        yield* until("it warns", warns)
         yield* earlier.stop
-        yield* until("it warns no more", Effect.sync(() => !warns()))
+        yield* until("it warns no more", Effect.map(warns, (does) => !does))
+        assert.isFalse(lastWarnings().some(({ text }) => /posted.* here, /.test(text)))
       })
     )
 )

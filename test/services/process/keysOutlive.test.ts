@@ -185,6 +185,8 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
     const late = await town.ask("b", (books) => books.client(Kept, ONE, { timeout: "1 second" }).Pay({ id: "y" }))
     assert.isTrue(Exit.isFailure(late))
     isAway = false
+    // the next write waits until the hanging one is given up
+    await town.pass(30_000)
     assert.strictEqual(await pay("b", "y"), 2)
     assert.deepStrictEqual(await all("c"), ["x", "y"])
   })

@@ -11,10 +11,11 @@ import { NO_CHAIN } from "../../../src/process/envelope.ts"
 import { mayBecome, type ProcessStatus } from "../../../src/process/status.ts"
 import { Timings } from "../../../src/process/timings.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import { idleWorkload } from "../idleWorkload.ts"
 
 const Life = Process.make("Life", {
   state: Schema.Int,
-  restartLimit: { max: 100, within: "1 second" },
+  restartLimit: { max: 3, within: "1 second" },
   protocol: [Rpc.make("Answer"), Rpc.make("Wait"), Rpc.make("Die"), Rpc.make("DieLater"), Rpc.make("Stop")]
 })
 
@@ -71,6 +72,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
     }, context)
     const hosted: Hosted = {
       id: "lives",
+      names: "durable",
       types: new Map([[type.name, type]]),
       placement: Placement.rendezvous,
       redistribution: "passive",
@@ -85,6 +87,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       nowMs: () => 0,
       wallMs: () => 0,
       timings: new Timings(() => 0),
+      workload: idleWorkload(),
       renew: () => ++epoch,
       maxAnswerBytes: 0,
       crashed: nothing,
@@ -134,6 +137,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       ...settling,
       ...settling,
       () => process.follow(),
+      () => process.freezePaused(),
       () => process.restartByHand(),
       // a caller may end the process while it gets its answer
       () => process.gather(() => isLikely(0.2) ? fork(process.close("Shutdown")) : send("Answer")()),

@@ -94,7 +94,8 @@ describe("a store under a write lock", () => {
     const [first] = await doctor(books, "b")
     assert.match(`${first?.text} ${first?.advice}`, /^The snapshot store failed to write.* on "a" .*lock/)
     faults.put = () => Effect.void
-    await books.town.pass(3000)
+    // the next write waits until the hanging one is given up
+    await books.town.pass(30_000)
     assert.notInclude(await why(), "store")
     await books.town.pass(60_000)
     assert.strictEqual(textsOf(await doctor(books, "b"), "store"), "")
