@@ -62,6 +62,8 @@ describe("the sworm command", () => {
       const drained = yield* sworm(b.address, ["status"])
       assert.deepStrictEqual([drained.code, drained.out.includes("drained")], [1, true])
       assert.strictEqual((yield* run("uncordon", "b")).code, 0)
+      const forgotten = yield* run("forget", "b")
+      assert.deepStrictEqual([forgotten.code, forgotten.err.includes("can be reached")], [1, true])
       assert.strictEqual((yield* run("end", "device-2")).code, 0)
       assert.deepStrictEqual((yield* run("end", "device-2")).code, 1)
     }), 120_000)
