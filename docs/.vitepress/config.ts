@@ -54,6 +54,7 @@ const using: Array<Item> = [
       page("Deploy", "/deploy"),
       page("Security", "/security"),
       page("Operate", "/operate"),
+      page("Under load", "/load"),
       page("Upgrade", "/upgrading"),
       page("Troubleshoot", "/troubleshooting")
     ]
