@@ -7,6 +7,7 @@
 //   --only A,B  of the script, only the steps of these numbers; for one seed
 //   --losses    only seeds in which a node with `"eachCall"` processes crashes or leaves
 //   --bank      simulates a bank with stores instead
+//   --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
 //   --without A,B  of the bank, switches these features off (`features` in test/simulation/bank/plan.ts)
 //   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
 //   --kind K    counts only violations of this kind, the word before their colon
@@ -21,6 +22,9 @@ import { type Feature, features, planOf as bankPlanOf } from "../test/simulation
 import { simulate as simulateBank } from "../test/simulation/bank/simulate.ts"
 import { transferCheckers } from "../test/simulation/bank/transferCheckers.ts"
 import { checkers } from "../test/simulation/checkers/all.ts"
+import { checkers as loadCheckers } from "../test/simulation/load/checkers.ts"
+import { planOf as loadPlanOf } from "../test/simulation/load/plan.ts"
+import { simulate as simulateLoad } from "../test/simulation/load/simulate.ts"
 import {
   briefReportOf,
   type Failure,
@@ -44,6 +48,7 @@ const { values } = parseArgs({
     only: { type: "string" },
     losses: { type: "boolean", default: false },
     bank: { type: "boolean", default: false },
+    load: { type: "boolean", default: false },
     without: { type: "string" },
     brief: { type: "boolean", default: false },
     kind: { type: "string" },
@@ -82,6 +87,7 @@ const jobs = values.trace ? 1 : Math.max(1, Math.min(seeds, count(values.jobs, "
 const flags = [
   ...["--nodes", values.nodes, "--steps", values.steps],
   ...values.bank ? ["--bank"] : [],
+  ...values.load ? ["--load"] : [],
   ...without === undefined ? [] : ["--without", without.join()],
   ...values.kind === undefined ? [] : ["--kind", values.kind]
 ]
@@ -123,14 +129,16 @@ const runSeeds = async <P extends Scripted>(
     if (violations.length === 0) continue
     failures.push({ seed, kinds: [...new Set(violations.map(kindOf))] })
     // a script that `--only` has cut has other numbers of steps than the command to repeat it needs
-    const isBrief = values.brief || values.only !== undefined
+    const isBrief = values.brief || values.load || values.only !== undefined
     console.log(isBrief ? briefReportOf(seed, result) : await reportOf(plan, result, run, flags.join(" ")))
   }
   return { passed: seeds - failures.length, failed: failures.length, counts, failures }
 }
 
 const runHere = (): Promise<Part> =>
-  values.bank
+  values.load
+    ? runSeeds((seed: number) => ({ ...loadPlanOf(seed), script: [] }), simulateLoad)
+    : values.bank
     ? runSeeds((seed) => bankPlanOf(seed, { ...shape, without }), simulateBank)
     : runSeeds((seed) => planOf(seed, shape), simulate)
 
@@ -164,7 +172,8 @@ const total = (key: "passed" | "failed"): number => parts.reduce((sum, part) => 
 if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
-  const names = (values.bank ? [...bankCheckers, ...transferCheckers] : checkers).map(({ name }) => name)
+  const used = values.load ? loadCheckers : values.bank ? [...bankCheckers, ...transferCheckers] : checkers
+  const names = used.map(({ name }) => name)
   const failures = parts.flatMap((part) => part.failures)
   console.log(tableOf(names, parts.flatMap(({ counts }) => counts)))
   if (failures.length > 0) console.log(kindsTableOf(failures))

@@ -1,0 +1,15 @@
+import { assert, describe, it } from "@effect/vitest"
+import { planOf } from "./plan.ts"
+import { simulate } from "./simulate.ts"
+
+const TIMEOUT_MS = 120_000
+
+describe("a seed with load", () => {
+  it.each([1, 3, 5, 11, 15, 16, 20, 38].map(planOf))("stays up: $trouble on $backend", async (plan) => {
+    assert.deepStrictEqual((await simulate(plan)).violations, [])
+  }, TIMEOUT_MS)
+
+  it("has one history", async () => {
+    assert.strictEqual((await simulate(planOf(8))).hash, (await simulate(planOf(8))).hash)
+  }, TIMEOUT_MS)
+})
