@@ -9,7 +9,7 @@ import { copy } from "./copy.ts"
 import { doctor, events, explain, find, ls, members, status, top } from "./queries.ts"
 import { run } from "./run.ts"
 import { stored } from "./stored.ts"
-import { workflows } from "./workflows.ts"
+import { interrupt, resume, workflows } from "./workflows.ts"
 
 const nodes = Flag.Int("nodes").pipe(
   Flag.withDescription("Number of nodes; default: one for each core"),
@@ -51,6 +51,8 @@ export const sworm = Command.make("sworm").pipe(
     ls,
     stored,
     workflows,
+    resume,
+    interrupt,
     find,
     explain,
     events,

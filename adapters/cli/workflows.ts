@@ -1,11 +1,11 @@
-/** Implements `sworm workflows`: the workflows of a cluster, the executions of one, or the steps of an execution. */
-import { Option } from "effect"
+/** Implements `sworm workflows`, which shows workflows, executions and steps, and `sworm resume` and `sworm interrupt`. */
+import { Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { asLine } from "../../src/protocol/wire/text.ts"
 import type { ExecutionResponse, ExecutionsResponse } from "../observe/responses.ts"
 import { common, type CommonOptions, optional, reporting, type Steps } from "./options.ts"
-import { faint, table } from "./output.ts"
-import { Code, CommandError, get } from "./request.ts"
+import { faint, good, table } from "./output.ts"
+import { Code, CommandError, get, post } from "./request.ts"
 
 interface WorkflowsOptions extends CommonOptions {
   readonly workflow: Option.Option<string>
@@ -35,9 +35,15 @@ function* executions(workflow: string, { after, limit, status }: WorkflowsOption
     found.push(...page.executions)
     next = page.next
   } while (next !== undefined && found.length < limit)
-  const rows = found.map((one) => [one.id, one.status, timeOf(one.startedMs), timeOf(one.sinceMs), one.reason])
+  const ifKeys = <A>(cell: A): ReadonlyArray<A> => found.some(({ key }) => key !== undefined) ? [cell] : []
+  const rows = found.map((
+    one
+  ) => [one.id, ...ifKeys(one.key), one.status, timeOf(one.startedMs), timeOf(one.sinceMs), one.reason])
   const more = next === undefined ? "" : `\n${faint("There are more: continue with --after and the last id")}`
-  return { json: { executions: found, next }, text: table(["ID", "STATUS", "STARTED", "SINCE", ""], rows) + more }
+  return {
+    json: { executions: found, next },
+    text: table(["ID", ...ifKeys("KEY"), "STATUS", "STARTED", "SINCE", ""], rows) + more
+  }
 }
 
 function* steps(workflow: string, id: string): Steps {
@@ -68,10 +74,53 @@ function* show(given: WorkflowsOptions): Steps {
   return yield* workflow === undefined ? names() : steps(workflow, id!)
 }
 
+const idOrKey = Argument.String("id").pipe(
+  Argument.withDescription("Its id, or its idempotency key"),
+  Argument.optional
+)
+
+const makePoke = (action: "resume" | "interrupt", done: string, description: string) =>
+  Command.make(
+    action,
+    {
+      ...common,
+      workflow: Argument.String("workflow"),
+      id: idOrKey,
+      stuck: Flag.Boolean("stuck").pipe(Flag.withDescription("All executions that are stuck"), Flag.withDefault(false))
+    },
+    reporting(function* ({ id, stuck, workflow }) {
+      if (Option.isSome(id) === stuck) {
+        return yield* new CommandError({ code: Code.usage, message: "Give either an id or a key, or --stuck" })
+      }
+      let count = 0
+      let after: string | undefined
+      do {
+        const page = stuck
+          ? yield* get<ExecutionsResponse>("/executions", { workflow, status: "Stuck", after })
+          : undefined
+        const ids = page?.executions.map(({ id }) => id) ?? Option.toArray(id)
+        yield* Effect.forEach(ids, (id) => post(`/${action}`, { workflow, id }), { concurrency: 16 })
+        count += ids.length
+        after = page?.next
+      } while (after !== undefined)
+      return {
+        json: { done: true, count },
+        text: good(`${count} ${count === 1 ? "execution is" : "executions are"} ${done}`)
+      }
+    })
+  ).pipe(Command.withDescription(description))
+
+export const resume = makePoke("resume", "resumed", "Resumes an execution of a workflow, or all that are stuck")
+export const interrupt = makePoke(
+  "interrupt",
+  "interrupted",
+  "Interrupts an execution, or all that are stuck, with compensations"
+)
+
 export const workflows = Command.make("workflows", {
   ...common,
   workflow: Argument.optional(Argument.String("workflow")),
-  id: Argument.optional(Argument.String("id")),
+  id: idOrKey,
   status: optional("status", "Only executions with this status, such as Running, Suspended, Stuck or Failed"),
   after: optional("after", "Only ids after this one"),
   limit: Flag.Int("limit").pipe(Flag.withDefault(100))

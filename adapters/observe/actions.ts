@@ -19,7 +19,7 @@ const NodeBody = Schema.Struct({ node: Schema.optionalKey(text) })
 type ResponseEffect = Effect.Effect<HttpServerResponse.HttpServerResponse>
 
 /** Handles a request whose JSON body matches the schema. */
-const withBody = <A, I>(schema: Schema.Codec<A, I>, act: (given: A) => ResponseEffect): Effect.Effect<
+export const withBody = <A, I>(schema: Schema.Codec<A, I>, act: (given: A) => ResponseEffect): Effect.Effect<
   HttpServerResponse.HttpServerResponse,
   never,
   HttpServerRequest.HttpServerRequest

@@ -25,7 +25,7 @@ const stuckIn = ({ list }: Executions, workflow: string): Effect.Effect<Readonly
     const { id, reason } = stuck[0]
     const count = isComplete ? `${stuck.length}` : `at least ${stuck.length}`
     const text = `Executions of "${workflow}" are stuck, ${count} in all. "${id}": ${reason}`
-    const remedy = "Remove the cause, then resume or interrupt each"
+    const remedy = "Remove the cause, then use sworm resume or sworm interrupt"
     return [{ of: "processes", isWell: false, text, advice: `${advice}. ${remedy}` }]
   })
 

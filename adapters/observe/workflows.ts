@@ -1,16 +1,18 @@
-/** The endpoints of workflows: their names, their executions, and the steps of one. */
+/** The endpoints of workflows: their names, their executions, the steps of one, and its resumption or interrupt. */
 import { Effect, Layer, Option, Schema, Stream } from "effect"
 import { HttpRouter, type HttpServerResponse } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
 import type { Backend } from "../../src/Sworm.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
-import { type ExecutionStatus, statuses } from "../workflow/execution.ts"
+import { Execution, type ExecutionStatus, hasEnded, statuses } from "../workflow/execution.ts"
 import { type ExecutionEntry, makeExecutions } from "../workflow/Executions.ts"
-import { makeClients, workflowsIn } from "../workflow/sworms.ts"
+import { makeClients, type WorkflowClient, workflowsIn } from "../workflow/sworms.ts"
 import type { ExecutionsResponse } from "./responses.ts"
 import { count, json, refuse, text, withQuery } from "./routes.ts"
 import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
+import { withBody } from "./actions.ts"
+import { findExecution } from "./executionKeys.ts"
 
 const ListQuery = Schema.Struct({
   workflow: text,
@@ -36,18 +38,49 @@ const pageOf = Effect.fnUntraced(function* (
   return { executions, next }
 })
 
+type Responding = Effect.Effect<HttpServerResponse.HttpServerResponse, { readonly message: string }>
+
+const absent = (workflow: string, id: string): HttpServerResponse.HttpServerResponse =>
+  refuse(`"${workflow}" has no execution "${id}", or it has expired`, 404)
+
+const poke = (sworm: WorkflowClient, id: string, interrupt: "no" | "safe"): Responding => {
+  const execution = sworm.client(Execution, id)
+  return Effect.flatMap(
+    execution.Poll(),
+    ({ status }) =>
+      hasEnded(status) || status === "NotStarted"
+        ? Effect.succeed(refuse(`the execution "${id}" has the status ${status}`, 409))
+        : Effect.as(execution.Poke({ interrupt }), json({ done: true }))
+  )
+}
+
 export const workflows = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const inside = lookInside(yield* Membership)
-  const { describe, list } = makeExecutions(makeClients(yield* Effect.context<Backend>()))
+  const clients = makeClients(yield* Effect.context<Backend>())
+  const { describe, list } = makeExecutions(clients)
   const known = (): ReadonlyArray<string> => workflowsIn(inside?.sworms() ?? [])
-  const ifKnown = (
-    workflow: string,
-    respond: () => Effect.Effect<HttpServerResponse.HttpServerResponse, Unavailable>
-  ) =>
+  const ifKnown = (workflow: string, respond: () => Responding) =>
     known().includes(workflow)
       ? Effect.catch(respond(), ({ message }) => Effect.succeed(refuse(message, 503)))
       : Effect.succeed(refuse(`no node runs a workflow "${workflow}"`, 404))
+  const ifFound = (workflow: string, idOrKey: string, respond: (id: string, sworm: WorkflowClient) => Responding) =>
+    ifKnown(
+      workflow,
+      Effect.fnUntraced(function* () {
+        const sworm = yield* clients(workflow)
+        const id = yield* findExecution(sworm, workflow, idOrKey)
+        return Option.isNone(id) ? absent(workflow, idOrKey) : yield* respond(id.value, sworm)
+      })
+    )
+  const Named = Schema.Struct({ workflow: text, id: text })
+  for (const [path, interrupt] of [["/resume", "no"], ["/interrupt", "safe"]] as const) {
+    yield* add(
+      "POST",
+      path,
+      withBody(Named, ({ id, workflow }) => ifFound(workflow, id, (id, sworm) => poke(sworm, id, interrupt)))
+    )
+  }
   yield* add("GET", "/workflows", Effect.sync(() => json(known())))
   yield* add(
     "GET",
@@ -67,14 +100,15 @@ export const workflows = Layer.effectDiscard(Effect.gen(function* () {
     withQuery(
       Schema.Struct({ workflow: text, id: text, from: Schema.optionalKey(count) }),
       ({ from, id, workflow }) =>
-        ifKnown(workflow, () =>
-          Effect.map(
-            describe(workflow, id, { from }),
-            Option.match({
-              onNone: () => refuse(`"${workflow}" has no execution "${id}", or it has expired`, 404),
-              onSome: json
-            })
-          ))
+        ifFound(
+          workflow,
+          id,
+          (id) =>
+            Effect.map(
+              describe(workflow, id, { from }),
+              Option.match({ onNone: () => absent(workflow, id), onSome: json })
+            )
+        )
     )
   )
 }))

@@ -15,6 +15,8 @@ export interface ExecutionEntry {
   readonly sinceMs: number | undefined
   /** Why it is stuck. */
   readonly reason: string | undefined
+  /** The first 200 characters of its idempotency key, if its workflow has `ShowsKey`. */
+  readonly key?: string
 }
 
 export interface ExecutionQuery {
@@ -85,7 +87,8 @@ export const makeExecutions = (clients: Clients): Executions => ({
         status: metadata?.status ?? "NotStarted",
         startedMs: metadata?.startedMs,
         sinceMs: metadata?.sinceMs,
-        reason: metadata?.reason
+        reason: metadata?.reason,
+        ...metadata?.key === undefined ? {} : { key: metadata.key }
       })),
       Stream.filter((entry) => status === undefined || entry.status === status)
     )

@@ -23,6 +23,20 @@ export const childKey = (workflow: string, id: string): string => `c/${workflow}
 /** A child that is not awaited. The entry keeps a replay from starting it again after it has expired. */
 export const discardedKey = (workflow: string, id: string): string => `s/${workflow}/${id}`
 
+/**
+ * The mark of a clock, a job or a child that has begun, so that a replay only waits for its result. The value of a clock's mark
+ * is its time; that of a child's, as of a discarded child, is the child if an interrupt reaches it, or else `null`.
+ */
+export const begunKey = (key: string): string => `b/${key}`
+
+export const begunOf = (key: string): string | undefined => key.startsWith("b/") ? key.slice(2) : undefined
+
+/** The mark of a signal to another execution. */
+export const signalledKey = (target: string): string => `m/${target}`
+
+/** Whether an entry is no step. */
+export const isMark = (key: string): boolean => key.startsWith("b/") || key.startsWith("m/")
+
 export const deferredOf = (key: string): string | undefined => key.startsWith("d/") ? key.slice(2) : undefined
 
 export const encodeEntry = ({ atMs, key, text }: JournalEntry): string => `${JSON.stringify([key, atMs])}\n${text}`

@@ -41,9 +41,11 @@ const ExecutionState = Schema.Struct({
   journal: Log.schema,
   /** Length of all entries. */
   size: Schema.Int,
-  /** Durable clocks that have yet to ring. They share one timer, so there can be more than 64. */
+  /** Number of entries that only mark the beginning of a step. */
+  marks: Schema.optionalKey(Schema.Int),
+  /** The durable clocks that ring next, which share one timer. The journal has all. */
   clocks: Schema.Array(Schema.Struct({ key: Schema.String, atMs: Schema.Number })),
-  /** The keys for which a suspended execution waits. */
+  /** The first keys for which a suspended execution waits. */
   missed: Texts,
   /** Executions that have yet to be told the result. */
   parents: Schema.Array(Parent),
@@ -52,6 +54,8 @@ const ExecutionState = Schema.Struct({
   wasRunning: Schema.Boolean,
   /** Number of resumes and interrupts, so that one during a pass is not lost. */
   pokes: Schema.Int,
+  /** Set by a poke: if a child or a job is lost, the execution gets stuck (`check`), or begins it again (`retry`). */
+  review: Schema.optionalKey(Schema.Literals(["no", "check", "retry"])),
   /** Number of changes. */
   revision: Schema.Int,
   span: Schema.NullOr(Span),
@@ -81,7 +85,8 @@ export const ListedExecution = Schema.Struct({
   status: StatusSchema,
   startedMs: Schema.Number,
   sinceMs: Schema.Number,
-  reason: Schema.optionalKey(Schema.String)
+  reason: Schema.optionalKey(Schema.String),
+  key: Schema.optionalKey(Schema.String)
 })
 export type ListedExecution = typeof ListedExecution.Type
 
@@ -116,7 +121,8 @@ export const Execution = Process.make("Execution", {
       success: Schema.Boolean,
       error: Unreadable
     }),
-    Rpc.make("Poke", { payload: { interrupt: Interrupt } }),
+    // a check doesn't resume an execution that is stuck
+    Rpc.make("Poke", { payload: { interrupt: Interrupt, isCheck: Schema.optionalKey(Schema.Boolean) } }),
     Rpc.make("Ring"),
     Rpc.make("Expire"),
     Rpc.make("Poll", { success: ExecutionOutcome }).annotate(Process.Reads, true),
@@ -127,6 +133,9 @@ export const Execution = Process.make("Execution", {
   snapshot: "eachCall",
   idleTimeout: "5 seconds"
 })
+
+/** Asks an execution to look whether its children and jobs still exist. */
+export const CHECK = { interrupt: "no", isCheck: true } as const
 
 export const Entries = Log.of(Execution, "journal")
 

@@ -1,15 +1,17 @@
 /** The handlers of an execution. They only change its state; `running.ts` acts on that once it is stored. */
-import { Clock, Deferred, Effect, Ref } from "effect"
+import { Deferred, Effect, Ref } from "effect"
 import type { Process } from "../../mod.ts"
-import { decodeEntry, hasFailed, PAYLOAD_KEY, stepOf } from "./entries.ts"
+import { clocksIn } from "./clocks.ts"
+import { begunOf, decodeEntry, hasFailed, isMark, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
-import { append, change, hasRoom, keysInTurn, mayExpire, type ResidentExecution, RUNNING } from "./turns.ts"
-import { VOID_EXIT } from "./values.ts"
+import { append, change, hasRoom, keysInTurn, MAX_MISSED, mayExpire, type ResidentExecution, RUNNING } from "./turns.ts"
 
 /** How long `Await` waits before it answers that the execution still runs. */
 export const AWAIT_MS = 30_000
 /** Steps in one answer to `Describe`. */
 const MAX_DESCRIBED = 1000
+/** Delay of clocks while the journal can't be read. */
+const RING_AGAIN_MS = 5000
 
 const unreadable = ({ message }: Error) => ({ _tag: "Unreadable", message }) as const
 
@@ -29,7 +31,7 @@ export const handlers: ExecutionHandlers = {
     const joined = { parents: isKnown ? parents : [...parents, parent] }
     // `execute` asks again, and finds the name free
     if (status === "NotStarted" && !isExpired) {
-      yield* append(self, [[PAYLOAD_KEY, payload]], { ...RUNNING, ...joined, span })
+      yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload]], { ...RUNNING, ...joined, span }))
       yield* self.held.changed.open
     } else if (!isKnown && !hasEnded(status) && !isExpired) yield* change(self, joined)
     return outcomeOf(Ref.getUnsafe(self.state))
@@ -41,25 +43,23 @@ export const handlers: ExecutionHandlers = {
     if ((yield* Effect.mapError(keysInTurn(self), unreadable))(key)) return true
     // the result of a child has nowhere else to go
     if (!hasRoom(state) && stepOf(key).kind !== "child") return false
-    yield* append(self, [[key, text]])
+    yield* Effect.mapError(append(self, [[key, text]]), unreadable)
     yield* self.held.changed.open
     return true
   }),
 
-  Poke: Effect.fnUntraced(function* ({ interrupt }, self) {
+  Poke: Effect.fnUntraced(function* ({ interrupt, isCheck = false }, self) {
     const state = Ref.getUnsafe(self.state)
-    if (state.status === "NotStarted" || hasEnded(state.status)) return
+    if (state.status === "NotStarted" || hasEnded(state.status) || (isCheck && state.status === "Stuck")) return
+    const review = interrupt !== "no" ? state.review ?? "no" : isCheck ? "check" : "retry"
     const stronger = interrupt === "no" || state.interrupt === "unsafe" ? state.interrupt : interrupt
     const wasRunning = state.status === "Running" && (state.interrupt === "no" || state.wasRunning)
-    yield* change(self, { ...RUNNING, pokes: state.pokes + 1, interrupt: stronger, wasRunning })
+    yield* change(self, { ...RUNNING, pokes: state.pokes + 1, interrupt: stronger, wasRunning, review })
     yield* self.held.changed.open
   }),
 
   Ring: Effect.fnUntraced(function* (_, self) {
-    const { clocks } = Ref.getUnsafe(self.state)
-    const nowMs = yield* Clock.currentTimeMillis
-    const rung = clocks.filter(({ atMs }) => atMs <= nowMs).map(({ key }) => [key, VOID_EXIT] as const)
-    yield* append(self, rung, { clocks: clocks.filter(({ atMs }) => atMs > nowMs) })
+    yield* Effect.catch(append(self, []), () => self.timers.after("Ring", RING_AGAIN_MS))
     yield* self.held.changed.open
   }),
 
@@ -79,8 +79,9 @@ export const handlers: ExecutionHandlers = {
 
   Describe: Effect.fnUntraced(function* ({ from }, self) {
     const { clocks, missed, reason, status } = Ref.getUnsafe(self.state)
-    const all = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
-      .filter(({ key }) => key !== PAYLOAD_KEY)
+    const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
+    const texts = new Map(entries.map(({ key, text }) => [key, text]))
+    const all = entries.filter(({ key }) => key !== PAYLOAD_KEY && !isMark(key))
     const steps = all.slice(from, from + MAX_DESCRIBED).map((entry) => ({
       ...stepOf(entry.key),
       outcome: entry.key.startsWith("s/")
@@ -90,9 +91,17 @@ export const handlers: ExecutionHandlers = {
         : "succeeded" as const,
       atMs: entry.atMs
     }))
-    const pending = [...self.held.running, ...missed].slice(0, MAX_DESCRIBED).map((key) => {
+    const begun = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunOf(key) ?? [])
+    const keys = new Set([
+      ...self.held.running,
+      ...self.held.awaited(),
+      ...missed,
+      ...begun.filter((key) => !texts.has(key))
+    ])
+    const times = new Map([...clocksIn(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
+    const pending = [...keys].slice(0, MAX_DESCRIBED).map((key) => {
       const { kind, name } = stepOf(key)
-      const untilMs = clocks.find((clock) => clock.key === key)?.atMs
+      const untilMs = times.get(key)
       return untilMs === undefined ? { kind, name } : { kind, name, untilMs }
     })
     return { status, reason, count: all.length, steps, pending }

@@ -4,6 +4,7 @@
  */
 import { Clock, Context, Effect, Fiber, Random, type Scope } from "effect"
 import { SwormError } from "../../mod.ts"
+import { warn } from "./warn.ts"
 
 const FIRST_PAUSE_MS = 10
 const MAX_PAUSE_MS = 1000
@@ -71,7 +72,7 @@ export class Insisting {
           const nowMs = yield* Clock.currentTimeMillis
           if (nowMs - Math.max(sinceMs ?? nowMs, this.#warnedMs) >= WARN_MS) {
             this.#warnedMs = nowMs
-            yield* Effect.logWarning(`The ${what()} waits, and is tried again: ${causeOf(error)}`)
+            yield* warn(`The ${what()} waits, and is tried again: ${causeOf(error)}`)
           }
           yield* this.#pause(failures, 0.5 + (yield* Random.next))
           return sinceMs ?? nowMs

@@ -45,6 +45,10 @@ export class Journal {
     return this.#known.texts.get(key)
   }
 
+  get known(): Readonly<KnownEntries> {
+    return this.#known
+  }
+
   /** Commits a change, once. */
   attempt(
     turn: StateChange<void>
@@ -72,8 +76,10 @@ export class Journal {
   #absorb(entries: ReadonlyArray<string>, state: ExecutionState, nowMs: number): ExecutionState {
     const { held } = this.#self
     const keys: Array<string> = []
-    for (const { key, text } of entries.map(decodeEntry)) {
+    for (const { atMs, key, text } of entries.map(decodeEntry)) {
       if (this.#known.texts.has(key)) continue
+      this.#known.indexes.set(key, this.#known.texts.size)
+      this.#known.lastMs = atMs
       this.#known.texts.set(key, text)
       keys.push(key)
     }

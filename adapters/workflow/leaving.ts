@@ -1,5 +1,6 @@
 /** Counts the activities of a workflow that run on this node, so that the node lets them finish before it leaves. */
 import { Effect, Latch } from "effect"
+import { warn } from "./warn.ts"
 
 export class RunningActivities {
   readonly #none = Latch.makeUnsafe(true)
@@ -22,7 +23,7 @@ export class RunningActivities {
   /** Waits until the results of the running activities are stored, for a limited time. */
   finish(workflow: string, withinMs: number): Effect.Effect<void> {
     const giveUp = (): Effect.Effect<void> =>
-      Effect.logWarning(
+      warn(
         `${this.#count} activities of "${workflow}" have not finished within ${withinMs} ms. They are interrupted, and ` +
           "run again. To wait longer, raise finishWithin"
       )

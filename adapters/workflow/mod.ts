@@ -38,6 +38,7 @@ import { layerItems, Queues, type QueueSworm } from "./queueItem.ts"
 import { makeQueueStore } from "./queueStore.ts"
 import { makeClients } from "./sworms.ts"
 
+export { ActivityConcurrency, ShowsKey } from "./annotations.ts"
 export { type ExecutionStatus, statuses } from "./execution.ts"
 export {
   type ExecutionDetails,
@@ -47,6 +48,8 @@ export {
   type FinishedStep,
   type PendingStep
 } from "./Executions.ts"
+import { Messenger } from "./messenger.ts"
+import { DEFAULT_FINISH_MS, DURABLE_QUEUE, jobsOn } from "./runningJobs.ts"
 
 export interface WorkflowOptions {
   /**
@@ -54,7 +57,7 @@ export interface WorkflowOptions {
    * starts a new one. Default 7 days.
    */
   readonly keepFor?: Duration.Input | undefined
-  /** How long a node that leaves waits for its running activities. Those that take longer run again. Default 20 seconds. */
+  /** How long a node that leaves waits for its running activities and jobs. Those that take longer run again. Default 20 seconds. */
   readonly finishWithin?: Duration.Input | undefined
   /** Decides where executions run, among the nodes that have their workflow. Default `Placement.rendezvous`. */
   readonly placement?: Placement.Placement | undefined
@@ -87,7 +90,7 @@ const engineWith = (
 
 /** An engine that runs the workflows whose layers it is provided to, and can start and signal all others. */
 export const layer = (
-  { finishWithin = "20 seconds", keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
+  { finishWithin = DEFAULT_FINISH_MS, keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
 ): Layer.Layer<WorkflowServices, never, Sworm.Backend> => {
   Sworm.warnOfUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
   return engineWith(Effect.all({
@@ -100,18 +103,35 @@ export const layer = (
 /** An engine that starts, signals, polls and lists executions, and runs none. Its backend needs no store. */
 export const layerClient: Layer.Layer<WorkflowServices, never, Sworm.Backend> = engineWith(Effect.undefined)
 
+const makeFactory = Effect.gen(function* () {
+  const { make } = yield* PersistedQueue.makeFactory
+  const jobs = jobsOn(yield* Effect.context<Sworm.Backend>())
+  return PersistedQueue.PersistedQueueFactory.of({
+    make: (options) =>
+      Effect.map(
+        make(options),
+        (queue) => options.name.startsWith(DURABLE_QUEUE) ? jobs.protect(options.name, queue) : queue
+      )
+  })
+})
+
 const queuesWith = (
   sworm: (insisting: Insisting) => Layer.Layer<QueueSworm, never, Sworm.Backend>
 ): Layer.Layer<QueueServices, never, Sworm.Backend> =>
-  Layer.unwrap(Effect.map(Insisting.make, (insisting) =>
-    Layer.fresh(PersistedQueue.layer).pipe(
-      Layer.provideMerge(Layer.effect(PersistedQueue.PersistedQueueStore)(makeQueueStore(insisting))),
-      Layer.provide(sworm(insisting))
-    )))
+  Layer.unwrap(
+    Effect.map(Insisting.make, (insisting) =>
+      Layer.effect(PersistedQueue.PersistedQueueFactory)(makeFactory).pipe(
+        Layer.provideMerge(Layer.effect(PersistedQueue.PersistedQueueStore)(makeQueueStore(insisting))),
+        Layer.provide(sworm(insisting))
+      ))
+  )
 
 /** The queues of `DurableQueue` and `PersistedQueue`, in the backend's store. This node keeps some of their items. */
 export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith((insisting) =>
-  Layer.provide(Queues.layer, layerItems(insisting))
+  Layer.unwrap(Effect.map(
+    Effect.context<Sworm.Backend>(),
+    (backend) => Layer.provide(Queues.layer, layerItems(insisting, new Messenger(makeClients(backend), insisting)))
+  ))
 )
 
 /** The same queues for a node that offers or works, and keeps no items. Its backend needs no store. */

@@ -4,15 +4,16 @@
  *
  * A pass is abandoned when its process moves or ends, or when it is stuck. That starts no compensation, and leaves no result.
  */
-import { Cause, Context, Deferred, Effect, Fiber, Ref, Tracer } from "effect"
+import { Cause, Context, Deferred, Effect, Fiber, Latch, Ref, type Semaphore, Tracer } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
 import { deferredOf, PAYLOAD_KEY, stepOf } from "./entries.ts"
-import type { ExecutionOutcome } from "./execution.ts"
+import type { ExecutionOutcome, Parent } from "./execution.ts"
 import { type CallingPass, CurrentPass } from "./insisting.ts"
 import type { Journal } from "./journal.ts"
 import type { RunningActivities } from "./leaving.ts"
 import { change, type ExecutionSelf } from "./turns.ts"
 import { type AnyExit, type AnyResult, codecsOf, messageOf, stuckResult } from "./values.ts"
+import { Branches } from "./branches.ts"
 
 export type Instance = WorkflowEngine.WorkflowInstance["Service"]
 
@@ -22,6 +23,18 @@ export interface RegisteredWorkflow {
   readonly body: Parameters<WorkflowEngine.Encoded["register"]>[1]
   readonly engine: WorkflowEngine.WorkflowEngine["Service"]
   readonly activities: RunningActivities
+  /** `undefined` without `ActivityConcurrency`. */
+  readonly slots: Semaphore.Semaphore | undefined
+  readonly interruptChildren: (pass: Pass) => Effect.Effect<void>
+}
+
+/** A child or a job, from which a result is to come. */
+export interface Source {
+  /** Returns why the result will never come, if so. */
+  readonly whyLost: Effect.Effect<string | undefined>
+  readonly begin: Effect.Effect<unknown>
+  /** The number of pokes when it was last known to exist. */
+  pokes: number
 }
 
 export interface PassOutcome extends ExecutionOutcome {
@@ -36,13 +49,13 @@ export const stuckBy = (why: string, result?: string): PassOutcome => {
   return { status: "Stuck", reason, result: result ?? stuckResult(reason) }
 }
 
+export const whySuspended = ({ cause = Cause.empty }: Workflow.Suspended): string =>
+  `it has failed, and has SuspendOnFailure: ${messageOf(Cause.squash(cause))}`
+
 const outcomeWith = (result: AnyResult, text: string): PassOutcome => {
   if (result._tag === "Suspended") {
     if (result.failed !== true) return { status: "Suspended", result: text, reason: "" }
-    return stuckBy(
-      `it has failed, and has SuspendOnFailure: ${messageOf(Cause.squash(result.cause ?? Cause.empty))}`,
-      text
-    )
+    return stuckBy(whySuspended(result), text)
   }
   const { exit } = result
   const status = exit._tag === "Success" ? "Succeeded" : Cause.hasInterruptsOnly(exit.cause) ? "Interrupted" : "Failed"
@@ -54,11 +67,18 @@ export class Pass implements CallingPass {
   readonly journal: Journal
   readonly registered: RegisteredWorkflow
   readonly instance: Instance
-  /** Keys that it has asked for in vain, and whether a branch waits for each. A race only looks whether it is decided. */
-  readonly missed: Map<string, boolean> = new Map()
-  /** Instances of the activities that run. */
-  readonly inner: Set<Instance> = new Set()
-  readonly #parked = WorkflowEngine.makeDeferredState()
+  readonly branches: Branches
+  /** The keys for which branches have suspended, and the instance of each branch: a race has one of its own. */
+  readonly missed: Map<string, Instance> = new Map()
+  /** The instance of each activity that runs, and that of its branch. */
+  readonly inner: Map<Instance, Instance> = new Map()
+  readonly sources: Map<string, Source> = new Map()
+  /** The children that it has asked for and that an interrupt reaches, by the keys of their results. */
+  readonly children: Map<string, Parent> = new Map()
+  readonly #interrupted = Latch.makeUnsafe(false)
+  /** The instance of a suspended branch whose result has come, while others go on. */
+  #overtaken: Instance | undefined
+  #pokes: number
   readonly #outcome = Deferred.makeUnsafe<PassOutcome>()
   readonly #abandoned = Deferred.makeUnsafe<never>()
   #isAbandoned = false
@@ -79,6 +99,16 @@ export class Pass implements CallingPass {
     this.registered = registered
     this.instance = WorkflowEngine.WorkflowInstance.initial(registered.workflow, self.name)
     this.#isReplayOfInterrupt = journal.state.interrupt === "unsafe"
+    this.#pokes = journal.state.pokes
+    this.branches = new Branches({
+      indexOf: (key) => journal.known.indexes.get(key),
+      onRest: (trouble) => {
+        if (trouble !== undefined && !this.isStopping) this.#getStuck(trouble)
+        // effect can't suspend a finalizer
+        else if (!this.isCompensating) this.branches.resume("missed")
+      }
+    })
+    self.held.awaited = () => this.branches.awaitedKeys
   }
 
   get isAbandoned(): boolean {
@@ -88,6 +118,16 @@ export class Pass implements CallingPass {
   /** Whether only the finalizers of the workflow are left. Nothing holds back their activities. */
   get isFinalizing(): boolean {
     return this.#isFinalizing
+  }
+
+  /** Whether its finalizers run because the workflow ends. */
+  get isCompensating(): boolean {
+    return this.#isFinalizing && !this.instance.suspended && !this.isOver
+  }
+
+  /** Waits for an interrupt that concerns the calling code. */
+  get untilStopping(): Effect.Effect<void> {
+    return this.isStopping ? Effect.void : this.#isFinalizing ? Effect.never : this.#interrupted.await
   }
 
   /** Whether an interrupt is pending: the body only replays then, to collect its compensations. */
@@ -118,23 +158,74 @@ export class Pass implements CallingPass {
   abandon(): void {
     this.#isAbandoned = true
     // before the interruption, which would start the compensations otherwise
-    for (const instance of [this.instance, ...this.inner]) instance.abandoned = true
+    for (const instance of [this.instance, ...this.inner.keys()]) instance.abandoned = true
     this.#fiber?.interruptUnsafe()
+    this.branches.resume("again", true)
     Deferred.doneUnsafe(this.#abandoned, Effect.interrupt)
   }
 
   stuck(reason: string): Effect.Effect<never> {
-    return Effect.suspend(() => {
-      const isFirst = !this.#isAbandoned
-      this.abandon()
-      if (isFirst) Deferred.doneUnsafe(this.#outcome, Effect.succeed(stuckBy(reason)))
-      return Effect.interrupt
+    return Effect.andThen(Effect.sync(() => this.#getStuck(reason)), Effect.interrupt)
+  }
+
+  #getStuck(reason: string): void {
+    if (this.#isAbandoned) return
+    this.abandon()
+    Deferred.doneUnsafe(this.#outcome, Effect.succeed(stuckBy(reason)))
+  }
+
+  /** Waits for a result and for its turn. Returns `false` if the branch is to suspend. */
+  awaitResult(key: string): Effect.Effect<boolean> {
+    return Effect.withFiber((fiber) => {
+      if (this.#isAbandoned) return Effect.interrupt
+      // the fiber of the body is in no race
+      if (fiber === this.#body && this.journal.get(key) !== undefined) return Effect.succeed(true)
+      const wait = (why: string | undefined) => this.#isAbandoned ? Effect.interrupt : this.branches.wait(key, why)
+      return Effect.flatMap(Effect.flatMap(this.#review(key), wait), (awaited) => {
+        if (awaited === "again") return this.awaitResult(key)
+        if (awaited === "missed") {
+          this.missed.set(key, Context.getUnsafe(fiber.context, WorkflowEngine.WorkflowInstance))
+        }
+        return Effect.succeed(awaited === "stored")
+      })
     })
   }
 
-  /** Called when more is known to be stored: a deferred that a branch waits for, or an unsafe interrupt, ends the pass early. */
+  /** Looks after each poke whether the source of a result still exists. Returns why not, or begins it again after a `resume`. */
+  readonly #review = Effect.fnUntraced(
+    { self: this },
+    function* (this: Pass, key: string): Effect.fn.Return<string | undefined> {
+      const { branches, journal } = this
+      const source = this.sources.get(key)
+      const isDue = (): boolean =>
+        (journal.state.review ?? "no") !== "no" && journal.get(key) === undefined && !this.isStopping
+      let why: string | undefined
+      while (source !== undefined && source.pokes !== journal.state.pokes && isDue()) {
+        source.pokes = journal.state.pokes
+        // the result is stored before its source ends
+        why = yield* branches.step(
+          Effect.tap(source.whyLost, (why) => why === undefined ? Effect.void : journal.commit())
+        )
+        if (why !== undefined && isDue() && journal.state.review === "retry") {
+          why = void (yield* branches.step(source.begin))
+        }
+      }
+      return why
+    }
+  )
+
+  /** Called when more is known to be stored. */
   see(keys: ReadonlyArray<string>): void {
     this.#isRecovering &&= !keys.some((key) => stepOf(key).kind === "activity")
+    this.branches.see(keys)
+    if (this.#pokes !== this.journal.state.pokes) {
+      this.#pokes = this.journal.state.pokes
+      this.branches.resume("again")
+    }
+    if (this.isStopping && !this.#isAbandoned && this.#interrupted.openUnsafe()) {
+      // at once, although an activity may delay the end of the body
+      Effect.runForkWith(Context.add(this.#context, CurrentPass, this))(this.registered.interruptChildren(this))
+    }
     const body = this.#body
     if (body === undefined) return
     if (this.journal.state.interrupt === "unsafe" && !this.#isReplayOfInterrupt) {
@@ -142,18 +233,29 @@ export class Pass implements CallingPass {
       return body.interruptUnsafe()
     }
     for (const key of keys) {
-      const name = this.missed.has(key) ? deferredOf(key) : undefined
-      if (name === undefined) continue
-      Effect.runForkWith(this.#context)(
-        Effect.andThen(Effect.yieldNow, this.#parked.deferredDone(this.self.name, name))
-      )
+      const [branch, name] = [this.missed.get(key), deferredOf(key)]
+      if (name === undefined || this.instance.awaitedDeferreds.has(name)) this.#overtaken ??= branch
     }
+    this.replayIfOvertaken()
+  }
+
+  /**
+   * Ends the pass for a branch that has suspended in a race with code that is no step, such as `Effect.sleep`. Activities outside
+   * that race finish first.
+   */
+  replayIfOvertaken(): void {
+    const [body, race] = [this.#body, this.#overtaken]
+    if (body === undefined || race === undefined) return
+    if ([...this.inner.values()].some((branch) => branch !== race || race === this.instance)) return
+    this.#body = undefined
+    this.instance.suspended = true
+    body.interruptUnsafe()
   }
 
   readonly run: Effect.Effect<PassOutcome> = Effect.gen({ self: this }, function* () {
     const { span } = this.journal.state
     this.#context = yield* Effect.context<never>()
-    const provided = this.#outcomeOfBody().pipe(
+    const provided = this.branches.watch(this.#outcomeOfBody()).pipe(
       Effect.flatMap((outcome) => this.#isAbandoned ? Effect.void : Deferred.succeed(this.#outcome, outcome)),
       Effect.provideService(WorkflowEngine.WorkflowInstance, this.instance),
       Effect.provideService(WorkflowEngine.WorkflowEngine, this.registered.engine),
@@ -161,6 +263,7 @@ export class Pass implements CallingPass {
     )
     const traced = span === null ? provided : Effect.withParentSpan(provided, Tracer.externalSpan(span))
     this.#fiber = yield* Effect.forkDetach(traced)
+    this.#fiber.addObserver((exit) => exit._tag === "Failure" && this.#getStuck("a finalizer has interrupted itself"))
     return yield* Deferred.await(this.#outcome)
   })
 
@@ -172,9 +275,15 @@ export class Pass implements CallingPass {
       const payload = yield* Effect.catch(read, (why) => this.stuck(`the payload ${why}`))
       const watched = Effect.withFiber((fiber) => {
         this.#body = fiber
-        return Effect.onExit(body(payload, this.self.name), (exit) => this.#honourInterrupt(exit))
+        return Effect.onExit(
+          body(payload, this.self.name),
+          (exit) =>
+            this.isStopping && !this.#isAbandoned
+              ? Effect.andThen(this.registered.interruptChildren(this), () => this.#honourInterrupt(exit))
+              : this.#honourInterrupt(exit)
+        )
       })
-      const exit = yield* Effect.exit(Workflow.intoResult(this.#parked.trackRun(this.instance, watched)))
+      const exit = yield* Effect.exit(Workflow.intoResult(watched))
       if (exit._tag === "Failure" && !Cause.hasInterruptsOnly(exit.cause)) {
         return stuckBy(`it has died, and CaptureDefects is off: ${messageOf(Cause.squash(exit.cause))}`)
       }

@@ -6,11 +6,31 @@ import { Clock, Effect, Latch, type Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "../../mod.ts"
 import type { Insisting } from "./insisting.ts"
+import type { Messenger } from "./messenger.ts"
+import { DURABLE_QUEUE, executionOf } from "./runningJobs.ts"
+import { warn } from "./warn.ts"
 
 /** How long an item belongs to a worker that gives no sign of life. */
 export const LEASE_MS = 30_000
 /** Limit of the items in memory on one node. */
 const MAX_ITEMS = 100_000
+/** Limit of the length of their elements together. Each is in memory several times: as a text, encoded, and on replicas. */
+const MAX_BACKLOG = 128 * 2 ** 20
+
+export const BACKLOG_ADVICE = "Add workers or nodes, or offer less"
+
+const Full = Schema.TaggedStruct("Full", { message: Schema.String })
+
+/** The sizes of the elements that wait on this node. */
+class Backlog {
+  readonly #lengths = new WeakMap<object, number>()
+  total = 0
+
+  set(item: object, length: number): void {
+    this.total += length - (this.#lengths.get(item) ?? 0)
+    this.#lengths.set(item, length)
+  }
+}
 
 const ItemStatus = Schema.Literals(["New", "Delayed", "Ready", "Taken", "Done", "Failed"])
 
@@ -34,7 +54,10 @@ const token = Schema.String
 export const Item = Process.make("Item", {
   state: ItemState,
   protocol: [
-    Rpc.make("Offer", { payload: { element: Schema.String, delayMs: Schema.Number, isRenewable: Schema.Boolean } }),
+    Rpc.make("Offer", {
+      payload: { element: Schema.String, delayMs: Schema.Number, isRenewable: Schema.Boolean },
+      error: Full
+    }),
     Rpc.make("Take", {
       payload: { token, maxAttempts: Schema.Number },
       success: Schema.NullOr(Schema.Struct({ element: Schema.String, attempts: Schema.Int }))
@@ -76,23 +99,27 @@ const become = Effect.fnUntraced(function* (self: ItemSelf, changes: Partial<Ite
 const readyIn = (self: ItemSelf, delayMs: number, changes: Partial<ItemState> = {}): Effect.Effect<void> =>
   delayMs > 0 ? become(self, { ...changes, status: "Delayed" }, delayMs) : become(self, { ...changes, status: "Ready" })
 
-/** Keeps the metadata up to date. */
-const list = (insisting: Insisting) =>
+/** Keeps the metadata up to date, and tells the execution of a job that is given up. */
+const list = (insisting: Insisting, messenger: Messenger, backlog: Backlog) =>
   Effect.fnUntraced(function* (self: ItemSelf) {
     const queues = yield* Queues
     const what = (): string => `item "${self.name}" of a queue`
     while (true) {
       yield* self.held.await
       yield* self.held.close
-      const { listedRound, round, sinceMs, status } = yield* insisting.within(
+      const { element, listedRound, round, sinceMs, status } = yield* insisting.within(
         what,
         Process.commit(self, Ref.get(self.state))
       )
+      backlog.set(self, element.length)
       if (Option.getOrUndefined(yield* queues.entry(self.name))?.metadata?.round !== round) {
         yield* insisting.within(what, queues.updateMetadata(self.name, () => ({ status, round, sinceMs })))
       }
       // the next turn of an item that is ready or taken comes soon
       if (listedRound === round || status === "Ready" || status === "Taken") continue
+      const isLostJob = status === "Failed" && self.name.startsWith(`"${DURABLE_QUEUE}`)
+      const execution = isLostJob ? executionOf(JSON.parse(element)) : undefined
+      if (execution !== undefined) yield* messenger.check(execution)
       const rest = Effect.suspend(() => {
         const state = Ref.getUnsafe(self.state)
         if (state.round !== round) return Effect.void
@@ -102,18 +129,31 @@ const list = (insisting: Insisting) =>
     }
   })
 
-export const layerItems = (insisting: Insisting): Layer.Layer<Sworm.Implemented<QueueSworm, "Item">> =>
+export const layerItems = (
+  insisting: Insisting,
+  messenger: Messenger,
+  backlog: Backlog = new Backlog()
+): Layer.Layer<Sworm.Implemented<QueueSworm, "Item">> =>
   Queues.toLayer(Item, ({ handoff }) => Latch.make(handoff !== undefined), {
     // the timer ends an item whose offer never arrives
     init: ({ handoff, timers }) => Effect.as(handoff === undefined ? timers.after("Due", LEASE_MS) : Effect.void, NEW),
-    run: list(insisting),
+    run: list(insisting, messenger, backlog),
+    stop: (_, self) => Effect.sync(() => backlog.set(self, 0)),
     // workers run the program's code, and the item counts their attempts
     quarantine: { attempt: () => undefined },
     handlers: {
       Offer: ({ delayMs, element, isRenewable }, self) => {
         const state = Ref.getUnsafe(self.state)
         const isTaken = state.status === "New" || (isRenewable && isOver(state))
-        return isTaken ? readyIn(self, delayMs, { element, attempts: 0 }) : Effect.void
+        if (!isTaken) return Effect.void
+        if (backlog.total + element.length > MAX_BACKLOG) {
+          const message = `The queues are full: ${
+            MAX_BACKLOG / 2 ** 20
+          } MiB of items wait on "${self.node}". ${BACKLOG_ADVICE}`
+          return Effect.fail({ _tag: "Full", message } as const)
+        }
+        backlog.set(self, element.length)
+        return readyIn(self, delayMs, { element, attempts: 0 })
       },
       Take: Effect.fnUntraced(function* ({ maxAttempts, token }, self) {
         const { attempts, element, status, token: holder } = Ref.getUnsafe(self.state)
@@ -123,7 +163,7 @@ export const layerItems = (insisting: Insisting): Layer.Layer<Sworm.Implemented<
           yield* become(self, { status: "Taken", token, attempts: attempts + 1 }, LEASE_MS)
           return { element, attempts: attempts + 1 }
         }
-        yield* Effect.logWarning(
+        yield* warn(
           `The item "${self.name}" of a queue is given up: its last worker was lost in attempt ${attempts}`
         )
         yield* become(self, { status: "Failed" })

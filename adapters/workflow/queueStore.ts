@@ -2,20 +2,22 @@
  * A `PersistedQueueStore` whose items are durable processes (`queueItem.ts`). A node with workers watches the names of their queue,
  * and asks the items that are ready, the oldest first. A worker renews its lease while it works.
  */
-import { Cause, Clock, Duration, Effect, type Exit, Latch, Random, type Scope, Stream } from "effect"
+import { Cause, Clock, Duration, Effect, type Exit, Latch, Option, Random, type Scope, Stream } from "effect"
 import { PersistedQueue } from "effect/persistence"
-import type { Registry } from "../../mod.ts"
+import { type Registry, SwormError } from "../../mod.ts"
 import { holdingSuspension } from "./holding.ts"
-import { CurrentPass, type Insisting, orAbsent, type Trouble } from "./insisting.ts"
-import { Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
-import { stringify } from "./values.ts"
+import { type Insisting, orAbsent, type Trouble } from "./insisting.ts"
+import { BACKLOG_ADVICE, Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
+import { messageOf, stringify } from "./values.ts"
+import { begunKey, deferredKey } from "./entries.ts"
+import { DURABLE_QUEUE } from "./runningJobs.ts"
+import { currentPass } from "./steps.ts"
+import { warn } from "./warn.ts"
 
 /** How often a watch begins anew, which brings back items that a worker has asked in vain. */
 const REWATCH_MS = 60_000
 /** The pause of a worker after an item that doesn't answer. */
 const PAUSE_MS = 100
-/** The beginning of the names that effect gives to the queues of `DurableQueue`. */
-const DURABLE_QUEUE = "DurableQueue/"
 
 type QueueStoreService = PersistedQueue.PersistedQueueStore["Service"]
 type TakeOptions = Parameters<QueueStoreService["take"]>[0]
@@ -23,8 +25,12 @@ type QueuesClient = Effect.Success<typeof Queues>
 
 const prefixOf = (queue: string): string => `${JSON.stringify(queue)}/`
 
-const queueError = ({ message }: Trouble): PersistedQueue.PersistedQueueError =>
-  new PersistedQueue.PersistedQueueError({ message })
+const queueError = (error: Trouble): PersistedQueue.PersistedQueueError =>
+  new PersistedQueue.PersistedQueueError({
+    message: error instanceof SwormError.TooManyProcesses
+      ? `The queues are full: no node has room for another waiting item. ${BACKLOG_ADVICE}`
+      : error.message
+  })
 
 /** The items of a queue that are ready, as far as this node knows. */
 class ReadyItems {
@@ -57,11 +63,16 @@ class ReadyItems {
 
 /** Returns what becomes of an item whose worker has ended like this. */
 const settlementOf = Effect.fnUntraced(
-  function* (exit: Exit.Exit<unknown, unknown>, attempts: number, options: TakeOptions) {
+  function* (name: string, exit: Exit.Exit<unknown, unknown>, attempts: number, options: TakeOptions) {
     if (exit._tag === "Success") return { as: "Done", delayMs: 0 } as const
     if (Cause.hasInterruptsOnly(exit.cause)) return { as: "Released", delayMs: 0 } as const
-    const isLast = PersistedQueue.isDeadLetterCause(exit.cause) || attempts >= options.maxAttempts
+    const isUnreadable = PersistedQueue.isDeadLetterCause(exit.cause)
+    // during a deploy, another worker may be able to read a job
+    const isLast = (isUnreadable && !options.name.startsWith(DURABLE_QUEUE)) || attempts >= options.maxAttempts
     const delayMs = isLast ? Infinity : Duration.toMillis(yield* options.retryDelay(attempts))
+    const why = isUnreadable ? "it doesn't fit the schema of this worker" : messageOf(Cause.squash(exit.cause))
+    if (delayMs === Infinity) yield* warn(`The item ${name} of a queue is given up in attempt ${attempts}: ${why}`)
+    else if (isUnreadable && attempts === 1) yield* warn(`The item ${name} of a queue is tried again later: ${why}`)
     return delayMs === Infinity ? { as: "Failed", delayMs: 0 } as const : { as: "Retried", delayMs } as const
   }
 )
@@ -95,7 +106,7 @@ const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope
         if (taken._tag === "None" || taken.value === null) continue
         const { attempts, element } = taken.value
         yield* Effect.addFinalizer((exit) =>
-          Effect.flatMap(settlementOf(exit, attempts, options), (settlement) => {
+          Effect.flatMap(settlementOf(name, exit, attempts, options), (settlement) => {
             const settle = insisting.call(
               () => `item "${name}"`,
               orAbsent(item.Settle({ token, ...settlement }), undefined)
@@ -111,17 +122,42 @@ const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope
     }))
 }
 
-const makeOffer = (queues: QueuesClient): QueueStoreService["offer"] =>
+/** Why the job with this name will not be done. */
+const whyLost = (queues: QueuesClient, name: string): Effect.Effect<string | undefined, Trouble> =>
+  Effect.map(Stream.runHead(queues.stored({ prefix: name })), (found) => {
+    const status = Option.isSome(found) && found.value.name === name ? found.value.metadata?.status : "Done"
+    if (status !== "Failed" && status !== "Done") return undefined
+    return `its job ${name} was ${status === "Failed" ? "given up" : "removed"}. A resume offers it again`
+  })
+
+const makeOffer = (queues: QueuesClient, insisting: Insisting): QueueStoreService["offer"] =>
   Effect.fnUntraced(function* ({ deduplicate, delay, element: value, id, name }) {
-    const pass = yield* CurrentPass
-    // a worker would begin it after the compensations. The workflow waits for its result next, and ends there
-    if (pass?.isStopping === true && name.startsWith(DURABLE_QUEUE)) return
+    const pass = yield* currentPass
+    const isJob = pass !== undefined && name.startsWith(DURABLE_QUEUE)
+    const key = deferredKey(`${name}/${id}`)
+    // after an interrupt, a worker would begin it after the compensations. The workflow waits for it next, and ends there
+    if (isJob && (pass.isStopping || pass.journal.get(key) !== undefined)) return
     const element = yield* Effect.catch(stringify(value), (why) => {
       const message = `an item of the queue "${name}" ${why}`
       return pass?.stuck(message) ?? Effect.fail(queueError({ message }))
     })
-    const offer = { element, delayMs: Duration.toMillis(delay ?? 0), isRenewable: deduplicate === "untilExecuted" }
-    yield* holdingSuspension(Effect.mapError(queues.ensure(Item, prefixOf(name) + id, {}).Offer(offer), queueError))
+    // the journal says whether a job was offered: a finished item is that of an earlier execution with the same key
+    const isRenewable = isJob || deduplicate === "untilExecuted"
+    const item = prefixOf(name) + id
+    const offer = Effect.mapError(
+      Effect.suspend(() =>
+        queues.ensure(Item, item, {}).Offer({ element, delayMs: Duration.toMillis(delay ?? 0), isRenewable })
+      ),
+      queueError
+    )
+    if (!isJob) return yield* holdingSuspension(pass?.branches.step(offer) ?? offer)
+    const { branches, journal, sources } = pass
+    const insist = <A>(call: Effect.Effect<A, Trouble>) => insisting.call(() => `job ${item}`, call)
+    // effect would pause between its attempts, and the workflow could suspend then, without the job
+    const begin = insist(Effect.suspend(() => pass.isStopping ? Effect.void : offer))
+    const isBegun = journal.get(begunKey(key)) !== undefined
+    sources.set(key, { begin, whyLost: insist(whyLost(queues, item)), pokes: isBegun ? -1 : journal.state.pokes })
+    if (!isBegun) yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(begunKey(key), "null"))))
   })
 
 const makeCleanup = (queues: QueuesClient): QueueStoreService["cleanup"] =>
@@ -146,7 +182,7 @@ export const makeQueueStore = Effect.fnUntraced(function* (
 ): Effect.fn.Return<QueueStoreService, never, QueueSworm | Scope.Scope> {
   const queues = yield* Queues
   return {
-    offer: makeOffer(queues),
+    offer: makeOffer(queues, insisting),
     take: makeTake(queues, insisting, yield* Effect.scope),
     cleanup: makeCleanup(queues)
   }

@@ -4,16 +4,20 @@
  */
 import { Clock, Deferred, Effect, Exit, Fiber, Option, Ref, Scope } from "effect"
 import { Process } from "../../mod.ts"
-import { childKey } from "./entries.ts"
-import { Entries, Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
+import { childKey, stepOf } from "./entries.ts"
+import { CHECK, Entries, Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
 import { type Insisting, orAbsent, type Trouble } from "./insisting.ts"
 import { Journal } from "./journal.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
 import type { Clients } from "./sworms.ts"
-import { change, type ExecutionSelf, keysInTurn, KnownEntries } from "./turns.ts"
+import { change, type ExecutionSelf, keysInTurn, KnownEntries, MAX_MISSED } from "./turns.ts"
+import { warn } from "./warn.ts"
 
 /** How long a new process waits for its first message, before it stores that it has had none. */
 const FIRST_MESSAGE_MS = 10_000
+/** A suspended parent looks for its children after pauses that double between these times. */
+const FIRST_CHECK_MS = 10 * 60_000
+const LAST_CHECK_MS = 24 * 60 * 60_000
 
 export interface RunningParts {
   readonly registered: RegisteredWorkflow
@@ -51,7 +55,7 @@ export class RunningExecution {
   }
 
   #warn({ reason }: PassOutcome): Effect.Effect<void> {
-    return Effect.logWarning(
+    return warn(
       `The execution "${this.#self.name}" of "${this.#workflow}" is stuck until it is resumed: ${reason}`
     )
   }
@@ -115,7 +119,14 @@ export class RunningExecution {
   }
 
   #finish(outcome: PassOutcome, missed: ReadonlyArray<string>): Effect.Effect<void> {
-    return change(this.#self, { ...outcome, missed, ...hasEnded(outcome.status) ? { clocks: [], span: null } : {} })
+    const ended = hasEnded(outcome.status) ? { clocks: [], span: null } : {}
+    const changed = change(this.#self, { ...outcome, missed: missed.slice(0, MAX_MISSED), review: "no", ...ended })
+    // a child may be removed while it sleeps, and an earlier release wakes an execution only for the keys in its state
+    if (missed.length <= MAX_MISSED && !missed.some((key) => stepOf(key).kind === "child")) return changed
+    return Effect.flatMap(Effect.andThen(changed, Clock.currentTimeMillis), (nowMs) => {
+      const waitedMs = nowMs - this.#journal.known.lastMs
+      return this.#self.timers.after("Poke", Math.min(LAST_CHECK_MS, Math.max(FIRST_CHECK_MS, waitedMs)), CHECK)
+    })
   }
 
   /** Reads the journal. Returns the reason if it is damaged. */
@@ -161,7 +172,13 @@ export class RunningExecution {
       if (listed?.status === status && (listed.reason ?? "") === reason) return
       const sinceMs = yield* Clock.currentTimeMillis
       const startedMs = listed === undefined || listed.status === "NotStarted" ? sinceMs : listed.startedMs
-      const metadata = { status, startedMs, sinceMs, ...reason === "" ? {} : { reason } }
+      const metadata = {
+        status,
+        startedMs,
+        sinceMs,
+        ...reason === "" ? {} : { reason },
+        ...listed?.key === undefined ? {} : { key: listed.key }
+      }
       yield* this.#insist(sworm.updateMetadata(this.#self.name, () => metadata))
     }
   )

@@ -1,12 +1,16 @@
 /** The steps of a workflow: each returns the result that the journal has, or gets one and stores it first. */
-import { Clock, Context, Duration, Effect, Option, Ref, Schema } from "effect"
+import { Clock, Context, Duration, Effect, Option, Schema, type Semaphore } from "effect"
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
-import { activityKey, CLOCK, deferredKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
+import { markOf, NEXT_CLOCKS } from "./clocks.ts"
+import { activityKey, begunKey, CLOCK, deferredKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
 import { holdingSuspension } from "./holding.ts"
 import { CurrentPass } from "./insisting.ts"
-import { Pass } from "./pass.ts"
-import { change, hasRoom, keysInTurn } from "./turns.ts"
+import { type Instance, Pass, whySuspended } from "./pass.ts"
+import { append, hasRoom } from "./turns.ts"
 import { activityExits, type AnyExit, type AnyResult, decoding, deferredExits, type JsonCodec } from "./values.ts"
+
+/** The beginning of the names of the activities by which `Activity.retry` reads the time. */
+const RETRY = "Activity.retry/"
 
 const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
 
@@ -42,71 +46,93 @@ const runActivity = (
   pass: Pass,
   key: string,
   activity: Activity.Any,
-  outer: WorkflowEngine.WorkflowInstance["Service"]
+  outer: Instance,
+  inner: Instance = WorkflowEngine.WorkflowInstance.initial(outer.workflow, outer.executionId)
 ) =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (restore): Effect.fn.Return<AnyResult> {
-    const inner = WorkflowEngine.WorkflowInstance.initial(outer.workflow, outer.executionId)
     inner.interrupted = outer.interrupted
-    pass.inner.add(inner)
+    pass.inner.set(inner, outer)
     pass.self.held.running.add(key)
     const exit = yield* restore(Workflow.intoResult(activity.executeEncoded as Effect.Effect<unknown, unknown>)).pipe(
       Effect.provideService(WorkflowEngine.WorkflowInstance, inner),
       Effect.provideService(IsInActivity, true),
       Effect.exit
     )
-    pass.inner.delete(inner)
     pass.self.held.running.delete(key)
     const result = yield* exit
-    if (result._tag === "Suspended") return result
+    if (result._tag === "Suspended") return pass.isCompensating ? yield* pass.stuck(whySuspended(result)) : result
     // the interruption of a compensation by a move is no result
     if (pass.isAbandoned) return yield* Effect.interrupt
     const text = yield* pass.journal.record(key, yield* orStuck(pass, key, activityExits.write(result.exit)))
     // read back also the first time, so that a replay sees exactly the same
     return new Workflow.Complete({ exit: yield* orStuck(pass, key, activityExits.read(text)) })
-  }))
+  })).pipe(Effect.ensuring(Effect.sync(() => pass.inner.delete(inner) && pass.replayIfOvertaken())))
+
+const beginActivity = Effect.fnUntraced(function* (pass: Pass, key: string, activity: Activity.Any) {
+  const { journal, registered: { activities } } = pass
+  yield* journal.confirm
+  const isClock = activity.name.startsWith(CLOCK)
+  if (pass.isStopping && (isClock || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
+  if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stuck(JOURNAL_FULL)
+  const run = runActivity(pass, key, activity, yield* WorkflowEngine.WorkflowInstance)
+  if (yield* IsInActivity) return yield* run
+  if (activities.isLeaving || pass.isAbandoned) return yield* pass.untilAbandoned
+  // a short clock is an activity that sleeps, and is not worth waiting for
+  return yield* isClock ? run : activities.count(run)
+})
+
+/** Begins an activity when a slot is free. An interrupt of the execution ends that wait. */
+const inSlot = <R>(pass: Pass, slots: Semaphore.Semaphore, begin: Effect.Effect<AnyResult, never, R>) => {
+  let hasSlot = false
+  const unlessBegun = () =>
+    hasSlot || pass.repeatsLostActivities ? Effect.never : Effect.succeed(new Workflow.Suspended({}))
+  return Effect.raceFirst(
+    slots.withPermits(1)(Effect.andThen(Effect.sync(() => hasSlot = true), begin)),
+    Effect.flatMap(pass.untilStopping, unlessBegun)
+  )
+}
 
 export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activity, attempt) =>
   inPass(Effect.fnUntraced(function* (pass) {
-    const { journal, registered: { activities } } = pass
+    const { branches, journal, registered: { slots } } = pass
     const key = activityKey(activity.name, attempt)
     if (journal.get(key) !== undefined) {
       const { exitSchemaPartial } = activity as unknown as Activity.Activity
+      yield* pass.awaitResult(key)
       return new Workflow.Complete({ exit: yield* readChecked(pass, key, activityExits, exitSchemaPartial) })
     }
-    const outer = yield* WorkflowEngine.WorkflowInstance
-    yield* journal.confirm
-    const isClock = activity.name.startsWith(CLOCK)
-    if (pass.isStopping && (isClock || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
-    if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stuck(JOURNAL_FULL)
-    const run = runActivity(pass, key, activity, outer)
-    if (yield* IsInActivity) return yield* run
-    if (activities.isLeaving || pass.isAbandoned) return yield* pass.untilAbandoned
-    // a short clock is an activity that sleeps, and is not worth waiting for
-    return yield* isClock ? run : activities.count(run)
+    const begin = beginActivity(pass, key, activity)
+    const isFree = slots === undefined || (yield* IsInActivity) ||
+      [CLOCK, RETRY].some((own) => activity.name.startsWith(own))
+    const result = yield* branches.step(isFree ? begin : inSlot(pass, slots, begin), key)
+    if (result._tag === "Complete") yield* pass.awaitResult(key)
+    return result
   }))
 
 export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferred) =>
-  inPass((pass): Effect.Effect<Option.Option<AnyExit>, never, WorkflowEngine.WorkflowInstance> => {
+  inPass(Effect.fnUntraced(function* (pass) {
     const key = deferredKey(deferred.name)
-    if (pass.journal.get(key) !== undefined) {
-      return Effect.asSome(readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema))
-    }
-    return Effect.map(WorkflowEngine.WorkflowInstance, ({ awaitedDeferreds }) => {
-      pass.missed.set(key, pass.missed.get(key) === true || awaitedDeferreds.has(deferred.name))
-      return Option.none()
-    })
-  })
+    const { awaitedDeferreds } = yield* WorkflowEngine.WorkflowInstance
+    // a race only looks whether it is decided
+    const isAwaited = pass.journal.get(key) !== undefined || awaitedDeferreds.has(deferred.name)
+    if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
+    return Option.some(
+      yield* readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema)
+    )
+  }))
 
 export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock): Effect.Effect<void> =>
-  inPass(({ journal, self }) => {
+  inPass(Effect.fnUntraced(function* ({ branches, journal, self }) {
     const key = deferredKey(deferred.name)
-    const isIn = (clocks: ReadonlyArray<{ readonly key: string }>): boolean => clocks.some((clock) => clock.key === key)
-    if (journal.get(key) !== undefined || isIn(journal.state.clocks) || !Duration.isFinite(duration)) return Effect.void
-    const schedule = Effect.gen(function* () {
-      const { clocks } = Ref.getUnsafe(self.state)
-      if (isIn(clocks) || (yield* keysInTurn(self))(key)) return
+    const { clocks } = journal.state
+    if (journal.get(key) !== undefined || clocks.some((clock) => clock.key === key) || !Duration.isFinite(duration)) {
+      return
+    }
+    if (journal.get(begunKey(key)) === undefined) {
       const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
-      yield* change(self, { clocks: [...clocks, { key, atMs }] })
-    })
-    return holdingSuspension(Effect.asVoid(journal.commit(schedule)))
-  })
+      yield* holdingSuspension(branches.step(journal.record(...markOf({ key, atMs }))))
+    } else if (clocks.length < NEXT_CLOCKS) {
+      // an earlier release has rung a clock, and has not taken the next one from the journal
+      yield* holdingSuspension(branches.step(journal.commit(append(self, []))))
+    }
+  }))

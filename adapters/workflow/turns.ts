@@ -1,12 +1,18 @@
 /** Changes of an execution's state. Each runs in a turn, and sets the busy mark and the timers that the new state needs. */
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"
-import { decodeEntry, encodeEntry, MAX_ENTRIES, MAX_SIZE } from "./entries.ts"
+import { begunKey, decodeEntry, encodeEntry, isMark, MAX_ENTRIES, MAX_SIZE } from "./entries.ts"
 import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
+import { type Clocks, clocksIn, inOrder, markOf, NEXT_CLOCKS } from "./clocks.ts"
+import { VOID_EXIT } from "./values.ts"
 
 /** The entries of a journal that are known to be stored, by key. */
 export class KnownEntries {
   readonly texts: Map<string, string> = new Map()
+  /** The position of each key. */
+  readonly indexes: Map<string, number> = new Map()
+  /** When the last entry was stored. */
+  lastMs = 0
   /** Number of entries, with those whose key came before. */
   count = 0
 }
@@ -17,6 +23,8 @@ export class ResidentExecution {
   readonly changed: Latch.Latch = Latch.makeUnsafe(false)
   /** Keys of the activities that run. */
   readonly running: Set<string> = new Set()
+  /** Keys for which branches wait in memory. */
+  awaited: () => Iterable<string> = () => []
   /** How long it is kept after its end. */
   readonly keepMs: number
   known: KnownEntries = new KnownEntries()
@@ -55,26 +63,55 @@ export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes:
   }
   if (before.status === "Running" && after.status === "Running") return
   yield* Process.markBusy(self, isBusy(after))
+  if (after.status !== "Suspended") yield* timers.cancel("Poke")
   yield* mayExpire(after) && !after.isExpired && held.keepMs < Infinity
     ? timers.after("Expire", held.keepMs)
     : timers.cancel("Expire")
 })
 
-export const hasRoom = ({ journal, size }: ExecutionState): boolean =>
-  Log.length(journal) < MAX_ENTRIES && size < MAX_SIZE
+export const hasRoom = ({ journal, marks = 0, size }: ExecutionState): boolean =>
+  Log.length(journal) - marks < MAX_ENTRIES && size < MAX_SIZE
 
-/** Adds entries, and wakes a suspended execution that waits for one of them. */
+/** Limit of `missed`. An execution that waits for this many results is woken by any. */
+export const MAX_MISSED = 16
+
+/** Returns the clocks after these entries, and the entries to put before them: the results of clocks that are due. */
+const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: Texts, nowMs: number) {
+  const { clocks } = Ref.getUnsafe(self.state)
+  const set = clocksIn(added)
+  const isDue = ({ atMs }: Clocks[number]): boolean => atMs <= nowMs
+  if (added.length > 0 && set.length === 0 && !clocks.some(isDue)) return { clocks, first: [] }
+  const hasAll = clocks.length < NEXT_CLOCKS && (added.length > 0 || clocks.some(isDue))
+  const journal = hasAll ? new Map<string, string>() : yield* textsInTurn(self)
+  const all = inOrder([...clocks, ...set, ...clocksIn(journal).filter(({ key }) => !journal.has(key))])
+  const later = all.filter((clock) => !isDue(clock))
+  // an earlier release has kept its clocks in the state alone
+  const unmarked = later.slice(NEXT_CLOCKS).filter((clock) =>
+    !journal.has(begunKey(clock.key)) && clocks.includes(clock)
+  )
+  const first: Texts = [...all.filter(isDue).map(({ key }) => [key, VOID_EXIT] as const), ...unmarked.map(markOf)]
+  return { clocks: later.slice(0, NEXT_CLOCKS), first }
+})
+
+/**
+ * Adds entries, and wakes a suspended execution that waits for one of them. Clocks that are due ring first, so that they win
+ * their races also after an outage.
+ */
 export const append = Effect.fnUntraced(function* (
   self: ExecutionSelf,
-  texts: Texts,
+  added: Texts,
   changes: Partial<ExecutionState> = {}
 ) {
-  const { missed, size, status } = Ref.getUnsafe(self.state)
+  const { marks = 0, missed, size, status } = Ref.getUnsafe(self.state)
   const atMs = yield* Clock.currentTimeMillis
+  const { clocks, first } = yield* advanceClocks(self, added, atMs)
+  const texts = [...first, ...added]
   const entries = texts.map(([key, text]) => encodeEntry({ key, atMs, text }))
   yield* Entries.append(self, entries)
-  const isWoken = status === "Suspended" && texts.some(([key]) => missed.includes(key))
+  const isWoken = status === "Suspended" && texts.some(([key]) => missed.length >= MAX_MISSED || missed.includes(key))
   yield* change(self, {
+    clocks,
+    marks: marks + texts.filter(([key]) => isMark(key)).length,
     size: entries.reduce((sum, { length }) => sum + length, size),
     ...isWoken ? RUNNING : {},
     ...changes
@@ -82,6 +119,15 @@ export const append = Effect.fnUntraced(function* (
 })
 
 export const RUNNING: Partial<ExecutionState> = { status: "Running", result: "", reason: "", missed: [] }
+
+const textsInTurn = (self: ExecutionSelf): Effect.Effect<ReadonlyMap<string, string>, SwormError.SnapshotStoreError> =>
+  Effect.suspend(() => {
+    const { count, texts } = self.held.known
+    return Effect.map(
+      Entries.read(self, count),
+      (unseen) => new Map([...unseen.map(decodeEntry).map(({ key, text }) => [key, text] as const), ...texts])
+    )
+  })
 
 /** Returns a test of whether the journal has a key, as it is in this turn. */
 export const keysInTurn = (

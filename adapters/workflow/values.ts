@@ -51,7 +51,9 @@ const SUCCESS = '{"_tag":"Success"'
 /** Exits whose values and errors effect has encoded already. A success needs no schema, and most steps succeed. */
 const exitsWith = (defect: Schema.Top): JsonCodec<AnyExit> => {
   const encoded = Schema.Union([Schema.Undefined, Schema.Any])
-  const { read, write } = jsonOf<AnyExit>(Schema.Exit(encoded, encoded, defect))
+  const { write } = jsonOf<AnyExit>(Schema.Exit(encoded, encoded, defect))
+  // `null` stays, since effect decodes the error as JSON
+  const { read } = jsonOf<AnyExit>(Schema.Exit(Schema.Any, Schema.Any, defect))
   return {
     write: (exit) => exit._tag === "Success" ? stringify({ _tag: "Success", value: exit.value ?? null }) : write(exit),
     read: (text) =>

@@ -4,7 +4,7 @@ import { countOf } from "./format.ts"
 import { useLive } from "./live.ts"
 import type { Level } from "./nodes.ts"
 import { Loaded, Status, Time } from "./parts.tsx"
-import { hrefOf, useRoute } from "./routing.ts"
+import { go, hrefOf, useRoute } from "./routing.ts"
 import { type Column, Table } from "./table.tsx"
 
 const REFRESH_MS = 5000
@@ -41,9 +41,9 @@ const executionColumns = (workflow: string): ReadonlyArray<Column<ExecutionRow>>
     label: "Execution",
     isText: true,
     value: ({ id }) => id,
-    show: ({ id, reason }) => (
+    show: ({ id, key, reason }) => (
       <>
-        <a href={hrefOf(["execution", workflow, id])}>{id}</a>
+        <a href={hrefOf(["execution", workflow, id])}>{key || id}</a>
         {reason === undefined ? null : <div class="hint">{reason}</div>}
       </>
     )
@@ -58,6 +58,16 @@ const Executions = ({ workflow }: { readonly workflow: string }) => {
   const live = useLive<ExecutionsResponse>("executions", { workflow, status, after }, REFRESH_MS)
   return (
     <>
+      <form
+        class="choices"
+        onSubmit={(event) => {
+          event.preventDefault()
+          go(hrefOf(["execution", workflow, String(new FormData(event.currentTarget).get("key"))]))
+        }}
+      >
+        <input name="key" aria-label="Key or id of an execution" placeholder="Key or id" autocomplete="off" required />
+        <button type="submit">Open</button>
+      </form>
       <nav class="choices" aria-label="Status">
         {[undefined, ...Object.keys(LEVELS)].map((one) => (
           <a key={one} href={hrefOf(path, { status: one })} aria-current={one === status ? "true" : undefined}>

@@ -1,0 +1,218 @@
+/**
+ * Schedules the concurrent branches of a pass.
+ *
+ * - Results are handed out one at a time, in the order of the journal. So a race has the same winner in every replay.
+ * - A branch that lacks a result waits in memory while any step is under way. Effect would suspend it, and a suspended branch
+ *   goes on only by a replay, which cuts off the activities of the others.
+ * - When no step is under way, the pass is at rest, and its owner decides what becomes of the waiting branches.
+ */
+import { Context, Effect, Scheduler } from "effect"
+import { WebCrypto } from "effect/crypto"
+
+/** Results that are handed out before other work gets a turn. */
+const SLICE = 200
+
+/** `"missed"`: the branch is to suspend. `"again"`: it is to look at the source of its result, and wait on. */
+export type Awaited = "stored" | "missed" | "again"
+
+/** Work under way. It doesn't count while code within it waits for a result. */
+interface Step {
+  readonly outer: Step | undefined
+  readonly key: string | undefined
+  waiters: number
+  isOver: boolean
+}
+
+interface Waiter {
+  /** Why its result will never come. */
+  readonly trouble: string | undefined
+  readonly resume: (awaited: Awaited) => void
+}
+
+const CurrentStep = Context.Reference<Step | undefined>("sworm/workflow/CurrentStep", { defaultValue: () => undefined })
+
+export interface BranchesParts {
+  /** The position of a result in the journal. */
+  readonly indexOf: (key: string) => number | undefined
+  readonly onRest: (trouble: string | undefined) => void
+}
+
+export class Branches {
+  readonly #parts: BranchesParts
+  readonly #waiting = new Map<string, Set<Waiter>>()
+  /** Branches whose results are stored; the earliest is the last, once it is sorted. */
+  readonly #ready: Array<readonly [index: number, waiter: Waiter]> = []
+  readonly #working = new Set<Step>()
+  #context: Context.Context<never> = Context.empty()
+  #isSorted = true
+  /** Short waits of branches that are on their way to a step, or to the end of a race. */
+  #holds = 0
+  /** Whether a fiber has yielded, and whether anything else has happened, since the last look. */
+  #hasYielded = false
+  #hasChanged = false
+  #isAdvancing = false
+
+  constructor(parts: BranchesParts) {
+    this.#parts = parts
+  }
+
+  get awaitedKeys(): Iterable<string> {
+    return this.#waiting.keys()
+  }
+
+  /** Runs the body of the workflow. Its fibers pause between two steps when they yield, and when effect hashes an id. */
+  watch<A, E, R>(body: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+    return WebCrypto.WebCrypto.use((crypto) =>
+      Effect.contextWith((context: Context.Context<never>) => {
+        const scheduler = Context.get(context, Scheduler.Scheduler)
+        this.#context = Context.add(Context.make(Scheduler.Scheduler, scheduler), WebCrypto.WebCrypto, crypto)
+        const digest: SubtleCrypto["digest"] = (...args) => {
+          const hashed = crypto.subtle.digest(...args)
+          this.#holds++
+          hashed.then(this.#release, this.#release)
+          return hashed
+        }
+        return body.pipe(
+          Effect.provideService(
+            WebCrypto.WebCrypto,
+            replacing(crypto, "subtle", replacing(crypto.subtle, "digest", digest))
+          ),
+          Effect.provideService(Scheduler.Scheduler, {
+            executionMode: scheduler.executionMode,
+            makeDispatcher: () => scheduler.makeDispatcher(),
+            shouldYield: (fiber) => scheduler.shouldYield(fiber) && (this.#hasYielded = true)
+          })
+        )
+      })
+    )
+  }
+
+  /** Keeps all results back during a short effect. */
+  hold<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+    return Effect.acquireUseRelease(Effect.sync(() => this.#holds++), () => effect, () => Effect.sync(this.#release))
+  }
+
+  readonly #release = (): void => {
+    this.#holds--
+    this.#hasYielded = true
+    this.#advanceSoon()
+  }
+
+  /** Runs work during which the pass is not at rest. `key`: the result that it stores, and then asks for. */
+  step<A, E, R>(work: Effect.Effect<A, E, R>, key?: string): Effect.Effect<A, E, R> {
+    return Effect.acquireUseRelease(
+      Effect.map(CurrentStep, (outer) => this.#update({ outer, key, waiters: 0, isOver: false })),
+      (step) => Effect.provideContext(work, Context.add(this.#context, CurrentStep, step)),
+      (step) =>
+        Effect.sync(() => {
+          step.isOver = true
+          this.#update(step)
+          this.#advanceSoon()
+        })
+    )
+  }
+
+  #update(step: Step): Step {
+    this.#working[step.isOver || step.waiters > 0 ? "delete" : "add"](step)
+    return step
+  }
+
+  /** Waits for a result, and for its turn. */
+  wait(key: string, trouble?: string): Effect.Effect<Awaited> {
+    return Effect.flatMap(CurrentStep, (within) =>
+      Effect.callback<Awaited>((done) => {
+        const count = (by: number): void => {
+          for (let step = within; step !== undefined; step = this.#update(step).outer) step.waiters += by
+        }
+        let isWaiting = true
+        const leave = (): void => {
+          if (isWaiting) count(-1)
+          isWaiting = false
+          const others = this.#waiting.get(key)
+          if (others?.delete(waiter) === true && others.size === 0) this.#waiting.delete(key)
+        }
+        const resume = (awaited: Awaited): void => {
+          leave()
+          done(Effect.succeed(awaited))
+        }
+        const waiter: Waiter = { trouble, resume }
+        count(1)
+        this.#waiting.set(key, (this.#waiting.get(key) ?? new Set<Waiter>()).add(waiter))
+        this.see([key])
+        return Effect.sync(leave)
+      }))
+  }
+
+  /** Called with keys that may have been stored. */
+  see(keys: ReadonlyArray<string>): void {
+    for (const key of keys) {
+      const [index, waiters] = [this.#parts.indexOf(key), this.#waiting.get(key)]
+      if (index === undefined || waiters === undefined) continue
+      this.#waiting.delete(key)
+      this.#isSorted &&= index < (this.#ready.at(-1)?.[0] ?? Infinity)
+      for (const waiter of [...waiters].reverse()) this.#ready.push([index, waiter])
+    }
+    this.#advanceSoon()
+  }
+
+  /** Resumes the branches that lack their results; with `isAll`, those that wait for their turn, too. */
+  resume(awaited: Awaited, isAll = false): void {
+    const ready = isAll ? this.#ready.splice(0).map(([, waiter]) => waiter) : []
+    for (const waiter of [...ready, ...this.#lacking()]) waiter.resume(awaited)
+  }
+
+  #lacking(): ReadonlyArray<Waiter> {
+    return [...this.#waiting.values()].flatMap((waiters) => [...waiters])
+  }
+
+  #advanceSoon(): void {
+    this.#hasChanged = true
+    if (this.#isAdvancing || this.#ready.length + this.#waiting.size === 0) return
+    this.#isAdvancing = true
+    const advance = Effect.map(Effect.yieldNow, () => this.#isAdvancing = this.#advance())
+    Effect.runForkWith(this.#context)(
+      Effect.whileLoop({ while: () => this.#isAdvancing, body: () => advance, step: () => {} })
+    )
+  }
+
+  /** Acts after a turn of the event loop in which no branch has moved. Returns whether to look again. */
+  #advance(): boolean {
+    if (this.#holds > 0) return false
+    const hasMoved = this.#hasYielded || (this.#hasChanged && this.#ready.length === 0)
+    this.#hasYielded = this.#hasChanged = false
+    if (hasMoved) return true
+    if (this.#ready.length > 0) return this.#handOut(this.#firstUnasked())
+    if (this.#working.size > 0 || this.#waiting.size === 0) return false
+    this.#parts.onRest(this.#lacking().find(({ trouble }) => trouble !== undefined)?.trouble)
+    return this.#hasChanged
+  }
+
+  /** The earliest result that is stored, while its step has yet to end. Later ones must not overtake it. */
+  #firstUnasked(): number {
+    let first = Infinity
+    for (const { key } of this.#working) {
+      if (key !== undefined) first = Math.min(first, this.#parts.indexOf(key) ?? first)
+    }
+    return first
+  }
+
+  #handOut(upTo: number): boolean {
+    this.#hasChanged = true
+    for (let left = SLICE; left > 0 && this.#holds === 0 && !this.#hasYielded; left--) {
+      if (!this.#isSorted) this.#ready.sort(([a], [b]) => b - a)
+      this.#isSorted = true
+      if ((this.#ready.at(-1)?.[0] ?? 0) > upTo) return left < SLICE
+      this.#ready.pop()?.[1].resume("stored")
+    }
+    return true
+  }
+}
+
+/** An object with one member replaced. Methods of the runtime's objects need their own receiver. */
+const replacing = <A extends object>(target: A, name: keyof A, value: unknown): A =>
+  new Proxy(target, {
+    get: (_, key) => {
+      const member: unknown = key === name ? value : Reflect.get(target, key)
+      return typeof member === "function" ? member.bind(target) : member
+    }
+  })

@@ -1,0 +1,86 @@
+/** The jobs of `DurableQueue` that the workers of a node have begun. A node that leaves lets them finish, as activities. */
+import { Clock, Context, Effect, Fiber, Option, Schema } from "effect"
+import type { PersistedQueue } from "effect/persistence"
+import { DurableDeferred } from "effect/workflow"
+import { Registry, type Sworm } from "../../mod.ts"
+import type { Parent } from "./execution.ts"
+import { warn } from "./warn.ts"
+
+export const DEFAULT_FINISH_MS = 20_000
+
+/** The beginning of the names that effect gives to the queues of `DurableQueue`. */
+export const DURABLE_QUEUE = "DurableQueue/"
+
+const decodeJob = Schema.decodeUnknownOption(Schema.Struct({ token: DurableDeferred.TokenParsed.FromString }))
+
+/** The execution that waits for an element of a `DurableQueue`. */
+export const executionOf = (element: unknown): Parent | undefined =>
+  Option.getOrUndefined(
+    Option.map(decodeJob(element), ({ token }) => ({ workflow: token.workflowName, id: token.executionId }))
+  )
+
+interface Job {
+  readonly element: unknown
+  /** Set by the first wait for it. */
+  untilMs?: number
+}
+
+type Worker = Fiber.Fiber<unknown, unknown>
+
+class RunningJobs {
+  finishMs: number = DEFAULT_FINISH_MS
+  readonly #jobs = new Map<Worker, Job>()
+
+  /** Makes a worker that is interrupted finish its job first. */
+  protect<A, R>(name: string, queue: PersistedQueue.PersistedQueue<A, R>): PersistedQueue.PersistedQueue<A, R> {
+    const take: typeof queue.take = (work) =>
+      Effect.acquireUseRelease(
+        Effect.forkDetach(Effect.withFiber((worker) =>
+          queue.take((element, metadata) => {
+            this.#jobs.set(worker, { element })
+            return work(element, metadata)
+          })
+        )),
+        Fiber.join,
+        (worker) => Effect.ensuring(this.#stop(name, worker), Effect.sync(() => this.#jobs.delete(worker)))
+      )
+    return { ...queue, take }
+  }
+
+  /** Waits for the jobs of a workflow, whose executions have to take their results. */
+  finishOf(workflow: string): Effect.Effect<unknown> {
+    return Effect.suspend(() => {
+      const own = [...this.#jobs].filter(([, { element }]) => executionOf(element)?.workflow === workflow)
+      return Effect.forEach(own, ([worker]) => this.#finish(worker), { concurrency: "unbounded" })
+    })
+  }
+
+  /** Returns whether the worker has no job any more. */
+  #finish(worker: Worker): Effect.Effect<boolean> {
+    return Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
+      const job = this.#jobs.get(worker)
+      if (job === undefined || worker.pollUnsafe() !== undefined) return Effect.succeed(true)
+      const leftMs = Math.max(0, (job.untilMs ??= nowMs + this.finishMs) - nowMs)
+      return Effect.map(Effect.timeoutOption(Fiber.await(worker), leftMs), Option.isSome)
+    })
+  }
+
+  #stop(name: string, worker: Worker): Effect.Effect<void> {
+    const late = `A job of "${name}" has not finished within ${this.finishMs} ms. It is interrupted, and runs again. ` +
+      "To wait longer, raise finishWithin"
+    return Effect.flatMap(
+      this.#finish(worker),
+      (isFree) => Effect.andThen(isFree ? Effect.void : warn(late), Fiber.interrupt(worker))
+    )
+  }
+}
+
+/** By backend: the layers of the engine and of the queues don't depend on each other. */
+const byBackend = new WeakMap<object, RunningJobs>()
+
+export const jobsOn = (backend: Context.Context<Sworm.Backend>): RunningJobs => {
+  const registry = Context.get(backend, Registry.Registry)
+  const jobs = byBackend.get(registry) ?? new RunningJobs()
+  byBackend.set(registry, jobs)
+  return jobs
+}

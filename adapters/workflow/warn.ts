@@ -1,0 +1,11 @@
+/** Warnings that quote names, keys and errors of the program. */
+import { Effect } from "effect"
+
+/** Characters that begin a new line, move a terminal's cursor, or change the direction of text. */
+const CONTROLS = /[\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
+
+const escape = (control: string): string =>
+  control === "\n" ? "\\n" : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
+
+/** Logs a text as one line. */
+export const warn = (text: string): Effect.Effect<void> => Effect.logWarning(text.replace(CONTROLS, escape))
