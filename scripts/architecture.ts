@@ -18,7 +18,7 @@ const adapterPackages: Readonly<Record<string, ReadonlyArray<string>>> = {
 const pageSources = "adapters/observe/page/browser/"
 const pagePackages = ["preact", "uplot"]
 /** Files that `scripts/page.ts` writes. */
-const bundled = ["adapters/observe/page/css.ts", "adapters/observe/page/js.ts"]
+const bundled = ["src/util/knownOptions.ts", "adapters/observe/page/css.ts", "adapters/observe/page/js.ts"]
 
 /** The rooms of `src`, from the ground up: a room imports only earlier ones, and `src/*.ts`, the public contracts. */
 export const rooms: ReadonlyArray<string> = [

@@ -11,7 +11,10 @@ import * as Known from "../../src/util/knownOptions.ts"
 export interface ConnectOptions {
   /** The address of `Web.layer`: `https://chat.example/rooms`, or relative to the page: `/rooms`. */
   readonly url: string
-  /** How messages travel. It is `"http"` where the runtime has no `WebSocket`, as on Node 20. Default: a WebSocket, or HTTP if the server takes none. */
+  /**
+   * How messages travel. It is `"http"` where the runtime has no `WebSocket`, as on Node 20. Default: a WebSocket, or HTTP
+   * if the server takes none.
+   */
   readonly protocol?: "websocket" | "http" | undefined
   /** Sent with each message, for its middleware and for `allow`: `{ authorization: "Bearer …" }`. */
   readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined

@@ -21,7 +21,7 @@ import * as WebSocketTransport from "../websocket/mod.ts"
 import { type Choice, choose, config, isOnThisMachine, type SetupOptions } from "./options.ts"
 
 /** The services of a node: those of its backend, and its identity. */
-export type Services = Memory.Services
+export type SetupServices = Memory.Services
 
 export type SetupError = InvalidInput | SnapshotStoreError | TransportError | Postgres.PostgresError
 
@@ -33,7 +33,7 @@ const TIMINGS = {
   callTimeout: "20 seconds"
 } as const
 
-const backendOf = ({ database, peers }: Choice, options: SetupOptions): Layer.Layer<Services, SetupError> => {
+const backendOf = ({ database, peers }: Choice, options: SetupOptions): Layer.Layer<SetupServices, SetupError> => {
   const { advertise, callTimeout = TIMINGS.callTimeout, id, listen, schema, secret, tls } = options
   const { leaseTtl, preset, silenceTimeout } = TIMINGS
   const alone = (localMessages: "checked" | "encoded") =>
@@ -55,7 +55,7 @@ const backendOf = ({ database, peers }: Choice, options: SetupOptions): Layer.La
     case "Memory":
       return Layer.provide(alone("encoded"), SnapshotStore.layerFencedMemory)
     case "Sqlite": {
-      const backend: Layer.Layer<Services, SetupError> = peers === undefined ? alone("checked") : gossip
+      const backend: Layer.Layer<SetupServices, SetupError> = peers === undefined ? alone("checked") : gossip
       return Layer.provide(backend, Sql.layerSqlite({ file: database.file }))
     }
     case "Postgres": {
@@ -99,7 +99,7 @@ const summaryOf = ({ database, peers }: Choice, { listen = variable("SWORM_LISTE
  * A node with its transport, backend and stores, chosen by `database` and `peers`. Fails with `InvalidInput` for an unknown
  * option, and for a database that is missing or of an unknown kind.
  */
-export const layer = (options: SetupOptions): Layer.Layer<Services, SetupError> =>
+export const layer = (options: SetupOptions): Layer.Layer<SetupServices, SetupError> =>
   Layer.unwrap(Effect.gen(function* () {
     const choice = refusalOf(mistakesIn("Setup", Known.setup, options)) ??
       check("Setup", options, { callTimeout: timer(always) }).refused ?? choose({ ...options })
@@ -116,6 +116,6 @@ export const layer = (options: SetupOptions): Layer.Layer<Services, SetupError> 
   }))
 
 /** Like `layer`, with the options of `config`. */
-export const layerConfig: Layer.Layer<Services, SetupError | Config.ConfigError> = Layer.unwrap(
+export const layerConfig: Layer.Layer<SetupServices, SetupError | Config.ConfigError> = Layer.unwrap(
   Effect.map(config, layer)
 )

@@ -7,7 +7,10 @@ import { isLoopback, parseAddress } from "../websocket/address.ts"
 import { tlsFiles, type WebSocketOptions } from "../websocket/mod.ts"
 
 export interface SetupOptions {
-  /** A SQLite file, an address like `postgres://user:password@host/database`, or `":memory:"` for tests. Anything else is an error, also `undefined`. */
+  /**
+   * A SQLite file, an address like `postgres://user:password@host/database`, or `":memory:"` for tests. Anything else is an
+   * error, also `undefined`.
+   */
   readonly database: string | Redacted.Redacted | undefined
   /**
    * The addresses of the nodes, or a source of `@sworm/sworm/discovery`: they form a cluster by gossip. With a file, all have to
@@ -32,7 +35,7 @@ export interface SetupOptions {
   readonly callTimeout?: Duration.Input | undefined
 }
 
-export interface StartOptions extends SetupOptions {
+export interface SetupStartOptions extends SetupOptions {
   /** Whether SIGTERM and SIGINT close the node, and then end the program, unless it has listeners of its own. Default `false`. */
   readonly signals?: boolean | undefined
 }

@@ -18,25 +18,25 @@ import type { CallError, ProcessRef, RegisterError, Unavailable } from "../../sr
 import type { ViewOf } from "../../src/View.ts"
 import type { AbortOptions, CallPromise } from "../remote/promising.ts"
 
-type Promised<Result> = Result extends Effect.Effect<infer A, infer E, infer _R> ? CallPromise<A, E>
+type AsPromise<Result> = Result extends Effect.Effect<infer A, infer E, infer _R> ? CallPromise<A, E>
   : Result extends Stream.Stream<infer A, infer _E> ? AsyncIterable<A>
   : never
 
 /** Each member as a method that returns a promise or an async iterable. */
-type Methods<Client, Last extends ReadonlyArray<unknown> = []> = {
+type PromisedMethods<Client, Last extends ReadonlyArray<unknown> = []> = {
   readonly [Name in keyof Client]: Client[Name] extends (...args: infer Args) => infer Result
-    ? (...args: [...Args, ...Last]) => Promised<Result>
-    : () => Promised<Client[Name]>
+    ? (...args: [...Args, ...Last]) => AsPromise<Result>
+    : () => AsPromise<Client[Name]>
 }
 
 /** The client of one process: a method for each message. */
-export type PromisedProcess<Q, E> = Methods<Process.Client<RpcsOf<Q>, E>, [options?: AbortOptions]>
+export type PromisedProcess<Q, E> = PromisedMethods<Process.Client<RpcsOf<Q>, E>, [options?: AbortOptions]>
 
 type ArgsOf<Q extends Process.Any> = Q["args"]["~type.make.in"]
-type TagsOf<Q> = Process.EffectTags<RpcsOf<Q>>
+type MessageTags<Q> = Process.EffectTags<RpcsOf<Q>>
 type RpcOf<Q, Tag extends string> = Process.Tagged<RpcsOf<Q>, Tag>
 
-type Register<P extends Process.Any, Key, Metadata, E> = <Q extends P>(
+type PromisedRegister<P extends Process.Any, Key, Metadata, E> = <Q extends P>(
   name: Key,
   type: Q,
   args: ArgsOf<Q>,
@@ -48,7 +48,7 @@ type RegisterAll<P extends Process.Any, Key, Metadata, E> = <Q extends P>(
   processes: Iterable<ToRegister<Q, Key, Metadata>>
 ) => CallPromise<ReadonlyArray<Outcome<Key, ProcessRef, E>>, never>
 
-type Cast<P, To, A> = <Q extends P, Tag extends TagsOf<Q>>(
+type Cast<P, To, A> = <Q extends P, Tag extends MessageTags<Q>>(
   type: Q,
   to: To,
   tag: Tag,
@@ -56,8 +56,8 @@ type Cast<P, To, A> = <Q extends P, Tag extends TagsOf<Q>>(
 ) => CallPromise<A, CallError>
 
 interface GenericMethods<P extends Process.Any, Key, Metadata> {
-  readonly register: Register<P, Key, Metadata, RegisterError>
-  readonly whereisOrRegister: Register<P, Key, Metadata, EnsureError>
+  readonly register: PromisedRegister<P, Key, Metadata, RegisterError>
+  readonly whereisOrRegister: PromisedRegister<P, Key, Metadata, EnsureError>
   readonly registerAll: RegisterAll<P, Key, Metadata, RegisterError>
   readonly ensureAll: RegisterAll<P, Key, Metadata, EnsureError>
   readonly whereis: {
@@ -77,7 +77,7 @@ interface GenericMethods<P extends Process.Any, Key, Metadata> {
     options?: FollowOptions,
     abort?: AbortOptions
   ) => AsyncIterable<V["Type"]>
-  readonly call: <Q extends P, Tag extends TagsOf<Q>>(
+  readonly call: <Q extends P, Tag extends MessageTags<Q>>(
     type: Q,
     name: Key,
     tag: Tag,
@@ -85,7 +85,7 @@ interface GenericMethods<P extends Process.Any, Key, Metadata> {
   ) => CallPromise<Rpc.Success<RpcOf<Q, Tag>>, Rpc.Error<RpcOf<Q, Tag>> | CallError>
   readonly cast: Cast<P, Key, boolean>
   readonly publish: Cast<P, string, number>
-  readonly multicall: <Q extends P, Tag extends TagsOf<Q>>(
+  readonly multicall: <Q extends P, Tag extends MessageTags<Q>>(
     type: Q,
     group: string,
     tag: Tag,
@@ -96,4 +96,4 @@ interface GenericMethods<P extends Process.Any, Key, Metadata> {
 /** The client of a sworm, with promises for its effects and async iterables for its streams. */
 export type PromisedSworm<P extends Process.Any, Key, Metadata> =
   & GenericMethods<P, Key, Metadata>
-  & Methods<Omit<SwormClient<P, Key, Metadata>, keyof GenericMethods<P, Key, Metadata>>>
+  & PromisedMethods<Omit<SwormClient<P, Key, Metadata>, keyof GenericMethods<P, Key, Metadata>>>

@@ -9,19 +9,19 @@ import * as Known from "../../src/util/knownOptions.ts"
 import { refusalOf } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { type AbortOptions, type CallPromise, iterableOf, type PromiseOf, promising } from "../remote/promising.ts"
-import { layer, type Services } from "./layers.ts"
-import type { StartOptions } from "./options.ts"
+import { layer, type SetupServices } from "./layers.ts"
+import type { SetupStartOptions } from "./options.ts"
 import type { PromisedSworm } from "./promised.ts"
 
 /** A running node. `Provided` are the services of the program's layer. */
-export interface StartedNode<in Provided> {
+export interface SetupNode<in Provided> {
   /** The client of a sworm. */
   readonly sworm: <Self extends Provided, Id extends string, P extends Process.Any, Key, Metadata>(
     sworm: Sworm.ServiceClass<Self, Id, P, Key, Metadata>
   ) => PromisedSworm<P, Key, Metadata>
   /** Runs an effect with the node's services. Its scope is that of the node. */
   readonly run: <A, E>(
-    effect: Effect.Effect<A, E, Provided | Services | Scope.Scope>,
+    effect: Effect.Effect<A, E, Provided | SetupServices | Scope.Scope>,
     options?: AbortOptions
   ) => CallPromise<A, E>
   /** Waits up to 5 seconds for this node's calls, hands its processes over, and leaves the cluster. Later calls fail. */
@@ -33,9 +33,9 @@ const SIGNALS = ["SIGTERM", "SIGINT"] as const
 
 /** Starts a node with the program's layer. Rejects with the error of the setup, or of that layer. */
 export const start = async <Provided, E>(
-  program: Layer.Layer<Provided, E, Services>,
-  options: StartOptions
-): Promise<StartedNode<Provided>> => {
+  program: Layer.Layer<Provided, E, SetupServices>,
+  options: SetupStartOptions
+): Promise<SetupNode<Provided>> => {
   const refusal = refusalOf(mistakesIn("Setup", Known.start, options))
   if (refusal !== undefined) throw refusal
   const { signals = false, ...setup } = { ...options }

@@ -46,7 +46,8 @@ import("node:worker_threads").then(({ parentPort }) => {
 
   // Deno 2.2 has no codes, and tells the cause only of statements that are not prepared
   const codeOf = (error) => error.errcode ?? error.errno ?? (error.message === "database is locked" ? ${SQLITE_BUSY} : undefined)
-  const mayBeBusy = (error) => (codeOf(error) & 0xff) === ${SQLITE_BUSY} || /^Failed to (step|prepare) statement/.test(error.message) && !isOpen
+  const mayBeBusy = (error) => (codeOf(error) & 0xff) === ${SQLITE_BUSY} ||
+    /^Failed to (step|prepare) statement/.test(error.message) && !isOpen
 
   // SQLite's own way to wait for a lock takes ever longer naps, so that a busy program leaves nothing to the others
   const sleeping = new Int32Array(new SharedArrayBuffer(4))

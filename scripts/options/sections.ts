@@ -11,7 +11,7 @@ export const ofSwormService = (): string => tableOf("src/Sworm.ts", ["SwormOptio
 export const sections = (): ReadonlyArray<string> => [
   "## Setup",
   "[`Setup.layer` and `Setup.start`](./setup.md) take these; `signals` is for `start` only.",
-  tableOf("adapters/setup/options.ts", ["SetupOptions", "StartOptions"]),
+  tableOf("adapters/setup/options.ts", ["SetupOptions", "SetupStartOptions"]),
 
   "## Process.make",
   "`Process.make(name, options)` declares a [process type](./processes.md).",

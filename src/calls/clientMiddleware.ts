@@ -8,7 +8,7 @@ import { describe } from "../util/describe.ts"
 import { clientMiddlewareOf, type SendRequest } from "../util/effectInternals.ts"
 import { warn } from "../util/log.ts"
 
-type Call = (payload: unknown) => Effect.Effect<unknown, unknown>
+type PlainCall = (payload: unknown) => Effect.Effect<unknown, unknown>
 
 const warned = new WeakSet<Message>()
 
@@ -25,8 +25,8 @@ export const withClientMiddleware = (
   message: Message,
   name: string,
   options: CallOptions | undefined,
-  call: Call
-): Call => {
+  call: PlainCall
+): PlainCall => {
   const { middleware, rpc, tag } = message
   if (middleware === undefined || options?.clientMiddleware === false) return call
   return (payload) =>

@@ -203,8 +203,8 @@ export const make = Effect.fnUntraced(function* (
           const here = processes.answering(sworm, name)
           const sent = needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
           const { pacer } = workload
-          return here !== undefined && pacer.holdsBack(pacer.admitted)
-            ? Effect.andThen(pacer.wait(pacer.admitted), sent)
+          return here !== undefined && pacer.holdsBack(pacer.background)
+            ? Effect.andThen(pacer.wait(pacer.background), sent)
             : sent
         })
       )

@@ -11,7 +11,7 @@ import type { Mailbox } from "../process/mailbox.ts"
 import type { Timing } from "../process/timings.ts"
 import { isOpen } from "../process/status.ts"
 import { isUntaken, shedCall } from "../process/untaken.ts"
-import type { Lane } from "../util/lane.ts"
+import type { WorkLane } from "../util/lane.ts"
 import { mayWait, type Pacer } from "../util/pacer.ts"
 import { errorOf } from "../util/done.ts"
 
@@ -108,7 +108,7 @@ export class LocalCall implements Envelope {
   }
 
   /** Waits for the processor, as the calls of other nodes do. */
-  #beginInTurn(lane: Lane): Effect.Effect<unknown, unknown> {
+  #beginInTurn(lane: WorkLane): Effect.Effect<unknown, unknown> {
     const { deadlines, nowMs, pacer } = this.#detours
     const { process, timeoutMs } = this
     return Effect.callback<unknown, unknown>((done) => {

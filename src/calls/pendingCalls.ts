@@ -10,7 +10,7 @@ const HELD_UP_MS = 500
 const MAX_LAG = 8
 
 /** An attempt of a call. */
-export interface Attempt {
+export interface CallAttempt {
   /** The same for all attempts under one number. */
   readonly name: string
   readonly node: string
@@ -18,7 +18,7 @@ export interface Attempt {
   readonly resend: () => void
 }
 
-interface Pending extends Attempt {
+interface Pending extends CallAttempt {
   resendAtMs: number
   /** Copies sent to `node`, and how many of them it refused. */
   sent: number
@@ -56,7 +56,7 @@ export class PendingCalls {
   }
 
   /** Registers an attempt. */
-  set(seq: number, { name, node, resend, resume }: Attempt): void {
+  set(seq: number, { name, node, resend, resume }: CallAttempt): void {
     this.#add(seq, { name, node, resume, resend, resendAtMs: this.#nowMs() + RESEND_MS, sent: 1, misses: 0 })
   }
 

@@ -89,7 +89,12 @@ export class CallReceiver {
   #admit(caller: SectionId, frame: ReadonlyArray<unknown>): void {
     if (frame[0] !== CALL) return this.inbox.take(caller, frame)
     if (this.inbox.addCopy(caller, frame)) return
-    const why = this.#parts.workload.pacer.messages.refuses(asCount(frame[8]), asArray(frame[9]).length > 0)
+    const { messages } = this.#parts.workload.pacer
+    // a copy of a call that has begun is no work
+    if (messages.size > 0 && this.delivery.calls.find(caller, asCount(frame[1])) !== undefined) {
+      return this.#called(caller, frame)
+    }
+    const why = messages.refuses(asCount(frame[8]), asArray(frame[9]).length > 0)
     if (why === undefined) this.inbox.take(caller, frame)
     else this.#called(caller, frame, why)
   }

@@ -65,9 +65,12 @@ export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next 
   return (sworm) => {
     let total = 0
     const hopeless = new Map<LocalProcess, string>()
+    /** A paused process that starts nowhere fails over from its snapshot. */
+    const triedInPause = new Set<LocalProcess>()
     const rest = (): Array<LocalProcess> => [...(sworm === undefined ? processes.all() : processes.of(sworm))]
     const movable = (): Array<LocalProcess> =>
       rest().filter((process) => !core.staying.has(process) && !hopeless.has(process) && next(process) !== undefined)
+        .filter((process) => !process.isPaused || !triedInPause.has(process))
         .sort((a, b) => worth(b) - worth(a))
     /** Whether a joining node might still save a state that would be lost otherwise. */
     const awaitsTarget = (): boolean =>
@@ -84,6 +87,7 @@ export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next 
           yield* Effect.sleep(SETTLE_MS)
           continue
         }
+        for (const process of moving) if (process.isPaused && !endsHere(core, process)) triedInPause.add(process)
         const concurrency = Math.max(LEAVING_MOVES, options.concurrentMoves)
         const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_MOVES }
         const pace = memory.fullness() < TOO_FULL ? { concurrency, late } : { concurrency }

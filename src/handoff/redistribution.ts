@@ -112,7 +112,8 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget): Re
   const givenAway = new Set<string>()
 
   const mayMove = (process: LocalProcess): boolean =>
-    process.isMovable && !givenAway.has(process.sworm) &&
+    // each attempt would end the pause
+    process.isMovable && !process.isPaused && !givenAway.has(process.sworm) &&
     process.hosted.redistribution === "active" && !core.staying.has(process)
 
   /** Misplaced processes that the last round has skipped, since they did not serve yet. */

@@ -40,6 +40,7 @@ export class FirstStarts {
     const { directory, node } = this.#parts
     const elsewhere = [...this.#failed?.values() ?? []]
       .filter(({ name, sworm }) => (directory.ref(sworm, name)?.node ?? node.id) !== node.id)
+      .filter(({ name, sworm }) => directory.firstClaim(sworm, name)?.extras?.isDown !== true)
     if (elsewhere.length < LEAST_NAMES) return undefined
     const { detail, name, sworm } = elsewhere[0]!
     return `no process starts on "${node.id}", although they run on other nodes. "${name}" of "${sworm}": ${detail}`

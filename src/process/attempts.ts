@@ -2,7 +2,7 @@
 import { Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../hosted/hosted.ts"
 import type { Self } from "../Process.ts"
-import type { SendBatch } from "../protocol/rules/sends.ts"
+import type { Receipt, SendBatch } from "../protocol/rules/sends.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
 import { forward, OwnTurn } from "./ownTurns.ts"
 
@@ -12,8 +12,10 @@ const RUN_FIRST_MS = 500
 export interface Attempt {
   /** Names it in a sentence. */
   readonly label: string
-  /** Runs it, and calls `ended` afterwards. */
-  readonly begin: (ended: () => void) => void
+  /** Set for a `run` that has no steps and no end. */
+  readonly isEndless?: boolean
+  /** Runs it, and calls `ended` afterwards. `isUntried`: no code of the program has run, so nothing is proved. */
+  readonly begin: (ended: (isUntried?: boolean) => void) => void
   /** Called if it doesn't begin: its process has ceased to serve, or a repetition has replaced it. */
   readonly dropped?: () => void
   /** Called in place of `begin` during a quarantine. Absent: it waits for the end of that. */
@@ -25,6 +27,8 @@ export interface Attempt {
 /** Watches the attempts of a process that was taken over: see `supervision/probations.ts`. */
 export interface Probation {
   attempt(attempt: Attempt): void
+  /** Whether attempts need no more watching. */
+  readonly isOver: boolean
   /** Why its attempts are held back for long. */
   readonly quarantine: string | undefined
   /** Ends the quarantine. */
@@ -45,11 +49,14 @@ export const attemptOfSend = (
   return {
     label: tag === "Deliver" ? `a send from "${(payload as SendBatch).from.name}"` : "the return of a send",
     begin: (ended) => {
-      envelope.onAnswered = ended
-      receive(envelope)
+      const answer: Envelope["answer"] = (exit) => {
+        envelope.answer(exit)
+        ended(tag === "Deliver" && (exit._tag !== "Success" || (exit.value as Receipt).handled === 0))
+      }
+      receive({ ...envelope, answer, forward: () => envelope.forward(), isAdmitted: true })
     },
     dropped: () => envelope.answer(callError(process, "Stopped", "Superseded")),
-    quarantined: (why) => envelope.answer(callError(process, "MailboxFull", `it is in quarantine: ${why}`))
+    quarantined: (why) => envelope.answer(callError(process, "Crashed", `it is in quarantine: ${why}`))
   }
 }
 
@@ -81,6 +88,7 @@ export const runOnProbation = (
     const instead = quarantine?.instead
     probation.attempt({
       label,
+      isEndless: quarantine === undefined && !wasBusy,
       begin: (ended) => isWaiting ? goOn(Effect.ensuring(own, Effect.sync(ended))) : ended(),
       isOver: () => labelNow() !== label || (wasBusy && !process.isBusy),
       quarantined: instead && ((why, release) => goOn(Effect.andThen(Effect.map(instead(why, process), release), own)))

@@ -56,7 +56,7 @@ export interface Envelope {
   /** Set for a message that only reads, once a turn has stored the state for it. */
   hasWaitedForStore?: boolean | undefined
   /** Set for a send to a process on probation, once it may begin. */
-  onAnswered?: (() => void) | undefined
+  readonly isAdmitted?: boolean | undefined
   /** Set if the call is timed. */
   timing?: Timing | undefined
 }

@@ -190,7 +190,9 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
   // ---- probation
 
   protected get probation(): Probation | undefined {
-    return this.#again?.probation
+    const later = this.#again
+    if (later?.probation?.isOver === true) later.probation = undefined
+    return later?.probation
   }
 
   /** Why its timers, its `run` and sends to it are held back, if they are. */
@@ -199,7 +201,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
   }
 
   protected holdsBack(envelope: Envelope): boolean {
-    if (this.probation === undefined || envelope.onAnswered !== undefined || !this.isServing) return false
+    if (this.probation === undefined || envelope.isAdmitted === true || !this.isServing) return false
     const attempt = attemptOfSend(this, envelope, (envelope) => this.receive(envelope))
     if (attempt !== undefined) this.probation.attempt(attempt)
     return attempt !== undefined

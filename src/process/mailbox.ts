@@ -501,7 +501,6 @@ export abstract class Mailbox implements WaitingProcess {
     envelope.from?.waitFor(undefined)
     if (envelope.timing !== undefined) this.#timed(envelope, envelope.timing)
     const reply = this.#answerOf(envelope, exit)
-    if (envelope.onAnswered !== undefined) queueMicrotask(envelope.onAnswered)
     if (crash !== undefined && this.status !== "closed" && this.status !== "restarting") this.crash(crash, envelope)
     else if (this.stopsAfter && this.status === "running" && this.isFree) {
       this.stopped()

@@ -66,10 +66,10 @@ export class TimerQueue {
   }
 
   readonly #ring = (armed: Armed, now: number): void => {
-    const { timers } = this.#pacer
-    if (!this.#pacer.holdsBack(timers)) return this.#fire(armed, now)
+    const { background } = this.#pacer
+    if (!this.#pacer.holdsBack(background)) return this.#fire(armed, now)
     const isArmed = (): boolean => this.#of.get(armed.process)?.get(armed.timer.id) === armed
-    timers.add({ run: () => isArmed() && this.#fire(armed, this.#nowMs()) })
+    background.add({ run: () => isArmed() && this.#fire(armed, this.#nowMs()) })
   }
 
   #fire(armed: Armed, now: number): void {

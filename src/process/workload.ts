@@ -11,7 +11,7 @@ export const overloaded: Metric.Counter<number> = Metric.counter("sworm_calls_re
   description: "Calls that were refused, because too many were waiting"
 })
 
-interface NamedProcess {
+interface BlamedProcess {
   readonly sworm: string
   readonly name: string
 }
@@ -29,7 +29,7 @@ export interface Stall {
   readonly endedMs: number
 }
 
-const codeOf = ({ name, sworm }: NamedProcess, tag: string | undefined): string =>
+const codeOf = ({ name, sworm }: BlamedProcess, tag: string | undefined): string =>
   `${tag === undefined ? "the start" : `the handler "${tag}"`} of "${name}" of "${sworm}"`
 
 export class Workload {
@@ -51,7 +51,7 @@ export class Workload {
   }
 
   /** Ends a measurement of the pacer. `tag`: that of the message, or `undefined` for `init`. */
-  ran(beganMs: number, process: NamedProcess, tag?: string): void {
+  ran(beganMs: number, process: BlamedProcess, tag?: string): void {
     const tookMs = this.pacer.end(beganMs)
     // a handler that has called the culprit has taken as long
     if (tookMs < STALL_MS || (this.#lastStall?.endedMs ?? -Infinity) > beganMs) return
@@ -59,7 +59,7 @@ export class Workload {
   }
 
   /** Called when code has ended that has waited for something. */
-  resumed(process: NamedProcess, tag?: string): void {
+  resumed(process: BlamedProcess, tag?: string): void {
     if (this.#dueMs !== Infinity) this.#check(process, tag)
   }
 
@@ -69,7 +69,7 @@ export class Workload {
     this.#dueMs = goesOn ? this.#parts.nowMs() + LOOK_MS : Infinity
   }
 
-  #check(process?: NamedProcess, tag?: string): void {
+  #check(process?: BlamedProcess, tag?: string): void {
     const lateMs = this.#parts.nowMs() - this.#dueMs
     if (lateMs < STALL_MS) return
     this.#stalled(lateMs + LOOK_MS / 2, process === undefined ? "" : `, and then ${codeOf(process, tag)} ended`)
@@ -88,7 +88,7 @@ export class Workload {
   }
 
   /** Counts a call that is refused, by the mailbox of a process or else by the node. */
-  refused(process?: NamedProcess): void {
+  refused(process?: BlamedProcess): void {
     if (this.#refusals++ > 0) return
     const why = process === undefined
       ? "this node is overloaded. Find out which handlers are slow, or add nodes to the cluster"

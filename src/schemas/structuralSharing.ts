@@ -1,7 +1,7 @@
 /** Structural sharing between two decoded values of a view, so that a page renders only the parts that have changed. */
 import { Equal, Hash, Schema } from "effect"
 
-type Fields = Record<string, unknown>
+type PlainObject = Record<string, unknown>
 
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null
 
@@ -20,7 +20,7 @@ const shareParts = (before: object, after: object): boolean => {
   }
   if (after instanceof Set) return shareElements([...before as typeof after], [...after])
   const type = Object.getPrototypeOf(after)?.constructor ?? Object
-  if (type === Object || Schema.isSchema(type)) return shareFields(before as Fields, after as Fields)
+  if (type === Object || Schema.isSchema(type)) return shareFields(before as PlainObject, after as PlainObject)
   return (Equal.isEqual(after) || after instanceof Date || after instanceof Uint8Array) && Equal.equals(before, after)
 }
 
@@ -31,7 +31,7 @@ const areSame = (a: ReadonlyArray<unknown>, b: ReadonlyArray<unknown>): boolean 
 const fieldsOf = (value: object): ReadonlyArray<string> =>
   Object.getOwnPropertyNames(value).filter((key) => key !== "stack" || !(value instanceof Error))
 
-const shareFields = (before: Fields, after: Fields): boolean => {
+const shareFields = (before: PlainObject, after: PlainObject): boolean => {
   const [had, has] = [fieldsOf(before), fieldsOf(after)]
   for (const key of has) if (Object.hasOwn(before, key)) Reflect.set(after, key, shared(before[key], after[key]))
   return had.length === has.length && has.every((key, at) => key === had[at] && Object.is(before[key], after[key]))

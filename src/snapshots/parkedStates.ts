@@ -13,7 +13,7 @@ import { bytesOf } from "../image/packedState.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Held } from "../protocol/rules/claims.ts"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { Method } from "../requests/table.ts"
@@ -35,12 +35,15 @@ interface Parked {
   readonly process: LocalProcess
   readonly image: Image
   readonly continuity: number
-  isTaken: boolean
 }
 
 /** Whether a process may have a state that no snapshot has. */
 const isParkable = ({ hasState, options }: HostedType): boolean =>
   hasState && options.handoff && options.snapshot?.everyMs !== 0
+
+/** The claim of a parked state. The next claim lists it as merged, which tells its node that the state has gone on. */
+export const parkedBy = ({ epoch, holder, seq }: Snapshot): ReadonlyArray<ClaimId> =>
+  seq === LAST_SEQ ? [claimId(epoch, holder)] : []
 
 export class ParkedStates {
   readonly #core: Core
@@ -79,8 +82,7 @@ export class ParkedStates {
     this.#parked.set(keyOf(sworm, name), {
       process,
       image: capture(process),
-      continuity: claim.continuity,
-      isTaken: false
+      continuity: claim.continuity
     })
     if (!this.#isLooking) this.#core.parts.fork(this.#look)
   }
@@ -96,7 +98,6 @@ export class ParkedStates {
     const { continuity, image, process } = parked
     const encoded = encodeState(process.type, image)
     if (encoded._tag === "Failure") return []
-    parked.isTaken = true
     return [{
       epoch: process.epoch,
       seq: LAST_SEQ,
@@ -158,12 +159,13 @@ export class ParkedStates {
     while: () => this.#isLooking = this.#parked.size > 0,
     body: () => Effect.sleep(LOOK_MS),
     step: () => {
-      const { parts: { authority, directory }, reports } = this.#core
+      const { parts: { authority, directory, node }, reports } = this.#core
       if (!authority!.holds()) return
-      for (const [key, { isTaken, process }] of this.#parked) {
+      for (const [key, { process }] of this.#parked) {
         const [top] = directory.view(process.sworm, process.name).claims
         if (top !== undefined && top.claim.epoch <= process.epoch) continue
         this.#parked.delete(key)
+        const isTaken = top?.claim.merged.includes(claimId(process.epoch, node.section))
         if (top === undefined || isTaken || process.snapshots !== undefined) continue
         const detail = "another node has started it from its args, while this one was stalled or cut off"
         reports.emit({ _tag: "StateLost", ref: process.ref, detail })

@@ -26,7 +26,7 @@ import {
 } from "./gathering.ts"
 import type { SetAside } from "./setAside.ts"
 import type { Stored, Unstored } from "./stored.ts"
-import { ParkedStates } from "./parkedStates.ts"
+import { parkedBy, ParkedStates } from "./parkedStates.ts"
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -274,7 +274,7 @@ export class Recall {
           holder !== stored?.holder || epoch !== stored.epoch || seq !== stored.seq
         ),
       after,
-      merged: usable.flatMap(keptBySource),
+      merged: [...usable.flatMap(keptBySource), ...usable.flatMap(parkedBy)],
       handledTables: usable.map((one) => ({ table: one.handled, withAnswers: taken.includes(one) })),
       skipped: undecodable?.undecodable
     }

@@ -176,10 +176,13 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       causality: {
         known: () => mirror.known,
         reached: (revision) =>
-          mirror.applied >= revision ? Effect.void : Effect.timeoutOrElse(mirror.reached(revision), {
-            duration: REVISION_TIMEOUT_MS,
-            orElse: () => mirror.stalled.open
-          }),
+          // without a lease there is no watch to wait for
+          mirror.applied >= revision || (members.self().synced && !leaseClock.holds())
+            ? Effect.void
+            : Effect.timeoutOrElse(mirror.reached(revision), {
+              duration: REVISION_TIMEOUT_MS,
+              orElse: () => mirror.stalled.open
+            }),
         announced: Effect.whileLoop({
           while: () => mirror.members.get(section)?.incarnation !== members.self().incarnation,
           body: () => Effect.sleep(ANNOUNCED_LOOK_MS),

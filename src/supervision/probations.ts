@@ -16,6 +16,8 @@ import { within } from "../util/timeLimit.ts"
 const WATCH_MS = 60_000
 /** An attempt doesn't wait longer for its mark: without the store, the work matters more than the evidence. */
 const STORED_MS = 5000
+/** A `run` without an end is under way at every death of its node, so only an early death counts against it. */
+const ENDLESS_TRIAL_MS = 15_000
 
 /** Counts a takeover in its claim, if the process may have work that is repeated. */
 export const countTakeover = (process: LocalProcess, claim: Claim): Claim => {
@@ -48,7 +50,7 @@ export const makeProbations = (
 }
 
 /** The time during which a process is marked. Attempts beside `run` share its trial. */
-interface Trial extends Suspect {
+interface MarkedTime extends Suspect {
   readonly first: Attempt
   markedMs: number | undefined
   /** Its end; set once the attempts run. */
@@ -63,7 +65,7 @@ class ProcessProbation implements Probation {
   /** Attempts that are held back. */
   #waiting: ReadonlyArray<Attempt> = []
   #claim: "unknown" | "awaited" | "stored" = "unknown"
-  #trial: Trial | undefined
+  #trial: MarkedTime | undefined
   #pause: Alarm | undefined
 
   constructor(parts: ProbationParts, process: LocalProcess, suspicion: Rules.Suspicion) {
@@ -83,6 +85,11 @@ class ProcessProbation implements Probation {
 
   get quarantine(): string | undefined {
     return this.#suspicion.untilMs > this.#process.wallMs() ? Rules.whyQuarantined(this.#suspicion) : undefined
+  }
+
+  get isOver(): boolean {
+    return this.#claim === "stored" && this.#waiting.length === 0 && this.#trial === undefined &&
+      this.#suspicion.deaths === 0 && this.#process.wallMs() >= this.#watchedUntilMs
   }
 
   attempt(attempt: Attempt): void {
@@ -155,36 +162,40 @@ class ProcessProbation implements Probation {
     // after a break: the trial before may end within a change of its claim
     const begin = (isApart: boolean): void =>
       core.parts.fork(Effect.map(Effect.yieldNow, () => this.#mark(trial, isApart)))
-    const trial: Trial = this.#trial = { first, begin, markedMs: undefined, limit: undefined }
+    const trial: MarkedTime = this.#trial = { first, begin, markedMs: undefined, limit: undefined }
     const deaths = Rules.deathsFor(this.#suspicion, first.label)
-    line.join(trial, deaths > 0 && this.#suspicion.deathsApart > 0 ? Infinity : deaths)
+    if (deaths === 0) begin(false)
+    else line.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)
   }
 
-  #mark(trial: Trial, isApart: boolean): void {
+  #mark(trial: MarkedTime, isApart: boolean): void {
     if (this.#trial !== trial) return
-    const { label } = trial.first
+    const { isEndless = false, label } = trial.first
     trial.markedMs = this.#process.nowMs()
     this.#write({ ...this.#suspicion, atMs: this.#process.wallMs(), mark: { attempt: label, isApart } })
     this.#onceStored(() => {
       if (this.#trial !== trial) return
-      const pass = (): void => this.#pass(trial)
-      trial.limit = this.#parts.alarms.in(this.#suspicion.trialMs, pass)
+      const pass = (isUntried?: boolean): void => this.#pass(trial, isUntried === true)
+      trial.limit = this.#parts.alarms.in(
+        Math.min(this.#suspicion.trialMs, isEndless ? ENDLESS_TRIAL_MS : Infinity),
+        pass
+      )
       const tried = this.#waiting.find((attempt) => attempt.label === label)
       this.#waiting = this.#waiting.filter((attempt) => attempt !== tried)
-      if (tried === undefined) return pass()
+      if (tried === undefined) return pass(true)
       tried.begin(pass)
       // a timer or a send is short, and the next one gets a trial of its own; `run` goes on beside them
       if (tried.isOver !== undefined) this.#retry()
     })
   }
 
-  #pass(trial: Trial): void {
+  #pass(trial: MarkedTime, isUntried = false): void {
     if (this.#trial !== trial) return
-    this.#end(trial, Rules.afterPass(this.#suspicion))
+    this.#end(trial, isUntried ? { ...this.#suspicion, mark: undefined } : Rules.afterPass(this.#suspicion))
     this.#retry()
   }
 
-  #end(trial: Trial, suspicion: Rules.Suspicion): void {
+  #end(trial: MarkedTime, suspicion: Rules.Suspicion): void {
     const { alarms, core: { parts: { authority, workload } }, line } = this.#parts
     this.#trial = undefined
     if (trial.limit !== undefined) alarms.cancel(trial.limit)

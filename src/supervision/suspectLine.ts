@@ -1,7 +1,6 @@
 /**
  * Decides which suspects of a node run together. Those with the most deaths go first, an eighth of them at a time, so each
- * further death narrows the search, and no suspect waits for more than eight trials of its own rank. Suspects without a
- * death all run at once.
+ * further death narrows the search, and no suspect waits for more than eight trials of its own rank.
  */
 
 const GROUPS = 8
@@ -43,7 +42,7 @@ export class SuspectLine {
     while (this.#ranks.size > 0) {
       const rank = Math.max(...this.#ranks.keys())
       const { peak, waiting } = this.#ranks.get(rank)!
-      const places = rank === 0 ? Infinity : rank === Infinity ? 1 : Math.ceil(peak / GROUPS)
+      const places = rank === Infinity ? 1 : Math.ceil(peak / GROUPS)
       if (this.#running.size >= (rank === this.#runningRank ? places : 1)) return
       const [first] = waiting
       waiting.delete(first!)

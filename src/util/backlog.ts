@@ -1,7 +1,7 @@
 /**
  * Admission control for a queue of calls, from the time when it has formed until it is empty.
  *
- * A burst is left alone: the queue refuses nothing until it has grown for a second, or has outlasted a timeout. Then it
+ * A burst is left alone: the queue refuses nothing until it has grown for a second, or has lasted for half a timeout. Then it
  * refuses the calls that would be too late at its pace. That proves an overload, during which calls may wait for only a
  * share of their timeouts: otherwise each would begin just before its deadline, and none would end.
  *
@@ -18,8 +18,10 @@ const GROWN_MS = 1000
 const WAIT_SHARE = 1 / 4
 /** Share of the timeout that a waiting call needs for its handler and its reply during an overload. */
 const MARGIN_SHARE = 1 / 8
+/** Its write and its reply also wait for the entries that begin after it. */
+const MARGIN_ENTRIES = 8
 
-interface Period {
+interface PacePeriod {
   readonly tookMs: number
   readonly served: number
   /** Length of the queue at its end. */
@@ -34,7 +36,7 @@ export interface Deadline {
 
 export class Backlog {
   readonly #sinceMs: number
-  readonly #periods: Array<Period> = []
+  readonly #periods: Array<PacePeriod> = []
   #periodSinceMs: number
   #served = 0
   /** Estimated time for each entry; 0 while unknown. */
@@ -45,6 +47,14 @@ export class Backlog {
 
   constructor(nowMs: number) {
     this.#sinceMs = this.#periodSinceMs = nowMs
+  }
+
+  /** The backlog of the next queue in its place. An overload outlasts a moment in which the queue is empty. */
+  next(nowMs: number): Backlog {
+    if (nowMs >= this.#overloadedUntilMs) return new Backlog(nowMs)
+    this.#periodSinceMs = nowMs
+    this.#served = 0
+    return this
   }
 
   /** Counts entries that have begun, and left `size` behind. Returns whether there is a new estimate. */
@@ -83,7 +93,9 @@ export class Backlog {
   }
 
   #isLate(ahead: number, { deadlineMs, timeoutMs }: Deadline, nowMs: number): boolean {
-    const marginMs = this.#isOverloaded(timeoutMs, nowMs) ? timeoutMs * MARGIN_SHARE : 0
+    const marginMs = this.#isOverloaded(timeoutMs, nowMs)
+      ? Math.min(timeoutMs / 2, timeoutMs * MARGIN_SHARE + MARGIN_ENTRIES * this.#paceMs)
+      : 0
     return this.#misses(ahead, deadlineMs - nowMs - marginMs, timeoutMs, nowMs)
   }
 
@@ -97,16 +109,16 @@ export class Backlog {
     if (this.#paceMs === 0 || (ahead + 1) * this.#paceMs <= limitMs) return false
     if (!this.#isOverloaded(timeoutMs, nowMs)) {
       const isGrowing = this.#periods.at(-1)!.size > this.#periods.at(-LEAST_PERIODS)!.size
-      if (nowMs - this.#sinceMs < (isGrowing ? Math.min(GROWN_MS, timeoutMs) : timeoutMs)) return false
+      if (nowMs - this.#sinceMs < Math.min(isGrowing ? GROWN_MS : Infinity, timeoutMs / 2)) return false
       this.#missedTimeoutMs = timeoutMs
     }
-    this.#overloadedUntilMs = nowMs + this.#missedTimeoutMs / 2
+    this.#overloadedUntilMs = nowMs + this.#missedTimeoutMs
     return true
   }
 }
 
 /** Ignores the slowest period, in which the machine may have been suspended. */
-const paceOf = (periods: ReadonlyArray<Period>): number => {
+const paceOf = (periods: ReadonlyArray<PacePeriod>): number => {
   let [tookMs, served, slowest] = [0, 0, periods[0]!]
   for (const period of periods) {
     tookMs += period.tookMs

@@ -213,3 +213,6 @@ export const clientMiddlewareOf = (
   services: Context.Context<never>,
   { key }: { readonly key: string }
 ): ClientMiddleware | undefined => Context.getOrUndefined(services, Context.Service<ClientMiddleware>(`${key}/Client`))
+
+/** The key of effect's `WebCrypto`, whose module the oldest supported effect lacks. */
+export const WebCrypto: Context.Service<unknown, unknown> = Context.Service<unknown>("effect/crypto/WebCrypto")

@@ -11,13 +11,13 @@ export interface Job {
   readonly call?: (Deadline & { refuse(why: string): void }) | undefined
 }
 
-export class Lane {
+export class WorkLane {
   readonly #nowMs: () => number
   readonly #onAdded: () => void
   #jobs: Array<Job> = []
   /** Index of the first job that has not run. */
   #first = 0
-  #backlog: Backlog | undefined
+  #backlog = new Backlog(0)
   /** When its last slice ended, or its first job came. */
   idleSinceMs = 0
 
@@ -31,7 +31,7 @@ export class Lane {
   }
 
   add(job: Job): void {
-    this.#backlog ??= new Backlog(this.idleSinceMs = this.#nowMs())
+    if (this.#jobs.length === 0) this.#backlog = this.#backlog.next(this.idleSinceMs = this.#nowMs())
     this.#jobs.push(job)
     this.#onAdded()
   }
@@ -40,12 +40,12 @@ export class Lane {
   refuses(timeoutMs: number, isNested: boolean): string | undefined {
     const { size } = this
     if (size === 0) return undefined
-    const isLong = size >= MAX_WAITING || this.#backlog!.refuses(size, timeoutMs, isNested, this.#nowMs())
+    const isLong = size >= MAX_WAITING || this.#backlog.refuses(size, timeoutMs, isNested, this.#nowMs())
     return isLong ? this.#why() : undefined
   }
 
   #why(): string {
-    return this.#backlog!.describe(this.size, "on its node")
+    return this.#backlog.describe(this.size, "on its node")
   }
 
   /** Runs jobs while `mayGoOn` allows it. */
@@ -55,18 +55,17 @@ export class Lane {
     this.idleSinceMs = this.#nowMs()
     // jobs that have run are removed in batches
     if (this.#first >= this.size) this.#keep(this.#jobs.slice(this.#first))
-    if (this.#backlog?.served(served, this.size, this.idleSinceMs) === true) this.#refuseLate(this.#backlog)
+    if (this.#backlog.served(served, this.size, this.idleSinceMs)) this.#refuseLate()
   }
 
   #keep(jobs: Array<Job>): void {
     this.#jobs = jobs
     this.#first = 0
-    if (jobs.length === 0) this.#backlog = undefined
   }
 
-  #refuseLate(backlog: Backlog): void {
+  #refuseLate(): void {
     const jobs = this.#jobs.slice(this.#first)
-    const late = backlog.late(jobs, ({ call }) => call, this.idleSinceMs)
+    const late = this.#backlog.late(jobs, ({ call }) => call, this.idleSinceMs)
     if (late.size === 0) return
     const why = this.#why()
     this.#keep(jobs.filter((job) => !late.has(job)))

@@ -11,11 +11,13 @@
  */
 import { Effect, Fiber, Scheduler } from "effect"
 import type { After } from "./alarms.ts"
-import { Lane } from "./lane.ts"
+import { WorkLane } from "./lane.ts"
 
 const SLICE_MS = 5
 /** A lane gets half of the time for which it has waited, up to this: other work must not starve it. */
 const MAX_SLICE_MS = 25
+/** New messages give way to admitted ones for up to this long. */
+const ADMITTED_FIRST_MS = 1000
 const QUICK_MS = 0.1
 /** After this many quick runs in a row, all code counts as quick. */
 const QUICK_RUNS = 256
@@ -50,13 +52,14 @@ export const mayWait = (): boolean => Fiber.getCurrent()?.getRef(Scheduler.Sched
 
 export class Pacer {
   /** Queued messages of mailboxes, and local calls of handlers: their callers have been admitted. */
-  readonly admitted: Lane
+  readonly admitted: WorkLane
   /** Starts, wakes and closes. */
-  readonly lifecycle: Lane
-  readonly timers: Lane
-  /** New calls and casts, from this node and from others. */
-  readonly messages: Lane
-  readonly #lanes: ReadonlyArray<Lane>
+  readonly lifecycle: WorkLane
+  /** Timers, and casts of this node. */
+  readonly background: WorkLane
+  /** New calls from this node, and all messages from others. */
+  readonly messages: WorkLane
+  readonly #lanes: ReadonlyArray<WorkLane>
   readonly #parts: PacerParts
   readonly #lateCosts = new Map<object, LateCost>()
   /** End of the current slice; `Infinity` while the next turn isn't scheduled. */
@@ -73,22 +76,22 @@ export class Pacer {
 
   constructor(parts: PacerParts) {
     this.#parts = parts
-    const lane = (): Lane => new Lane(parts.nowMs, () => this.#open())
-    this.#lanes = [this.admitted = lane(), this.lifecycle = lane(), this.timers = lane(), this.messages = lane()]
+    const lane = (): WorkLane => new WorkLane(parts.nowMs, () => this.#open())
+    this.#lanes = [this.admitted = lane(), this.lifecycle = lane(), this.background = lane(), this.messages = lane()]
   }
 
   /** Whether slow code has used up the slice. */
   get isBusy(): boolean {
-    return this.#slowMs >= SLICE_MS
+    return this.#slowMs >= SLICE_MS || this.#isOverbooked
   }
 
   /** Whether new work of this node has to wait in a lane. */
-  holdsBack(lane: Lane): boolean {
+  holdsBack(lane: WorkLane): boolean {
     return this.#slowMs >= SLICE_MS || this.#isOverbooked || (this.#quickRuns < QUICK_RUNS && lane.size > 0)
   }
 
   /** Like `holdsBack`, but for quick work, too. */
-  isTaken(lane: Lane): boolean {
+  isTaken(lane: WorkLane): boolean {
     return lane.size > 0 || this.#seenMs >= this.#sliceEndMs || this.#isOverbooked
   }
 
@@ -141,6 +144,7 @@ export class Pacer {
     }
     // the first of a turn can't be measured. The estimate falls then, until handlers follow each other closely again
     if (sinceMs === undefined) cost.meanMs *= 1 - SMOOTHING / 4
+    else if (cost.meanMs < Math.min(tookMs, cost.lastMs)) cost.meanMs = Math.min(tookMs, cost.lastMs)
     // a single sample may be a stall of the machine
     else cost.meanMs += (Math.min(tookMs, 2 * Math.max(cost.lastMs, cost.meanMs)) - cost.meanMs) * SMOOTHING
     if (sinceMs !== undefined) cost.lastMs = tookMs
@@ -148,7 +152,7 @@ export class Pacer {
   }
 
   /** Waits in a lane. */
-  wait(lane: Lane): Effect.Effect<void> {
+  wait(lane: WorkLane): Effect.Effect<void> {
     return Effect.callback<void>((resume) =>
       mayWait() ? lane.add({ run: () => resume(Effect.void) }) : resume(Effect.void)
     )
@@ -170,8 +174,12 @@ export class Pacer {
     this.#parts.soon(this.#turn)
   }
 
-  #mayWork(lane: Lane): boolean {
-    return lane.size > 0 && (!this.#isOverbooked || lane === this.admitted || lane === this.lifecycle)
+  #mayWork(lane: WorkLane): boolean {
+    // otherwise the queue would move into the mailboxes, each of which is too short to notice an overload
+    if (lane === this.messages && this.admitted.size > 1 && this.#seenMs - lane.idleSinceMs < ADMITTED_FIRST_MS) {
+      return false
+    }
+    return lane.size > 0 && (!this.#isOverbooked || lane === this.lifecycle)
   }
 
   readonly #turn = (): void => {

@@ -14,15 +14,17 @@ const shown = (value: unknown) => `${value} ${inspect(value, { depth: 20 })}`
 const environment = (env: Record<string, string>) => ConfigProvider.layer(ConfigProvider.fromEnv({ env }))
 
 /** Deposits a cent in each of two lives of a node. */
-const expectChoice = Effect.fnUntraced(function* (node: Layer.Layer<Setup.Services, unknown>, line: string, cents = 2) {
-  const lines: Array<string> = []
-  const life = Effect.flatMap(Bank, (bank) => bank.ensure(Account, "ada", {}).Deposit({ cents: 1 }))
-    .pipe(Effect.provide(Layer.provide(Live, node)), Effect.provide(loggingTo(lines)))
-  yield* life
-  expect(lines.filter((one) => /Sworm runs|^Warn|^Error/.test(one))).toEqual([expect.stringContaining(line)])
-  expect(yield* life).toBe(cents)
-  expect(lines.join()).not.toContain(PASSWORD)
-})
+const expectChoice = Effect.fnUntraced(
+  function* (node: Layer.Layer<Setup.SetupServices, unknown>, line: string, cents = 2) {
+    const lines: Array<string> = []
+    const life = Effect.flatMap(Bank, (bank) => bank.ensure(Account, "ada", {}).Deposit({ cents: 1 }))
+      .pipe(Effect.provide(Layer.provide(Live, node)), Effect.provide(loggingTo(lines)))
+    yield* life
+    expect(lines.filter((one) => /Sworm runs|^Warn|^Error/.test(one))).toEqual([expect.stringContaining(line)])
+    expect(yield* life).toBe(cents)
+    expect(lines.join()).not.toContain(PASSWORD)
+  }
+)
 
 it.live(":memory: keeps nothing", () => expectChoice(Setup.layer({ database: ":memory:" }), "nothing survives", 1))
 

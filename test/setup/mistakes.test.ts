@@ -19,7 +19,7 @@ interface Program {
   readonly implementation?: object
   readonly deposit?: (self: Self) => unknown
   readonly setup?: object
-  readonly node?: (file: string) => Layer.Layer<Setup.Services, unknown>
+  readonly node?: (file: string) => Layer.Layer<Setup.SetupServices, unknown>
   /** What changes with the restart. */
   readonly later?: Program
 }

@@ -10,7 +10,7 @@ import { LocalHealth } from "./localHealth.ts"
 import { isGone, type MemberRecord, type Update } from "../../../src/protocol/rules/members.ts"
 import { PendingProbes, type Probe } from "./probes.ts"
 import type { Roster } from "./roster.ts"
-import { type Suspicion, Suspicions } from "./suspicions.ts"
+import { type MemberSuspicion, Suspicions } from "./suspicions.ts"
 import type { ProbeOutcome, SwimConfig, SwimMessage } from "./messages.ts"
 
 export interface DetectorParts {
@@ -222,7 +222,7 @@ export class Detector {
     this.#suspicions.confirm(id, observer, this.#roster.helpers(id).length, now)
   }
 
-  #suspicionEnds(id: string, suspicion: Suspicion, now: number): void {
+  #suspicionEnds(id: string, suspicion: MemberSuspicion, now: number): void {
     // this node's failed probe is one of the two observations; a later ack retracts it (H19)
     if (suspicion.observers.size >= 2 || this.#roster.helpers(id).length === 0) return this.declareDead(id, now)
     suspicion.deadline = now + this.#config.suspicionMaxMs

@@ -1,7 +1,7 @@
 /** Suspected members, and who confirmed each suspicion. The timeout shrinks with each confirmation (Lifeguard). */
 import type { SwimConfig } from "./messages.ts"
 
-export interface Suspicion {
+export interface MemberSuspicion {
   readonly since: number
   deadline: number
   readonly observers: Set<string>
@@ -11,7 +11,7 @@ const NOBODY: ReadonlySet<string> = new Set()
 
 export class Suspicions {
   readonly #config: SwimConfig
-  readonly #suspicions = new Map<string, Suspicion>()
+  readonly #suspicions = new Map<string, MemberSuspicion>()
 
   constructor(config: SwimConfig) {
     this.#config = config

@@ -13,6 +13,9 @@ const SUCCESSION_MS = 15 * 60_000
 const MARKED_FROM = 2
 const DEATHS_OF_CULPRIT = 2
 const MIN_TRIAL_MS = 5000
+/** Suspects wait for each other's trials, so these are short for the first takeovers, and double from then on. */
+const SHORT_TRIAL_MS = 15_000
+const SHORT_TRIALS = 5
 const MAX_TRIAL_MS = 10 * 60_000
 const FIRST_PAUSE_MS = 5 * 60_000
 const MAX_PAUSE_MS = 24 * 60 * 60_000
@@ -47,7 +50,10 @@ export const afterTakeover = (before: Suspicion | undefined, nowMs: number): Sus
     (before.mark !== undefined || nowMs - Math.max(before.atMs, before.untilMs) < SUCCESSION_MS)
   if (!isSuccessive) return { ...NO_DEATHS, takeovers: 1, atMs: nowMs, trialMs: 0, mark: undefined }
   const { mark } = before
-  const trialMs = Math.min(MAX_TRIAL_MS, Math.max(MIN_TRIAL_MS, before.trialMs, 2 * (nowMs - before.atMs)))
+  // a suspect without a mark has only waited for its turn
+  const lastedMs = mark === undefined && before.deaths > 0 ? 0 : nowMs - before.atMs
+  const limitMs = Math.min(MAX_TRIAL_MS, SHORT_TRIAL_MS * 2 ** Math.max(0, before.takeovers + 1 - SHORT_TRIALS))
+  const trialMs = Math.min(limitMs, Math.max(MIN_TRIAL_MS, before.trialMs, 2 * lastedMs))
   const counted = { ...before, takeovers: before.takeovers + 1, atMs: nowMs, trialMs, mark: undefined }
   if (mark === undefined) return counted
   const earlier = mark.attempt === before.attempt ? before : NO_DEATHS

@@ -4,6 +4,7 @@
  */
 import { Clock, Context, Duration, Effect, Logger, Random, Scheduler } from "effect"
 import { seededRandom } from "../../protocol/rules/random.ts"
+import { WebCrypto } from "../../util/effectInternals.ts"
 
 const standardScheduler = new Scheduler.MixedScheduler()
 
@@ -19,9 +20,6 @@ interface TrueTime {
 
 /** The start of every simulation's wall clock, in ms: a constant, so that a seed has one history. */
 export const EPOCH_MS = 1_800_000_000_000
-
-/** The key of effect's `WebCrypto`, whose module the oldest supported effect lacks. */
-const WebCrypto = Context.Service<unknown>("effect/crypto/WebCrypto")
 
 const NANOS = 1_000_000n
 

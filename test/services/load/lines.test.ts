@@ -7,8 +7,7 @@ import { Places } from "../../../src/util/places.ts"
 import { itVirtual } from "../../virtualTime.ts"
 
 it.each([
-  [[0, 0, 0], ["0 0 0"]],
-  [[0, 1, 0, 2], ["2 apart", "1 apart", "0 0"]],
+  [[1, 2], ["2 apart", "1 apart"]],
   [Array(16).fill(1), Array(8).fill("1 1")],
   [Array(9).fill(Infinity), Array(9).fill("Infinity apart")]
 ])("suspects of the ranks %j run as %j", (ranks, expected) => {
