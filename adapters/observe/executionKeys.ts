@@ -4,7 +4,7 @@ import { createHash } from "node:crypto"
 import type { Unavailable } from "../../src/SwormError.ts"
 import type { WorkflowClient } from "../workflow/sworms.ts"
 
-/** The id that effect gives to an execution. Computed here, since `effect/workflow` needs a later effect than this entry. */
+/** The id that effect gives to an execution. Computed here, since its workflow module needs a later effect than this entry. */
 const idOf = (workflow: string, key: string): string =>
   createHash("sha256").update(`${workflow.length}:${workflow}:${key}`).digest("hex").slice(0, 32)
 

@@ -16,20 +16,22 @@ const SLICE = 200
 export type Awaited = "stored" | "missed" | "again"
 
 /** Work under way. It doesn't count while code within it waits for a result. */
-interface Step {
-  readonly outer: Step | undefined
+interface RunningStep {
+  readonly outer: RunningStep | undefined
   readonly key: string | undefined
   waiters: number
   isOver: boolean
 }
 
-interface Waiter {
+interface WaitingBranch {
   /** Why its result will never come. */
   readonly trouble: string | undefined
   readonly resume: (awaited: Awaited) => void
 }
 
-const CurrentStep = Context.Reference<Step | undefined>("sworm/workflow/CurrentStep", { defaultValue: () => undefined })
+const CurrentStep = Context.Reference<RunningStep | undefined>("sworm/workflow/CurrentStep", {
+  defaultValue: () => undefined
+})
 
 export interface BranchesParts {
   /** The position of a result in the journal. */
@@ -39,10 +41,10 @@ export interface BranchesParts {
 
 export class Branches {
   readonly #parts: BranchesParts
-  readonly #waiting = new Map<string, Set<Waiter>>()
+  readonly #waiting = new Map<string, Set<WaitingBranch>>()
   /** Branches whose results are stored; the earliest is the last, once it is sorted. */
-  readonly #ready: Array<readonly [index: number, waiter: Waiter]> = []
-  readonly #working = new Set<Step>()
+  readonly #ready: Array<readonly [index: number, waiter: WaitingBranch]> = []
+  readonly #working = new Set<RunningStep>()
   #context: Context.Context<never> = Context.empty()
   #isSorted = true
   /** Short waits of branches that are on their way to a step, or to the end of a race. */
@@ -112,7 +114,7 @@ export class Branches {
     )
   }
 
-  #update(step: Step): Step {
+  #update(step: RunningStep): RunningStep {
     this.#working[step.isOver || step.waiters > 0 ? "delete" : "add"](step)
     return step
   }
@@ -135,9 +137,9 @@ export class Branches {
           leave()
           done(Effect.succeed(awaited))
         }
-        const waiter: Waiter = { trouble, resume }
+        const waiter: WaitingBranch = { trouble, resume }
         count(1)
-        this.#waiting.set(key, (this.#waiting.get(key) ?? new Set<Waiter>()).add(waiter))
+        this.#waiting.set(key, (this.#waiting.get(key) ?? new Set<WaitingBranch>()).add(waiter))
         this.see([key])
         return Effect.sync(leave)
       }))
@@ -161,7 +163,7 @@ export class Branches {
     for (const waiter of [...ready, ...this.#lacking()]) waiter.resume(awaited)
   }
 
-  #lacking(): ReadonlyArray<Waiter> {
+  #lacking(): ReadonlyArray<WaitingBranch> {
     return [...this.#waiting.values()].flatMap((waiters) => [...waiters])
   }
 

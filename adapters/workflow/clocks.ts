@@ -6,10 +6,10 @@ export type Clocks = ExecutionState["clocks"]
 
 export const NEXT_CLOCKS = 8
 
-type Texts = Iterable<readonly [key: string, text: string]>
+type EntryTexts = Iterable<readonly [key: string, text: string]>
 
 /** The clocks that these entries set. */
-export const clocksIn = (entries: Texts): Clocks =>
+export const clocksIn = (entries: EntryTexts): Clocks =>
   Array.from(entries).flatMap(([mark, text]) => {
     const key = begunOf(mark)
     return key !== undefined && stepOf(key).kind === "clock" ? [{ key, atMs: Number(text) }] : []

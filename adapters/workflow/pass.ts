@@ -29,7 +29,7 @@ export interface RegisteredWorkflow {
 }
 
 /** A child or a job, from which a result is to come. */
-export interface Source {
+export interface ResultSource {
   /** Returns why the result will never come, if so. */
   readonly whyLost: Effect.Effect<string | undefined>
   readonly begin: Effect.Effect<unknown>
@@ -72,7 +72,7 @@ export class Pass implements CallingPass {
   readonly missed: Map<string, Instance> = new Map()
   /** The instance of each activity that runs, and that of its branch. */
   readonly inner: Map<Instance, Instance> = new Map()
-  readonly sources: Map<string, Source> = new Map()
+  readonly sources: Map<string, ResultSource> = new Map()
   /** The children that it has asked for and that an interrupt reaches, by the keys of their results. */
   readonly children: Map<string, Parent> = new Map()
   readonly #interrupted = Latch.makeUnsafe(false)

@@ -22,7 +22,7 @@ export const BACKLOG_ADVICE = "Add workers or nodes, or offer less"
 const Full = Schema.TaggedStruct("Full", { message: Schema.String })
 
 /** The sizes of the elements that wait on this node. */
-class Backlog {
+class ItemBacklog {
   readonly #lengths = new WeakMap<object, number>()
   total = 0
 
@@ -100,7 +100,7 @@ const readyIn = (self: ItemSelf, delayMs: number, changes: Partial<ItemState> = 
   delayMs > 0 ? become(self, { ...changes, status: "Delayed" }, delayMs) : become(self, { ...changes, status: "Ready" })
 
 /** Keeps the metadata up to date, and tells the execution of a job that is given up. */
-const list = (insisting: Insisting, messenger: Messenger, backlog: Backlog) =>
+const list = (insisting: Insisting, messenger: Messenger, backlog: ItemBacklog) =>
   Effect.fnUntraced(function* (self: ItemSelf) {
     const queues = yield* Queues
     const what = (): string => `item "${self.name}" of a queue`
@@ -132,7 +132,7 @@ const list = (insisting: Insisting, messenger: Messenger, backlog: Backlog) =>
 export const layerItems = (
   insisting: Insisting,
   messenger: Messenger,
-  backlog: Backlog = new Backlog()
+  backlog: ItemBacklog = new ItemBacklog()
 ): Layer.Layer<Sworm.Implemented<QueueSworm, "Item">> =>
   Queues.toLayer(Item, ({ handoff }) => Latch.make(handoff !== undefined), {
     // the timer ends an item whose offer never arrives

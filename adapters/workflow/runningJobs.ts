@@ -19,7 +19,7 @@ export const executionOf = (element: unknown): Parent | undefined =>
     Option.map(decodeJob(element), ({ token }) => ({ workflow: token.workflowName, id: token.executionId }))
   )
 
-interface Job {
+interface RunningJob {
   readonly element: unknown
   /** Set by the first wait for it. */
   untilMs?: number
@@ -29,7 +29,7 @@ type Worker = Fiber.Fiber<unknown, unknown>
 
 class RunningJobs {
   finishMs: number = DEFAULT_FINISH_MS
-  readonly #jobs = new Map<Worker, Job>()
+  readonly #jobs = new Map<Worker, RunningJob>()
 
   /** Makes a worker that is interrupted finish its job first. */
   protect<A, R>(name: string, queue: PersistedQueue.PersistedQueue<A, R>): PersistedQueue.PersistedQueue<A, R> {

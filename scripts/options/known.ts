@@ -60,7 +60,7 @@ const sources: Readonly<Record<string, string>> = {
   promiseCall: "adapters/remote/promises.ts#PromiseCallOptions adapters/remote/clients.ts#PaceOptions",
   observe: "adapters/observe/server.ts#ServeOptions",
   setup: "adapters/setup/options.ts#SetupOptions",
-  start: "adapters/setup/options.ts#StartOptions"
+  start: "adapters/setup/options.ts#SetupStartOptions"
 }
 
 /** Options whose value has options of its own. */

@@ -26,7 +26,7 @@ export class Suspicions {
   }
 
   /** Suspicions whose timeout has passed; they may be removed while iterating. */
-  *due(now: number): Generator<readonly [id: string, suspicion: Suspicion]> {
+  *due(now: number): Generator<readonly [id: string, suspicion: MemberSuspicion]> {
     for (const one of this.#suspicions) if (now >= one[1].deadline) yield one
   }
 
