@@ -72,8 +72,8 @@ export interface LogOf<State> {
   /** Returns the entries from an index on. The entries since the previous turn come from memory, earlier ones may not. */
   readonly read: (self: LogOwner<State>, from?: number) => Effect.Effect<ReadonlyArray<string>, SnapshotStoreError>
   /**
-   * Empties the log, and deletes its parts. It commits, so call it in `run`. The end of a name deletes no parts: clear the log
-   * before. After an error, call it again.
+   * Empties the log, and deletes its parts. It commits, so call it in `run`. The end of a name deletes them, too, but a
+   * `reset` doesn't. After an error, call it again.
    */
   readonly clear: (self: LogOwner<State>) => Effect.Effect<void, CallError | SnapshotStoreError>
 }

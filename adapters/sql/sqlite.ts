@@ -22,6 +22,8 @@ const setup: ReadonlyArray<string> = [
   "PRAGMA journal_mode = WAL",
   // on a Mac flushes go down to the disk itself only with this
   "PRAGMA fullfsync = ON",
+  // otherwise the state of a name that has ended stays in free pages
+  "PRAGMA secure_delete = ON",
   // the log grows while a backup reads, and shrinks to this many bytes afterwards
   "PRAGMA journal_size_limit = 67108864"
 ]

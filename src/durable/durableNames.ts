@@ -143,8 +143,8 @@ export class DurableNames {
     return claim !== undefined && isUnstored(claim) && this.#core.parts.authority === undefined && this.keeps(sworm)
   }
 
-  /** Writes a claim of this node. */
-  claimed(sworm: string, name: string, claim: Claim | undefined): void {
+  /** Writes a claim of this node, and perhaps the time at which its lease was renewed. */
+  claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
     if (claim?.mode !== "live" || !this.keeps(sworm)) return
     this.#changed()
     const { directory, node, processes, wallMs } = this.#core.parts
@@ -156,6 +156,7 @@ export class DurableNames {
       claim: claimToStore(claim, wallMs(), snapshots?.dueMs),
       keepsMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
       tombed: mayHaveRival ? directory.view(sworm, name).tombed : undefined,
+      renewedMs,
       ended: NONE,
       endedEpoch: 0
     })

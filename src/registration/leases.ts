@@ -8,6 +8,7 @@ import type { Claim } from "../protocol/rules/claims.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Ticker } from "../util/ticking.ts"
+import type { SharedLease, SharedRenewals } from "./sharedRenewals.ts"
 
 const LOOK_EVERY_MS = 100
 /** A check that is this late shows that the node was suspended. */
@@ -15,10 +16,11 @@ const HELD_UP_MS = 1000
 /** Grace period after a suspension: by then this node has heard of any takeover. */
 const HEARS_WITHIN_MS = 2000
 
-interface RegistrationLease {
-  readonly sworm: string
-  readonly name: string
-  readonly leaseMs: number
+interface RegistrationLease extends SharedLease {
+  /** Whether the store is being asked for other renewals, or has had none. */
+  asked?: "now" | "in vain" | undefined
+  /** Whether the store had none the time before. */
+  hasWaited?: boolean | undefined
   /** Copies that were merged into this one. */
   readonly merged: Claim["merged"]
   endsAtMs: number
@@ -31,10 +33,12 @@ const areSame = (a: Claim["merged"], b: Claim["merged"]): boolean =>
 export class Leases {
   readonly #nowMs: () => number
   readonly #leases = new Map<string, RegistrationLease>()
+  readonly #shared: SharedRenewals | undefined
   #lookedAtMs: number
   readonly #ticker = new Ticker()
 
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, shared?: SharedRenewals) {
+    this.#shared = shared
     this.#nowMs = nowMs
     this.#lookedAtMs = nowMs()
   }
@@ -63,7 +67,26 @@ export class Leases {
 
   renew(sworm: string, name: string): void {
     const lease = this.#leases.get(keyOf(sworm, name))
-    if (lease !== undefined) lease.endsAtMs = this.#nowMs() + lease.leaseMs
+    if (lease === undefined) return
+    this.#extend(lease)
+    lease.hasWaited = false
+    this.#shared?.store(lease)
+  }
+
+  #extend(lease: RegistrationLease): void {
+    lease.endsAtMs = this.#nowMs() + lease.leaseMs
+    lease.asked = undefined
+  }
+
+  #askStore(lease: RegistrationLease, shared: SharedRenewals): Effect.Effect<void> {
+    lease.asked = "now"
+    return Effect.map(shared.isRenewedElsewhere(lease), (isRenewed) => {
+      if (lease.asked !== "now") return
+      // the first renewal of the other side may follow its failover by a whole lease, and not each is stored
+      if (isRenewed || lease.hasWaited !== true) this.#extend(lease)
+      else lease.asked = "in vain"
+      lease.hasWaited = !isRenewed
+    })
   }
 
   /** Returns expired leases. Must be called periodically. */
@@ -87,7 +110,12 @@ export class Leases {
     return this.#ticker.drive({
       everyMs: LOOK_EVERY_MS,
       tick: () => {
-        for (const { name, sworm } of [...this.expired()]) {
+        for (const lease of [...this.expired()]) {
+          const { asked, name, sworm } = lease
+          if (asked !== "in vain" && this.#shared?.mayRunTwice(lease) === true) {
+            if (asked === undefined) parts.fork(this.#askStore(lease, this.#shared))
+            continue
+          }
           const isExpired = () => (this.#leases.get(keyOf(sworm, name))?.endsAtMs ?? Infinity) <= this.#nowMs()
           parts.fork(expire(sworm, name, isExpired))
         }

@@ -10,6 +10,7 @@ import { Registering } from "./register.ts"
 import { Registrar } from "./registrar.ts"
 import { Starter } from "./start.ts"
 import { Ends } from "./unregister.ts"
+import { SharedRenewals } from "./sharedRenewals.ts"
 
 export interface RegistrationParts {
   readonly leases: Leases
@@ -25,7 +26,7 @@ export const makeRegistration = (
   { durable, storedEnds, waking }: Pick<DurableParts, "durable" | "storedEnds" | "waking">,
   { recall }: Pick<SnapshotParts, "recall">
 ): RegistrationParts => {
-  const leases = new Leases(core.parts.nowMs)
+  const leases = new Leases(core.parts.nowMs, new SharedRenewals(core, durable))
   const lookups = new Lookups(core, waking)
   const changes = new Changes(core, lookups, leases)
   const registrar = new Registrar(core, changes, new Starter(core, recall, durable, waking), waking)

@@ -13,7 +13,7 @@ import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"
 import { AGAIN, again } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { isAboutToEnd, known } from "./knownOutcome.ts"
-import type { Recall, StoredState } from "../snapshots/recall.ts"
+import { applyRecalled, type Recall, type StoredState } from "../snapshots/recall.ts"
 import type { Registered, Registration } from "../requests/messages/registration.ts"
 import { Method } from "../requests/table.ts"
 import type { DurableNames } from "../durable/durableNames.ts"
@@ -211,7 +211,8 @@ export class Starter {
       registrations: [reg],
       mode: process === undefined ? "adopted" : "live",
       merged: NONE,
-      continuity: stamps.next(atMs),
+      // a copy of the stored state may still run behind a partition, and its older lineage would win against a new one
+      continuity: stored?.recalled?.isComplete === true ? stored.recalled.continuity : stamps.next(atMs),
       // an adopted name has a spec if it answers messages
       spec: spec ?? core.parts.processes.adopted(sworm, name)?.spec,
       metadata,
@@ -222,6 +223,7 @@ export class Starter {
     // otherwise the stored state would count as that of another copy until the first write has replaced it
     if (recalled !== undefined) process?.snapshots?.ancestry.comesAfter(recalled.after, true)
     else if (stored?.strangers !== undefined) process?.snapshots?.ancestry.comesAfter(stored.strangers, false)
+    if (process !== undefined && recalled?.isComplete === true) applyRecalled(core, process, recalled)
     const first = process === undefined ? claim : core.names.withEarly(process, claim)
     const version = core.names.apply(sworm, name, { _tag: "Start", claim: first })
     core.reports.started(sworm, name, epoch, atMs)

@@ -27,6 +27,8 @@ import {
 import type { SetAside } from "./setAside.ts"
 import type { Stored, Unstored } from "./stored.ts"
 import { parkedBy, ParkedStates } from "./parkedStates.ts"
+import { applyHandled, decodeHandled } from "../image/handled.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -47,6 +49,14 @@ export interface Recalled extends GivenState {
   readonly isAheadOfStore: boolean
   /** Why a state that `reset` has skipped can't be decoded. */
   readonly skipped?: string | undefined
+}
+
+/** Gives a process that continues a lineage the calls that it has handled, since their callers may repeat them. */
+export const applyRecalled = ({ parts }: Core, process: LocalProcess, { handledTables }: Recalled): void => {
+  for (const { table, withAnswers } of handledTables) {
+    const how = { isAll: true, withAnswers, isUnstored: parts.hasSnapshotStore }
+    applyHandled(parts, process.sworm, process.name, process, decodeHandled(table, parts.nowMs()), how)
+  }
 }
 
 /** The store has not answered, and may have the state: the reason. */

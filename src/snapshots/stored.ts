@@ -12,7 +12,7 @@ import type { SnapshotStore, SnapshotWriter } from "../SnapshotStore.ts"
 import { SnapshotStoreError } from "../SwormError.ts"
 import type { LogParts } from "../hosted/ownCode.ts"
 import type { Core } from "../node/core.ts"
-import type { PackedState } from "../image/packedState.ts"
+import { type PackedState, unpackState } from "../image/packedState.ts"
 import type { StorageOutcome } from "../process/commits.ts"
 import { endMarker, endWriter, isEndMarker } from "./endMarker.ts"
 import { isStranger } from "./formerHolders.ts"
@@ -20,6 +20,7 @@ import { makeLogParts } from "./logParts.ts"
 import { type FinalEpoch, Removals } from "./removals.ts"
 import { type NamedProcess, StoredAnswers } from "./storedAnswers.ts"
 import { StoreUse } from "./storeUse.ts"
+import { partKeysIn } from "../protocol/rules/logs.ts"
 
 const TIMEOUT_MS = 2000
 /** How often a snapshot is read again, if another one replaces it meanwhile. */
@@ -313,10 +314,18 @@ export class Stored {
       const remove = Effect.andThen(this.#trying(`forget "${name}"`, () => store.remove(sworm, name)), fence(epoch))
       const isMarked = fenced === undefined ? mayRun && hosted?.names === "durable" : mayRun || isInDoubt
       const removed = isMarked ? this.#mark({ sworm, name }, epoch, stored, remove) : remove
-      return stored === undefined
-        ? removed
-        : Effect.andThen(removed, this.#answers!.end({ sworm, name }, joinedBytes(stored.state)))
+      if (stored === undefined) return removed
+      // the parts of logs go first, since a repeated removal finds them only by the snapshot
+      const answers = this.#answers!.end({ sworm, name }, joinedBytes(stored.state))
+      return Effect.all([this.#removeLogs(stored), removed, answers], { discard: true })
     })
+  }
+
+  #removeLogs({ state }: Snapshot): Effect.Effect<void, Unstored> {
+    return Effect.flatMap(
+      Effect.orElseSucceed(Effect.try(() => partKeysIn(unpackState(joinedBytes(state)))), () => []),
+      (keys) => Effect.forEach(keys, (key) => this.logParts!.remove(key), { concurrency: 16, discard: true })
+    )
   }
 
   /** Replaces the state of an ended name by an end marker, for its next registration. Works if removals fail. */
@@ -325,7 +334,9 @@ export class Stored {
     const store = this.#store!
     const remove = this.#trying(`forget "${process.name}"`, () => store.remove(process.sworm, process.name))
     const answers = Effect.ignore(this.#answers!.end(process, joinedBytes(state)))
-    return Effect.andThen(this.#mark(process, epoch, last, remove), answers)
+    return Effect.all([this.#mark(process, epoch, last, remove), answers, Effect.ignore(this.#removeLogs(last))], {
+      discard: true
+    })
   }
 
   /** Replaces the snapshot by an end marker, or else runs `remove`. */

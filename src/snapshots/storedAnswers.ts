@@ -48,6 +48,8 @@ interface BlockRef {
 interface PlacedBlocks {
   readonly refs: ReadonlyMap<AnswerBlock, BlockRef>
   readonly used: ReadonlySet<number>
+  /** The epoch of that snapshot; `undefined` if the outcome of a later write is unknown. */
+  readonly epoch: number | undefined
 }
 
 interface Writing<E> {
@@ -87,8 +89,9 @@ export class StoredAnswers<E> {
     const blocks = answers?.blocks ?? []
     if (answers === undefined && known === undefined) return write(bytesOf(state))
     return Effect.gen({ self: this }, function* () {
-      const before: PlacedBlocks = known ?? { refs: new Map(), used: slotsIn(yield* last) }
-      this.#placed.set(process, before)
+      // under another epoch, another copy may have written in between
+      const before = known?.epoch === writer.epoch ? known : stillPlaced(known, yield* last)
+      this.#placed.set(process, { ...before, epoch: undefined })
       const taken = new Set(before.used)
       const place = (block: AnswerBlock): Effect.Effect<readonly [AnswerBlock, BlockRef], E> => {
         const ref = before.refs.get(block)
@@ -98,7 +101,7 @@ export class StoredAnswers<E> {
       const isStored = yield* write(answers === undefined ? bytesOf(state) : packReferring(answers, encodeRefs(refs)))
       if (!isStored) return false
       const used = new Set([...refs.values()].map(({ slot }) => slot))
-      this.#placed.set(process, { refs, used })
+      this.#placed.set(process, { refs, used, epoch: writer.epoch })
       // awaited, since the next snapshot may use these slots
       yield* Effect.ignore(this.#remove(process, [...taken].filter((slot) => !used.has(slot))))
       return true
@@ -145,7 +148,7 @@ export class StoredAnswers<E> {
 
   /** Removes the blocks of a name that has ended. */
   end(process: NamedProcess, state: Uint8Array): Effect.Effect<void, E> {
-    return this.#remove(process, [...slotsIn(state)])
+    return this.#remove(process, readableRefsIn(state).map(({ slot }) => slot))
   }
 }
 
@@ -160,11 +163,19 @@ const refsIn = (state: Uint8Array): ReadonlyArray<BlockRef> => {
   })
 }
 
-/** The slots of a state that is about to be replaced or removed; a damaged one has none. */
-const slotsIn = (state: Uint8Array | undefined): ReadonlySet<number> => {
+/** The blocks of a state that is about to be replaced or removed; a damaged one has none. */
+const readableRefsIn = (state: Uint8Array | undefined): ReadonlyArray<BlockRef> => {
   try {
-    return new Set(state === undefined ? [] : refsIn(state).map(({ slot }) => slot))
+    return state === undefined ? [] : refsIn(state)
   } catch {
-    return new Set()
+    return []
   }
+}
+
+/** The slots of the stored state, and those blocks of this copy that it refers to. */
+const stillPlaced = (known: PlacedBlocks | undefined, state: Uint8Array | undefined): PlacedBlocks => {
+  const stored = readableRefsIn(state)
+  const ids = new Set(stored.map(({ id }) => id))
+  const refs = new Map([...known?.refs ?? []].filter(([, { id }]) => ids.has(id)))
+  return { refs, used: new Set(stored.map(({ slot }) => slot)), epoch: undefined }
 }

@@ -85,6 +85,9 @@ export class OutdatedCopies {
       ? processes.hosted(sworm)?.names === "durable"
       : members.isGone(holder)
     if (!isLost || this.#copies.get(keyOf(sworm, name))?.isRecord === true) return
+    // if there is a record, this copy has to take its metadata, groups and aliases before it overtakes the other
+    const process = this.#copies.has(keyOf(sworm, name)) ? undefined : processes.get(sworm, name)
+    if (process !== undefined) this.#core.parts.fork(process.isOutdated())
     this.#note(sworm, name, { epoch, holder, claim: undefined, ended: [] }, false)
   }
 
@@ -184,6 +187,8 @@ export class OutdatedCopies {
           registrations: union(claim.registrations, other.registrations),
           groups: union(claim.groups, other.groups),
           extras: mergedExtras(claim, other),
+          // as when the copies meet, the one that stood first decides
+          metadata: other.metadata,
           // the other claim is not listed: its copy may have acknowledged more since the snapshot that was merged
           merged: claim.merged
         }

@@ -156,7 +156,9 @@ const settle = (core: Core, own: ReadonlyArray<OwnName>, mode: ReturnMode): Effe
       resume(core, one)
       kept++
     } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
-      registerAnew(core, one, registrationsOf(others))
+      // a durable name may be asleep, or have ended. Its record tells that only by the old registrations
+      if (processes.hosted(sworm)?.names === "durable" && others.length === 0) resume(core, one)
+      else registerAnew(core, one, registrationsOf(others))
       kept++
     } else if (!isWaiting(claim)) {
       closing.push(stop(core, one, mode === "register"))

@@ -27,8 +27,7 @@ import type { ReplaceStale } from "../durable/staleClaims.ts"
 import type { Host } from "../placement/hosts.ts"
 import { Quorum } from "../placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { applyHandled, decodeHandled } from "../image/handled.ts"
-import { isUndecodable, isUnread, type Recall, type Recalled } from "../snapshots/recall.ts"
+import { applyRecalled, isUndecodable, isUnread, type Recall, type Recalled } from "../snapshots/recall.ts"
 import type { UndecodableSnapshot } from "../snapshots/gathering.ts"
 import { startMillis } from "../registration/limits.ts"
 import { Method } from "../requests/table.ts"
@@ -396,16 +395,7 @@ export class Takeovers {
       groups,
       extras
     }
-    if (recalled?.isComplete === true) {
-      for (const { table, withAnswers } of recalled.handledTables) {
-        const handled = decodeHandled(table, core.parts.nowMs())
-        applyHandled(core.parts, sworm, name, process, handled, {
-          isAll: true,
-          withAnswers,
-          isUnstored: core.parts.hasSnapshotStore
-        })
-      }
-    }
+    if (recalled?.isComplete === true) applyRecalled(core, process, recalled)
     const first = core.names.withEarly(process, extras === undefined ? claim : startedAnew(core, process, claim))
     core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(process, first) })
     const ref = { sworm, name, node: node.id, epoch }

@@ -31,6 +31,8 @@ export interface DurableName {
   readonly ended: ReadonlyArray<EndedRegistration>
   /** When the name last ended with the mark `hasSends`: sends of it may be lost, and senders forgotten. */
   readonly forcedEndMs?: number | undefined
+  /** When any copy last stored a renewal of its lease. Only its changes count, since clocks differ. */
+  readonly renewedMs?: number | undefined
 }
 
 /** What a node writes of a name: its claim, ended registrations, or both. */
@@ -41,6 +43,7 @@ export interface NameWrite {
   readonly ended: ReadonlyArray<RegistrationId>
   /** The epoch up to which they have ended; 0 without any. */
   readonly endedEpoch: number
+  readonly renewedMs?: number | undefined
   /** Set until the holder has stored a snapshot: the store may have sends of another copy, so their mark has to stay. */
   readonly keepsMark?: boolean | undefined
   /** Set for a process with snapshots, which must not replace a rival: the registrations that are known to have ended. */
@@ -113,6 +116,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
     ...after,
     keepsMark,
     tombed,
+    renewedMs: after.renewedMs ?? before.renewedMs,
     claim: claim === undefined || areEnded(claim.registrations, ended) ? undefined : claim,
     ended,
     endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)
@@ -122,7 +126,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
 /** Returns the record after a write, and what became of the write. */
 export const written = (
   before: DurableName | undefined,
-  { atMs, claim, ended: more, endedEpoch, holder, keepsMark, tombed }: NameWrite
+  { atMs, claim, ended: more, endedEpoch, holder, keepsMark, renewedMs = before?.renewedMs, tombed }: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
   const known = (before?.ended ?? []).filter((one) => atMs - one.atMs < KEEP_ENDS_MS)
   const isNew = (id: RegistrationId): boolean => !known.some(({ registration }) => registration === id)
@@ -132,7 +136,8 @@ export const written = (
   const epoch = Math.max(before?.epoch ?? 0, endedEpoch)
   const forcedEndMs = rest === undefined && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
   const forced = forcedEndMs !== undefined && atMs - forcedEndMs < KEEP_ENDS_MS ? { forcedEndMs } : {}
-  const kept: DurableName = { epoch, holder: before?.holder ?? holder, claim: rest, ended, ...forced }
+  const renewed = renewedMs === undefined || rest === undefined ? {} : { renewedMs }
+  const kept: DurableName = { epoch, holder: before?.holder ?? holder, claim: rest, ended, ...forced, ...renewed }
   if (claim === undefined) return [kept, "written"]
   if (areEnded(claim.registrations, ids)) return [kept, "ended"]
   const isLater = before === undefined || claim.epoch > before.epoch ||
@@ -171,19 +176,20 @@ export const dueAt = (claim: Claim, wallMs: number): number | undefined => {
 /** Version of the format; later ones may append fields. */
 const VERSION = 1
 
-export const encodeDurableName = ({ claim, ended, epoch, forcedEndMs, holder }: DurableName): Uint8Array =>
+export const encodeDurableName = ({ claim, ended, epoch, forcedEndMs, holder, renewedMs }: DurableName): Uint8Array =>
   new Uint8Array(msgpack.encode([
     VERSION,
     epoch,
     holder,
     claim === undefined ? null : encodeClaim(claim),
     ended.map(({ atMs, registration }) => [registration, atMs]),
-    ...forcedEndMs === undefined ? [] : [forcedEndMs]
+    // a forced end in 1970 counts as none
+    ...renewedMs !== undefined ? [forcedEndMs ?? 0, renewedMs] : forcedEndMs === undefined ? [] : [forcedEndMs]
   ]))
 
 /** Throws `BadFrame` on anything else. */
 export const decodeDurableName = (bytes: Uint8Array): DurableName => {
-  const [version, epoch, holder, claim, ended, forcedEndMs] = asArray(msgpack.decode(bytes))
+  const [version, epoch, holder, claim, ended, forcedEndMs, renewedMs] = asArray(msgpack.decode(bytes))
   if (version !== VERSION) return fail(`a record of version ${VERSION}, not ${String(version)}`)
   return {
     epoch: asCount(epoch),
@@ -193,6 +199,7 @@ export const decodeDurableName = (bytes: Uint8Array): DurableName => {
       const [registration, atMs] = asArray(one, 2)
       return { registration: asText(registration), atMs: asMillis(atMs) }
     }),
-    ...forcedEndMs === undefined ? {} : { forcedEndMs: asMillis(forcedEndMs) }
+    ...forcedEndMs === undefined ? {} : { forcedEndMs: asMillis(forcedEndMs) },
+    ...typeof renewedMs === "number" ? { renewedMs } : {}
   }
 }

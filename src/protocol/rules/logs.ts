@@ -55,3 +55,15 @@ export const clearedLog = (log: LogValue): LogValue => {
   const parts = log.parts + fullParts(log).length
   return { ...EMPTY_LOG, cleared: parts === 0 ? log.cleared : [...log.cleared, { id: log.id, parts }] }
 }
+
+const isLog = (field: unknown): field is LogValue => {
+  const { cleared, id, parts, sealed, tail } = (field ?? {}) as Partial<LogValue>
+  return typeof id === "string" && [parts, sealed].every(Number.isSafeInteger) && [tail, cleared].every(Array.isArray)
+}
+
+/** The keys of the parts of all logs among the fields of an encoded state. */
+export const partKeysIn = (state: unknown): ReadonlyArray<string> =>
+  Object.values(typeof state === "object" && state !== null && !(Symbol.iterator in state) ? state : {})
+    .filter(isLog)
+    .flatMap((log) => clearedLog(log).cleared)
+    .flatMap((log) => Array.from({ length: log.parts }, (_, at) => partKey(log, at)))

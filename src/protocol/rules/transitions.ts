@@ -49,7 +49,9 @@ import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Suspicion } from "./suspicion.ts"
 
 /** The parts of a claim that are merged from another copy of its process. */
-export type MergedClaim = Pick<Claim, "registrations" | "groups" | "extras" | "merged">
+export type MergedClaim =
+  & Pick<Claim, "registrations" | "groups" | "extras" | "merged">
+  & Partial<Pick<Claim, "metadata">>
 
 export type Transition =
   /** A process was started here, or a running one was adopted. */

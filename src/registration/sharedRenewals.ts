@@ -1,0 +1,53 @@
+/**
+ * Renewals of a durable name's lease during a network partition. Each side may run a copy, and the stored end of one deletes
+ * the state of both. So while a member is away, renewals go into the name's record, and a copy reads that before it expires.
+ */
+import { Effect } from "effect"
+import type { DurableNames } from "../durable/durableNames.ts"
+import type { Core } from "../node/core.ts"
+
+/** A renewal is stored at most once in this share of the lease. */
+const STORED_SHARE = 1 / 4
+
+export interface SharedLease {
+  readonly sworm: string
+  readonly name: string
+  readonly leaseMs: number
+  /** The last renewal in the record that this copy has written or read. */
+  renewedMs?: number | undefined
+}
+
+export class SharedRenewals {
+  readonly #core: Core
+  readonly #durable: DurableNames
+
+  constructor(core: Core, durable: DurableNames) {
+    this.#core = core
+    this.#durable = durable
+  }
+
+  mayRunTwice({ sworm }: SharedLease): boolean {
+    const { authority, members } = this.#core.parts
+    return authority === undefined && this.#durable.keeps(sworm) &&
+      members.everyone().some(({ status }) => status === "dead" || status === "suspect")
+  }
+
+  store(lease: SharedLease): void {
+    const { leaseMs, name, renewedMs = -Infinity, sworm } = lease
+    const nowMs = this.#core.parts.wallMs()
+    if (Math.abs(nowMs - renewedMs) < leaseMs * STORED_SHARE || !this.mayRunTwice(lease)) return
+    this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim, lease.renewedMs = nowMs)
+  }
+
+  /** Whether another copy has been renewed since the last look, or the store can't tell. */
+  isRenewedElsewhere(lease: SharedLease): Effect.Effect<boolean> {
+    return Effect.match(this.#durable.read(lease.sworm, lease.name), {
+      onFailure: () => true,
+      onSuccess: (record) => {
+        const isNew = record?.renewedMs !== undefined && record.renewedMs !== lease.renewedMs
+        lease.renewedMs = record?.renewedMs
+        return isNew
+      }
+    })
+  }
+}
