@@ -22,7 +22,7 @@ import { CallError, type CallFailure, StoreUnavailable } from "../SwormError.ts"
 import type { RoutingParts } from "./parts.ts"
 import { asRepeatable } from "./repeatable.ts"
 import type { Callee } from "../Dispatch.ts"
-import { CALL, CANCEL, type Reply, STREAM, SUCCESS } from "../protocol/wire/callFrames.ts"
+import { CALL, CANCEL, isRefusal, type Reply, STREAM, SUCCESS } from "../protocol/wire/callFrames.ts"
 import type { Location } from "./locator.ts"
 import { type After, Alarms } from "../util/alarms.ts"
 import { Forwarding } from "./forwarding.ts"
@@ -342,6 +342,11 @@ export class Caller {
       }
       const reply = yield* this.#awaitReply(seq, at, deadline, transmit)
       const isCertain = reply._tag === "Answer" || (reply._tag === "Refused" && sentTo === undefined)
+      if (isCertain && sentTo !== undefined && sentTo.section !== at.section && isRefusal(reply)) {
+        return yield* Effect.fail(
+          callError(name, "OutcomeUnknown", "its node was lost with the call under way, and the next is overloaded")
+        )
+      }
       if (isCertain) return yield* this.#readAnswer(seq, name, message, reply)
       if (this.#mayHaveRun(seq, reply)) sentTo ??= at
       if (reply._tag === "Lost") lostWith.add(at.section)

@@ -24,6 +24,7 @@ import { isEndMarker } from "../snapshots/endMarker.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import type { Stored } from "../snapshots/stored.ts"
 import { keyOf } from "../util/keyOf.ts"
+import type { DurableNames } from "../durable/durableNames.ts"
 
 const LOOK_MS = 1000
 /** How long the other copy must store nothing before this one overtakes it while a member is dead. */
@@ -52,10 +53,12 @@ export class OutdatedCopies {
   readonly #ends: Ends
   readonly #merger: SnapshotMerger
   readonly #stored: Stored
+  readonly #durable: DurableNames
   readonly #copies = new Map<string, Outdated>()
   #isLooking = false
 
-  constructor(core: Core, ends: Ends, merger: SnapshotMerger, stored: Stored) {
+  constructor(core: Core, ends: Ends, merger: SnapshotMerger, stored: Stored, durable: DurableNames) {
+    this.#durable = durable
     this.#stored = stored
     this.#core = core
     this.#ends = ends
@@ -85,9 +88,6 @@ export class OutdatedCopies {
       ? processes.hosted(sworm)?.names === "durable"
       : members.isGone(holder)
     if (!isLost || this.#copies.get(keyOf(sworm, name))?.isRecord === true) return
-    // if there is a record, this copy has to take its metadata, groups and aliases before it overtakes the other
-    const process = this.#copies.has(keyOf(sworm, name)) ? undefined : processes.get(sworm, name)
-    if (process !== undefined) this.#core.parts.fork(process.isOutdated())
     this.#note(sworm, name, { epoch, holder, claim: undefined, ended: [] }, false)
   }
 
@@ -131,9 +131,10 @@ export class OutdatedCopies {
     }
     const { authority, directory, node } = this.#core.parts
     const { epoch, holder } = stored
-    const overtake = Effect.suspend(() =>
-      Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raise(copy))
-    )
+    const overtake = Effect.ignore(Effect.flatMap(
+      Effect.suspend(() => this.#withLatestClaim(copy)),
+      (latest) => Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raise(latest))
+    ))
     // a copy that is in the registry is merged by conflict resolution
     if (authority !== undefined || this.#stored.isClusterWhole) {
       return directory.slot(sworm, name)?.only === undefined ? Effect.void : overtake
@@ -142,6 +143,18 @@ export class OutdatedCopies {
       section !== node.section && !directory.isGone(section)
     )
     return isMet ? Effect.void : Effect.flatMap(this.#isOtherQuiet(copy), (is) => is ? overtake : Effect.void)
+  }
+
+  /** Reads the record again: the other copy may have changed its metadata, groups or aliases since the refusal. */
+  #withLatestClaim(copy: Outdated): Effect.Effect<Outdated, string> {
+    const { name, registrations, stored, sworm } = copy
+    if (!this.#durable.keeps(sworm)) return Effect.succeed(copy)
+    return Effect.map(this.#durable.read(sworm, name), (record) => {
+      const claim = record?.holder === this.#core.parts.node.section ? undefined : record?.claim
+      const isLater = claim !== undefined && claim.epoch >= stored.epoch &&
+        claim.registrations.some((id) => (stored.claim?.registrations ?? registrations).includes(id))
+      return isLater ? { ...copy, stored: { ...stored, claim } } : copy
+    })
   }
 
   #isOtherQuiet(copy: Outdated): Effect.Effect<boolean> {

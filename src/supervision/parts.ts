@@ -34,7 +34,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
   { merger, recall, stored }: Pick<SnapshotParts, "merger" | "recall" | "stored">,
   { changes, ends, leases, registering }: Pick<RegistrationParts, "changes" | "ends" | "leases" | "registering">
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
-  const outdated = new OutdatedCopies(core, ends, merger, stored)
+  const outdated = new OutdatedCopies(core, ends, merger, stored, durable)
   durable.onRefusal((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
   const resolver = new ConflictResolver(core, merger)
   const replaceStale = makeReplaceStale(core, durable)

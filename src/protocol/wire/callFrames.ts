@@ -39,6 +39,10 @@ export const refusal = (why: string): readonly [kind: number, value: unknown] =>
   ["MailboxFull", why, OVERLOADED, true]
 ]
 
+/** Whether a response says that there was no room for the call. */
+export const isRefusal = ({ kind, value }: { readonly kind: number; readonly value: unknown }): boolean =>
+  kind === CALL_ERROR && Array.isArray(value) && value[0] === "MailboxFull"
+
 /** Whether a node of an earlier release has refused the call: it may refuse one copy and execute another. */
 const isOfOneCopy = (kind: number, value: unknown): boolean =>
   kind === CALL_ERROR && Array.isArray(value) && value[2] === OVERLOADED && value[3] !== true
