@@ -38,33 +38,47 @@ export class Patience {
 
   /**
    * Runs an operation, or fails with a text when it is late. `record` is set for a write: the next write of that record
-   * waits for it, since it would replace a newer one if it arrived later.
+   * waits for it, since it would replace a newer one if it arrived later. With `onLate`, which is called for each limit
+   * that passes, the caller waits on.
    */
-  run<A, E>(operation: Effect.Effect<A, E>, record?: string): Effect.Effect<A, E | string> {
+  run<A, E>(
+    operation: Effect.Effect<A, E>,
+    record?: string,
+    onLate?: (why: string) => void
+  ): Effect.Effect<A, E | string> {
     return Effect.withFiber(({ context }): Effect.Effect<A, E | string> => {
       const before = record === undefined ? undefined : this.#late.get(record)
-      if (before !== undefined) return Effect.flatMap(this.#inTime(before), () => this.run(operation, record))
+      if (before !== undefined) return Effect.flatMap(this.#inTime(before), () => this.run(operation, record, onLate))
       const sinceMs = this.#parts.nowMs()
       const fiber = Effect.runForkWith(context)(operation)
       const early = fiber.pollUnsafe()
       if (early !== undefined) return early
       fiber.addObserver(({ _tag }) => _tag === "Success" && this.#answered(sinceMs))
-      return Effect.flatten(this.#inTime(fiber, () => this.#leave(fiber, sinceMs, record)))
+      const waitsOn = (why: string): boolean => {
+        onLate?.(why)
+        return onLate !== undefined && this.#parts.nowMs() - sinceMs < LONGEST_MS
+      }
+      return Effect.flatten(this.#inTime(fiber, () => this.#leave(fiber, sinceMs, record), waitsOn))
     })
   }
 
-  #inTime<A, E>(fiber: Fiber.Fiber<A, E>, onLeft?: () => void): Effect.Effect<Exit.Exit<A, E>, string> {
+  #inTime<A, E>(
+    fiber: Fiber.Fiber<A, E>,
+    onLeft?: () => void,
+    waitsOn?: (why: string) => boolean
+  ): Effect.Effect<Exit.Exit<A, E>, string> {
     return Effect.callback((resume) => {
       const { limitMs } = this
       let sinceMs = this.#parts.nowMs()
       const ring = (): void => {
-        // the answer may be there, and unread
-        if (this.#hasStalledSince(sinceMs)) {
+        const why = `no answer within ${limitMs} ms`
+        // after a stall the answer may be there, and unread
+        if (this.#hasStalledSince(sinceMs) || waitsOn?.(why) === true) {
           sinceMs = this.#parts.nowMs() + 1
           return void (alarm = this.#alarms.in(limitMs, ring))
         }
         leave()
-        resume(Effect.fail(`no answer within ${limitMs} ms`))
+        resume(Effect.fail(why))
       }
       let alarm = this.#alarms.in(limitMs, ring)
       const unobserve = fiber.addObserver((exit) => {

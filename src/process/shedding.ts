@@ -36,8 +36,11 @@ export class Shedding {
     const leftMs = (envelope.deadlineMs ??= nowMs + envelope.timeoutMs!) - nowMs
     envelope.timeoutMs ??= leftMs
     const { length } = this.#process.queued
-    if (deadlineOf(envelope) === undefined || !this.#backlog.refuses(length, leftMs, false, nowMs)) return true
-    this.#refuse(envelope, length)
+    if (deadlineOf(envelope) === undefined || length === 0) return true
+    // otherwise the queue of the node would move into the mailboxes, each of which is too short to notice that
+    const isSpilled = envelope.chain.length === 0 && this.#process.workload.pacer.messages.isOverloaded(leftMs)
+    if (!isSpilled && !this.#backlog.refuses(length, leftMs, false, nowMs)) return true
+    this.#refuse(envelope, length, isSpilled)
     return false
   }
 
@@ -50,8 +53,11 @@ export class Shedding {
     for (const envelope of late) this.#refuse(envelope, length)
   }
 
-  #refuse(envelope: Envelope, size: number): void {
-    this.#process.workload.refused(this.#process)
-    envelope.answer(shedCall(this.#process.name, this.#backlog.describe(size, "in its mailbox")))
+  #refuse(envelope: Envelope, size: number, isOfNode = false): void {
+    this.#process.workload.refused(isOfNode ? undefined : this.#process)
+    const why = isOfNode
+      ? "messages are queued on its node, and in its mailbox"
+      : this.#backlog.describe(size, "in its mailbox")
+    envelope.answer(shedCall(this.#process.name, why))
   }
 }

@@ -83,8 +83,15 @@ export class Stored {
   }
 
   /** Runs a store operation with a timeout; logs a warning if it fails. */
-  #trying<A, E>(what: string, ask: () => Effect.Effect<A, E>, record?: string): Effect.Effect<A, Unstored> {
-    return Effect.catchCause(this.#limit.run(Effect.suspend(ask), record), (cause) => {
+  #trying<A, E>(
+    what: string,
+    ask: () => Effect.Effect<A, E>,
+    record?: string,
+    isAwaited = false
+  ): Effect.Effect<A, Unstored> {
+    const onLate = (why: string): void =>
+      this.#core.reports.storeFailures.report("snapshots", `The snapshot store failed to ${what}: ${why}`)
+    return Effect.catchCause(this.#limit.run(Effect.suspend(ask), record, isAwaited ? onLate : undefined), (cause) => {
       const detail = `The snapshot store failed to ${what}: ${describe(Exit.failCause(cause))}`
       const error = Cause.squash(cause)
       const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
@@ -99,14 +106,16 @@ export class Stored {
     what: string,
     { name, sworm }: NamedProcess,
     writer: SnapshotWriter,
-    bytes: () => Uint8Array
+    bytes: () => Uint8Array,
+    isAwaited = false
   ): Effect.Effect<boolean, Unstored> {
     const store = this.#store!
     return this.#trying(
       what,
       () => store.fenced?.put(sworm, name, bytes(), writer) ?? Effect.as(store.put(sworm, name, bytes()), true),
       // a store with conditional writes refuses a late one of an earlier epoch
-      `${store.fenced === undefined ? "" : writer.epoch} ${keyOf(sworm, name)}`
+      `${store.fenced === undefined ? "" : writer.epoch} ${keyOf(sworm, name)}`,
+      isAwaited
     )
   }
 
@@ -208,8 +217,9 @@ export class Stored {
     const { name, sworm } = process
     const writer = writerOf(snapshot)
     const read = Effect.suspend(() => this.#get(sworm, name))
+    // a periodic snapshot doesn't wait for a slow store: its replicas must get the next one
     const write = (state: Uint8Array) =>
-      this.#put(`write "${name}"`, process, writer, () => encode({ ...snapshot, state }))
+      this.#put(`write "${name}"`, process, writer, () => encode({ ...snapshot, state }), snapshot.isComplete)
     const writeAfter = (last: typeof read) =>
       this.#answers!.put(process, state, { writer, last: Effect.map(last, stateIn), write })
     const compared = Effect.flatMap(read, (stored): Effect.Effect<StorageOutcome | "fenced", Unstored> => {

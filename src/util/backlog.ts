@@ -71,7 +71,7 @@ export class Backlog {
 
   /** Whether to refuse a new call behind `size` entries. `isNested`: a handler waits for it, whose work would be lost. */
   refuses(size: number, timeoutMs: number, isNested: boolean, nowMs: number): boolean {
-    const share = this.#isOverloaded(timeoutMs, nowMs) && !isNested ? WAIT_SHARE : 1
+    const share = this.isOverloaded(timeoutMs, nowMs) && !isNested ? WAIT_SHARE : 1
     return size > 0 && this.#misses(size, timeoutMs * share, timeoutMs, nowMs)
   }
 
@@ -93,13 +93,13 @@ export class Backlog {
   }
 
   #isLate(ahead: number, { deadlineMs, timeoutMs }: Deadline, nowMs: number): boolean {
-    const marginMs = this.#isOverloaded(timeoutMs, nowMs)
+    const marginMs = this.isOverloaded(timeoutMs, nowMs)
       ? Math.min(timeoutMs / 2, timeoutMs * MARGIN_SHARE + MARGIN_ENTRIES * this.#paceMs)
       : 0
     return this.#misses(ahead, deadlineMs - nowMs - marginMs, timeoutMs, nowMs)
   }
 
-  #isOverloaded(timeoutMs: number, nowMs: number): boolean {
+  isOverloaded(timeoutMs: number, nowMs: number): boolean {
     // calls with the same timeout arrive with different remainders of it
     return nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
   }
@@ -107,7 +107,7 @@ export class Backlog {
   /** Whether a call behind `ahead` entries takes longer than `limitMs` in a standing queue. If so, that is an overload. */
   #misses(ahead: number, limitMs: number, timeoutMs: number, nowMs: number): boolean {
     if (this.#paceMs === 0 || (ahead + 1) * this.#paceMs <= limitMs) return false
-    if (!this.#isOverloaded(timeoutMs, nowMs)) {
+    if (!this.isOverloaded(timeoutMs, nowMs)) {
       const isGrowing = this.#periods.at(-1)!.size > this.#periods.at(-LEAST_PERIODS)!.size
       if (nowMs - this.#sinceMs < Math.min(isGrowing ? GROWN_MS : Infinity, timeoutMs / 2)) return false
       this.#missedTimeoutMs = timeoutMs

@@ -44,6 +44,11 @@ export class WorkLane {
     return isLong ? this.#why() : undefined
   }
 
+  /** Whether it has lately refused calls with such a timeout. */
+  isOverloaded(timeoutMs: number): boolean {
+    return this.size > 0 && this.#backlog.isOverloaded(timeoutMs, this.#nowMs())
+  }
+
   #why(): string {
     return this.#backlog.describe(this.size, "on its node")
   }

@@ -16,8 +16,9 @@ import { WorkLane } from "./lane.ts"
 const SLICE_MS = 5
 /** A lane gets half of the time for which it has waited, up to this: other work must not starve it. */
 const MAX_SLICE_MS = 25
-/** New messages give way to admitted ones for up to this long. */
-const ADMITTED_FIRST_MS = 1000
+/** After long slices the lanes rest for this share of their time. */
+const REST_SHARE = 1 / 40
+const MAX_REST_MS = 10
 const QUICK_MS = 0.1
 /** After this many quick runs in a row, all code counts as quick. */
 const QUICK_RUNS = 256
@@ -175,17 +176,13 @@ export class Pacer {
   }
 
   #mayWork(lane: WorkLane): boolean {
-    // otherwise the queue would move into the mailboxes, each of which is too short to notice an overload
-    if (lane === this.messages && this.admitted.size > 1 && this.#seenMs - lane.idleSinceMs < ADMITTED_FIRST_MS) {
-      return false
-    }
     return lane.size > 0 && (!this.#isOverbooked || lane === this.lifecycle)
   }
 
   readonly #turn = (): void => {
     this.#slowMs = this.#runs = this.#skips = 0
     if (!this.#lanes.some((lane) => this.#mayWork(lane))) return void (this.#sliceEndMs = Infinity)
-    this.#parts.soon(this.#turn)
+    const beganMs = this.#look()
     for (const lane of this.#lanes) {
       if (!this.#mayWork(lane)) continue
       const waitedMs = this.#look() - lane.idleSinceMs
@@ -196,6 +193,10 @@ export class Pacer {
         return true
       })
     }
+    // a reply takes several turns of the event loop, and each would wait for another long handler
+    const restMs = Math.min(MAX_REST_MS, Math.floor((this.#seenMs - beganMs) * REST_SHARE))
+    if (restMs === 0) this.#parts.soon(this.#turn)
+    else this.#parts.after(restMs, this.#turn)
   }
 }
 
