@@ -44,7 +44,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("", "sql/groupCommit", "sql/statements", "postgres/address", "postgres/checks", "postgres/lostAnswers"),
     ...within("cluster/", "bank/judge"),
     "web/virtual/",
-    ...within("workflow/", "contract", "races", "engine", "queues", "cluster"),
+    ...within("workflow/", "contract", "races", "engine", "queues", "cluster", "generated/seeds"),
     ...within("web/", "events", "leaving", "origins", "plain"),
     ...["services/", "simulation/"],
     ...quickInRealTime
@@ -62,6 +62,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("services/sends/", "operating"),
     ...within("simulation/load/", "simulate"),
     ...within("", "sql/lockedWrites"),
+    ...within("workflow/", "costs", "operating"),
     ...within("setup/", "clocks", "durable", "knownOptions"),
     ...within("", "simulation/bank/transferSeeds", "simulation/hashes", "simulation/tally", "workflow/faults")
   ],

@@ -80,7 +80,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "child-result-unkept",
     what: "a replay starts a child again that has expired",
     rule: "workflows",
-    edits: edit("adapters/workflow/engine.ts", "const known = pass?.journal.get(key)", "const known = undefined"),
+    edits: edit("adapters/workflow/children.ts", "!isBegun && !pass.isStopping", "!pass.isStopping"),
     test: [engine, "run again for a parent that outlives it"]
   }
 ]

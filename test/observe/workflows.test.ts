@@ -8,24 +8,28 @@ import * as Workflows from "@sworm/sworm/workflow"
 import { Browser, withChromium } from "../browser.ts"
 import { timeout_ms } from "../cluster/wait.ts"
 import { needing } from "../needs.ts"
-import { Notes, untilResult, workflowOf } from "../workflow/support.ts"
+import { Notes, until, untilResult, workflowOf } from "../workflow/support.ts"
 import { sworm } from "./command.ts"
-import { start } from "./support.ts"
+import { start, type StartOptions } from "./support.ts"
 
 const Order = workflowOf("Order")
+const Shown = Order.annotate(Workflows.ShowsKey, true)
 const EVIL = `<img src=x onerror="document.title='broken'">`
 const PIN = "the pin of the card"
 
-const withOrders = Effect.gen(function* () {
+const withOrders = Effect.fnUntraced(function* (options: StartOptions = {}) {
   const notes = new Notes()
   const orders = Order.toLayer(Effect.fnUntraced(function* ({ key }) {
     yield* notes.step(EVIL, Effect.succeed(key === "stuck" ? "x".repeat(600_000) : PIN))
     if (key === "waiting") yield* DurableDeferred.await(DurableDeferred.make("Approval"))
     return PIN
   }))
-  const node = yield* start({ also: Layer.provideMerge(orders, Workflows.layer()), storesStates: true })
+  const node = yield* start({ also: Layer.provideMerge(orders, Workflows.layer()), storesStates: true, ...options })
   const place = (key: string, tag: "Complete" | "Suspended") =>
-    Effect.tap(Order.execute({ key }, { discard: true }), (id) => untilResult(Order, id, tag))
+    Effect.tap(
+      (key === "done" ? Shown : Order).execute({ key }, { discard: true }),
+      (id) => untilResult(Order, id, tag)
+    )
   const all = Effect.all({
     done: place("done", "Complete"),
     waiting: place("waiting", "Suspended"),
@@ -33,6 +37,7 @@ const withOrders = Effect.gen(function* () {
   })
   return {
     ...node,
+    notes,
     ids: yield* Effect.provideContext(all, node.services as unknown as Context.Context<Workflows.WorkflowServices>)
   }
 })
@@ -41,7 +46,7 @@ it.live(
   "the command lists workflows, executions by status, and steps, without their values",
   () =>
     Effect.gen(function* () {
-      const { address, ids } = yield* withOrders
+      const { address, ids } = yield* withOrders()
       const run = (...args: ReadonlyArray<string>) => sworm(address, ["workflows", ...args])
       assert.strictEqual((yield* run()).out, "WORKFLOW\nOrder\n")
       const stuck = (yield* run("Order", "--status", "Stuck")).out.trimEnd().split("\n")
@@ -66,9 +71,33 @@ it.live(
   timeout_ms
 )
 
+it.live("the command and the routes find executions by key, resume and interrupt them", () =>
+  Effect.gen(function* () {
+    const { act, address, ids, notes, read } = yield* withOrders({ token: "t" })
+    const run = (line: string) => sworm(address, line.split(" "))
+    const becomes = (key: string, wanted: string) =>
+      until(Effect.map(read(`/execution?workflow=Order&id=${key}`), ({ status }) => status === wanted))
+    const { out } = yield* run("workflows Order")
+    assert.match(out, new RegExp(`${ids.done} +done +Succeeded`))
+    assert.notInclude(out, "waiting")
+    assert.include((yield* run("resume Order stuck")).out, "1 execution is resumed")
+    yield* becomes("stuck", "Stuck")
+    assert.strictEqual(notes.count(EVIL), 4)
+    assert.include((yield* run("interrupt Order")).err, "either an id or a key, or --stuck")
+    assert.include((yield* run("interrupt Order --stuck")).out, "1 execution is interrupted")
+    yield* becomes("stuck", "Interrupted")
+    for (const path of ["/resume", "/interrupt"]) {
+      assert.strictEqual((yield* act(path, { workflow: "Order", id: "waiting" }))[0], 401)
+      for (const [id, status] of [["done", 409], ["none", 404], [1, 400], ["waiting", 200]] as const) {
+        assert.strictEqual((yield* act(path, { workflow: "Order", id }, { authorization: "Bearer t" }))[0], status)
+      }
+    }
+    yield* becomes(ids.waiting, "Interrupted")
+  }), timeout_ms)
+
 it.live("the doctor names an execution that is stuck", () =>
   Effect.gen(function* () {
-    const { address, ids } = yield* withOrders
+    const { address, ids } = yield* withOrders()
     const { code, out } = yield* sworm(address, ["doctor"])
     assert.include(out, `Executions of "Order" are stuck, 1 in all. "${ids.stuck}": the result of the activity`)
     assert.strictEqual(code, 1)
@@ -78,7 +107,7 @@ needing(withChromium).live(
   "the page lists executions, and shows the steps of one with their names as text",
   () =>
     Effect.gen(function* () {
-      const { address, ids } = yield* withOrders
+      const { address, ids } = yield* withOrders()
       const browser = yield* Effect.acquireRelease(
         Effect.promise(() => Browser.start()),
         (browser) => Effect.promise(() => browser.close())
@@ -98,11 +127,17 @@ needing(withChromium).live(
         }
         const click = (text: string) =>
           page.evaluate(`[...document.links].find((link) => link.textContent === "${text}").click()`)
-        await shows("executions", ids.done, ids.stuck, ids.waiting, EVIL)
+        await shows("executions", "done", ids.stuck, ids.waiting, EVIL)
         await click("Suspended")
         await page.until(`document.querySelectorAll("main tbody tr").length === 1`)
         await click(ids.waiting)
         await shows("execution", EVIL, "succeeded", "Approval", "pending")
+        await page.evaluate("history.back()")
+        await page.until(`document.querySelector("input[name=key]") !== null`)
+        await page.evaluate(
+          `Object.assign(document.querySelector("input[name=key]"), { value: "waiting" }).form.requestSubmit()`
+        )
+        await shows("execution", "Approval", "pending")
         assert.deepStrictEqual(page.errors, [])
       })
     }),

@@ -16,9 +16,17 @@ export type Services = Workflows.WorkflowServices | Workflows.QueueServices | Me
 /** The workflows and workers of a node; `"client"` for a node without a store, which runs none. */
 export type Program = Layer.Layer<never, never, WorkflowEngine.WorkflowEngine | Workflows.QueueServices> | "client"
 
+/** The modules that differ between releases. */
+export interface Library {
+  readonly Gossip: typeof Gossip
+  readonly Workflows: typeof Workflows
+}
+
 export interface ClusterOptions extends Workflows.WorkflowOptions {
   readonly backend?: Backend
   readonly seed?: number
+  /** Default: this version. */
+  readonly libraryOf?: (id: string) => Library | undefined
 }
 
 const limits = { shutdownTimeout: "5 seconds", handoffTimeout: "3 seconds" } as const
@@ -28,18 +36,19 @@ export class Cluster {
   readonly #ids = new Set<string>()
 
   constructor(programOf: (id: string, machine: Simulation.Machine) => Program, options: ClusterOptions = {}) {
-    const { backend = "gossip", seed = 1, ...own } = options
+    const { backend = "gossip", libraryOf, seed = 1, ...own } = options
     const addresses = Effect.sync(() => [...this.#ids].map(VirtualNetwork.addressOf))
     this.world = new Simulation.World<Services, unknown>({
       seed,
       node: (id, _seeds, machine, stores) => {
         const program = programOf(id, machine)
+        const library = libraryOf?.(id) ?? { Gossip, Workflows }
         const base = backend === "gossip"
-          ? Gossip.layer({ ...limits, redialInterval: "2 seconds" })
+          ? library.Gossip.layer({ ...limits, redialInterval: "2 seconds" })
           : Engine.layerOnStore(stores.strict, { ...limits, sleepingNames: true })
         const app = program === "client"
           ? Layer.merge(Workflows.layerClient, Workflows.layerQueuesClient)
-          : Layer.provideMerge(program, Layer.merge(Workflows.layer(own), Workflows.layerQueues))
+          : Layer.provideMerge(program, Layer.merge(library.Workflows.layer(own), library.Workflows.layerQueues))
         return app.pipe(
           Layer.provideMerge(base),
           Layer.provide([VirtualNetwork.layerTransport, Discovery.layer({ addresses })]),
@@ -81,6 +90,11 @@ export class Cluster {
         this.world.running.length
     await this.until("they are one cluster", () => this.world.running.every(knowsAll))
     return this
+  }
+
+  async leave(id: string): Promise<void> {
+    const leaving = this.world.leave(id)!
+    await this.until(`"${id}" has left`, () => leaving.exit !== undefined)
   }
 
   /** Kills all nodes, and starts these. */

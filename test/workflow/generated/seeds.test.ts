@@ -1,0 +1,18 @@
+// Random workflows do what the model says, and end in spite of kills and deploys.
+import { assert, it } from "@effect/vitest"
+import process from "node:process"
+import { simulate } from "./simulate.ts"
+
+/** `SWORM_WORKFLOW_SEEDS=1-2000` runs others. */
+const [FIRST = 1, LAST = 10] = process.env["SWORM_WORKFLOW_SEEDS"]?.split("-").map(Number) ?? []
+
+/** 152: a replay has begun the loser of a race again. 14, 205: a race has failed with one branch, while another waited. */
+const FOUND = [14, 152, 205]
+
+it.each([...new Set([...Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at), ...FOUND])])(
+  "a generated workflow ends as it should: seed %i",
+  async (seed) => {
+    const found = await simulate(seed)
+    assert(found.length === 0, found.join("\n"))
+  }
+)
