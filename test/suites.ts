@@ -60,6 +60,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("services/placement/", "scarceRoom", "vouchingForSilence"),
     ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
     ...within("services/sends/", "operating"),
+    ...within("services/durable/", "outdatedCopies"),
     ...within("simulation/load/", "simulate"),
     ...within("", "sql/lockedWrites"),
     ...within("workflow/", "costs", "operating"),

@@ -66,8 +66,8 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "leases",
     edits: edit(
       leases,
-      "    if (lease !== undefined) lease.endsAtMs =",
-      "    if (lease !== undefined && lease.leaseMs < 0) lease.endsAtMs ="
+      "    if (lease === undefined) return",
+      "    if (lease === undefined || lease.leaseMs > 0) return"
     ),
     seeds: [2],
     test: [

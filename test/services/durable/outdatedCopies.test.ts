@@ -1,0 +1,124 @@
+// An outdated copy or write undoes nothing that is stored, and an end leaves no log.
+import { assert, it } from "@effect/vitest"
+import { Option } from "effect"
+import { startBank } from "./accounts.ts"
+
+for (const side of ["other", "holder"] as const) {
+  it(`A lease that is renewed only on the ${side}'s side of a split keeps the state`, async () => {
+    const { balance, cutOff, deposit, heal, keepRenewing, open, pass } = await startBank()
+    const nodes = await open("a", { lease: 10_000 })
+    await deposit(nodes.holder, 100)
+    keepRenewing(nodes[side])
+    await cutOff(nodes.holder)
+    await deposit(nodes.other, 20)
+    await pass(50_000)
+    await heal()
+    assert.strictEqual(await balance(nodes.other), 120)
+  })
+}
+
+it("A lease that is no longer renewed expires while a member is dead", async () => {
+  const { metadata, on, open, pass, world } = await startBank()
+  const { holder, other } = await open("a", { lease: 10_000 })
+  world.crash(other)
+  await pass(8000)
+  await on(holder, (bank) => bank.renew("ada"))
+  await pass(9000)
+  assert.strictEqual(await metadata(holder), "open")
+  await pass(22_000)
+  assert.isUndefined(await metadata(holder))
+})
+
+it("Keys survive a copy that overtakes another and dies after a block of answers", async () => {
+  const { balance, cutOff, deposit, on, open, pass, restart, world } = await startBank()
+  const { holder, other } = await open()
+  const depositAll = async () => {
+    for (let key = 0; key < 300; key++) await deposit(holder, 1, `${key}`.padStart(36, "0"))
+  }
+  await depositAll()
+  await cutOff(holder)
+  await deposit(other, 1)
+  const { epoch } = Option.getOrThrow(await on(other, (bank) => bank.whereis("ada")))
+  let isKilled = false
+  world.stores.observe(({ args, method, node, result }) => {
+    if (isKilled || node !== holder || method !== "fenced.put" || result !== true) return
+    isKilled = String(args[1]).startsWith("answers") && (args[3] as { epoch: number }).epoch > epoch
+    if (isKilled) world.crash(holder)
+  })
+  for (let tries = 0; tries < 20 && !isKilled; tries++) await deposit(holder, 0).catch(() => pass(3000))
+  assert.isTrue(isKilled)
+  await restart()
+  await depositAll()
+  assert.strictEqual(await balance(holder), 301)
+})
+
+it("A registration that continues a stored state doesn't lose to its older lineage", async () => {
+  const { balance, cutOff, deposit, heal, open } = await startBank({ isDurable: false })
+  await cutOff("a")
+  await open("a")
+  await deposit("a", 100)
+  await open("b")
+  assert.strictEqual(await deposit("b", 20), 120)
+  await heal()
+  assert.strictEqual(await balance("b"), 120)
+})
+
+it("A copy that overtakes a lost one takes its metadata", async () => {
+  const { balance, cutOff, deposit, metadata, on, open, pass, restart } = await startBank()
+  const { holder, other, others } = await open()
+  await deposit(holder, 100)
+  await cutOff(holder)
+  await on(other, (bank) => bank.setMetadata("ada", "blocked"))
+  await deposit(other, 20)
+  await pass(2000)
+  await restart(others)
+  await pass(85_000)
+  assert.deepStrictEqual([await balance(holder), await metadata(holder)], [120, "blocked"])
+})
+
+it("An evicted node doesn't return over a later registration that sleeps", async () => {
+  const { balance, cutOff, deposit, heal, on, open, pass, world } = await startBank({ sleeps: true }, {
+    forgetAfter: 120_000
+  })
+  const { holder, other } = await open()
+  await deposit(holder, 100)
+  world.stores.change({ away: "refusing" }, { node: holder })
+  await cutOff(holder)
+  await on(other, (bank) => bank.unregister("ada"))
+  await open(other)
+  await deposit(other, 7)
+  await pass(300_000)
+  await heal()
+  world.stores.heal()
+  await pass(90_000)
+  assert.strictEqual(await balance(other), 7)
+})
+
+it("A late write replaces no newer one", async () => {
+  const { balance, deposit, open, pass, restart, world } = await startBank()
+  const { holder } = await open()
+  await deposit(holder, 100)
+  await pass(500)
+  world.stores.change({ delay: { minMs: 3000, maxMs: 3000 } }, { store: "snapshots" })
+  world.timeline.at(world.timeline.nowMs + 50, () => world.stores.heal())
+  await deposit(holder, 20)
+  await deposit(holder, 3)
+  await pass(5000)
+  await restart()
+  assert.strictEqual(await balance(holder), 123)
+})
+
+it("The end of a name deletes the parts of its log", async () => {
+  const { Account, on, open, pass, world } = await startBank()
+  const parts = new Set<unknown>()
+  world.stores.observe(({ args: [, key], method }) => {
+    if (method === "put" && String(key).startsWith("log ")) parts.add(key)
+    if (method === "remove") parts.delete(key)
+  })
+  const { holder } = await open()
+  for (let n = 0; n < 30; n++) await on(holder, (bank) => bank.client(Account, "ada").Note({ text: "x".repeat(1000) }))
+  assert.isAbove(parts.size, 0)
+  await on(holder, (bank) => bank.unregister("ada"))
+  await pass(90_000, () => parts.size === 0)
+  assert.strictEqual(parts.size, 0)
+})
