@@ -148,8 +148,6 @@ describe("[H23] a cluster that loses every node, with snapshots in files", { tim
           }
         })
         const store = inSimulatedTime(await build(Snapshots.layerFileSystem({ directory })), town.world.timeline)
-        // nodes that start at the same time as the last ones would repeat the ids of their calls
-        await town.pass(round * 60_000)
         await town.form("a", "b", "c")
         for (const name of names) {
           await town.get("b", (books) => books.register(name, Ledger, {}))
