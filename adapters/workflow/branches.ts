@@ -47,6 +47,7 @@ export class Branches {
   readonly #working = new Set<RunningStep>()
   #context: Context.Context<never> = Context.empty()
   #isSorted = true
+  #queued = 0
   /** Short waits of branches that are on their way to a step, or to the end of a race. */
   #holds = 0
   /** Whether a fiber has yielded, and whether anything else has happened, since the last look. */
@@ -143,6 +144,17 @@ export class Branches {
         this.see([key])
         return Effect.sync(leave)
       }))
+  }
+
+  /** Waits until the first results of the journal are handed out to the branches that ask for them. */
+  behind(count: number): Effect.Effect<void> {
+    return Effect.callback((done) => {
+      // between two results, in the order of the calls
+      const index = count - 1 / (2 + this.#queued++)
+      this.#isSorted = false
+      this.#ready.push([index, { trouble: undefined, resume: () => done(Effect.void) }])
+      this.#advanceSoon()
+    })
   }
 
   /** Called with keys that may have been stored. */

@@ -1,28 +1,32 @@
 /** Executions that a workflow starts. A parent keeps their results, since they may expire before it ends. */
 import { Cause, Effect } from "effect"
 import { Workflow } from "effect/workflow"
-import { begunKey, begunOf, childKey, discardedKey, stepOf } from "./entries.ts"
+import { begunKey, childKey, discardedKey, markedChildren } from "./entries.ts"
 import { hasEnded, type Parent } from "./execution.ts"
 import type { ExecuteOptions, Messenger } from "./messenger.ts"
 import type { Pass } from "./pass.ts"
 import { orStuck } from "./steps.ts"
 import { type AnyResult, codecsOf } from "./values.ts"
 
-const INTERRUPTS = { concurrency: 64, discard: true } as const
+const INTERRUPTS = { concurrency: 64 }
 
-/** Interrupts the children that have no result, except those that are detached, or were started by a compensation. */
-export const interruptChildren = (messenger: Messenger, { children, journal }: Pass): Effect.Effect<void> =>
-  Effect.suspend(() => {
-    const all = new Map(children)
-    // a replay skips the branches of a race that is decided
-    for (const [key, text] of journal.known.texts) {
-      const isMark = key.startsWith("s/") || (begunOf(key) !== undefined && stepOf(begunOf(key)!).kind === "child")
-      const child = isMark ? JSON.parse(text) as Parent | null : null
-      if (child !== null) all.set(childKey(child.workflow, child.id), child)
+/**
+ * Interrupts the children, except those that are detached, or were started by a compensation. One that runs passes the interrupt
+ * on; for one that has ended, this does.
+ */
+export const interruptChildren = Effect.fnUntraced(
+  function* (messenger: Messenger, pass: Pass): Effect.fn.Return<void> {
+    const { children, journal, registered, self } = pass
+    const seen = new Set([childKey(registered.workflow._tag, self.name)])
+    const isNew = ({ id, workflow }: Parent): boolean => seen.size < seen.add(childKey(workflow, id)).size
+    const interrupt = (child: Parent) => Effect.andThen(messenger.poke(child, "safe"), messenger.orphans(child))
+    // a replay skips the branches of a race that is decided, whose children only the journal has
+    let generation = [...children.values(), ...markedChildren(journal.known.texts)]
+    while (generation.length > 0) {
+      generation = (yield* Effect.forEach(generation.filter(isNew), interrupt, INTERRUPTS)).flat()
     }
-    const open = [...all].filter(([key]) => journal.get(key) === undefined)
-    return Effect.forEach(open, ([, child]) => messenger.poke(child, "safe"), INTERRUPTS)
-  })
+  }
+)
 
 /**
  * Hides an interrupted child from a parent that is being interrupted. The parent may have done that itself, and effect would
@@ -74,5 +78,8 @@ export const executeChild = Effect.fnUntraced(function* (
   pass.sources.set(key, { begin, whyLost, pokes: isBegun ? -1 : journal.state.pokes })
   if (!isBegun && !pass.isStopping) yield* branches.step(begin, key)
   if (!(yield* pass.awaitResult(key))) return new Workflow.Suspended({})
-  return forParent(pass, yield* orStuck(pass, key, codecsOf(workflow).result.read(journal.get(key)!)))
+  const result = forParent(pass, yield* orStuck(pass, key, codecsOf(workflow).result.read(journal.get(key)!)))
+  // no such entry comes: it suspends together with the other branches
+  if (result._tag === "Suspended") yield* pass.awaitResult(`${key}/interrupted`)
+  return result
 })

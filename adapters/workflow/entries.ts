@@ -31,6 +31,14 @@ export const begunKey = (key: string): string => `b/${key}`
 
 export const begunOf = (key: string): string | undefined => key.startsWith("b/") ? key.slice(2) : undefined
 
+/** The children that an interrupt reaches, by the marks among these entries. */
+export const markedChildren = (
+  entries: Iterable<readonly [key: string, text: string]>
+): ReadonlyArray<{ readonly workflow: string; readonly id: string }> =>
+  Array.from(entries).flatMap(([key, text]) =>
+    key.startsWith("s/") || key.startsWith("b/c/") ? JSON.parse(text) ?? [] : []
+  )
+
 /** The mark of a signal to another execution. */
 export const signalledKey = (target: string): string => `m/${target}`
 

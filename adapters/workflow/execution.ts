@@ -127,6 +127,8 @@ export const Execution = Process.make("Execution", {
     Rpc.make("Expire"),
     Rpc.make("Poll", { success: ExecutionOutcome }).annotate(Process.Reads, true),
     Rpc.make("Await", { success: ExecutionOutcome }).annotate(Process.Reads, true),
+    // the children that an interrupt has to reach past this execution, since it has ended
+    Rpc.make("Orphans", { success: Schema.Array(Parent), error: Unreadable }).annotate(Process.Reads, true),
     Rpc.make("Describe", { payload: { from: Schema.Int }, success: Details, error: Unreadable })
       .annotate(Process.Reads, true)
   ],

@@ -2,7 +2,7 @@
 import { Deferred, Effect, Ref } from "effect"
 import type { Process } from "../../mod.ts"
 import { clocksIn } from "./clocks.ts"
-import { begunOf, decodeEntry, hasFailed, isMark, PAYLOAD_KEY, stepOf } from "./entries.ts"
+import { begunOf, decodeEntry, hasFailed, isMark, markedChildren, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
 import { append, change, hasRoom, keysInTurn, MAX_MISSED, mayExpire, type ResidentExecution, RUNNING } from "./turns.ts"
 
@@ -76,6 +76,18 @@ export const handlers: ExecutionHandlers = {
     if (Ref.getUnsafe(state).status !== "Running") return now
     return Effect.timeoutOrElse(Deferred.await(held.settled), { duration: AWAIT_MS, orElse: () => now })
   },
+
+  Orphans: Effect.fnUntraced(function* (_, self) {
+    const { status } = Ref.getUnsafe(self.state)
+    if (status !== "Succeeded" && status !== "Failed") return []
+    const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
+    // a quick child has only its result. After a failure, it may be that of a compensation
+    const quick = status === "Failed" ? [] : entries.flatMap(({ key }) => {
+      const [, workflow, id] = /^c\/(.*)\/(.*)$/s.exec(key) ?? []
+      return workflow === undefined ? [] : [{ workflow, id: id! }]
+    })
+    return [...markedChildren(entries.map(({ key, text }) => [key, text])), ...quick]
+  }),
 
   Describe: Effect.fnUntraced(function* ({ from }, self) {
     const { clocks, missed, reason, status } = Ref.getUnsafe(self.state)

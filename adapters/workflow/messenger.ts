@@ -15,6 +15,7 @@ import { AWAIT_MS } from "./handlers.ts"
 import { type Insisting, orAbsent, refuse, type Trouble } from "./insisting.ts"
 import type { Clients, WorkflowClient } from "./sworms.ts"
 import { codecsOf } from "./values.ts"
+import { SwormError } from "../../mod.ts"
 
 export type ExecuteOptions = Parameters<WorkflowEngine.Encoded["execute"]>[1]
 
@@ -109,6 +110,18 @@ export class Messenger {
   poke(at: Parent, interrupt: Interrupt): Effect.Effect<void> {
     const what = interrupt === "no" ? "resumption" : "interrupt"
     return this.#send(what, at, (sworm) => orAbsent(sworm.client(Execution, at.id).Poke({ interrupt }), undefined))
+  }
+
+  /** The children of an execution that has ended; none if its node runs an earlier release. */
+  orphans(at: Parent): Effect.Effect<ReadonlyArray<Parent>> {
+    const isUnknown = (error: unknown): boolean =>
+      error instanceof SwormError.CallError && error.reason === "UnknownMessage"
+    return this.#send(
+      "interrupt",
+      at,
+      (sworm) =>
+        Effect.catchIf(orAbsent(sworm.client(Execution, at.id).Orphans(), []), isUnknown, () => Effect.succeed([]))
+    )
   }
 
   /** Has an execution look whether its children and jobs still exist. */

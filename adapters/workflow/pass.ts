@@ -79,6 +79,11 @@ export class Pass implements CallingPass {
   /** The instance of a suspended branch whose result has come, while others go on. */
   #overtaken: Instance | undefined
   #pokes: number
+  /** The number of entries that it replays. */
+  readonly #replayed: number
+  readonly #observed = new WeakSet<object>()
+  /** Whether a branch has failed since the fiber of the body has last asked for a result. */
+  #hasFailedBranch = false
   readonly #outcome = Deferred.makeUnsafe<PassOutcome>()
   readonly #abandoned = Deferred.makeUnsafe<never>()
   #isAbandoned = false
@@ -100,12 +105,13 @@ export class Pass implements CallingPass {
     this.instance = WorkflowEngine.WorkflowInstance.initial(registered.workflow, self.name)
     this.#isReplayOfInterrupt = journal.state.interrupt === "unsafe"
     this.#pokes = journal.state.pokes
+    this.#replayed = journal.known.texts.size
     this.branches = new Branches({
       indexOf: (key) => journal.known.indexes.get(key),
       onRest: (trouble) => {
         if (trouble !== undefined && !this.isStopping) this.#getStuck(trouble)
         // effect can't suspend a finalizer
-        else if (!this.isCompensating) this.branches.resume("missed")
+        else if (!this.isCompensating) this.#suspendBranches()
       }
     })
     self.held.awaited = () => this.branches.awaitedKeys
@@ -174,10 +180,38 @@ export class Pass implements CallingPass {
     Deferred.doneUnsafe(this.#outcome, Effect.succeed(stuckBy(reason)))
   }
 
+  /**
+   * Effect fails a race of which one branch has failed and the others suspend. So these wait in memory then, or end with the body.
+   */
+  #suspendBranches(): void {
+    const body = this.#body
+    if (!this.#hasFailedBranch || body === undefined) return this.branches.resume("missed")
+    if (!this.isStopping) return
+    this.#body = undefined
+    this.instance.suspended = true
+    body.interruptUnsafe()
+  }
+
+  #observe(fiber: Fiber.Fiber<unknown, unknown>): void {
+    if (fiber === this.#body) this.#hasFailedBranch = false
+    else if (!this.#observed.has(fiber)) {
+      this.#observed.add(fiber)
+      fiber.addObserver((exit) => {
+        this.#hasFailedBranch ||= exit._tag === "Failure" && !Cause.hasInterruptsOnly(exit.cause)
+      })
+    }
+  }
+
+  /** Lets the other branches replay first: one of them may have cut this one off. */
+  readonly untilReplayed: Effect.Effect<void> = Effect.withFiber((fiber) =>
+    fiber === this.#body || this.#replayed <= 1 ? Effect.void : this.branches.behind(this.#replayed)
+  )
+
   /** Waits for a result and for its turn. Returns `false` if the branch is to suspend. */
   awaitResult(key: string): Effect.Effect<boolean> {
     return Effect.withFiber((fiber) => {
       if (this.#isAbandoned) return Effect.interrupt
+      this.#observe(fiber)
       // the fiber of the body is in no race
       if (fiber === this.#body && this.journal.get(key) !== undefined) return Effect.succeed(true)
       const wait = (why: string | undefined) => this.#isAbandoned ? Effect.interrupt : this.branches.wait(key, why)
@@ -222,7 +256,8 @@ export class Pass implements CallingPass {
       this.#pokes = this.journal.state.pokes
       this.branches.resume("again")
     }
-    if (this.isStopping && !this.#isAbandoned && this.#interrupted.openUnsafe()) {
+    const isInterrupted = this.isStopping || (this.isCompensating && this.journal.state.interrupt !== "no")
+    if (isInterrupted && !this.#isAbandoned && this.#interrupted.openUnsafe()) {
       // at once, although an activity may delay the end of the body
       Effect.runForkWith(Context.add(this.#context, CurrentPass, this))(this.registered.interruptChildren(this))
     }
