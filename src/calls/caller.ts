@@ -15,7 +15,7 @@
  */
 import { Effect, Exit, Stream, type Tracer } from "effect"
 import { msgpack } from "../protocol/wire/codec.ts"
-import { nodeOf } from "../protocol/rules/ids.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { numbersFrom } from "../protocol/rules/numbering.ts"
 import { Channel } from "../protocol/wire/wire.ts"
 import { CallError, type CallFailure, StoreUnavailable } from "../SwormError.ts"
@@ -283,7 +283,8 @@ export class Caller {
     let sentTo = before?.sentTo
     let missed: string | undefined = before?.missed
     let tried = before !== undefined
-    const lostWith = new Set(sentTo === undefined ? [] : [sentTo.section])
+    // a move may have taken the call to any holder since it was first sent
+    const holders = new Set(sentTo === undefined ? [] : [sentTo.section])
     let looks = 0
     let isServing = false
     while (true) {
@@ -308,7 +309,7 @@ export class Caller {
         // the process that may have executed the call is gone, together with its responses
         return yield* Effect.fail(callError(name, "OutcomeUnknown", "its process was lost with the call under way"))
       }
-      if (at !== "moving" && lostWith.size >= MAX_LOST && at !== undefined && !lostWith.has(at.section)) {
+      if (at !== "moving" && at !== undefined && !holders.has(at.section) && this.#lostAmong(holders) >= MAX_LOST) {
         return yield* Effect.fail(callError(name, "OutcomeUnknown", DEADLY))
       }
       if (at === undefined) return yield* Effect.fail(failedCall(name, "NotRegistered", ""))
@@ -349,10 +350,17 @@ export class Caller {
       }
       if (isCertain) return yield* this.#readAnswer(seq, name, message, reply)
       if (this.#mayHaveRun(seq, reply)) sentTo ??= at
-      if (reply._tag === "Lost") lostWith.add(at.section)
+      if (sentTo !== undefined) holders.add(at.section)
       missed = attempt
     }
   })
+
+  /** The number of these nodes that have gone without leaving. */
+  #lostAmong(sections: ReadonlySet<SectionId>): number {
+    return sections.size < MAX_LOST
+      ? 0
+      : [...sections].filter((section) => this.#parts.directory.isLost?.(section)).length
+  }
 
   /**
    * Whether the call may have been executed: after a lost connection, or if only some of its copies were answered with

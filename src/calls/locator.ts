@@ -16,6 +16,8 @@ export interface Location {
 
 /** The registry, as routing sees it. */
 export interface Locator {
+  /** Whether the node of a section has gone without leaving. */
+  readonly isLost?: ((section: SectionId) => boolean) | undefined
   /** Looks up a name or alias in this node's registry, without a message. */
   readonly find: (sworm: string, name: string) => Location | undefined
   /**

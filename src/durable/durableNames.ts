@@ -5,7 +5,7 @@
  * In the normal case the holder of a name writes its claim whenever that changes, and `register` and `unregister` answer
  * once it is durable. A name that no node knows is looked up in the store and woken (`waking.ts`).
  */
-import { Deferred, Effect, Exit } from "effect"
+import { Deferred, Effect, Equal, Exit } from "effect"
 import type { NameStore } from "../NameStore.ts"
 import type { Host } from "../placement/hosts.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
@@ -42,6 +42,8 @@ export class DurableNames {
   readonly #deadlines: Alarms
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
+  /** The claim that a process had before its first change of metadata that the store has refused. */
+  readonly #beforeRefusal = new WeakMap<object, Claim>()
   #nextChange: Deferred.Deferred<void> | undefined
   #onRefusal: NameWriterParts["refused"] | undefined
   #onKeptMark: NameWriterParts["keptMark"]
@@ -160,6 +162,25 @@ export class DurableNames {
       ended: NONE,
       endedEpoch: 0
     })
+  }
+
+  /** Notes whether the store refuses a change of metadata. Call it after `claimed`. */
+  watchMetadata(sworm: string, name: string, before: Claim | undefined, claim: Claim | undefined): void {
+    if (!this.keeps(sworm) || before === undefined || before.epoch !== claim?.epoch) return
+    const { authority, isAlone, processes } = this.#core.parts
+    const process = authority !== undefined || isAlone() ? undefined : processes.get(sworm, name)
+    if (process === undefined || before.metadata === claim.metadata) return
+    this.#core.parts.fork(Effect.ignore(Effect.map(this.#settled(sworm, name), (outcome) => {
+      if (outcome !== "outdated") this.#beforeRefusal.delete(process)
+      else if (!this.#beforeRefusal.has(process)) this.#beforeRefusal.set(process, before)
+    })))
+  }
+
+  /** Returns the metadata of the other claim, unless only this copy has changed it. */
+  mergedMetadata(process: object | undefined, own: Claim, other: Claim): unknown {
+    const base = process === undefined ? undefined : this.#beforeRefusal.get(process)
+    if (process !== undefined) this.#beforeRefusal.delete(process)
+    return base !== undefined && Equal.equals(base.metadata, other.metadata) ? own.metadata : other.metadata
   }
 
   /** Writes the end of registrations, as a tombstone lists them. */

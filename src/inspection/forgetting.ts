@@ -14,7 +14,7 @@ export const forgetMember = ({ parts: { convergence, members } }: Core, id: stri
   Effect.suspend(() => {
     const refuse = (detail: string) => Effect.fail(new Unavailable({ operation: `forget "${id}"`, detail }))
     const member = members.member(id)
-    if (member === undefined) return refuse("there is no such member; sworm nodes lists them")
+    if (member === undefined) return refuse("there is no such member; sworm members lists them")
     if (member.status !== "dead" && member.status !== "left") {
       return refuse(`it is ${member.status}, and can be reached. Stop it, or wait until it counts as dead`)
     }

@@ -36,6 +36,7 @@ import { Memory } from "./memory.ts"
 import type { NameListener } from "./parts.ts"
 import { DEFAULT_TIMEOUT_MS, delayOf } from "../Dispatch.ts"
 import { makeWorkload } from "./makeWorkload.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
 
 export type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
 
@@ -111,7 +112,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     transport,
     processes,
     workload,
-    locatorOf(directory, ports.calls),
+    locatorOf(directory, members, ports.calls),
     isAloneHere,
     (sworm, name, dropped) => ports.calls.connected?.dropped(sworm, name, dropped),
     delayOf(given.callTimeout ?? DEFAULT_TIMEOUT_MS)
@@ -180,7 +181,8 @@ const eventsFor = (
   tend: () => listener.connected?.tend()
 })
 
-const locatorOf = (directory: Directory, listener: Port<CallsListener>): Locator => ({
+const locatorOf = (directory: Directory, members: Backend["members"], listener: Port<CallsListener>): Locator => ({
+  isLost: (section) => members.isGone(section) && members.member(nodeOf(section))?.status !== "left",
   find: (sworm, name) => directory.find(sworm, name),
   watch: (sworm, name, watcher) => directory.watch(sworm, name, watcher),
   mayBeAsleep: (sworm) => directory.isStored(sworm),

@@ -36,9 +36,11 @@ export class Shedding {
     const leftMs = (envelope.deadlineMs ??= nowMs + envelope.timeoutMs!) - nowMs
     envelope.timeoutMs ??= leftMs
     const { length } = this.#process.queued
-    if (deadlineOf(envelope) === undefined || length === 0) return true
+    if (deadlineOf(envelope) === undefined) return true
+    const { admitted, messages } = this.#process.workload.pacer
     // otherwise the queue of the node would move into the mailboxes, each of which is too short to notice that
-    const isSpilled = envelope.chain.length === 0 && this.#process.workload.pacer.messages.isOverloaded(leftMs)
+    const isSpilled = envelope.chain.length === 0 && (admitted.size > 0 || (length > 0 && messages.size > 0)) &&
+      messages.isOverloaded(leftMs)
     if (!isSpilled && !this.#backlog.refuses(length, leftMs, false, nowMs)) return true
     this.#refuse(envelope, length, isSpilled)
     return false

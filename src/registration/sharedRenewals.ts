@@ -15,6 +15,8 @@ export interface SharedLease {
   readonly leaseMs: number
   /** The last renewal in the record that this copy has written or read. */
   renewedMs?: number | undefined
+  /** Whether a member has been dead. It stays set: an evicted member may still run a copy. */
+  isShared?: boolean | undefined
 }
 
 export class SharedRenewals {
@@ -26,10 +28,11 @@ export class SharedRenewals {
     this.#durable = durable
   }
 
-  mayRunTwice({ sworm }: SharedLease): boolean {
+  mayRunTwice(lease: SharedLease): boolean {
     const { authority, members } = this.#core.parts
-    return authority === undefined && this.#durable.keeps(sworm) &&
-      members.everyone().some(({ status }) => status === "dead" || status === "suspect")
+    if (authority !== undefined || !this.#durable.keeps(lease.sworm)) return false
+    const statuses = members.everyone().map(({ status }) => status)
+    return (lease.isShared ||= statuses.includes("dead")) || statuses.includes("suspect")
   }
 
   store(lease: SharedLease): void {

@@ -205,14 +205,17 @@ export class Starter {
     const { node, stamps, wallMs } = core.parts
     const epoch = Math.max(this.#above(asked), (stored?.epoch ?? 0) + 1, least)
     const atMs = wallMs()
+    // the older lineage of a copy behind a partition would win against a new one
+    const continued = stored?.mayRunElsewhere === true && stored.recalled?.isComplete === true
+      ? stored.recalled
+      : undefined
     const claim: Claim = {
       epoch,
       start,
       registrations: [reg],
       mode: process === undefined ? "adopted" : "live",
       merged: NONE,
-      // a copy of the stored state may still run behind a partition, and its older lineage would win against a new one
-      continuity: stored?.recalled?.isComplete === true ? stored.recalled.continuity : stamps.next(atMs),
+      continuity: continued?.continuity ?? stamps.next(atMs),
       // an adopted name has a spec if it answers messages
       spec: spec ?? core.parts.processes.adopted(sworm, name)?.spec,
       metadata,
@@ -223,7 +226,7 @@ export class Starter {
     // otherwise the stored state would count as that of another copy until the first write has replaced it
     if (recalled !== undefined) process?.snapshots?.ancestry.comesAfter(recalled.after, true)
     else if (stored?.strangers !== undefined) process?.snapshots?.ancestry.comesAfter(stored.strangers, false)
-    if (process !== undefined && recalled?.isComplete === true) applyRecalled(core, process, recalled)
+    if (process !== undefined && continued !== undefined) applyRecalled(core, process, continued)
     const first = process === undefined ? claim : core.names.withEarly(process, claim)
     const version = core.names.apply(sworm, name, { _tag: "Start", claim: first })
     core.reports.started(sworm, name, epoch, atMs)

@@ -155,6 +155,7 @@ const nameListener = ({ budget, durable, leases, reconciler, stored }: RoomParts
   claimed: (sworm, name, claim, before) => {
     leases.note(sworm, name, claim)
     if (!isRelisted(before, claim)) durable.claimed(sworm, name, claim)
+    durable.watchMetadata(sworm, name, before, claim)
   },
   ended: (sworm, name, epoch, registrations, reason) => {
     if (reason !== "GivenUp") stored.remove(sworm, name, epoch)

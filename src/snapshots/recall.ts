@@ -75,6 +75,8 @@ export const isUnread = (found: Recollection): found is UnreadStore => found !==
 export interface StoredState {
   readonly epoch: number
   readonly recalled: Recalled | undefined
+  /** Whether the copy that has stored it may still run behind a partition. */
+  readonly mayRunElsewhere?: boolean
   /** Copies of an ended registration that may still run in another cluster. */
   readonly strangers?: ReadonlyArray<ClaimId>
 }
@@ -202,7 +204,7 @@ export class Recall {
       }
       const recalled = this.#combine(sworm, name, spec.type, { found: [found], stored: found }, [])
       if (isUndecodable(recalled)) return yield* Effect.fail({ detail: recalled.undecodable, isDamaged: true })
-      return { ...afresh, recalled }
+      return { ...afresh, recalled, mayRunElsewhere: !this.#stored.isClusterWhole }
     }).pipe(Effect.mapError(unavailable))
   }
 

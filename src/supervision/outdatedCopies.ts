@@ -200,8 +200,7 @@ export class OutdatedCopies {
           registrations: union(claim.registrations, other.registrations),
           groups: union(claim.groups, other.groups),
           extras: mergedExtras(claim, other),
-          // as when the copies meet, the one that stood first decides
-          metadata: other.metadata,
+          metadata: this.#durable.mergedMetadata(process, claim, other),
           // the other claim is not listed: its copy may have acknowledged more since the snapshot that was merged
           merged: claim.merged
         }

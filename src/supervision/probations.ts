@@ -10,6 +10,7 @@ import * as Rules from "../protocol/rules/suspicion.ts"
 import { type Alarm, Alarms, later } from "../util/alarms.ts"
 import { type Suspect, SuspectLine } from "./suspectLine.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
+import { logWarning } from "../util/log.ts"
 import { within } from "../util/timeLimit.ts"
 
 /** Attempts are marked for at most this long after a takeover: work that is overdue is repeated at once. */
@@ -80,7 +81,7 @@ class ProcessProbation implements Probation {
       ? ""
       : `. It keeps its data and answers calls; its timers, its run and sends to it wait for ${minutes} minutes. ` +
         "Correct the cause; then sworm restart resumes it, or sworm end ends it"
-    parts.core.reports.warn(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`, `quarantine ${name}`)
+    parts.core.parts.fork(logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
   }
 
   get quarantine(): string | undefined {

@@ -14,6 +14,8 @@ const PERIODS = 16
 /** Minimum for an estimate: a busy machine may suspend a node several times in a row. */
 const LEAST_PERIODS = 4
 const GROWN_MS = 1000
+const CREEP_GROWTH = 1.1
+const CREEP_SHARE = 1 / 2
 /** Share of its timeout that a new call may wait during an overload. */
 const WAIT_SHARE = 1 / 4
 /** Share of the timeout that a waiting call needs for its handler and its reply during an overload. */
@@ -104,10 +106,18 @@ export class Backlog {
     return nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
   }
 
+  /** Whether it still grows after a whole timeout. The estimate lags behind then, and calls would time out before it misses. */
+  #creeps(timeoutMs: number, nowMs: number): boolean {
+    return nowMs - this.#sinceMs > timeoutMs && this.#periods.at(-1)!.size > CREEP_GROWTH * this.#periods[0]!.size + 1
+  }
+
   /** Whether a call behind `ahead` entries takes longer than `limitMs` in a standing queue. If so, that is an overload. */
   #misses(ahead: number, limitMs: number, timeoutMs: number, nowMs: number): boolean {
-    if (this.#paceMs === 0 || (ahead + 1) * this.#paceMs <= limitMs) return false
-    if (!this.isOverloaded(timeoutMs, nowMs)) {
+    if (this.#paceMs === 0) return false
+    const isOverloaded = this.isOverloaded(timeoutMs, nowMs)
+    const marginMs = !isOverloaded && this.#creeps(timeoutMs, nowMs) ? timeoutMs * CREEP_SHARE : 0
+    if ((ahead + 1) * this.#paceMs <= limitMs - marginMs) return false
+    if (!isOverloaded) {
       const isGrowing = this.#periods.at(-1)!.size > this.#periods.at(-LEAST_PERIODS)!.size
       if (nowMs - this.#sinceMs < Math.min(isGrowing ? GROWN_MS : Infinity, timeoutMs / 2)) return false
       this.#missedTimeoutMs = timeoutMs

@@ -46,7 +46,7 @@ export class WorkLane {
 
   /** Whether it has lately refused calls with such a timeout. */
   isOverloaded(timeoutMs: number): boolean {
-    return this.size > 0 && this.#backlog.isOverloaded(timeoutMs, this.#nowMs())
+    return this.#backlog.isOverloaded(timeoutMs, this.#nowMs())
   }
 
   #why(): string {

@@ -119,7 +119,9 @@ class History implements Hooks {
     if (before === undefined) return
     machine.work(this.#plan.initMs)
     const [from, to] = [before.machine.id, machine.id]
-    const hasCause = before.machine.isDead || [from, to].some((id) => (this.#unsettledMs.get(id) ?? 0) > before.sinceMs)
+    // a takeover is given up if another node has joined during its `init`, and is made again if that node dies
+    const concerned = from === to && this.journal.deaths > 0 ? this.#plan.nodes : [from, to]
+    const hasCause = before.machine.isDead || concerned.some((id) => (this.#unsettledMs.get(id) ?? 0) > before.sinceMs)
     this.journal.restarts.push({ name, atMs: this.#nowMs, from, to, hasCause })
   }
 
