@@ -1,11 +1,13 @@
-/** Draws `bench/results/scale.json` as `docs/scale/*.svg`, readable on light and on dark pages. A test compares the two. */
+/** Draws `scale.json` and `load.json` of `bench/results` as `docs/scale/*.svg`, readable on light and on dark pages. A test compares the two. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
 import type { Point, Scale } from "./scale.ts"
 import { type Axis, draw, type Series } from "./svg.ts"
 
-const scale = JSON.parse(readFileSync(new URL("./results/scale.json", import.meta.url), "utf8")) as Scale
+const curvesOf = (name: string): Scale["curves"] =>
+  (JSON.parse(readFileSync(new URL(`./results/${name}.json`, import.meta.url), "utf8")) as Scale).curves
+const curves = { ...curvesOf("scale"), ...curvesOf("load") }
 const folder = new URL("../docs/scale/", import.meta.url)
 
 interface Line {
@@ -45,11 +47,20 @@ const pictures: Readonly<Record<string, Picture>> = {
       { curve: "processes", x: "names", y: "rssBytes", name: "runs their processes", times: MB },
       { curve: "names", x: "names", y: "rssBytes", name: "only knows them", times: MB }
     ]
+  },
+  load: {
+    title: "Answers of three nodes with a capacity of 30 calls a second",
+    x: { label: "new calls a second, without retries", scale: "linear" },
+    y: { label: "answers in time, a second", scale: "linear" },
+    lines: [
+      { curve: "gossip", x: "offered", y: "answered", name: "gossip" },
+      { curve: "postgres", x: "offered", y: "answered", name: "PostgreSQL" }
+    ]
   }
 }
 
 const pointsOf = ({ curve, times = 1, x, y }: Line): Series["points"] =>
-  (scale.curves[curve] ?? []).flatMap((point: Point) => {
+  (curves[curve] ?? []).flatMap((point: Point) => {
     const [at, value] = [point[x], point[y]]
     return at === undefined || value === undefined ? [] : [[at, value * times] as const]
   })

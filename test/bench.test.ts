@@ -317,8 +317,8 @@ describe("the docs", () => {
     const files = readdirSync(folder)
     const stored = Object.fromEntries(files.map((file) => [file, readFileSync(new URL(file, folder), "utf8")]))
     expect(stored).toEqual(drawPictures())
-    const page = readFileSync(new URL("../docs/performance.md", import.meta.url), "utf8")
-    expect(files.filter((file) => !page.includes(`](./scale/${file})`))).toEqual([])
+    const pages = ["performance", "load"].map((name) => readFileSync(new URL(`../${name}.md`, folder), "utf8")).join()
+    expect(files.filter((file) => !pages.includes(`](./scale/${file})`))).toEqual([])
   })
 
   it("say by which factor a rate is higher, or a time shorter", () => {
