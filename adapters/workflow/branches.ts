@@ -6,7 +6,7 @@
  *   goes on only by a replay, which cuts off the activities of the others.
  * - When no step is under way, the pass is at rest, and its owner decides what becomes of the waiting branches.
  */
-import { Context, Effect, Scheduler } from "effect"
+import { Context, Effect, Fiber, Scheduler } from "effect"
 import { WebCrypto } from "effect/crypto"
 
 /** Results that are handed out before other work gets a turn. */
@@ -17,7 +17,7 @@ export type Awaited = "stored" | "missed" | "again"
 
 /** Work under way. It doesn't count while code within it waits for a result. */
 interface RunningStep {
-  readonly outer: RunningStep | undefined
+  outer: RunningStep | undefined
   readonly key: string | undefined
   waiters: number
   isOver: boolean
@@ -68,9 +68,10 @@ export class Branches {
     return WebCrypto.WebCrypto.use((crypto) =>
       Effect.contextWith((context: Context.Context<never>) => {
         const scheduler = Context.get(context, Scheduler.Scheduler)
-        this.#context = Context.add(Context.make(Scheduler.Scheduler, scheduler), WebCrypto.WebCrypto, crypto)
+        this.#context = Context.make(Scheduler.Scheduler, scheduler)
         const digest: SubtleCrypto["digest"] = (...args) => {
           const hashed = crypto.subtle.digest(...args)
+          if (Fiber.getCurrent()?.getRef(CurrentStep) !== undefined) return hashed
           this.#holds++
           hashed.then(this.#release, this.#release)
           return hashed
@@ -83,7 +84,11 @@ export class Branches {
           Effect.provideService(Scheduler.Scheduler, {
             executionMode: scheduler.executionMode,
             makeDispatcher: () => scheduler.makeDispatcher(),
-            shouldYield: (fiber) => scheduler.shouldYield(fiber) && (this.#hasYielded = true)
+            shouldYield: (fiber) => {
+              if (!scheduler.shouldYield(fiber)) return false
+              this.#hasYielded ||= fiber.getRef(CurrentStep) === undefined
+              return true
+            }
           })
         )
       })
@@ -101,18 +106,19 @@ export class Branches {
     this.#advanceSoon()
   }
 
-  /** Runs work during which the pass is not at rest. `key`: the result that it stores, and then asks for. */
+  /** Runs work, once, during which the pass is not at rest. `key`: the result that it stores, and then asks for. */
   step<A, E, R>(work: Effect.Effect<A, E, R>, key?: string): Effect.Effect<A, E, R> {
-    return Effect.acquireUseRelease(
-      Effect.map(CurrentStep, (outer) => this.#update({ outer, key, waiters: 0, isOver: false })),
-      (step) => Effect.provideContext(work, Context.add(this.#context, CurrentStep, step)),
-      (step) =>
-        Effect.sync(() => {
-          step.isOver = true
-          this.#update(step)
-          this.#advanceSoon()
-        })
-    )
+    const step: RunningStep = { outer: undefined, key, waiters: 0, isOver: false }
+    const begin = (context: Context.Context<R>): Context.Context<R> => {
+      step.outer = Context.get(context, CurrentStep)
+      return Context.add(context, CurrentStep, this.#update(step))
+    }
+    return Effect.onExit(Effect.updateContext(work, begin), () => {
+      step.isOver = true
+      this.#update(step)
+      this.#advanceSoon()
+      return Effect.void
+    })
   }
 
   #update(step: RunningStep): RunningStep {

@@ -203,9 +203,14 @@ export class Pass implements CallingPass {
   }
 
   /** Lets the other branches replay first: one of them may have cut this one off. */
-  readonly untilReplayed: Effect.Effect<void> = Effect.withFiber((fiber) =>
-    fiber === this.#body || this.#replayed <= 1 ? Effect.void : this.branches.behind(this.#replayed)
-  )
+  get untilReplayed(): Effect.Effect<void> {
+    return this.#replayed <= 1 ? Effect.void : this.branches.behind(this.#replayed)
+  }
+
+  /** Whether the calling code runs on the fiber of the body, and so in no race. */
+  get isOnBody(): boolean {
+    return Fiber.getCurrent() === this.#body && !this.#hasFailedBranch
+  }
 
   /** Waits for a result and for its turn. Returns `false` if the branch is to suspend. */
   awaitResult(key: string): Effect.Effect<boolean> {

@@ -101,13 +101,14 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       yield* pass.awaitResult(key)
       return new Workflow.Complete({ exit: yield* readChecked(pass, key, activityExits, exitSchemaPartial) })
     }
-    yield* pass.untilReplayed
+    const isAlone = pass.isOnBody
+    if (!isAlone) yield* pass.untilReplayed
     if (pass.isAbandoned) return yield* Effect.interrupt
     const begin = beginActivity(pass, key, activity)
     const isFree = slots === undefined || (yield* IsInActivity) ||
       [CLOCK, RETRY].some((own) => activity.name.startsWith(own))
     const result = yield* branches.step(isFree ? begin : inSlot(pass, slots, begin), key)
-    if (result._tag === "Complete" || pass.isStopping) yield* pass.awaitResult(key)
+    if (result._tag === "Complete" ? !isAlone || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
     return result
   }))
 

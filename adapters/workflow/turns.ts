@@ -63,7 +63,7 @@ export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes:
   }
   if (before.status === "Running" && after.status === "Running") return
   yield* Process.markBusy(self, isBusy(after))
-  if (after.status !== "Suspended") yield* timers.cancel("Poke")
+  if (before.status === "Suspended" && after.status !== "Suspended") yield* timers.cancel("Poke")
   yield* mayExpire(after) && !after.isExpired && held.keepMs < Infinity
     ? timers.after("Expire", held.keepMs)
     : timers.cancel("Expire")
@@ -102,16 +102,17 @@ export const append = Effect.fnUntraced(function* (
   added: Texts,
   changes: Partial<ExecutionState> = {}
 ) {
-  const { marks = 0, missed, size, status } = Ref.getUnsafe(self.state)
+  const { clocks: before, marks = 0, missed, size, status } = Ref.getUnsafe(self.state)
   const atMs = yield* Clock.currentTimeMillis
-  const { clocks, first } = yield* advanceClocks(self, added, atMs)
+  const hasClocks = before.length > 0 || added.length === 0 || added.some(([key]) => isMark(key))
+  const { clocks, first } = hasClocks ? yield* advanceClocks(self, added, atMs) : { clocks: before, first: [] }
   const texts = [...first, ...added]
   const entries = texts.map(([key, text]) => encodeEntry({ key, atMs, text }))
   yield* Entries.append(self, entries)
   const isWoken = status === "Suspended" && texts.some(([key]) => missed.length >= MAX_MISSED || missed.includes(key))
   yield* change(self, {
     clocks,
-    marks: marks + texts.filter(([key]) => isMark(key)).length,
+    ...hasClocks ? { marks: marks + texts.filter(([key]) => isMark(key)).length } : {},
     size: entries.reduce((sum, { length }) => sum + length, size),
     ...isWoken ? RUNNING : {},
     ...changes

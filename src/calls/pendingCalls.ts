@@ -28,8 +28,9 @@ interface Pending extends CallAttempt {
 export class PendingCalls {
   readonly #nowMs: () => number
   readonly #calls = new Map<number, Pending>()
-  /** The numbers of the calls to each name, in rising order. */
-  readonly #byName = new Map<string, Set<number>>()
+  /** The numbers of the calls to each name, in rising order. Kept only while a slow call makes watermarks necessary. */
+  #byName: Map<string, Set<number>> | undefined
+  #neededAtSeq = 0
   #lastSeq: number
   #lookedThroughAtMs: number
   #isLate = false
@@ -62,10 +63,15 @@ export class PendingCalls {
 
   #add(seq: number, call: Pending): void {
     this.#calls.set(seq, call)
-    this.#byName.set(call.name, (this.#byName.get(call.name) ?? new Set<number>()).add(seq))
+    this.#index(seq, call)
+  }
+
+  #index(seq: number, { name }: Pending): void {
+    this.#byName?.set(name, (this.#byName.get(name) ?? new Set<number>()).add(seq))
   }
 
   delete(seq: number): void {
+    if (this.#byName === undefined) return void this.#calls.delete(seq)
     const name = this.#calls.get(seq)?.name
     if (name === undefined) return
     this.#calls.delete(seq)
@@ -76,7 +82,16 @@ export class PendingCalls {
 
   /** The watermark of a name; `undefined` while `floor` is good enough. */
   openTo(name: string, floor: number): OpenCalls | undefined {
-    if (this.#lastSeq - floor - this.#calls.size < MAX_LAG) return undefined
+    if (this.#lastSeq - floor - this.#calls.size < MAX_LAG) {
+      // not at once, since building it again takes a step for each call
+      if (this.#lastSeq - this.#neededAtSeq > this.#calls.size) this.#byName = undefined
+      return undefined
+    }
+    this.#neededAtSeq = this.#lastSeq
+    if (this.#byName === undefined) {
+      this.#byName = new Map()
+      for (const [seq, call] of this.#calls) this.#index(seq, call)
+    }
     const open: Array<number> = []
     for (const seq of this.#byName.get(name) ?? []) if (open.push(seq) === MAX_OPEN_CALLS) break
     return open
