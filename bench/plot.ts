@@ -1,4 +1,7 @@
-/** Draws `scale.json` and `load.json` of `bench/results` as `docs/scale/*.svg`, readable on light and on dark pages. A test compares the two. */
+/**
+ * Draws `scale.json` and `load.json` of `bench/results` as `docs/scale/*.svg`, readable on light and on dark pages. A test
+ * compares the two.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import process from "node:process"
 import { fileURLToPath } from "node:url"

@@ -236,7 +236,7 @@ describe("while etcd is unavailable", () => {
       yield* etcd.fault("unreachable", { client: "b" })
       for (const { epoch, name } of cut) {
         yield* waitUntil(`${name} is on a`, Effect.map(a.run(homeOf(name)), (home) => home === "a"))
-        assert.strictEqual(yield* answered(a, name), 1)
+        assert.strictEqual(yield* answered(a, name), 2, "it continues from the state that b has kept")
         assert.isAbove((yield* a.run(refOf(name))).epoch, epoch)
       }
       for (const { epoch, name, node } of refs) {
@@ -244,6 +244,6 @@ describe("while etcd is unavailable", () => {
       }
       yield* etcd.fault(undefined, { client: "b" })
       yield* waitUntil("b is back", sees(a, 2))
-      for (const name of names) assert.strictEqual(yield* answered(b, name), 2)
+      for (const { name, node } of refs) assert.strictEqual(yield* answered(b, name), node === "b" ? 3 : 2)
     }).pipe(Effect.scoped))
 })

@@ -54,7 +54,7 @@ describe("an outdated copy with a turn that waits for the stores", () => {
     await books.do("a", "+refused")
     const epoch = town.epoch("b", NAME)!
     held.isAll = true
-    stores.cut.add("a")
+    stores.readOnly.add("a")
     town.begin("a", (bank) => books.client(bank, 60_000).Do({ steps: ["+unstored", "after 20000 +rang"] }))
     town.world.crash("b")
     await town.pass(100)
@@ -64,7 +64,7 @@ describe("an outdated copy with a turn that waits for the stores", () => {
     const linesWithStores = async (): Promise<ReadonlyArray<string>> => {
       await town.pass(100)
       held.isAll = false
-      stores.cut.clear()
+      stores.readOnly.clear()
       await town.pass(25_000)
       return await books.lines("a")
     }
