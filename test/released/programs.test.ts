@@ -5,7 +5,7 @@ import { assert, describe, expect, it } from "vitest"
 import { root, run, runTool } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
 import { findSnippets, type Snippet } from "../../scripts/snippets.ts"
-import { compilerTime_ms, itRuns } from "../snippets.ts"
+import { compilerTime_ms, itRuns, MISTAKE_OF_RELEASED } from "../snippets.ts"
 import { type Folders, read, type Release, releases, unpack } from "./version.ts"
 
 const foldersOf = Object.fromEntries(releases.map((release) => [release, unpack({}, release)])) as Record<
@@ -42,7 +42,8 @@ for (const release of releases) {
     .flat()
   for (const { code } of changed) runElsewhere.add(code)
   if (changed.length === 0) continue
-  describe(`[U1] the examples in the docs of ${release}`, () => itRuns(changed, `${release}-${currentRuntimeName}`))
+  describe(`[U1] the examples in the docs of ${release}`, () =>
+    itRuns(changed, `${release}-${currentRuntimeName}`, MISTAKE_OF_RELEASED))
 }
 
 describe("[U1] the released programs", () => {
