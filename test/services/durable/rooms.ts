@@ -73,8 +73,8 @@ export class Stores {
   readonly names: NameStore.NameStore
   /** Nodes that can't reach them. */
   readonly cut = new Set<string>()
-  /** Nodes that can read names, but not write them. */
-  readonly readOnly = new Set<string>()
+  /** Runs between a node's read of a name and its result. */
+  afterRead: (node: string) => Effect.Effect<void> = () => Effect.void
   /** Number of operations of the store of names. */
   operations = 0
   snapshotReads = 0
@@ -100,15 +100,15 @@ export class Stores {
   /** The store of names as a node sees it. */
   namesFor(node: string): NameStore.NameStore {
     const { names } = this
-    const via = <A>(work: Effect.Effect<A, SwormError.SnapshotStoreError>, isWrite = false) => {
+    const via = <A>(work: Effect.Effect<A, SwormError.SnapshotStoreError>) => {
       this.operations++
-      return this.#slowly(work, () => this.cut.has(node) || (isWrite && this.readOnly.has(node)))
+      return this.#slowly(work, () => this.cut.has(node))
     }
     return {
       id: names.id,
-      read: (...args) => via(names.read(...args)),
+      read: (...args) => Effect.tap(via(names.read(...args)), () => this.afterRead(node)),
       withAlias: (...args) => via(names.withAlias(...args)),
-      write: (...args) => via(names.write(...args), true),
+      write: (...args) => via(names.write(...args)),
       list: (...args) => via(names.list(...args)),
       due: (...args) => via(names.due(...args)),
       forget: (...args) => via(names.forget(...args))

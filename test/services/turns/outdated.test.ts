@@ -53,18 +53,29 @@ describe("an outdated copy with a turn that waits for the stores", () => {
     await books.done("b", "+there")
     await books.do("a", "+refused")
     const epoch = town.epoch("b", NAME)!
-    held.isAll = true
-    stores.readOnly.add("a")
-    town.begin("a", (bank) => books.client(bank, 60_000).Do({ steps: ["+unstored", "after 20000 +rang"] }))
+    const beginTurn = (): void => {
+      held.isAll = true
+      stores.cut.add("a")
+      town.begin("a", (bank) => books.client(bank, 60_000).Do({ steps: ["+unstored", "after 20000 +rang"] }))
+    }
+    // with durable names the copy reads its record before it raises its epoch, so the turn begins during that read
+    let isReading = false
+    await town.pass(1000)
+    if (names === "memory") beginTurn()
+    else stores.afterRead = (node) => node === "a" && !isReading ? (isReading = true, Effect.sleep(500)) : Effect.void
     town.world.crash("b")
     await town.pass(100)
     town.world.network.heal()
-    await town.form("b")
+    town.start("b")
+    if (names !== "memory") {
+      await town.until("it reads its record", () => isReading)
+      beginTurn()
+    }
     await town.until("its epoch has risen", () => town.epoch("a", NAME)! > epoch)
     const linesWithStores = async (): Promise<ReadonlyArray<string>> => {
       await town.pass(100)
       held.isAll = false
-      stores.readOnly.clear()
+      stores.cut.clear()
       await town.pass(25_000)
       return await books.lines("a")
     }
