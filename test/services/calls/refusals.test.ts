@@ -73,22 +73,22 @@ const neverRefused = (executed: ReadonlyArray<number>, failed: ReadonlyMap<numbe
 it(
   "[H21] calls that were refused after the node stood still aren't executed, though their callers had sent them again",
   async () => {
-    const { call, executed, failures, town } = crowd(1, 4, 1200)
+    const { call, executed, failures, town } = crowd(1, 20, 5000)
     await town.form("a", "b")
     await town.get("a", (workers) => workers.register("one@b", Worker, {}))
     town.world.hold("b", true)
-    for (let i = 0; i < 250; i++) call("a", "one@b")
+    for (let i = 0; i < 150; i++) call("a", "one@b")
     await town.pass(700)
     town.world.hold("b", false)
     // only a queue that grows refuses calls
-    for (let i = 0; i < 700; i++) {
+    for (let i = 0; i < 400; i++) {
       call("a", "one@b")
-      await town.pass(2)
+      await town.pass(10)
     }
     const failed = await failures()
     neverRefused(executed, failed)
     assert.isAbove([...failed.values()].filter((reason) => reason === "MailboxFull").length, 50)
-    assert.isAbove(executed.length, 50, "copies don't count as work")
+    assert.lengthOf(executed.filter((id) => id < 150), 150, "copies don't count as work")
   },
   TIMEOUT_MS
 )
