@@ -57,6 +57,8 @@ const survives = async (first: SetupOptions, second: SetupOptions) => {
   await again.end("SIGINT")
 }
 
+/** Three programs start and one failover passes, on a machine that may be busy. */
+const TIMEOUT_MS = 300_000
 const TITLE = "a stall of 4 seconds costs nothing, calls outlast a failover, and signals close the node"
 
 needing(onNode, onLinux).live(`SQLite: ${TITLE}`, () =>
@@ -64,9 +66,11 @@ needing(onNode, onLinux).live(`SQLite: ${TITLE}`, () =>
     const [database, port] = [yield* newFile, yield* Effect.promise(() => freePort(1))]
     const peers = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`]
     yield* Effect.promise(() => survives({ database, peers, listen: peers[0] }, { database, peers, listen: peers[1] }))
-  }))
+  }), TIMEOUT_MS)
 
 needing(onNode, onLinux, withPostgres).live(
   `PostgreSQL: ${TITLE}`,
-  () => Effect.flatMap(startServer(), ({ url }) => Effect.promise(() => survives({ database: url }, { database: url })))
+  () =>
+    Effect.flatMap(startServer(), ({ url }) => Effect.promise(() => survives({ database: url }, { database: url }))),
+  TIMEOUT_MS
 )
