@@ -96,6 +96,7 @@ export class Pass implements CallingPass {
   readonly #isReplayOfInterrupt: boolean
   /** Whether it takes over from a lost pass, and has yet to store the result of an activity. */
   #isRecovering: boolean
+  #isPastReplay = false
 
   constructor(self: ExecutionSelf, journal: Journal, registered: RegisteredWorkflow, isRecovering: boolean) {
     this.#isRecovering = isRecovering
@@ -148,6 +149,11 @@ export class Pass implements CallingPass {
   get repeatsLostActivities(): boolean {
     const { interrupt, wasRunning } = this.journal.state
     return this.#isRecovering && wasRunning && interrupt === "safe"
+  }
+
+  /** Whether a branch has got a result that came during this pass. No earlier pass can have begun the steps that follow it. */
+  get isPastReplay(): boolean {
+    return this.#isPastReplay
   }
 
   /** Whether its body has suspended or ended. */
@@ -222,6 +228,7 @@ export class Pass implements CallingPass {
       const wait = (why: string | undefined) => this.#isAbandoned ? Effect.interrupt : this.branches.wait(key, why)
       return Effect.flatMap(Effect.flatMap(this.#review(key), wait), (awaited) => {
         if (awaited === "again") return this.awaitResult(key)
+        this.#isPastReplay ||= (this.journal.known.indexes.get(key) ?? -1) >= this.#replayed
         if (awaited === "missed") {
           this.missed.set(key, Context.getUnsafe(fiber.context, WorkflowEngine.WorkflowInstance))
         }

@@ -68,11 +68,11 @@ const runActivity = (
     return new Workflow.Complete({ exit: yield* orStuck(pass, key, activityExits.read(text)) })
   })).pipe(Effect.ensuring(Effect.sync(() => pass.inner.delete(inner) && pass.replayIfOvertaken())))
 
-const beginActivity = Effect.fnUntraced(function* (pass: Pass, key: string, activity: Activity.Any) {
+const beginActivity = Effect.fnUntraced(function* (pass: Pass, key: string, activity: Activity.Any, isNew: boolean) {
   const { journal, registered: { activities } } = pass
   yield* journal.confirm
   const isClock = activity.name.startsWith(CLOCK)
-  if (pass.isStopping && (isClock || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
+  if (pass.isStopping && (isClock || isNew || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
   if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stuck(JOURNAL_FULL)
   const run = runActivity(pass, key, activity, yield* WorkflowEngine.WorkflowInstance)
   if (yield* IsInActivity) return yield* run
@@ -102,9 +102,9 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       return new Workflow.Complete({ exit: yield* readChecked(pass, key, activityExits, exitSchemaPartial) })
     }
     const isAlone = pass.isOnBody
+    const begin = beginActivity(pass, key, activity, pass.isPastReplay)
     if (!isAlone) yield* pass.untilReplayed
     if (pass.isAbandoned) return yield* Effect.interrupt
-    const begin = beginActivity(pass, key, activity)
     const isFree = slots === undefined || (yield* IsInActivity) ||
       [CLOCK, RETRY].some((own) => activity.name.startsWith(own))
     const result = yield* branches.step(isFree ? begin : inSlot(pass, slots, begin), key)

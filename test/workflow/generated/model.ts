@@ -97,9 +97,9 @@ const follow = (tree: Tree, at: number, limits: Limits): Course => {
 }
 
 const execute = (key: string, tree: Tree, at: number, stop: number): Course => {
-  // an execution that has ended takes no interrupt
+  // an execution that has ended takes no interrupt, but that of an ancestor still reaches its children
   const undisturbed = stop < Infinity ? execute(key, tree, at, Infinity) : HALTED
-  if (undisturbed.end < stop) return undisturbed
+  if (undisturbed.end < stop && key === ROOT) return undisturbed
   const rest = Math.max(stop, ...follow(tree, at, { ...FREE, stop }).facts.map((one) => "busy" in one ? one.busy : 0))
   const body = follow(tree, at, { ...FREE, stop, rest })
   const undos = body.value === undefined ? body.facts.filter((fact) => "undo" in fact) : []

@@ -6,8 +6,11 @@ import { simulate } from "./simulate.ts"
 /** `SWORM_WORKFLOW_SEEDS=1-2000` runs others. */
 const [FIRST = 1, LAST = 10] = process.env["SWORM_WORKFLOW_SEEDS"]?.split("-").map(Number) ?? []
 
-/** 152: a replay has begun the loser of a race again. 14, 205: a race has failed with one branch, while another waited. */
-const FOUND = [14, 152, 205]
+/**
+ * 152: a replay has begun the loser of a race again. 14, 205: a race has failed with one branch, while another waited. 715: an
+ * execution that had slept has begun an activity after its interrupt. 1023, 1605: an interrupt passes a child that has ended.
+ */
+const FOUND = [14, 152, 205, 715, 1023, 1605]
 
 it.each([...new Set([...Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at), ...FOUND])])(
   "a generated workflow ends as it should: seed %i",
