@@ -19,6 +19,7 @@ import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { checkers as bankCheckers } from "../test/simulation/bank/checkers.ts"
 import { type Feature, features, planOf as bankPlanOf } from "../test/simulation/bank/plan.ts"
+import { safeCheckers } from "../test/simulation/bank/safes/checkers.ts"
 import { simulate as simulateBank } from "../test/simulation/bank/simulate.ts"
 import { transferCheckers } from "../test/simulation/bank/transferCheckers.ts"
 import { checkers } from "../test/simulation/checkers/all.ts"
@@ -172,7 +173,11 @@ const total = (key: "passed" | "failed"): number => parts.reduce((sum, part) => 
 if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
-  const used = values.load ? loadCheckers : values.bank ? [...bankCheckers, ...transferCheckers] : checkers
+  const used = values.load
+    ? loadCheckers
+    : values.bank
+    ? [...bankCheckers, ...transferCheckers, ...safeCheckers]
+    : checkers
   const names = used.map(({ name }) => name)
   const failures = parts.flatMap((part) => part.failures)
   console.log(tableOf(names, parts.flatMap(({ counts }) => counts)))

@@ -8,6 +8,8 @@ import { type Books, entryOf, runOf, subjectOf, subjects, turnsOf } from "./entr
 import type { Ledger } from "./ledger.ts"
 import { Credit, type Manner, manner, type Payment, Till, TILLS, transferOrder } from "./payments.ts"
 import type { Setup } from "./plan.ts"
+import { FORGETFUL } from "./safes/plan.ts"
+import type { safesOn } from "./safes/process.ts"
 
 const Entries = Schema.Array(Schema.String)
 const timer = { ...manner, afterMs: Schema.Int, turns: Schema.Int }
@@ -51,7 +53,8 @@ export const nodesOf = (
   setup: Setup,
   ledger: Ledger,
   trace: () => Simulation.Trace,
-  backendNow: () => Setup["backend"]
+  backendNow: () => Setup["backend"],
+  safesOf: (machine: Simulation.Machine) => ReturnType<typeof safesOn> | undefined
 ): Simulation.WorldOptions<Bank, unknown>["node"] => {
   let runs = 0
   let starts = 0
@@ -181,7 +184,13 @@ export const nodesOf = (
 
     const sleepingNames = setup.sleepingNames === "some" ? ++starts % 3 !== 0 : setup.sleepingNames === "all"
     const backend = backendNow() === "gossip"
-      ? Memory.layerNode({ id, seeds, redialInterval: "2 seconds", ...limits })
+      ? Memory.layerNode({
+        id,
+        seeds,
+        redialInterval: "2 seconds",
+        ...setup.safes?.forgets ? FORGETFUL : {},
+        ...limits
+      })
       : Engine.layerOnStore(stores.strict, { ...limits, sleepingNames }).pipe(
         Layer.provide(VirtualNetwork.layerTransport),
         Layer.provideMerge(Node.layer({ id }))
@@ -189,7 +198,8 @@ export const nodesOf = (
     const logger = Logger.make(({ logLevel, message }) => {
       if (trace().isVerbose) trace().remark(machine.nowMs, `${id} logs ${logLevel}: ${message}`)
     })
-    return Bank.layer.pipe(
+    const safes = safesOf(machine)
+    return (safes === undefined ? Bank.layer : Layer.merge(Bank.layer, safes)).pipe(
       Layer.provide([accounts, tills, ...setup.sends ? [Layer.effectDiscard(noteDrops)] : []]),
       Layer.provide(backend),
       Layer.provide([stores.layer, Logger.layer([logger])])

@@ -3,6 +3,7 @@ import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { type Manner, mannerOf, type Payment, paymentsOf } from "./payments.ts"
+import { safeFeatures, type SafeOperation, safePlanOf, type SafeSetup } from "./safes/plan.ts"
 
 /** A timer with `turns` above 1 is repeated, and its last turn cancels it. */
 export interface Timer extends Manner {
@@ -32,7 +33,7 @@ export type Operation =
     | { readonly _tag: "Close"; readonly by: "stop" | "unregister" }
   )
 
-export type Step = Simulation.Step<Operation>
+export type Step = Simulation.Step<Operation | SafeOperation>
 
 /** The features that a seed chooses by its first dice, in this order. */
 const firstFeatures = [
@@ -42,7 +43,7 @@ const firstFeatures = [
 ] as const
 
 /** What `--without` can switch off: parts of the workload, of the nodes' setup, and kinds of faults. */
-export const features = [...firstFeatures, "transfers", "tills", "rivals"] as const
+export const features = [...firstFeatures, "transfers", "tills", "rivals", ...safeFeatures] as const
 export type Feature = typeof features[number]
 
 export interface Setup {
@@ -62,6 +63,7 @@ export interface Setup {
   readonly restartsNodes: boolean
   /** Whether all nodes are killed between the audits. */
   readonly endsWithBlackout: boolean
+  readonly safes: SafeSetup | undefined
 }
 
 export interface Plan {
@@ -115,6 +117,12 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
   const isStrict = (dice.chance(STRICT_SHARE) && isAllowed("strict")) || !isAllowed("gossip")
   const withOption = dice.pick(["all", "all", "some"] as const)
   const sleepingNames = has("option") ? withOption : "none"
+  // accounts with a `resolveConflict` may lose what a forgotten node has acknowledged
+  const suitsSafes: Has = (feature) => isAllowed(feature) && (feature !== "forget" || !(isStrict || has("merges")))
+  const safes = safePlanOf((part) => diceOf(seed, 10 + part), nodes, suitsSafes)
+  const hasFaults = safes?.replacesFaults !== true
+  // safes take the place of half of the requests, so that a seed costs about the same
+  const requests = safes === undefined ? steps : Math.ceil(steps / 2)
   const setup: Setup = {
     backend: isStrict ? "strict" : "gossip",
     sleepingNames,
@@ -125,20 +133,23 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     sleeps: has("sleep"),
     givesUp: has("giveups") && has("deaths"),
     restartsNodes: dice.chance(0.7),
-    endsWithBlackout: isAllowed("blackout")
+    endsWithBlackout: isAllowed("blackout"),
+    safes: safes?.setup
   }
-  const script = Simulation.inOrder<Operation>([
+  const script = Simulation.inOrder<Operation | SafeOperation>([
     ...nodes.map((node): Step => ({ atMs: dice.below(500), fault: { _tag: "Start", node } })),
     ...ACCOUNTS.map((account, index): Step => {
       // the last account is opened amid the faults
       const atMs = index < ACCOUNTS.length - 1 ? OPEN_MS : BOOT_MS + dice.below(STORM_MS / 2)
       return { atMs, node: dice.pick(nodes), operation: { _tag: "Open", account } }
     }),
-    ...Array.from({ length: steps }, (_, index) => requestsOf(diceOf(seed, 100 + index), nodes, index + 1, has)).flat(),
+    ...Array.from({ length: requests }, (_, index) => requestsOf(diceOf(seed, 100 + index), nodes, index + 1, has))
+      .flat(),
     ...has("closes") ? closesOf(diceOf(seed, 1), nodes) : [],
-    ...faultsOf(diceOf(seed, 2), nodes, isAllowed),
-    ...setup.sends ? transfersOf(diceOf(seed, 4), nodes, steps, has) : [],
-    ...has("rivals") && isAllowed("part") ? rivalsOf(diceOf(seed, 5), nodes) : []
+    ...hasFaults ? faultsOf(diceOf(seed, 2), nodes, isAllowed) : [],
+    ...setup.sends ? transfersOf(diceOf(seed, 4), nodes, requests, has) : [],
+    ...hasFaults && has("rivals") && isAllowed("part") ? rivalsOf(diceOf(seed, 5), nodes) : [],
+    ...safes?.script ?? []
   ])
   return { seed, nodes, setup, script }
 }

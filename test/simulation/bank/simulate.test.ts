@@ -6,14 +6,15 @@ import { simulate } from "./simulate.ts"
 const TIMEOUT_MS = 240_000
 const faults: ReadonlyArray<Feature> = ["crash", "leave", "roll", "hold", "cut", "part", "weather", "store"]
 
-/** The plan of a seed that has shown its fault without transfers. */
-const earlierPlanOf = (seed: number, nodes: number): Plan => planOf(seed, { nodes, without: ["transfers", "rivals"] })
+/** The plan of a seed that has shown its fault without transfers and safes. */
+const earlierPlanOf = (seed: number, nodes: number): Plan =>
+  planOf(seed, { nodes, without: ["transfers", "rivals", "safes"] })
 
 describe("a seed of the bank", () => {
   it.each(["gossip", "strict"] as const)(
     "has one history, and keeps its promises in a calm, without %s",
     async (other) => {
-      const without = [...faults, "blackout", "deaths", "impatience", "distant", "merges", other] as const
+      const without = [...faults, "blackout", "deaths", "impatience", "distant", "merges", "safes", other] as const
       const plan = planOf(1, { nodes: 2, steps: 30, without })
       const { counts, hash, violations } = await simulate(plan)
       assert.deepStrictEqual(violations, [])
@@ -23,6 +24,14 @@ describe("a seed of the bank", () => {
     },
     TIMEOUT_MS
   )
+
+  it("has one history with safes, which keep their promises in a calm", async () => {
+    const plan = planOf(16, { nodes: 2, steps: 4, without: [...faults, "distant", "reset"] })
+    const { counts, hash, violations } = await simulate(plan)
+    assert.deepStrictEqual(violations, [])
+    assert.includeMembers(counts.map(({ checker }) => checker), ["puts", "metadata", "group", "logs", "erased"])
+    assert.strictEqual((await simulate(plan, true)).hash, hash)
+  }, TIMEOUT_MS)
 
   it("keeps the state of a copy that fell asleep before it met an outdated one, with resolveConflict", async () => {
     assert.deepStrictEqual((await simulate(earlierPlanOf(2200063, 2))).violations, [])

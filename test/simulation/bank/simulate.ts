@@ -12,6 +12,8 @@ import { entriesIn, subjectOf, subjects } from "./entries.ts"
 import { Ledger } from "./ledger.ts"
 import { type Bank, nodesOf, type World } from "./nodes.ts"
 import type { Plan, Setup } from "./plan.ts"
+import { safeCheckers } from "./safes/checkers.ts"
+import { Safes } from "./safes/safes.ts"
 import { SETTLE_MS, StoredSends } from "./storedSends.ts"
 import { transferCheckers } from "./transferCheckers.ts"
 
@@ -29,13 +31,16 @@ export const simulate = async (plan: Plan, verbose = false): Promise<Result> => 
   await history.storm()
   const settledMs = await history.quiet()
   await history.audits()
-  const { ledger, world } = history
+  const { ledger, safes, world } = history
   const tally = new Tally()
   const violations = [
     ...checkers.flatMap(({ check, name }) =>
       [...ledger.accounts.values()].flatMap((account) => check(account, ledger, tally.judgeOf(name)))
     ),
-    ...plan.setup.sends ? transferCheckers.flatMap(({ check, name }) => check(ledger, tally.judgeOf(name))) : []
+    ...plan.setup.sends ? transferCheckers.flatMap(({ check, name }) => check(ledger, tally.judgeOf(name))) : [],
+    ...safeCheckers.flatMap(({ check, name }) =>
+      [...safes?.records.safes.values() ?? []].flatMap((safe) => check(safe, tally.judgeOf(name)))
+    )
   ]
   return { violations, hash: world.trace.hash, trace: world.trace.lines, settledMs, counts: tally.counts }
 }
@@ -43,6 +48,7 @@ export const simulate = async (plan: Plan, verbose = false): Promise<Result> => 
 class History {
   readonly ledger: Ledger
   readonly world: World
+  readonly safes: Safes | undefined
   readonly #plan: Plan
   readonly #clients: Clients
   readonly #sends: StoredSends
@@ -55,7 +61,13 @@ class History {
     this.#plan = plan
     this.#backend = setup.backend
     this.ledger = new Ledger(setup.merges)
-    const node = nodesOf(setup, this.ledger, () => this.world.trace, () => this.#backend)
+    const node = nodesOf(
+      setup,
+      this.ledger,
+      () => this.world.trace,
+      () => this.#backend,
+      (machine) => this.safes?.layerOn(machine)
+    )
     this.world = new Simulation.World({ seed, node, silenceTimeoutMs: SILENCE_MS, promises: false })
     this.world.trace.isVerbose = verbose
     this.world.trace.remark(0, JSON.stringify(setup))
@@ -63,6 +75,10 @@ class History {
     this.#sends = new StoredSends(this.ledger)
     if (setup.sends) this.world.stores.observe((arrival) => this.#sends.onArrival(arrival))
     this.#clients = new Clients(this.world, this.ledger, setup)
+    this.safes = setup.safes && new Safes(setup.safes, this.world, (nodes) => {
+      this.#inflictOnAll("Crash", nodes)
+      this.#inflictOnAll("Start", nodes)
+    })
   }
 
   /** Runs the script, and ends all faults. */
@@ -72,9 +88,11 @@ class History {
     for (const step of script) {
       await world.timeline.pass(step.atMs)
       if ("fault" in step) this.#inflict(step.fault)
+      else if (step.operation._tag === "Safe") this.safes?.ask(step.node, step.operation)
       else this.#clients.ask(step.node, step.operation)
     }
     Simulation.calm(world)
+    this.safes?.calm()
     world.trace.note(this.#nowMs, "calm")
     if (setup.restartsNodes || world.running.length === 0) this.#inflictOnAll("Start", nodes)
   }
@@ -116,15 +134,19 @@ class History {
       let id = FIRST_PROBE
       await this.#forEachAccount(running.slice(0, 1), (node, name) => this.#clients.probe(node, name, id++))
     }
+    // the audit of a safe stores, too
+    if (seed % 2 === 1 || !setup.endsWithBlackout) await this.safes?.audit(running[0]!, "after the calm")
     if (setup.endsWithBlackout) {
       this.#inflictOnAll("Crash", nodes)
       if (setup.switches) this.#backend = this.#backend === "gossip" ? "strict" : "gossip"
       this.#inflictOnAll("Start", nodes)
       await this.#pass(BOOT_MS)
       await this.#audit("after the loss of all nodes", running.slice(-1))
+      await this.safes?.audit(running.at(-1)!, "after the loss of all nodes")
     }
     await this.#forEachAccount(running.slice(0, 1), (_, name) => this.#clients.repeatDeposits(name))
     await this.#audit("after its deposits were repeated", running.slice(0, 1))
+    await this.safes?.finish(running[0]!)
   }
 
   get #nowMs(): number {
@@ -172,6 +194,7 @@ class History {
   #inflict(fault: Simulation.Fault): void {
     const { world } = this
     world.trace.note(this.#nowMs, JSON.stringify(fault))
+    this.safes?.rows.onFault(fault, this.#nowMs)
     if (fault._tag === "Start") {
       const run = world.nodes.get(fault.node)
       if (run?.leaving !== undefined && !run.machine.isDead) return void this.#restarting.add(fault.node)
