@@ -24,6 +24,7 @@ const bundled = ["src/util/knownOptions.ts", "adapters/observe/page/css.ts", "ad
 export const rooms: ReadonlyArray<string> = [
   "protocol",
   "util",
+  "rows",
   "hosted",
   "schemas",
   "transport",
@@ -43,6 +44,7 @@ export const rooms: ReadonlyArray<string> = [
   "sends",
   "handoff",
   "supervision",
+  "commit",
   "inspection",
   "services"
 ]

@@ -34,7 +34,15 @@
 import { Effect, Option, Ref, Schema } from "effect"
 import { type LoggingSelf, type LogParts, typesWithLogs } from "./hosted/ownCode.ts"
 import * as Process from "./Process.ts"
-import { clearedLog, EMPTY_LOG, fullParts, partKey, type PartsOfLog, withParts } from "./protocol/rules/logs.ts"
+import {
+  clearedLog,
+  EMPTY_LOG,
+  fullParts,
+  partKey,
+  partKeysOf,
+  type PartsOfLog,
+  withParts
+} from "./protocol/rules/logs.ts"
 import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.ts"
 
 /** A log in a state. Its fields are Sworm's own: use the functions that `of` returns. */
@@ -72,8 +80,8 @@ export interface LogOf<State> {
   /** Returns the entries from an index on. The entries since the previous turn come from memory, earlier ones may not. */
   readonly read: (self: LogOwner<State>, from?: number) => Effect.Effect<ReadonlyArray<string>, SnapshotStoreError>
   /**
-   * Empties the log, and deletes its parts. It commits, so call it in `run`. The end of a name deletes them, too, but a
-   * `reset` doesn't. After an error, call it again.
+   * Empties the log, and deletes its parts. It commits, so call it in `run`. The end of a name and `dropState` delete
+   * them, too. After an error, call it again.
    */
   readonly clear: (self: LogOwner<State>) => Effect.Effect<void, CallError | SnapshotStoreError>
 }
@@ -86,35 +94,37 @@ const asLogging = (self: object): LoggingSelf => self as LoggingSelf
 
 const decodePart = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Array(Schema.String)))
 
-const keysOf = (log: PartsOfLog): ReadonlyArray<string> =>
-  Array.from({ length: log.parts }, (_, at) => partKey(log, at))
+/** Drops the entries from the state that are stored in parts. */
+const sealed = (log: Log, stored: ReadonlyArray<string>): Log =>
+  stored.length === 0
+    ? log
+    : withParts(log, fullParts(log).filter((_, at) => stored.includes(partKey(log, log.parts + at))))
 
-/** Stores the full parts of a log. If that fails, their entries stay in the state until the next time. */
-const seal = (store: LogParts, log: Log): Effect.Effect<Log> => {
-  const parts = fullParts(log)
-  if (parts.length === 0) return Effect.succeed(log)
-  const put = (part: ReadonlyArray<string>, at: number) =>
-    store.put(partKey(log, log.parts + at), new TextEncoder().encode(JSON.stringify(part)))
-  return Effect.match(Effect.forEach(parts, put, CONCURRENCY), {
-    onFailure: () => log,
-    onSuccess: () => withParts(log, parts)
-  })
-}
-
-const readParts = (
+const readPart = (
   store: LogParts,
   name: string,
-  log: Log
-): Effect.Effect<ReadonlyArray<string>, SnapshotStoreError> => {
-  const read = (key: string) =>
-    Effect.flatMap(store.get(key), (bytes) => {
-      const part = bytes === undefined ? Option.none() : decodePart(new TextDecoder().decode(bytes))
-      if (Option.isSome(part)) return Effect.succeed(part.value)
-      const detail = `the part "${key}" of a log of "${name}" is missing or damaged. Restore the store from a backup`
-      return Effect.fail(new SnapshotStoreError({ detail, isDamaged: true }))
-    })
-  return Effect.map(Effect.forEach(keysOf(log), read, CONCURRENCY), (parts) => parts.flat())
-}
+  key: string
+): Effect.Effect<ReadonlyArray<string>, SnapshotStoreError> =>
+  Effect.flatMap(store.get(key), (bytes) => {
+    const part = bytes === undefined ? Option.none() : decodePart(new TextDecoder().decode(bytes))
+    if (Option.isSome(part)) return Effect.succeed(part.value)
+    const detail = `the part "${key}" of a log of "${name}" is missing or damaged. Restore the store from a backup`
+    return Effect.fail(new SnapshotStoreError({ detail, isDamaged: true }))
+  })
+
+/** Reads parts from the last one backwards, until it has the entries from an index on. */
+const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log: Log, from: number) {
+  let [entries, first, unread] = [log.tail, log.sealed, log.parts]
+  while (first > from && unread > 0) {
+    const count = Math.ceil((first - from) / first * unread)
+    unread -= count
+    const keys = Array.from({ length: count }, (_, at) => partKey(log, unread + at))
+    const found = (yield* Effect.forEach(keys, (key) => readPart(store, name, key), CONCURRENCY)).flat()
+    entries = found.concat(entries)
+    first -= found.length
+  }
+  return entries.slice(from - first)
+})
 
 /**
  * Declares a log: a field of a process type's state with the schema `Log.schema`. The type needs `snapshot: "eachCall"`, durable
@@ -134,22 +144,12 @@ export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["
           return Effect.die(new InvalidInput({ what: "entries of a log", detail: "give an array of texts" }))
         }
         if (entries.length === 0) return Effect.void
-        const { logParts, storedState } = asLogging(self)
-        const before = get(self)
-        const sealed = before === logIn(storedState) ? seal(logParts, before) : Effect.succeed(before)
-        return Effect.flatMap(sealed, (after) => {
-          // another fiber of the turn may have appended meanwhile
-          const log = get(self) === before ? after : get(self)
-          return set(self, { ...log, id: log.id || logParts.newId(), tail: [...log.tail, ...entries] })
-        })
+        const { logParts, storedParts = [] } = asLogging(self)
+        const log = sealed(get(self), storedParts)
+        return set(self, { ...log, id: log.id || logParts.newId(), tail: [...log.tail, ...entries] })
       }),
     read: (self, from = 0) =>
-      Effect.suspend(() => {
-        const log = get(self)
-        if (from >= log.sealed) return Effect.succeed(log.tail.slice(from - log.sealed))
-        const sealed = readParts(asLogging(self).logParts, self.name, log)
-        return Effect.map(sealed, (entries) => [...entries, ...log.tail].slice(Math.max(0, from)))
-      }),
+      Effect.suspend(() => readFrom(asLogging(self).logParts, self.name, get(self), Math.max(0, from))),
     clear: Effect.fnUntraced(function* (self) {
       const emptied = Effect.suspend(() => {
         const log = clearedLog(get(self))
@@ -157,7 +157,10 @@ export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["
       })
       const cleared = yield* Process.commit(self, emptied)
       if (cleared.length === 0) return
-      yield* Effect.forEach(cleared.flatMap(keysOf), asLogging(self).logParts.remove, { ...CONCURRENCY, discard: true })
+      yield* Effect.forEach(cleared.flatMap(partKeysOf), asLogging(self).logParts.remove, {
+        ...CONCURRENCY,
+        discard: true
+      })
       const isLeft = (one: PartsOfLog): boolean => !cleared.some(({ id }) => id === one.id)
       yield* Process.commit(
         self,

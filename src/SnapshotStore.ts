@@ -22,6 +22,8 @@ import { storageKey } from "./util/storageKey.ts"
 import { markInMemory } from "./util/storesInMemory.ts"
 import { SnapshotStoreError } from "./SwormError.ts"
 import { reportOptions } from "./util/mistakes.ts"
+import { MemoryRows } from "./rows/memoryRows.ts"
+import { withTransactions } from "./rows/transactions.ts"
 
 export interface SnapshotStore {
   /** Stores a snapshot durably, and replaces the previous one. */
@@ -36,7 +38,7 @@ export interface SnapshotStore {
   readonly fenced?: FencedSnapshots | undefined
 }
 
-/** The copy of a process that writes: its epoch, and a text that differs between copies with the same epoch. */
+/** Identifies a write. Sworm gives the version of the snapshot as `epoch`, and a text that no other write has as `copy`. */
 export interface SnapshotWriter {
   readonly epoch: number
   readonly copy: string
@@ -67,39 +69,23 @@ export const SnapshotStore: Context.Service<SnapshotStore, SnapshotStore> = Cont
 
 /** Creates a store in memory. */
 export const makeMemory = (): SnapshotStore => {
-  const stored = new Map<string, StoredSnapshot>()
-  const dataAt = (key: string): Uint8Array | undefined => stored.get(key)?.data
-  return markInMemory<SnapshotStore>({
+  const rows = new MemoryRows()
+  const store: SnapshotStore = {
     put: (sworm, name, snapshot) =>
-      Effect.sync(() => {
-        const key = storageKey(sworm, name)
-        stored.set(key, { ...stored.get(key), data: snapshot.slice() })
-      }),
-    get: (sworm, name) => Effect.sync(() => dataAt(storageKey(sworm, name))),
-    remove: (sworm, name) => Effect.sync(() => void stored.delete(storageKey(sworm, name))),
+      Effect.sync(() => rows.set(sworm, name, { ...rows.get(sworm, name), data: snapshot.slice() })),
+    get: (sworm, name) => Effect.sync(() => rows.get(sworm, name)?.data),
+    remove: (sworm, name) => Effect.sync(() => rows.set(sworm, name, undefined)),
     fenced: {
       fence: (sworm, name, epoch) =>
         Effect.sync(() => {
-          const key = storageKey(sworm, name)
-          if (epoch > (stored.get(key)?.epoch ?? -1)) stored.set(key, { data: dataAt(key), epoch })
-          return dataAt(key)
+          const { data, epoch: last = -1 } = rows.get(sworm, name) ?? {}
+          if (epoch > last) rows.set(sworm, name, { data, epoch })
+          return data
         }),
-      put: (sworm, name, snapshot, { copy, epoch }) =>
-        Effect.sync(() => {
-          const key = storageKey(sworm, name)
-          const { copy: last = copy, epoch: lastEpoch = epoch } = stored.get(key) ?? {}
-          if (epoch < lastEpoch || (epoch === lastEpoch && copy !== last)) return false
-          stored.set(key, { data: snapshot.slice(), epoch, copy })
-          return true
-        })
+      put: (sworm, name, snapshot, { copy, epoch }) => Effect.sync(() => rows.put(sworm, name, snapshot, epoch, copy))
     }
-  })
-}
-
-interface StoredSnapshot {
-  readonly data?: Uint8Array | undefined
-  readonly epoch?: number | undefined
-  readonly copy?: string | undefined
+  }
+  return markInMemory(withTransactions(store, rows.transactions))
 }
 
 /** Stores snapshots in memory: for tests, and for clusters within one program. */

@@ -14,8 +14,10 @@ export interface WriteKind<In, Out> {
   readonly placeOf: (row: In) => string
   readonly bytesOf: (row: In) => number
   readonly plan: (rows: ReadonlyArray<In>) => PlannedWrites<Out>
-  /** Writes a row that is alone without a transaction, if it can; otherwise the result is `undefined`. */
-  readonly shortcut?: ((row: In) => Effect.Effect<Out | undefined>) | undefined
+  /** Whether a late or repeated write does no harm. */
+  readonly isConditional?: boolean
+  /** Writes rows without a transaction, if it can. After a failure they are written again by one. */
+  readonly shortcut?: ((rows: ReadonlyArray<In>) => Effect.Effect<ReadonlyArray<Out>, unknown> | undefined) | undefined
   /** Whether it matters only as long as a program uses the database. */
   readonly isForPrograms?: boolean
 }
@@ -153,18 +155,23 @@ export class GroupCommit {
       const others = batch.filter(({ place }) => !this.#locked.has(place))
       return Effect.andThen(Effect.forEach(locked, (write) => this.#setAside([write])), () => this.#commit(others))
     }
-    const [first] = batch
-    if (first === undefined) return Effect.void
-    if (batch.length === 1 && first.kind.shortcut !== undefined) {
-      return Effect.flatMap(
-        first.kind.shortcut(first.row),
-        (result) => result === undefined ? this.#transact(batch) : Effect.sync(() => succeed(first, result))
-      )
-    }
+    if (batch.length === 0) return Effect.void
     // PostgreSQL commits transactions side by side; and each locks its rows in order only if it has one kind
     const transactions = this.#database.dialect === "sqlite" ? [batch] : byKind(batch)
-    if (transactions.length === 1) return this.#transact(batch)
-    return Effect.forEach(transactions, (writes) => this.#transact(writes), { concurrency: "unbounded", discard: true })
+    if (transactions.length === 1) return this.#send(batch)
+    return Effect.forEach(transactions, (writes) => this.#send(writes), { concurrency: "unbounded", discard: true })
+  }
+
+  #send(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
+    const { shortcut } = writes[0]!.kind
+    if (shortcut === undefined) return this.#transact(writes)
+    return Effect.matchCauseEffect(
+      Effect.suspend(() => shortcut(writes.map(({ row }) => row)) ?? Effect.fail("none")),
+      {
+        onFailure: () => this.#transact(writes),
+        onSuccess: (results) => Effect.sync(() => writes.forEach((write, at) => succeed(write, results[at])))
+      }
+    )
   }
 
   #transact(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
@@ -225,7 +232,8 @@ export class GroupCommit {
     const written = this.#database.write(
       groups.flatMap(({ plan }) => plan.statements),
       groups.every(({ writes: [write] }) => write!.kind.isForPrograms === true),
-      lockMs
+      lockMs,
+      groups.every(({ writes: [write] }) => write!.kind.isConditional === true)
     )
     return Effect.map(written, (returned) => {
       let at = 0

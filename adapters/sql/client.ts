@@ -1,6 +1,6 @@
 /** Any SQLite or PostgreSQL database behind a `SqlClient`. */
 import { Context, Effect, Schedule } from "effect"
-import { type SqlClient, type SqlError } from "effect/sql"
+import type { SqlClient, SqlError } from "effect/sql"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database, Dialect, SqlRows, Statement } from "./database.ts"
 import { failureOf, SQLITE_BUSY, storeError } from "./errors.ts"
@@ -49,9 +49,9 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
     return Effect.map(reserveOf(client), (reserve): Database => ({
       dialect,
       read: (statement) => alone(readInPostgres(reserve, statement)),
-      write: (statements, _, lockMs) =>
+      write: (statements, _, lockMs, isConditional) =>
         alone(
-          writeInPostgres(reserve, statements, { ...LIMITS, lockMs: lockMs ?? LIMITS.lockMs }),
+          writeInPostgres(reserve, statements, { ...LIMITS, lockMs: lockMs ?? LIMITS.lockMs }, isConditional),
           lockMs === undefined
         ),
       send: (statement) => inTime(sendToPostgres(reserve, statement))

@@ -24,12 +24,14 @@ export interface Database {
   /**
    * Runs statements as one transaction, which is durable when this succeeds. Returns the rows of each. With
    * `isForPrograms`, a power failure that ends all programs using the database may undo it. With `lockMs`, PostgreSQL waits only
-   * that long for a locked row, and the transaction is not repeated then.
+   * that long for a locked row, and the transaction is not repeated then. With `isConditional`, which says that a late or repeated
+   * transaction does no harm, it takes one round trip.
    */
   readonly write: (
     statements: ReadonlyArray<Statement>,
     isForPrograms?: boolean,
-    lockMs?: number
+    lockMs?: number,
+    isConditional?: boolean
   ) => Effect.Effect<ReadonlyArray<SqlRows>, SnapshotStoreError>
   /**
    * Runs a statement that ends with `RETURNING` as a durable transaction, in one round trip. If this fails, the statement may

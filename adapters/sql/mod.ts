@@ -101,7 +101,6 @@ const makeStores = (
     const id = yield* prepareTables(database, tables)
     const queue = new GroupCommit(database)
     yield* queue.run
-    return Context.make(SnapshotStore, makeSnapshots(database, queue, tables)).pipe(
-      Context.add(NameStore, makeNames(database, queue, tables, id))
-    )
+    const names = makeNames(database, queue, tables, id)
+    return Context.add(Context.make(SnapshotStore, makeSnapshots(database, queue, tables, names)), NameStore, names)
   })

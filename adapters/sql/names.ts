@@ -14,8 +14,8 @@ import {
 } from "./database.ts"
 import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { afterPrefix, compareBytes, PLACE, placeOf, toAsciiJson, toBytes, toText } from "./text.ts"
-import type { GroupCommit, WriteKind } from "./GroupCommit.ts"
+import { afterPrefix, areWritten, PLACE, placeOf, sortedByPlace, toAsciiJson, toBytes, toText } from "./text.ts"
+import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 
 const READ_AT_ONCE = 256
@@ -121,6 +121,8 @@ interface EncodedName {
   readonly sworm: Uint8Array
   readonly name: Uint8Array
   readonly record: WrittenName
+  /** The commit that must have written the name's row. */
+  readonly id?: Uint8Array
 }
 
 // the caller may change its buffer meanwhile, which may also be part of a much larger one
@@ -162,51 +164,74 @@ const recordOf = (sworm: string, row: SqlRow): StoredName => {
 const writeNames = (tables: Tables, dialect: Dialect): WriteKind<EncodedName, boolean> => ({
   placeOf: ({ record: { name, sworm } }) => `name ${sworm.length}/${sworm}${name}`,
   bytesOf: ({ name, record: { data } }) => 200 + name.length + data.length,
-  plan: (rows) => {
-    // marks the rows that this transaction has written
-    const writer = Math.floor(Math.random() * Number.MAX_SAFE_INTEGER)
-    const sorted = rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
-    // PostgreSQL gets no prepared statements
-    const upserts = (dialect === "pg" ? [sorted] : partsOf(sorted)).map((part) => upsert(tables, dialect, part, writer))
-    const rekeyed = sorted.filter(({ record }) => record.hasSameKeys !== true)
-    // the first record of a name has no keys to replace
-    const replacing = rekeyed.filter(({ record }) => record.revision > 1)
-    const removals = partsOf(replacing).map((part) => removeKeys(tables, dialect, part, writer))
-    const added = rekeyed.flatMap((row) => row.record.endedMs === undefined ? keyRows(row) : [])
-    const additions = partsOf(added).map((part) => addKeys(tables, dialect, part, writer))
-    return {
-      statements: [...upserts, ...removals, ...additions],
-      results: (returned) => {
-        const written = returned.slice(0, upserts.length).flat()
-        if (written.length === rows.length) return rows.map(() => true)
-        const places = new Set(written.map(({ place }) => place))
-        return rows.map(({ name, sworm }) => places.has(placeOf(sworm, name)))
-      }
-    }
-  }
+  isConditional: true,
+  plan: (rows) => planNames(tables, dialect, rows)
 })
 
-/** Writes records whose revision is the next one. PostgreSQL compares again after it has waited for a row's lock. */
+/** `idOfRow` is the query for the id of a row, if records are written only with their rows. */
+export const planNames = (
+  tables: Tables,
+  dialect: Dialect,
+  rows: ReadonlyArray<EncodedName>,
+  idOfRow?: string
+): PlannedWrites<boolean> => {
+  // marks the rows that this transaction has written
+  const writer = Math.floor(Math.random() * Number.MAX_SAFE_INTEGER)
+  const sorted = sortedByPlace(rows)
+  // PostgreSQL gets no prepared statements
+  const upserts = (dialect === "pg" ? [sorted] : partsOf(sorted)).map((part) =>
+    upsert(tables, dialect, part, writer, idOfRow)
+  )
+  const rekeyed = sorted.filter(({ record }) => record.hasSameKeys !== true)
+  // the first record of a name has no keys to replace
+  const replacing = rekeyed.filter(({ record }) => record.revision > 1)
+  const removals = partsOf(replacing).map((part) => removeKeys(tables, dialect, part, writer))
+  const added = rekeyed.flatMap((row) => row.record.endedMs === undefined ? keyRows(row) : [])
+  const additions = partsOf(added).map((part) => addKeys(tables, dialect, part, writer))
+  return {
+    statements: [...upserts, ...removals, ...additions],
+    results: (returned) => areWritten(rows, returned.slice(0, upserts.length).flat())
+  }
+}
+
+/**
+ * Writes records whose revision is the next one, or that an earlier attempt has written. PostgreSQL compares again after it has
+ * waited for a row's lock.
+ */
 const upsert = (
   { names }: Tables,
   dialect: Dialect,
   rows: ReadonlyArray<EncodedName>,
-  writer: number
+  writer: number,
+  idOfRow: string | undefined
 ): Statement => {
   const bytes = BYTES[dialect]
   const columns = ["revision", "data", "keys", "due", "ended", "writer"]
   const types = [bytes, bytes, "BIGINT", bytes, "TEXT", "BIGINT", "BIGINT", "BIGINT"]
+  const isNext = `v.column3 = 1 OR EXISTS (SELECT 1 FROM ${names} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
   return {
     sql: `INSERT INTO ${names} AS n (sworm, name, ${columns.join(", ")})
-      SELECT * FROM ${valuesOf(types, rows.length)}
-      WHERE v.column3 = 1 OR EXISTS (SELECT 1 FROM ${names} o WHERE o.sworm = v.column1 AND o.name = v.column2)
+      SELECT ${types.map((_, at) => `v.column${at + 1}`).join(", ")} FROM ${
+      valuesOf(idOfRow === undefined ? types : [...types, bytes], rows.length)
+    }
+      WHERE ${idOfRow === undefined ? isNext : `${idOfRow} = v.column9`}
       ORDER BY v.column1, v.column2
       ON CONFLICT (sworm, name) DO UPDATE SET ${columns.map((column) => `${column} = excluded.${column}`).join(", ")}
-      WHERE n.revision = excluded.revision - 1
+      WHERE n.revision = excluded.revision - 1 OR n.writer = excluded.writer
       RETURNING ${PLACE[dialect]}`,
-    params: rows.flatMap(({ name, record, sworm }) => {
+    params: rows.flatMap(({ id, name, record, sworm }) => {
       const { data, dueMs, endedMs, revision } = record
-      return [sworm, name, revision, data, keysOf(record), integerOrNull(dueMs), integerOrNull(endedMs), writer]
+      return [
+        sworm,
+        name,
+        revision,
+        data,
+        keysOf(record),
+        integerOrNull(dueMs),
+        integerOrNull(endedMs),
+        writer,
+        ...id ? [id] : []
+      ]
     })
   }
 }
@@ -242,7 +267,8 @@ const addKeys = (
   const bytes = BYTES[dialect]
   return {
     sql: `INSERT INTO ${keys} (sworm, key, name)
-      SELECT * FROM ${valuesOf([bytes, bytes, bytes], rows.length)} WHERE ${isWritten(names, "column3")}`,
+      SELECT * FROM ${valuesOf([bytes, bytes, bytes], rows.length)} WHERE ${isWritten(names, "column3")}
+      ON CONFLICT DO NOTHING`,
     params: [...rows.flat(), writer]
   }
 }

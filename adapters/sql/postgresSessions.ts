@@ -59,19 +59,22 @@ export const sendToPostgres = (
   )
 
 /**
- * `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed, and a transaction that is
+ * Unless `isConditional`, `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed, and a transaction that is
  * given up can't arrive after the next one, and overwrite it.
  */
 export const writeInPostgres = (
   reserve: SqlConnection.Acquirer,
   statements: ReadonlyArray<Statement>,
-  limits: TransactionLimits
+  limits: TransactionLimits,
+  isConditional = false
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
   onLiveConnection(reserve, (connection, committing) => {
     const control = (sql: string) => connection.executeUnprepared(sql, [], undefined)
     const rollback = Effect.ignore(Effect.timeout(Effect.interruptible(control("ROLLBACK")), ROLLBACK_MS_MAX))
     return Effect.gen(function* () {
-      const returned = yield* runAll(connection, [BEGIN, settingsOf(limits), ...statements])
+      const all = [BEGIN, settingsOf(limits), ...statements]
+      if (isConditional) return (yield* runAll(connection, [...all, { sql: "COMMIT", params: [] }])).slice(2, -1)
+      const returned = yield* runAll(connection, all)
       committing()
       yield* control("COMMIT")
       return returned.slice(2)

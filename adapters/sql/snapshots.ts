@@ -14,18 +14,30 @@ import {
   type Statement,
   valuesOf
 } from "./database.ts"
-import { selectWithData } from "./largeRows.ts"
+import { type DataQuery, selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { compareBytes, PLACE, placeOf, toBytes } from "./text.ts"
+import { areWritten, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
-import { Rewrites, type SnapshotRow, VERSION } from "./Rewrites.ts"
+import type { NameStore } from "../../src/NameStore.ts"
+import { type RowRange, withTransactions } from "../../src/rows/transactions.ts"
+import { commits, IS_LATER } from "./commits.ts"
 
 interface Place {
   readonly sworm: Uint8Array
   readonly name: Uint8Array
   /** Identifies the record among all that a transaction may change. */
   readonly key: string
+}
+
+interface SnapshotRow extends Place {
+  readonly data: Uint8Array
+  readonly writer: SnapshotWriter | undefined
+}
+
+interface RowRemoval extends Place {
+  /** The commit that must have written it. */
+  readonly id?: string
 }
 
 interface Fence extends Place {
@@ -42,25 +54,23 @@ const putOf = ({ key, name, sworm }: Place, snapshot: Uint8Array, writer: Snapsh
   // the caller may change its buffer meanwhile, which may also be part of a much larger one
   const data = allocate(snapshot.length)
   data.set(snapshot)
-  return { sworm, name, key, data, writer, doubt: undefined }
+  return { sworm, name, key, data, writer }
 }
 
-export const makeSnapshots = (database: Database, queue: GroupCommit, tables: Tables): SnapshotStore => {
+export const makeSnapshots = (
+  database: Database,
+  queue: GroupCommit,
+  tables: Tables,
+  names: NameStore
+): SnapshotStore => {
   const { snapshots } = tables
   const { dialect } = database
-  const rewrites = database.send && new Rewrites(database.send, snapshots)
-  const putting = puts(tables, dialect, rewrites)
+  const [putting, committing] = [puts(tables, dialect), commits(tables, database)]
   const [fencing, removing] = [fences(tables, dialect), removals(tables, dialect)]
   const put = (sworm: string, name: string, data: Uint8Array, writer?: SnapshotWriter) =>
-    Effect.suspend(() => {
-      const row = putOf(at(sworm, name), data, writer)
-      return Effect.flatMap(
-        queue.write(putting, [row]),
-        ([isWritten]) => isWritten! || row.doubt === undefined ? Effect.succeed(isWritten!) : Effect.fail(row.doubt)
-      )
-    })
+    Effect.suspend(() => Effect.map(queue.write(putting, [putOf(at(sworm, name), data, writer)]), first))
   const reading = new GroupRead((places: ReadonlyArray<Place>) => readAll(database, snapshots, places))
-  return {
+  const store: SnapshotStore = {
     put: (sworm, name, snapshot) => Effect.asVoid(put(sworm, name, snapshot)),
     get: (sworm, name) => reading.get(at(sworm, name)),
     remove: (sworm, name) => Effect.asVoid(queue.write(removing, [at(sworm, name)])),
@@ -69,6 +79,43 @@ export const makeSnapshots = (database: Database, queue: GroupCommit, tables: Ta
         Effect.andThen(queue.write(fencing, [{ ...at(sworm, name), epoch }]), reading.get(at(sworm, name))),
       put
     }
+  }
+  return withTransactions(store, {
+    names,
+    commit: (commit) => {
+      const { key, name, sworm } = at(commit.sworm, commit.name)
+      return Effect.map(queue.write(committing, [{ sworm, name, key, id: toBytes(commit.id), commit }]), first)
+    },
+    range: (range) =>
+      Effect.map(
+        selectWithData(database, { columns: ["name"], ...within(snapshots, dialect, range) }),
+        (rows) => rows.map((row) => [toText(row["name"]), row["data"] as Uint8Array] as const)
+      ),
+    removeRange: (range) => {
+      const { from, params } = within(snapshots, dialect, range)
+      // PostgreSQL would read the whole table for a subquery
+      const those = dialect === "sqlite"
+        ? `rowid IN (SELECT rowid FROM ${from})`
+        : `ctid = ANY(ARRAY(SELECT ctid FROM ${from}))`
+      const removed = database.write([{ sql: `DELETE FROM ${snapshots} WHERE ${those} RETURNING 1`, params }])
+      return Effect.map(removed, ([rows]) => rows!.length)
+    },
+    removeRow: (sworm, name, id) => Effect.asVoid(queue.write(removing, [{ ...at(sworm, name), id }]))
+  })
+}
+
+const first = ([isWritten]: ReadonlyArray<boolean>): boolean => isWritten!
+
+const within = (
+  snapshots: string,
+  dialect: Dialect,
+  { from, isReversed, limit, sworm, to }: RowRange
+): Omit<DataQuery, "columns"> => {
+  const bytes = `CAST(? AS ${BYTES[dialect]})`
+  return {
+    from: `${snapshots} WHERE sworm = ${bytes} AND name >= ${bytes}${to === undefined ? "" : ` AND name < ${bytes}`}
+      AND data IS NOT NULL ORDER BY name${isReversed === true ? " DESC" : ""} LIMIT ?`,
+    params: [toBytes(sworm), toBytes(from), ...to === undefined ? [] : [toBytes(to)], limit]
   }
 }
 
@@ -96,20 +143,12 @@ const placeIn = ({ name, sworm }: SqlRow): string => placeOf(sworm as Uint8Array
 
 const isSnapshot = ({ key }: Place): string => key
 
-const sorted = <A extends Place>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
-  rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
-
-const puts = (
-  { snapshots }: Tables,
-  dialect: Dialect,
-  rewrites: Rewrites | undefined
-): WriteKind<SnapshotRow, boolean> => ({
-  shortcut: rewrites && ((row) => rewrites.attempt(row)),
+const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<SnapshotRow, boolean> => ({
   placeOf: isSnapshot,
   bytesOf: ({ data, name }) => 200 + name.length + data.length,
   plan: (rows) => ({
     // PostgreSQL gets no prepared statements, and locks the rows of `VALUES` in their order
-    statements: (dialect === "pg" ? [sorted(rows)] : partsOf(rows)).map((part): Statement => {
+    statements: (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part): Statement => {
       const bytes = BYTES[dialect]
       return {
         // a write without an epoch is one of `put`, and leaves the last writer as it is
@@ -117,9 +156,8 @@ const puts = (
           ${rowsOf([bytes, bytes, bytes, "BIGINT", bytes], part.length)}
           ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data,
             epoch = coalesce(excluded.epoch, s.epoch), copy = coalesce(excluded.copy, s.copy)
-          WHERE excluded.epoch IS NULL OR s.epoch IS NULL OR excluded.epoch > s.epoch
-            OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))
-          RETURNING ${PLACE[dialect]}${rewrites === undefined ? "" : `, ${VERSION}`}`,
+          WHERE excluded.epoch IS NULL OR ${IS_LATER}
+          RETURNING ${PLACE[dialect]}`,
         params: part.flatMap(({ data, name, sworm, writer }) =>
           writer === undefined
             ? [sworm, name, data, null, null]
@@ -127,15 +165,7 @@ const puts = (
         )
       }
     }),
-    results: (returned) => {
-      const written = returned.flat()
-      if (written.length === rows.length) {
-        for (const row of rows) rewrites?.note(row, written[0]!)
-        return rows.map(() => true)
-      }
-      const places = new Set(written.map(({ place }) => place))
-      return rows.map(({ name, sworm }) => places.has(placeOf(sworm, name)))
-    }
+    results: (returned) => areWritten(rows, returned.flat())
   })
 })
 
@@ -153,7 +183,7 @@ const fences = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void>
   plan: (rows) => {
     const bytes = BYTES[dialect]
     return {
-      statements: (dialect === "pg" ? [sorted(rows)] : partsOf(rows)).map((part) => ({
+      statements: (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part) => ({
         sql: `INSERT INTO ${snapshots} AS s (sworm, name, epoch)
           SELECT * FROM ${valuesOf([bytes, bytes, "BIGINT"], part.length)}
           WHERE v.column1 IS NOT NULL ORDER BY v.column1, v.column2
@@ -166,17 +196,26 @@ const fences = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void>
   }
 })
 
-const removals = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Place, void> => ({
+const removals = ({ snapshots }: Tables, dialect: Dialect): WriteKind<RowRemoval, void> => ({
   placeOf: isSnapshot,
   bytesOf: ({ name }) => 200 + name.length,
   plan: (rows): PlannedWrites<void> => ({
-    statements: partsOf(sorted(rows)).flatMap((part): ReadonlyArray<Statement> => {
-      const [those, params] = [among(dialect, part.length), placesIn(part)]
-      const remove = { sql: `DELETE FROM ${snapshots} WHERE ${those}`, params }
-      // PostgreSQL deletes in any order
-      const lock = `SELECT 1 FROM ${snapshots} WHERE ${those} ORDER BY sworm, name FOR UPDATE`
-      return dialect === "sqlite" ? [remove] : [{ sql: lock, params }, remove]
-    }),
+    statements: partsOf(sortedByPlace(rows.filter(({ id }) => id === undefined))).flatMap(
+      (part): ReadonlyArray<Statement> => {
+        const [those, params] = [among(dialect, part.length), placesIn(part)]
+        const remove = { sql: `DELETE FROM ${snapshots} WHERE ${those}`, params }
+        // PostgreSQL deletes in any order
+        const lock = `SELECT 1 FROM ${snapshots} WHERE ${those} ORDER BY sworm, name FOR UPDATE`
+        return dialect === "sqlite" ? [remove] : [{ sql: lock, params }, remove]
+      }
+    ).concat(
+      sortedByPlace(rows).flatMap(({ id, name, sworm }) =>
+        id === undefined ? [] : [{
+          sql: `DELETE FROM ${snapshots} WHERE sworm = ? AND name = ? AND copy = ?`,
+          params: [sworm, name, toBytes(id)]
+        }]
+      )
+    ),
     results: () => rows.map(() => undefined)
   })
 })

@@ -1,5 +1,5 @@
 /** Names as bytes, in UTF-8. */
-import type { Dialect } from "./database.ts"
+import type { Dialect, SqlRows } from "./database.ts"
 
 // a name may begin with the character that a decoder drops by default
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
@@ -65,3 +65,18 @@ export const afterPrefix = (prefix: Uint8Array): Uint8Array | undefined => {
 /** Encodes a value as JSON in ASCII, which a `text` column holds in every encoding of a database. */
 export const toAsciiJson = (value: unknown): string =>
   JSON.stringify(value).replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`)
+
+interface BytePlace {
+  readonly sworm: Uint8Array
+  readonly name: Uint8Array
+}
+
+export const sortedByPlace = <A extends BytePlace>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
+  rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
+
+/** Tells for each row whether a statement has returned its `PLACE`. */
+export const areWritten = (rows: ReadonlyArray<BytePlace>, written: SqlRows): ReadonlyArray<boolean> => {
+  if (written.length === rows.length) return rows.map(() => true)
+  const places = new Set(written.map(({ place }) => place))
+  return rows.map(({ name, sworm }) => places.has(placeOf(sworm, name)))
+}

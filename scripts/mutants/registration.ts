@@ -168,7 +168,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a process that ends by itself leaves no tombstone",
     rule: "R2, H26",
     edits: edit(
-      "src/supervision/endings.ts",
+      "src/supervision/processOwner.ts",
       "    ends.writeTombstone(sworm, name, how)\n",
       "    core.parts.sections.write(`n${sworm}\\n${name}`, undefined)\n"
     ),

@@ -16,7 +16,7 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     id: "snapshot-before-record",
     what: "a registration writes its first snapshot before the record is its own",
     rule: "rule 5",
-    edits: edit("src/supervision/endings.ts", "durable.mayHaveRival(process.sworm, claimOf(process))", "false"),
+    edits: edit("src/supervision/processOwner.ts", "durable.mayHaveRival(process.sworm, claimOf(process))", "false"),
     test: [bothRegister, "is called meanwhile"]
   },
   {
@@ -37,7 +37,7 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     id: "fence-climbed-by-ones",
     what: "a copy needs days to get past a fence",
     rule: "rule 5",
-    edits: edit("src/snapshots/ownSnapshots.ts", "refusals < NEAR_FENCES", "refusals >= 0"),
+    edits: edit("src/snapshots/replication.ts", "refusals < NEAR_FENCES", "refusals >= 0"),
     test: [secondCluster, "gets past the fence"]
   }
 ]

@@ -3,7 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const table = "src/protocol/rules/snapshots.ts"
 const when = "src/process/takeSnapshots.ts"
-const where = "src/snapshots/ownSnapshots.ts"
+const where = "src/snapshots/replication.ts"
 const recall = "src/snapshots/recall.ts"
 const catchUp = "test/services/snapshots/catchUp.test.ts"
 const tests = "test/services/snapshots/snapshots.test.ts"

@@ -20,7 +20,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "marker-not-inherited",
     what: "the end of a second registration lets a copy of the first one write again",
     rule: "rule 1",
-    edits: edit("src/snapshots/stored.ts", "wallMs(), this.strangersIn(last))", "wallMs())"),
+    edits: edit("src/snapshots/rowStore.ts", "wallMs(), this.strangersIn(last))", "wallMs())"),
     test: [secondCluster, "registered and ended once more"]
   },
   {
@@ -137,7 +137,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "end-without-marker",
     what: "the removal of a state lets a copy behind a partition write",
     rule: "R2",
-    edits: edit("src/snapshots/stored.ts", "mayRun || isInDoubt", "isInDoubt"),
+    edits: edit("src/snapshots/rowStore.ts", "mayRun || isInDoubt", "isInDoubt"),
     test: [ended, "acknowledges nothing after the end"]
   },
   {

@@ -56,7 +56,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "stop-before-accepted",
     what: "a stop is confirmed before the external store has accepted it",
     rule: "rule 2",
-    edits: edit("src/supervision/endings.ts", "if (accepted !== undefined) acceptedEnds.set(process, accepted)", ""),
+    edits: edit("src/supervision/processOwner.ts", "if (accepted !== undefined) acceptedEnds.set(process, accepted)", ""),
     test: ["test/etcd/finalEnds.test.ts", "does not confirm a stop that is not stored"]
   },
   {
@@ -102,7 +102,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "lost-rival-blocks",
     what: "a copy is refused for ever by the snapshot of a rival that is lost",
     rule: "rule 5",
-    edits: edit("src/snapshots/stored.ts", "this.#onRefusal?.(process, stored)", ""),
+    edits: edit("src/snapshots/rowStore.ts", "this.#onRefusal?.(process, stored)", ""),
     test: ["test/services/turns/outdated.test.ts", "goes on from the rival's stored state"]
   },
   {
@@ -182,8 +182,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: edit(
       "src/process/takeSnapshots.ts",
-      "this.#process.isFree ? this.keepPresent : this.#keepLast",
-      "this.keepPresent"
+      "this.#process.isFree ? this.commitPresent : this.#commitLast",
+      "this.commitPresent"
     ),
     test: ["test/services/turns/mergeDuringTurn.test.ts", "stores nothing of it"]
   },
@@ -191,7 +191,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "early-crash-forks",
     what: "a crash before the first snapshot begins a new lineage",
     rule: "rule 5",
-    edits: edit("src/supervision/endings.ts", " || extrasOf(claim).replicas === undefined)", ")"),
+    edits: edit("src/supervision/processOwner.ts", " || extrasOf(claim).replicas === undefined)", ")"),
     test: ["test/services/turns/ordered.test.ts", "crashes before its first snapshot"]
   },
   {
@@ -279,7 +279,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/timed.ts", "this.snapshots?.ancestry.hasMovedHere === true ? undefined : ", ""),
+      ...edit("src/process/timed.ts", "this.snapshots?.row.hasMovedHere === true ? undefined : ", ""),
       ...withoutUndo
     ],
     test: [outdated, "if it moves first"]

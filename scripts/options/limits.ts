@@ -54,7 +54,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   [
     "answers to keyed messages that a process remembers",
     `${count("src/protocol/rules/keyedAnswers.ts", "MAX_ANSWERS")}, and ` +
-    `${bytes("src/supervision/endings.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
+    `${bytes("src/supervision/processOwner.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
   ],
   [
     "calls that wait for a busy node",
@@ -109,7 +109,7 @@ const ofSends = (): ReadonlyArray<Limit> => [
 ]
 
 const ofStores = (): ReadonlyArray<Limit> => [
-  ["a request to the snapshot store", time("src/snapshots/stored.ts", "TIMEOUT_MS")],
+  ["a request to the snapshot store", time("src/snapshots/storeRequests.ts", "TIMEOUT_MS")],
   ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
   ["the end of a durable name is remembered", time("src/protocol/rules/durableNames.ts", "KEEP_ENDS_MS")],
   [

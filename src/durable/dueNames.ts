@@ -7,16 +7,18 @@
  * is tried again beside the cursor.
  */
 import { Effect } from "effect"
-import { KEEP_ENDS_MS } from "../protocol/rules/durableNames.ts"
+import { endOf, KEEP_ENDS_MS } from "../protocol/rules/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import type { WakeOutcome } from "../Registry.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
+import type { RowEnd } from "../protocol/rules/rows.ts"
 
 const LOOK_MS = 1000
 /** The longest time between two looks into a private store. */
 const REST_MS = 24 * 60 * 60 * 1000
 const PAGE = 500
+const ERASE_LIMIT_MS = 10_000
 /** Records are written a moment after their time was set. */
 const OVERLAP_MS = 10_000
 /** How often the cursor begins anew, since a write may have waited for the store, and its node be gone. */
@@ -53,14 +55,19 @@ interface DueSearch {
   rewoundMs: number
 }
 
+/** Erases the row of a name that has ended. */
+export type EraseRow = (sworm: string, name: string, end: RowEnd) => Effect.Effect<void>
+
 export class DueNames {
+  readonly #eraseRow: EraseRow
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #waking: PacedWaking
   readonly #searches = new Map<string, DueSearch>()
   #forgotAtMs = -Infinity
 
-  constructor(core: Core, durable: DurableNames, waking: PacedWaking) {
+  constructor(core: Core, durable: DurableNames, waking: PacedWaking, eraseRow: EraseRow) {
+    this.#eraseRow = eraseRow
     this.#core = core
     this.#durable = durable
     this.#waking = waking
@@ -113,8 +120,19 @@ export class DueNames {
       for (let after = search.cursor, isMore = true; isMore;) {
         const query = { after, untilMs, limit: PAGE }
         const found = yield* this.#durable.access.use("look for due names", (store) => store.due(sworm, query))
-        for (const { dueMs = 0, name } of found) {
-          yield* this.#begin(sworm, search, after = { dueMs, name })
+        const erasures: Array<Effect.Effect<void>> = []
+        for (const stored of found) {
+          const { dueMs = 0, name } = stored
+          after = { dueMs, name }
+          const record = this.#core.parts.directory.isClaimed(sworm, name)
+            ? undefined
+            : this.#durable.access.decode(stored)
+          if (typeof record !== "object" || record.claim !== undefined) yield* this.#begin(sworm, search, after)
+          else erasures.push(this.#eraseRow(sworm, name, endOf(record)))
+        }
+        // a later look finds those that are left
+        if (erasures.length > 0) {
+          yield* Effect.timeoutOption(Effect.all(erasures, { concurrency: "unbounded" }), ERASE_LIMIT_MS)
         }
         isMore = found.length === PAGE
       }

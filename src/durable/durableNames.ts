@@ -8,12 +8,13 @@
 import { Deferred, Effect, Equal, Exit } from "effect"
 import type { NameStore } from "../NameStore.ts"
 import type { Host } from "../placement/hosts.ts"
-import type { Claim } from "../protocol/rules/claims.ts"
+import type { Claim, Extras } from "../protocol/rules/claims.ts"
 import {
   claimToStore,
   type DurableName,
   endedIn,
   isUnstored,
+  type NameWrite,
   type WriteOutcome
 } from "../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
@@ -23,10 +24,14 @@ import { Unavailable } from "../SwormError.ts"
 import { Alarms, later } from "../util/alarms.ts"
 import { outlive, within } from "../util/timeLimit.ts"
 import { NameReader } from "./nameReader.ts"
-import { NameWriter, type NameWriterParts } from "./nameWriter.ts"
+import { type LentRecord, NameWriter, type NameWriterParts } from "./nameWriter.ts"
 import { RecentRecords } from "./recentRecords.ts"
 import { StoreAccess } from "./storeAccess.ts"
 import { isInMemory } from "../util/storesInMemory.ts"
+import { withExtras } from "../protocol/rules/claimExtras.ts"
+import type { RegistrationId } from "../protocol/rules/ids.ts"
+import { mayHaveRow } from "../snapshots/rowEnds.ts"
+import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 
 /** How long a registration or an end waits for the store. */
 const SETTLE_MS = 8000
@@ -47,6 +52,8 @@ export class DurableNames {
   #nextChange: Deferred.Deferred<void> | undefined
   #onRefusal: NameWriterParts["refused"] | undefined
   #onKeptMark: NameWriterParts["keptMark"]
+  /** The process whose claim is being changed to what its record has. */
+  #following: NamedProcess | undefined
 
   constructor(core: Core, store: NameStore | undefined) {
     const { fork, nowMs } = core.parts
@@ -61,6 +68,7 @@ export class DurableNames {
       access: this.#access,
       recent,
       fork,
+      hasRow: (sworm, claim) => mayHaveRow(core, sworm, claim),
       refused: (...refusal) => this.#onRefusal?.(...refusal),
       keptMark: (sworm, name) => this.#onKeptMark?.(sworm, name),
       endedByForce: (sworm, name, epoch) => {
@@ -149,10 +157,39 @@ export class DurableNames {
   claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
     if (claim?.mode !== "live" || !this.keeps(sworm)) return
     this.#changed()
+    if (this.#following?.name === name && this.#following.sworm === sworm) return
+    this.#writer!.put(sworm, name, this.#writeOf(sworm, name, claim, renewedMs))
+  }
+
+  /** Whether this is the store of the names. */
+  isIn(store: NameStore | undefined): boolean {
+    return store !== undefined && store === this.#store
+  }
+
+  canLend(sworm: string, name: string, isChanged: boolean): boolean {
+    return this.#writer!.canLend(sworm, name, isChanged)
+  }
+
+  /** Returns the record of a claim with these extras, for the transaction of a row. */
+  lend({ name, sworm }: NamedProcess, claim: Claim, extras: Partial<Extras>): LentRecord | undefined {
+    return this.#writer!.lend(sworm, name, this.#writeOf(sworm, name, claim), withExtras(claim, extras))
+  }
+
+  /** Makes changes of a claim that its record has already. */
+  withoutWrites<A>(process: NamedProcess, change: () => A): A {
+    this.#following = this.#writer!.settled(process.sworm, process.name) === undefined ? process : undefined
+    try {
+      return change()
+    } finally {
+      this.#following = undefined
+    }
+  }
+
+  #writeOf(sworm: string, name: string, claim: Claim, renewedMs?: number): NameWrite {
     const { directory, node, processes, wallMs } = this.#core.parts
     const snapshots = processes.get(sworm, name)?.snapshots
     const mayHaveRival = snapshots !== undefined && this.mayHaveRival(sworm, claim)
-    this.#writer!.put(sworm, name, {
+    return {
       holder: node.section,
       atMs: wallMs(),
       claim: claimToStore(claim, wallMs(), snapshots?.dueMs),
@@ -161,7 +198,7 @@ export class DurableNames {
       renewedMs,
       ended: NONE,
       endedEpoch: 0
-    })
+    }
   }
 
   /** Notes whether the store refuses a change of metadata. Call it after `claimed`. */
@@ -189,6 +226,20 @@ export class DurableNames {
     const { node, wallMs } = this.#core.parts
     const ended = endedIn(registrations)
     this.#writer!.put(sworm, name, { holder: node.section, atMs: wallMs(), claim: undefined, ended, endedEpoch: epoch })
+  }
+
+  /** Writes that the row of ended registrations is erased. */
+  erased(sworm: string, name: string, erased: ReadonlyArray<RegistrationId>): void {
+    if (!this.keeps(sworm)) return
+    const { node, wallMs } = this.#core.parts
+    this.#writer!.put(sworm, name, {
+      holder: node.section,
+      atMs: wallMs(),
+      claim: undefined,
+      ended: NONE,
+      endedEpoch: 0,
+      erased
+    })
   }
 
   /** Waits until what this node has written of a name is durable. */

@@ -3,7 +3,8 @@
  * registry. Then only the store knows the name, and the next message, timer or look-up wakes it.
  *
  * A name stays in the registry, where a passive process takes less than a running one,
- * - on gossip, while a member is dead and not forgotten: it may come back with an older copy, which would be the only one that others see;
+ * - on gossip, while a member is dead and not forgotten: it may come back with changes that only its copy has. That doesn't
+ *   concern a cached process, whose row has all changes;
  * - while another node has an entry of the name, since that would bring an older claim back;
  * - while a member still has the section of a dead node that this one has dropped, which may contain such an entry;
  *   for a limited time, since a large cluster whose nodes are replaced often always has one;
@@ -21,6 +22,8 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { allLetSleep } from "./sleepAbility.ts"
+import { STORED, SUPERSEDED } from "../process/storage.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
 
 const LOOK_MS = 250
 /** How many processes leave at a time. */
@@ -33,11 +36,13 @@ const BURIAL_MS = 30_000
 export class LeavingMemory {
   readonly #core: Core
   readonly #durable: DurableNames
+  readonly #sharing: StoreSharing
   /** Passive processes, and since when. */
   readonly #passive = new Map<LocalProcess, number>()
   #isLooking = false
 
-  constructor(core: Core, durable: DurableNames) {
+  constructor(core: Core, durable: DurableNames, sharing: StoreSharing) {
+    this.#sharing = sharing
     this.#core = core
     this.#durable = durable
   }
@@ -53,6 +58,11 @@ export class LeavingMemory {
     this.#core.parts.fork(this.#look)
   }
 
+  /** Whether a passive process would stay in memory for a dead member. */
+  get awaitsMembers(): boolean {
+    return [...this.#passive.keys()].some((process) => !this.#sharing.isCached(process))
+  }
+
   readonly #look = Effect.whileLoop({
     while: () => this.#isLooking = this.#passive.size > 0,
     body: () => Effect.andThen(Effect.sleep(LOOK_MS), Effect.suspend(() => this.#leaveAll())),
@@ -62,17 +72,20 @@ export class LeavingMemory {
   #leaveAll(): Effect.Effect<void> {
     const { authority, members, nowMs, sections } = this.#core.parts
     for (const process of this.#passive.keys()) if (process.status !== "passive") this.#passive.delete(process)
-    const isWhole = members.self().status === "alive" &&
-      (authority?.holds() ??
-        members.everyone().every(({ forgotten, status, synced }) =>
-          status === "left" || forgotten === true || (status === "alive" && synced)
-        ))
-    if (!isWhole || this.#passive.size === 0) return Effect.void
+    const away = authority !== undefined
+      ? []
+      : members.everyone().filter(({ forgotten, status, synced }) =>
+        status !== "left" && forgotten !== true && (status !== "alive" || !synced)
+      )
+    const isSteady = members.self().status === "alive" &&
+      (authority?.holds() ?? away.every(({ status }) => status === "dead"))
+    if (!isSteady || this.#passive.size === 0) return Effect.void
     const leaving: Array<LocalProcess> = []
     const latestMs = sections.replica.hasBurialMarks ? nowMs() - BURIAL_MS : Infinity
     for (const [process, sinceMs] of this.#passive) {
       if (leaving.length === MAX_LEAVING) break
-      if (sinceMs <= latestMs && this.#mayLeave(process)) leaving.push(process)
+      const isSafe = away.length === 0 || this.#sharing.isCached(process)
+      if (sinceMs <= latestMs && isSafe && this.#mayLeave(process)) leaving.push(process)
     }
     if (leaving.length === 0) return Effect.void
     const leave = Effect.forEach(leaving, (process) => this.#leave(process), {
@@ -109,11 +122,11 @@ export class LeavingMemory {
     const leave = Effect.gen({ self: this }, function* () {
       // written again, since calls that changed nothing are only in the deduplication table
       process.snapshots?.expire()
-      const kept = process.snapshots === undefined ? "kept" : yield* process.snapshots.keep
+      const kept = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
       // begins the merge with the copy that has written the store, which may be asleep
-      if (kept === "superseded") yield* process.isOutdated()
+      if (kept === SUPERSEDED) yield* process.snapshots!.storage.isOutdated(process)
       const claim = this.#onlyClaim(process)
-      if (kept !== "kept" || claim === undefined) return
+      if (kept !== STORED || claim === undefined) return
       // with the time of the next timer as it is now
       // and without a suspicion, since waking it is no takeover
       this.#durable.claimed(sworm, name, withExtras(claim, { suspicion: undefined }))

@@ -184,6 +184,8 @@ export class Listing {
     return Effect.flatMap(access.use("list names", (store) => store.list(sworm, { ...query, limit })), (records) => {
       const listed = records.flatMap((record) => {
         const decoded = access.decode(record)
+        // an ended record is listed until its row is erased
+        if (decoded !== "undecodable" && decoded.claim === undefined) return []
         const claim = decoded === "undecodable" ? undefined : decoded.claim
         return this.#hasEnded(sworm, record.name, claim) ? [] : [listedOf(record.name, claim, record.groups)]
       })

@@ -12,11 +12,14 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import {
+  areEnded,
   combined,
   dueAt,
   type DurableName,
   encodeDurableName,
+  endOf,
   hasKeptMark,
+  isRival,
   type NameWrite,
   type WriteOutcome,
   written
@@ -26,10 +29,20 @@ import type { StoredName, WrittenName } from "../NameStore.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
 
 const MAX_BATCH = 1000
 const RETRY_MIN_MS = 50
 const RETRY_MAX_MS = 2000
+
+/** When another node finishes the erasure of a row, if the record has not been told of it by then. */
+const ERASE_MS = 10_000
+
+/** A record that is written in the transaction of a row. */
+export interface LentRecord {
+  readonly record: WrittenName
+  readonly giveBack: (isWritten: boolean) => void
+}
 
 /** The change of one name that is not written yet. */
 interface UnwrittenName {
@@ -55,6 +68,8 @@ export interface NameWriterParts {
   readonly endedByForce?: ((sworm: string, name: string, epoch: number) => void) | undefined
   /** Called when a record has kept the mark `hasSends`, which the written claim lacks. */
   readonly keptMark?: ((sworm: string, name: string) => void) | undefined
+  /** Whether the end of a claim leaves a row to be erased. */
+  readonly hasRow?: ((sworm: string, claim: Claim) => boolean) | undefined
   readonly access: StoreAccess
   readonly recent: RecentRecords
   readonly fork: (effect: Effect.Effect<unknown>) => void
@@ -68,6 +83,8 @@ export class NameWriter {
   #writing: ReadonlyMap<string, UnwrittenName> = new Map()
   /** Waiting names whose write has failed, until the pause is over. */
   readonly #paused = new Set<string>()
+  /** Names whose records are lent, with the writes that were waiting then. Later ones wait for the outcome. */
+  readonly #lent = new Map<string, UnwrittenName | undefined>()
   #isBusy = false
   #isClosing = false
   #pauseMs = RETRY_MIN_MS
@@ -78,7 +95,7 @@ export class NameWriter {
 
   /** Number of names that are not written yet. */
   get size(): number {
-    return this.#waiting.size + this.#writing.size
+    return this.#waiting.size + this.#writing.size + this.#lent.size
   }
 
   put(sworm: string, name: string, write: NameWrite): void {
@@ -99,15 +116,49 @@ export class NameWriter {
   settled(sworm: string, name: string): Effect.Effect<WriteOutcome> | undefined {
     if (this.size === 0) return undefined
     const key = keyOf(sworm, name)
-    const pending = this.#waiting.get(key) ?? this.#writing.get(key)
+    const pending = this.#waiting.get(key) ?? this.#writing.get(key) ?? this.#lent.get(key)
     return pending === undefined ? undefined : Deferred.await(pending.outcomes[0]!)
+  }
+
+  /** Whether the record is known, and has a change that is not on its way yet. */
+  canLend(sworm: string, name: string, isChanged: boolean): boolean {
+    if (!isChanged && this.#waiting.size === 0) return false
+    const key = keyOf(sworm, name)
+    const isBusy = this.#writing.has(key) || this.#lent.has(key) || this.#paused.has(key)
+    return (isChanged || this.#waiting.has(key)) && !isBusy && this.#parts.recent.has(sworm, name)
+  }
+
+  /** Leaves a write to the caller, with the one that waits; `undefined` if the record would not simply take it. */
+  lend(sworm: string, name: string, own: NameWrite, final: Claim): LentRecord | undefined {
+    if (!this.canLend(sworm, name, true)) return undefined
+    const { access, keptMark, recent } = this.#parts
+    const key = keyOf(sworm, name)
+    const pending = this.#waiting.get(key)
+    const stored = recent.take(sworm, name)?.stored
+    const known = stored && access.decode(stored)
+    if (known === undefined || known === "undecodable" || isRival(known.claim, own.claim!)) return undefined
+    const write = { ...pending === undefined ? own : combined(pending.write, own), claim: final }
+    const [after, outcome] = written(known, write)
+    if (outcome !== "written" || after.forcedEndMs !== known.forcedEndMs) return undefined
+    const record = recordOf({ sworm, name, write }, after, stored, false)
+    this.#waiting.delete(key)
+    this.#lent.set(key, pending)
+    const giveBack = (isWritten: boolean): void => {
+      this.#lent.delete(key)
+      if (isWritten) recent.note(sworm, name, record)
+      if (isWritten && hasKeptMark(after, write)) keptMark?.(sworm, name)
+      if (pending !== undefined) isWritten ? settle(pending, "written") : this.#putBack([pending])
+      if (this.#waiting.has(key)) this.#begin()
+    }
+    return { record, giveBack }
   }
 
   /** Writes what is left when the node ends, and its other fibers have ended. */
   readonly close: Effect.Effect<void> = Effect.suspend(() => {
     this.#isClosing = true
     this.#paused.clear()
-    this.#putBack(this.#writing.values())
+    this.#putBack([...this.#writing.values(), ...this.#lent.values()].filter((one) => one !== undefined))
+    this.#lent.clear()
     return this.#writeAll
   })
 
@@ -123,22 +174,18 @@ export class NameWriter {
         later.outcomes = [later.outcomes[0]!, ...earlier.outcomes]
       }
     }
-    this.#writing = new Map()
   }
 
   readonly #writeAll = Effect.whileLoop({
-    while: () => this.#isBusy = this.#waiting.size > this.#paused.size,
-    body: () => {
-      this.#writing = this.#take()
-      return this.#writeBatch
-    },
-    step: () => void (this.#writing = new Map())
+    while: () => this.#isBusy = (this.#writing = this.#take()).size > 0,
+    body: () => this.#writeBatch,
+    step: () => {}
   })
 
   #take(): ReadonlyMap<string, UnwrittenName> {
     const some = new Map<string, UnwrittenName>()
     for (const [key, pending] of this.#waiting) {
-      if (this.#paused.has(key)) continue
+      if (this.#paused.has(key) || this.#lent.has(key)) continue
       this.#waiting.delete(key)
       if (some.set(key, pending).size === MAX_BATCH) break
     }
@@ -151,6 +198,7 @@ export class NameWriter {
     if (failed.length < batch.length) this.#pauseMs = RETRY_MIN_MS
     if (failed.length === 0) return
     this.#putBack(failed)
+    this.#writing = new Map()
     if (this.#isClosing) return yield* this.#pause
     if (this.#paused.size === 0) this.#parts.fork(Effect.map(this.#pause, () => this.#begin()))
     for (const { name, sworm } of failed) this.#paused.add(keyOf(sworm, name))
@@ -179,7 +227,7 @@ export class NameWriter {
 
   /** Writes what it can, and returns the names whose records have to be read: another node may have replaced them. */
   #attempt(replacements: ReadonlyArray<Replacement>): Effect.Effect<ReadonlyArray<UnwrittenName>, string> {
-    const { access, endedByForce, keptMark, recent, refused } = this.#parts
+    const { access, endedByForce, hasRow, keptMark, recent, refused } = this.#parts
     return Effect.gen(function* () {
       const unsure = new Set<UnwrittenName>()
       const decided = replacements.flatMap(({ isRead, pending, stored }) => {
@@ -198,7 +246,10 @@ export class NameWriter {
         }
         if (isForced && pending.isReported !== true) endedByForce?.(pending.sworm, pending.name, after.epoch)
         pending.isReported ||= isForced
-        const record = recordOf(pending, after, stored)
+        const hadRow = known?.claim === undefined
+          ? stored?.dueMs !== undefined
+          : hasRow?.(pending.sworm, known.claim) === true
+        const record = recordOf(pending, after, stored, hadRow)
         const isChanged = stored === undefined || !isSame(record, stored)
         // only a write or a read confirms a recent record
         if (!isChanged && !isRead) unsure.add(pending)
@@ -247,11 +298,15 @@ const settle = ({ outcomes }: UnwrittenName, outcome: WriteOutcome): void => {
 
 const NONE: ReadonlyArray<string> = []
 
+/** An ended record stays due, and so can be found, until its row is erased. */
 const recordOf = (
-  { name, sworm, write: { atMs } }: UnwrittenName,
+  { name, sworm, write: { atMs, erased } }: Pick<UnwrittenName, "name" | "sworm" | "write">,
   after: DurableName,
-  before: StoredName | undefined
+  before: StoredName | undefined,
+  hadRow: boolean
 ): WrittenName => {
+  const isErasing = after.claim === undefined && hadRow &&
+    !areEnded(endOf(after).registrations.slice(-1), erased ?? NONE)
   const aliases = after.claim === undefined ? NONE : extrasOf(after.claim).aliases
   const groups = after.claim?.groups ?? NONE
   return {
@@ -261,8 +316,8 @@ const recordOf = (
     data: encodeDurableName(after),
     aliases,
     groups,
-    dueMs: after.claim === undefined ? undefined : dueAt(after.claim, atMs),
-    endedMs: after.claim === undefined ? atMs : undefined,
+    dueMs: isErasing ? Math.floor(after.ended.at(-1)!.atMs) + ERASE_MS : after.claim && dueAt(after.claim, atMs),
+    endedMs: after.claim === undefined && !isErasing ? atMs : undefined,
     hasSameKeys: before !== undefined && areSame(aliases, before.aliases) && areSame(groups, before.groups)
   }
 }

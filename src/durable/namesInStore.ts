@@ -2,7 +2,7 @@
 import { Effect, Stream } from "effect"
 import { Audit } from "./audit.ts"
 import { BesideAuthority } from "./besideAuthority.ts"
-import { DueNames } from "./dueNames.ts"
+import { DueNames, type EraseRow } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { Listing } from "./listing.ts"
 import { PacedWaking } from "./pacedWaking.ts"
@@ -29,13 +29,19 @@ export class NamesInStore implements Registry.StoredNames {
   /** `undefined` on gossip. */
   readonly besideAuthority: BesideAuthority | undefined
 
-  constructor(core: Core, durable: DurableNames, waking: Waking, giveAway: (sworm: string) => Effect.Effect<unknown>) {
+  constructor(
+    core: Core,
+    durable: DurableNames,
+    waking: Waking,
+    giveAway: (sworm: string) => Effect.Effect<unknown>,
+    eraseRow: EraseRow
+  ) {
     this.#core = core
     this.#giveAway = giveAway
     this.#durable = durable
     this.#waking = waking
     this.#paced = new PacedWaking(core, waking)
-    this.#due = new DueNames(core, durable, this.#paced)
+    this.#due = new DueNames(core, durable, this.#paced, eraseRow)
     this.#listing = new Listing(core, durable)
     this.besideAuthority = core.parts.authority === undefined ? undefined : new BesideAuthority({
       core,

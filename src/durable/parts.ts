@@ -5,6 +5,7 @@ import { DurableNames } from "./durableNames.ts"
 import { LeavingMemory } from "./leavingMemory.ts"
 import { StoredEnds } from "./storedEnds.ts"
 import { Waking } from "./waking.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
 
 export interface DurableParts {
   readonly durable: DurableNames
@@ -13,8 +14,13 @@ export interface DurableParts {
   readonly leavingMemory: LeavingMemory
 }
 
-export const makeDurable = (core: Core, store: NameStore | undefined): DurableParts => {
+export const makeDurable = (core: Core, store: NameStore | undefined, sharing: StoreSharing): DurableParts => {
   const durable = new DurableNames(core, store)
   const waking = new Waking(core, durable)
-  return { durable, waking, storedEnds: new StoredEnds(core, durable), leavingMemory: new LeavingMemory(core, durable) }
+  return {
+    durable,
+    waking,
+    storedEnds: new StoredEnds(core, durable),
+    leavingMemory: new LeavingMemory(core, durable, sharing)
+  }
 }

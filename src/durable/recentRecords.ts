@@ -34,6 +34,11 @@ export class RecentRecords {
     this.#newer.set(keyOf(sworm, name), { stored, atMs: this.#nowMs() })
   }
 
+  has(sworm: string, name: string): boolean {
+    const key = keyOf(sworm, name)
+    return this.#newer.has(key) || this.#older.has(key)
+  }
+
   /** Returns a record once: a write that is tried again reads it. */
   take(sworm: string, name: string): RecentRecord | undefined {
     const key = keyOf(sworm, name)

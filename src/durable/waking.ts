@@ -14,7 +14,7 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
-import { areEnded, claimToWake, type DurableName } from "../protocol/rules/durableNames.ts"
+import { areEnded, claimToWake, type DurableName, endOf } from "../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
@@ -25,6 +25,7 @@ import { Method } from "../requests/table.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
+import type { RowEnd } from "../protocol/rules/rows.ts"
 
 /**
  * What became of a name that was unknown here. `"absent"`: no process has it. `"coming"`: one exists, and its claim is about
@@ -199,9 +200,9 @@ export class Waking {
 
   /**
    * Called before a name is started by a registration: wakes the process that has it as its name or as an alias.
-   * Otherwise returns the epoch up to which the name has ended, or `undefined` if it was never registered.
+   * Otherwise returns its stored end, or `undefined` if it was never registered.
    */
-  beforeStart(sworm: string, name: string): Effect.Effect<"woken" | number | undefined, string> {
+  beforeStart(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
     return Effect.flatMap(
       Effect.zip(this.#restoreIfStored(sworm, name), this.#findByAlias(sworm, name), { concurrent: true }),
@@ -212,11 +213,11 @@ export class Waking {
     )
   }
 
-  #restoreIfStored(sworm: string, name: string): Effect.Effect<"woken" | number | undefined, string> {
+  #restoreIfStored(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
-    return Effect.flatMap(this.#durable.read(sworm, name), (record): Effect.Effect<"woken" | number | undefined> => {
+    return Effect.flatMap(this.#durable.read(sworm, name), (record): Effect.Effect<"woken" | RowEnd | undefined> => {
       const found = this.#living(sworm, name, record)
-      if (found === undefined) return Exit.succeed(record?.epoch)
+      if (found === undefined) return Exit.succeed(record && endOf(record))
       this.restore(sworm, found)
       // a strict backend has to count the name as registered before anyone ends it
       const { authority, sections: { replica } } = this.#core.parts

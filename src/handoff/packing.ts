@@ -9,7 +9,6 @@ import { capture } from "../image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { HandoffError, type HandoffFailure } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
-import { storesBeforeMove } from "../snapshots/catchUp.ts"
 import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
 import { askFirst, stillHolds } from "./askingFirst.ts"
 
@@ -72,7 +71,7 @@ export class Packer {
   ): Effect.Effect<Packed, HandoffError> {
     return Effect.flatMap(this.#freeze(process), (): Effect.Effect<Packed, HandoffError> => {
       if (!process.isFrozen || process.isEnding) return this.#notPacked(process, target)
-      if (process.snapshots?.ancestry.isStoreUnread === true) {
+      if (isStoreUnread(process)) {
         return Effect.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
       }
       if (first !== undefined && stillHolds(first, process)) return this.#encode(process, target, first)
@@ -85,7 +84,7 @@ export class Packer {
   #freeze(process: LocalProcess): Effect.Effect<unknown> {
     if (!storesBeforeMove(this.#core, process)) return process.freeze()
     // a handler that has crashed meanwhile may have left the state half changed
-    const keep = Effect.suspend(() => process.isFrozen ? process.snapshots!.keep : Effect.void)
+    const keep = Effect.suspend(() => process.isFrozen ? process.snapshots!.commit : Effect.void)
     return Effect.andThen(process.freeze(), keep)
   }
 
@@ -132,6 +131,18 @@ export class Packer {
     return Exit.succeed({ withState: true, state: encoded.value })
   }
 }
+
+/** Whether the process has started from a replica, without the store's answer. */
+const isStoreUnread = ({ snapshots }: LocalProcess): boolean =>
+  snapshots?.storage.hasStore === true && !snapshots.row.hasOrigin && !snapshots.row.hasMovedHere
+
+/**
+ * Whether the process has to commit before it moves on. Until then its claim doesn't list its predecessors, and a target of an
+ * earlier release would take their row for that of another copy.
+ */
+const storesBeforeMove = ({ parts }: Core, process: LocalProcess): boolean =>
+  isStoreUnread(process) ||
+  (parts.hasSnapshotStore && process.snapshots?.isEachCall === true && process.snapshots.isFirstDue)
 
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
 export const goesAtOnce = (core: Core, process: LocalProcess): boolean => {

@@ -19,9 +19,9 @@ export interface HandoffParts {
 
 export const makeHandoff = (
   core: Core,
-  { keeper, snapshots }: Pick<SnapshotParts, "keeper" | "snapshots">
+  { keeper, replication }: Pick<SnapshotParts, "keeper" | "replication">
 ): HandoffParts => {
-  const mover = new Mover(core, snapshots)
+  const mover = new Mover(core, replication)
   // only answers requests
   new MoveTarget(core, mover.refusals)
   const budget = new Budget(core)

@@ -29,7 +29,7 @@ import type { NoAnswer, NoAnswerReason } from "../requests/requests.ts"
 import { failed, goesAtOnce, type Packed, Packer } from "./packing.ts"
 import { Refusals } from "./refusals.ts"
 import { type MoveOffer, type Released, TargetRequests } from "./targetRequests.ts"
-import type { Snapshots } from "../snapshots/ownSnapshots.ts"
+import type { Replication } from "../snapshots/replication.ts"
 
 const failures: Readonly<Record<NoAnswerReason, HandoffFailure>> = {
   Unreachable: "Unreachable",
@@ -65,15 +65,15 @@ class MoveInProgress {
 
 export class Mover {
   readonly #core: Core
-  readonly #snapshots: Snapshots
+  readonly #replication: Replication
   readonly #confirmedFloors: ConfirmedFloors
   readonly #packer: Packer
   readonly #requests: TargetRequests
   /** Rejected offers, by process and target. */
   readonly refusals: Refusals
 
-  constructor(core: Core, snapshots: Snapshots) {
-    this.#snapshots = snapshots
+  constructor(core: Core, replication: Replication) {
+    this.#replication = replication
     this.#core = core
     this.#confirmedFloors = new ConfirmedFloors(core.parts.dispatch)
     this.#packer = new Packer(core)
@@ -309,7 +309,7 @@ export class Mover {
   #release({ section }: MoveInProgress, offer: MoveOffer): Effect.Effect<Released> {
     const { names, parts: { dispatch, options, processes } } = this.#core
     const { epoch, packed, process } = offer
-    if (packed.withState) this.#snapshots.retain(process, section, epoch, packed.state)
+    if (packed.withState) this.#replication.retain(process, section, epoch, packed.state)
     // waiting casts get their numbers before later ones that go to the target directly
     const waiting = forwardedOf(process.takeWaiting(), dispatch.casts.takeEarly(process))
     // a process that takes longer to close goes on closing in the background

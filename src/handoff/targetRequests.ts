@@ -40,7 +40,8 @@ const bodyOf = ({ answered, claim, epoch, handled, packed, process }: MoveOffer)
   handled,
   tried: process.late?.tried ?? [],
   answered,
-  attachments: encodeAttachments(attachmentsOf(process))
+  attachments: encodeAttachments(attachmentsOf(process)),
+  row: process.snapshots?.storage.hasStore === true ? process.snapshots.row.moved : undefined
 })
 
 /** A closed process, with the messages that were waiting for it. */

@@ -131,6 +131,8 @@ export interface SnapshotPlan {
   /** 0: after each call. */
   readonly everyMs: number
   readonly replicas: number
+  /** Whether the type has set `replicas`: then it has them although a store has each of its turns. */
+  readonly hasOwnReplicas?: boolean | undefined
 }
 
 /** A sworm with the process types that this node can run. */

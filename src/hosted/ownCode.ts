@@ -2,9 +2,8 @@
 import type { Effect } from "effect"
 import type { CallError, SnapshotStoreError } from "../SwormError.ts"
 
-/** Records in the snapshot store that belong to no process. A record always gets the same bytes. */
+/** The items in the snapshot store that hold the parts of logs. */
 export interface LogParts {
-  readonly put: (key: string, part: Uint8Array) => Effect.Effect<void, SnapshotStoreError>
   readonly get: (key: string) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
   readonly remove: (key: string) => Effect.Effect<void, SnapshotStoreError>
   /** Returns a text that no other call returns, on any node. */
@@ -17,8 +16,8 @@ export interface CommittingSelf {
 
 export interface LoggingSelf {
   readonly logParts: LogParts
-  /** The state that the store has; `undefined` until this copy has stored one. */
-  readonly storedState: unknown
+  /** Keys of the stored parts whose entries the state still has. */
+  readonly storedParts: ReadonlyArray<string>
 }
 
 export interface BusyTimers {

@@ -3,7 +3,7 @@ import type { Metric } from "effect"
 import { dropped, lost } from "../calls/droppedCasts.ts"
 import { overloaded } from "../process/workload.ts"
 import { sendsDropped, statesDropped, statesLost, timersDropped, timersFailed } from "../node/reports.ts"
-import { notKept } from "../snapshots/ownSnapshots.ts"
+import { notKept } from "../snapshots/replication.ts"
 import { settled } from "../supervision/merging.ts"
 import { refused } from "../transport/refusing.ts"
 

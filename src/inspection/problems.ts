@@ -50,7 +50,7 @@ export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
   ...lastWarnings()
 ]
 
-const obstaclesOf = ({ core, sends }: InspectedParts): ReadonlyArray<Obstacle> => {
+const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): ReadonlyArray<Obstacle> => {
   const { firstStarts: { whyFailing }, parts: { directory, processes }, reports } = core
   const found = new Map<ObstacleKind, Obstacle>()
   const add = (kind: ObstacleKind, text: string): void => {
@@ -79,7 +79,7 @@ const obstaclesOf = ({ core, sends }: InspectedParts): ReadonlyArray<Obstacle> =
   }
   if (whyFailing !== undefined) add("failing starts", whyFailing)
   const [dead] = awaitedMembers(core)
-  if (dead !== undefined && directory.sworms().some((sworm) => directory.isStored(sworm))) {
+  if (dead !== undefined && leavingMemory.awaitsMembers) {
     const text = `Idle names stay in memory, since the dead node "${dead.id}" may return`
     found.set("dead member", { kind: "dead member", count: awaitedMembers(core).length, text })
   }

@@ -39,6 +39,14 @@ export class Names {
     return directory.entryAt(sections.replica.own, sworm, name)
   }
 
+  /** The claim under which a process serves; `undefined` if it has lost its name, or is about to get another epoch. */
+  claimOf(process: LocalProcess): Claim | undefined {
+    const { epoch, name, sworm } = process
+    const claim = this.entry(sworm, name)?.claim
+    const isHolder = this.#parts.processes.get(sworm, name) === process
+    return isHolder && claim?.mode === "live" && claim.epoch === epoch ? claim : undefined
+  }
+
   /** The extras of this node's claim. Faster than `entry`: names in cold storage have none, and are not read. */
   extras(sworm: string, name: string): Extras | undefined {
     const { directory, sections } = this.#parts

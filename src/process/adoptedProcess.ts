@@ -65,8 +65,6 @@ const ownerOf = ({ maxAnswerBytes, node, nowMs, remembers, timings, wallMs, work
   serves: nothing,
   moveOn: () => false,
   used: nothing,
-  keep: () => Effect.succeed("not kept"),
-  keepLater: nothing
 })
 
 export class AdoptedProcess extends LocalProcess {

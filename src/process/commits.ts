@@ -16,36 +16,18 @@ import type { SectionId } from "../protocol/rules/ids.ts"
 import { CallError } from "../SwormError.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import type { ProcessStatus } from "./status.ts"
-
-/** Delay before a failed snapshot is tried again. */
-export const RETRY_MS = 100
-
-/**
- * Result of replicating a snapshot. `superseded`: a replica knows a copy of the process that takes precedence over this one.
- * `refused`: the reason of the snapshot store.
- */
-export type StorageOutcome = "kept" | "not kept" | "superseded" | { readonly refused: string }
-
-/** Result of storing the claim of a durable name. `superseded`: the store keeps another copy. */
-export type ClaimOutcome = Exclude<StorageOutcome, object>
-
-/** Result of taking a snapshot. `unfit`: why the state can't be encoded. */
-export type Keeping = StorageOutcome | { readonly unfit: string }
+import { type CommitOutcome, RETRY_MS, type StorageOwner, STORED, SUPERSEDED } from "./storage.ts"
 
 export interface CommittingProcess extends Carrier {
   readonly name: string
   readonly status: ProcessStatus
   readonly atHand: Envelope | undefined
-  readonly hasStore: boolean
-  /** Waits until its claim is durable, with timers and groups, if its name is. */
-  keepClaim(): Effect.Effect<ClaimOutcome>
-  /** Whether its name is durable, and the store keeps another copy. */
-  isOutdated(): Effect.Effect<boolean>
 }
 
 /** The members of `ProcessSnapshots` that a commit uses. */
 interface CommittedSnapshots {
-  readonly keepPresent: Effect.Effect<Keeping>
+  readonly commitPresent: Effect.Effect<CommitOutcome>
+  readonly storage: StorageOwner<CommittingProcess>
   readonly isStored: boolean
   readonly packed: PackedState | undefined
   capture(): { readonly state: PackedState } | string
@@ -106,26 +88,28 @@ export class TurnCommits {
       this.#snapshots.noteCaller(answered.caller)
     }
     const before = this.#snapshots.isStored ? this.#snapshots.packed : undefined
+    const { storage } = this.#snapshots
     const keep = Effect.flatMap(
-      this.#snapshots.keepPresent,
-      (keeping): Effect.Effect<Keeping> => keeping === "kept" ? this.#process.keepClaim() : Effect.succeed(keeping)
+      this.#snapshots.commitPresent,
+      (outcome): Effect.Effect<CommitOutcome> =>
+        outcome === STORED ? storage.awaitRecord(this.#process) : Effect.succeed(outcome)
     )
     const attempt: Effect.Effect<HandlerExit | undefined> = Effect.flatMap(
       keep,
-      (keeping): Effect.Effect<HandlerExit | undefined> => {
-        if (keeping === "kept") return Effect.succeed(exit)
-        if (typeof keeping === "object") return Effect.succeed(this.#unkept(envelope, keeping))
+      (outcome): Effect.Effect<HandlerExit | undefined> => {
+        if (outcome === STORED) return Effect.succeed(exit)
+        if ("detail" in outcome) return Effect.succeed(this.#unkept(envelope, outcome))
         const { status } = this.#process
         // conflict resolution waits for the replies of a frozen copy: a retry would block it
-        const isLost = keeping === "superseded" && status === "frozen"
+        const isLost = outcome === SUPERSEDED && status === "frozen"
         // the turn stays out of the merge, since its caller may have repeated it at the surviving copy. Without a store, that copy
         // may have started from the turn, and would go back with this one
-        if (isLost && this.#process.hasStore) this.#undo(envelope)
+        if (isLost && storage.hasStore) this.#undo(envelope)
         if (isLost || (status !== "running" && status !== "frozen")) return Effect.undefined
         const again = Effect.andThen(Effect.sleep(RETRY_MS), attempt)
-        if (keeping !== "superseded") return again
+        if (outcome !== SUPERSEDED) return again
         return Effect.flatMap(
-          this.#process.isOutdated(),
+          storage.isOutdated(this.#process),
           (is) => is ? Effect.succeed(this.#outdated(envelope, exit, before)) : again
         )
       }
@@ -142,17 +126,17 @@ export class TurnCommits {
     if (typeof captured === "string") return Exit.die(captured)
     if (before !== undefined && equal(captured.state, before)) return exit
     const why = "another copy of it runs behind a network partition, which the store keeps"
-    return this.#unkept(envelope, { refused: why })
+    return this.#unkept(envelope, { _tag: "Refused", detail: why })
   }
 
   /**
    * Returns the reply for an image that was not stored: a defect if it does not match its schema, otherwise an error. The
    * change is undone, so that no later message sees it; the outcome is unknown, since a replica may have it.
    */
-  #unkept(envelope: Envelope, keeping: Exclude<Keeping, string>): Exit.Exit<never, unknown> {
-    if ("unfit" in keeping) return Exit.die(keeping.unfit)
+  #unkept(envelope: Envelope, outcome: Extract<CommitOutcome, { detail: string }>): Exit.Exit<never, unknown> {
+    if (outcome._tag === "Unfit") return Exit.die(outcome.detail)
     this.#undo(envelope)
-    const detail = `its change is not stored: ${keeping.refused}`
+    const detail = `its change is not stored: ${outcome.detail}`
     return Exit.fail(new CallError({ name: this.#process.name, reason: "OutcomeUnknown", detail }))
   }
 

@@ -16,7 +16,6 @@ import type { ProcessSnapshots } from "./takeSnapshots.ts"
 
 export abstract class Followable extends Resident {
   abstract readonly snapshots: ProcessSnapshots | undefined
-  abstract keepLater(inMs: number): void
 
   /** Whether somebody follows a view of its state. */
   get isFollowed(): boolean {
@@ -67,7 +66,7 @@ export abstract class Followable extends Resident {
         // the new reader may have seen a later state of another copy
         this.published?.withdraw()
         // the first snapshot is otherwise taken after a message
-        this.keepLater(0)
+        this.snapshots?.schedule(0)
       }
       this.published ??= new PublishedViews(this, (run) => void Effect.runForkWith(this.type.context)(run))
       return this.published.open(view, envelope.payload as number, onEnd)

@@ -34,8 +34,7 @@ import { commitOwnTurn, recallOwnTurns } from "./ownTurns.ts"
 import type { GivenState } from "./processCode.ts"
 import { closedInTime } from "./resources.ts"
 import { Restarts } from "./restarts.ts"
-import type { ClaimOutcome, StorageOutcome } from "./commits.ts"
-import { ProcessSnapshots, type Taken } from "./takeSnapshots.ts"
+import { ProcessSnapshots } from "./takeSnapshots.ts"
 import type { Timings } from "./timings.ts"
 import { emptied } from "../protocol/rules/sends.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
@@ -58,6 +57,8 @@ class LaterStarts {
   pausedWith: GivenState | undefined
   /** The fiber of the last one. */
   fiber: Fiber.Fiber<void> | undefined
+  /** Commits a `stop` that no turn has stored. */
+  ending: Fiber.Fiber<void> | undefined
 }
 
 export class LocalProcess extends Arriving implements CommittingSelf, LoggingSelf {
@@ -72,7 +73,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
     this.#owner = owner
     this.guard = owner.guard?.(hosted)
     const plan = type.hasState || type.hasKeys === true ? this.options.snapshot : undefined
-    this.snapshots = plan === undefined ? undefined : new ProcessSnapshots(plan, this)
+    this.snapshots = plan === undefined ? undefined : new ProcessSnapshots(plan, this, owner.storage!)
   }
 
   // ---- used by the process's own code
@@ -98,11 +99,11 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
   }
 
   get logParts(): LogParts {
-    return this.#owner.logParts!
+    return this.snapshots!.storage.logParts!
   }
 
-  get storedState(): unknown {
-    return this.snapshots?.isStored === true ? this.storedImage?.state : undefined
+  get storedParts(): ReadonlyArray<string> {
+    return this.snapshots?.row.base?.parts ?? []
   }
 
   protected get timings(): Timings {
@@ -257,7 +258,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
     if (!this.isAtomic || this.#owner.sends?.delaysEnd(this) !== true) return false
     this.drain(true)
     this.noteStop()
-    this.keepLater(0)
+    this.snapshots?.schedule(0)
     return true
   }
 
@@ -327,7 +328,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
 
   /** Whether the process's code has called `stop`: it ends before it is moved. */
   get isEnding(): boolean {
-    return this.stopsAfter
+    return this.stopsAfter || this.#again?.ending !== undefined
   }
 
   /** Handles messages from now on, queued ones first. During a restart or wake-up only the epoch is set. */
@@ -412,13 +413,30 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
       if (this.type.hasState) this.#owner.droppedState?.(this)
       return this.#startAgain("Ended", "it ends again and again", undefined, true)
     }
-    if (!this.#staysForSends()) return this.#owner.ended(this, "Ended", "")
+    if (!this.#staysForSends()) {
+      const { snapshots } = this
+      const committed = snapshots?.lastAgenda?.isStopping === true ? undefined : snapshots?.commitEnd()
+      if (committed === undefined) return this.#owner.ended(this, "Ended", "")
+      if (this.#later.ending === undefined) this.#endAfter(committed)
+    }
     Effect.runForkWith(this.type.context)(this.stopRun())
     this.pump()
   }
 
-  protected keepEnd(): Effect.Effect<boolean> | undefined {
-    return this.status === "closed" ? this.#owner.keepEnd?.(this) : undefined
+  /** Refuses messages until its end is committed, or is void. */
+  #endAfter(committed: Effect.Effect<boolean>): void {
+    this.drain(true)
+    const ended = Effect.map(committed, (is) => is ? this.#owner.ended(this, "Ended", "") : undefined)
+    this.#later.ending = Effect.runForkWith(this.type.context)(ended)
+    this.#later.ending.addObserver(() => {
+      this.#later.ending = undefined
+      this.drain(false)
+      if (this.status === "waking") this.wake()
+    })
+  }
+
+  protected awaitEnd(): Effect.Effect<boolean> | undefined {
+    return this.status === "closed" ? this.#owner.awaitEnd?.(this) : undefined
   }
 
   protected get refusal(): Exit.Exit<never, CallError> | undefined {
@@ -531,7 +549,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
       // finalizers beyond their time limit are not awaited again
       this.closing = undefined
       if (this.spec.restart === "temporary" && reason === "Crashed" && !this.#staysForSends()) {
-        return this.#owner.ended(this, "Crashed", detail)
+        if (yield* this.snapshots?.commitEnd() ?? Exit.succeed(true)) return this.#owner.ended(this, "Crashed", detail)
       }
       for (let why = detail, counts = isCounted;; counts = true) {
         const restarts = this.#later.restarts ??= new Restarts()
@@ -573,7 +591,7 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
   }
 
   protected wake(): void {
-    this.become("waking")
+    if (this.status !== "waking") this.become("waking")
     const { late } = this
     const state = late !== undefined ? late.state : this.type.hasState ? capture(this) : undefined
     const before = this.#endStart()
@@ -609,28 +627,10 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
     this.epoch = epoch
   }
 
-  keepElsewhere(taken: Taken): Effect.Effect<StorageOutcome> {
-    return this.#owner.keep(this, taken)
-  }
-
-  get hasStore(): boolean {
-    return this.#owner.hasStore?.() === true
-  }
-
-  keepClaim(): Effect.Effect<ClaimOutcome> {
-    return this.#owner.keepClaim?.(this) ?? Exit.succeed("kept")
-  }
-
-  keepDue(dueMs: number): Effect.Effect<ClaimOutcome> {
-    return this.#owner.keepDue?.(this, dueMs) ?? Exit.succeed("kept")
-  }
-
-  isOutdated(): Effect.Effect<boolean> {
-    return this.#owner.isOutdated?.(this) ?? Exit.succeed(false)
-  }
-
-  keepLater(inMs: number): void {
-    this.#owner.keepLater(this, inMs)
+  /** Called when it has taken the row of another copy: an end that it has decided from its own image is void. */
+  reloaded(): void {
+    this.stopsAfter = false
+    this.#again?.ending?.interruptUnsafe()
   }
 
   // ---- move and stop

@@ -41,7 +41,8 @@ const MAX_DEPTH = 32
 const MAX_CHAIN = 32
 const FENCED =
   "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
-const DRAINING = "it is ending, and stays only until its sends are settled. The call was not executed"
+const DRAINING =
+  "it is ending, and stays only until its sends are settled and its end is stored. The call was not executed"
 let depth = 0
 let lastRun = 0
 /** Arguments of `Mailbox.#first`, set right before the handler's fiber starts. */
@@ -123,7 +124,7 @@ export abstract class Mailbox implements WaitingProcess {
   protected abstract wake(): void
   protected abstract stopped(): void
   /** Stores the end of a durable name; `undefined` for others. */
-  protected abstract keepEnd(): Effect.Effect<boolean> | undefined
+  protected abstract awaitEnd(): Effect.Effect<boolean> | undefined
   /** `envelope`: the message whose handler has died. */
   protected abstract crash(exit: Failed, envelope?: Envelope): void
   /** Ends the turn of a message; returns its reply if it has nothing to store. */
@@ -504,7 +505,7 @@ export abstract class Mailbox implements WaitingProcess {
     if (crash !== undefined && this.status !== "closed" && this.status !== "restarting") this.crash(crash, envelope)
     else if (this.stopsAfter && this.status === "running" && this.isFree) {
       this.stopped()
-      const kept = this.keepEnd()
+      const kept = this.awaitEnd()
       if (kept !== undefined) return this.#answerAfter(kept, envelope, reply)
     }
     envelope.answer(reply)

@@ -86,7 +86,8 @@ const snapshotPlan = (wanted: Process.ProcessOptions["snapshot"]): SnapshotPlan 
   if (wanted === "eachCall") return { everyMs: 0, replicas: 1 }
   const { every, replicas = 1 } = wanted
   // a shorter interval would cost as much as a snapshot for each call, without its guarantee
-  return { everyMs: every === "call" ? 0 : Math.max(10, Duration.toMillis(Duration.fromInputUnsafe(every))), replicas }
+  const everyMs = every === "call" ? 0 : Math.max(10, Duration.toMillis(Duration.fromInputUnsafe(every)))
+  return { everyMs, replicas, hasOwnReplicas: wanted.replicas !== undefined }
 }
 
 const shutdownMillis = (timeout: NonNullable<Process.ProcessOptions["shutdownTimeout"]>): number =>

@@ -1,7 +1,6 @@
 /** The interface between a process and its node: what the process needs from the node, and what it reports. */
 import type { Effect } from "effect"
 import type { Hosted } from "../hosted/hosted.ts"
-import type { LogParts } from "../hosted/ownCode.ts"
 import type { FencingToken } from "../Process.ts"
 import type { Timer } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
@@ -10,12 +9,11 @@ import type { Declared, SendOptions } from "../Sends.ts"
 import type { Late } from "./arriving.ts"
 import type { Envelope } from "./envelope.ts"
 import type { Failed } from "./mailbox.ts"
-import type { ClaimOutcome, StorageOutcome } from "./commits.ts"
-import type { Taken } from "./takeSnapshots.ts"
 import type { Timings } from "./timings.ts"
 import type { Alarms } from "../util/alarms.ts"
 import type { Workload } from "./workload.ts"
 import type { Probation } from "./attempts.ts"
+import type { StorageOwner } from "./storage.ts"
 
 /** The arguments of `self.send`. */
 export interface SendArguments {
@@ -90,18 +88,10 @@ export interface OwnerOf<P> {
   readonly probationOf?: ((process: P, isMoved: boolean) => Probation | undefined) | undefined
   /** Called on each use of a process that becomes passive when idle. */
   readonly used: (process: P) => void
-  /** Replicates a snapshot. */
-  readonly keep: (process: P, taken: Taken) => Effect.Effect<StorageOutcome>
-  /** Whether snapshots also go into a snapshot store. Absent: they don't. */
-  readonly hasStore?: (() => boolean) | undefined
-  /** Waits until a durable name's claim is stored. Absent: nothing is stored. */
-  readonly keepClaim?: ((process: P) => Effect.Effect<ClaimOutcome>) | undefined
-  /** Waits until the record of a durable name wakes it no later than `dueMs`. Absent: nothing is stored. */
-  readonly keepDue?: ((process: P, dueMs: number) => Effect.Effect<ClaimOutcome>) | undefined
-  /** Whether a durable name is kept in the store for another copy. Absent: nothing is stored. */
-  readonly isOutdated?: ((process: P) => Effect.Effect<boolean>) | undefined
+  /** Absent: its processes have no snapshots. */
+  readonly storage?: StorageOwner<P> | undefined
   /** Waits until the end of a durable name is stored; `undefined` for other names. */
-  readonly keepEnd?: ((process: P) => Effect.Effect<boolean> | undefined) | undefined
+  readonly awaitEnd?: ((process: P) => Effect.Effect<boolean> | undefined) | undefined
   /** Limit for the answers to messages with a key that a process remembers. */
   readonly maxAnswerBytes: number
   /** Called when the process begins to remember answers to messages with a key. Absent: they expire with later messages. */
@@ -110,8 +100,4 @@ export interface OwnerOf<P> {
   readonly sends?: SendsOwner<P> | undefined
   /** The timeouts of `Process.commit`. Absent: its processes have no snapshots. */
   readonly deadlines?: Alarms | undefined
-  /** Absent: its processes have no `Log`. */
-  readonly logParts?: LogParts | undefined
-  /** Schedules the next snapshot. */
-  readonly keepLater: (process: P, inMs: number) => void
 }

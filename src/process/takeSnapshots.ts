@@ -1,6 +1,6 @@
 /**
  * Snapshots of one process: its state is replicated to other nodes, so that it survives the loss of this one. This file
- * decides when a snapshot is taken; `snapshots/ownSnapshots.ts` sends it to the replicas, `snapshots/recall.ts` restores it.
+ * decides when a snapshot is taken; `commit/committer.ts` replicates and stores it, `snapshots/recall.ts` restores it.
  *
  * Normal case, `snapshot: "eachCall"`: each turn ends with a snapshot, for which its reply waits (`commits.ts`).
  *
@@ -13,7 +13,7 @@
  * - The state doesn't match its schema: with `eachCall` that crashes the process, otherwise it is logged.
  * - The process crashes: it restarts from `last`.
  */
-import { Cause, Effect, Exit, Semaphore } from "effect"
+import { Cause, Effect, Exit, Fiber, Schedule, Semaphore } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import { textOf } from "../protocol/wire/failures.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
@@ -23,21 +23,25 @@ import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"
 import { decodeImage, encodeState, packImage, unpackImage } from "../image/formats.ts"
 import { type Agenda, agendaOf, capture, type Image, install } from "../image/image.ts"
-import { isInUse } from "../protocol/rules/sends.ts"
 import { earliestMs } from "../protocol/rules/timers.ts"
 import { Ancestry } from "./ancestry.ts"
-import {
-  type ClaimOutcome,
-  type CommittingProcess,
-  type Keeping,
-  RETRY_MS,
-  type StorageOutcome,
-  TurnCommits
-} from "./commits.ts"
+import { type CommittingProcess, TurnCommits } from "./commits.ts"
 import { momentOf } from "./keyedCalls.ts"
 import type { BeforeAnswer } from "./envelope.ts"
 import { bytesOf, equal, type PackedState, unpackState } from "../image/packedState.ts"
 import { checkFields } from "./codeMistakes.ts"
+import { type Order, withOrder } from "../protocol/rules/rows.ts"
+import { RowCursor } from "./rowCursor.ts"
+import {
+  type Captured,
+  type CommitOutcome,
+  FAILED,
+  RETRY_MS,
+  type StorageOwner,
+  STORED,
+  SUPERSEDED,
+  type Taken
+} from "./storage.ts"
 
 /** Delay after the snapshot store has refused a snapshot; longer, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
@@ -47,31 +51,8 @@ const RUN_LOOK_MS = 1000
 /** Number of a process's first snapshots that are checked for fields which the schema lacks. */
 const CHECKED_SNAPSHOTS = 8
 
-/** A snapshot that is to be replicated. */
-export interface Taken {
-  readonly seq: number
-  /** In ms since 1970. */
-  readonly takenMs: number
-  readonly state: PackedState
-  /** Replies that wait for this snapshot. They are replicated with it, for the deduplication of retried calls. */
-  readonly answered: ReadonlyArray<MovedCall>
-  /** The previous snapshot, which the replicas may have: then only the difference is sent. */
-  readonly before: KeptState | undefined
-  /** Whether the image has pending sends or senders. */
-  readonly hasSends: boolean
-  /** Whether the process has replaced its image since: then this one must not be written under any epoch. */
-  readonly isVoid: () => boolean
-}
-
-/** An image, and its bytes. */
-interface Captured {
-  readonly image: Image
-  readonly state: PackedState
-}
-
-export interface KeptState extends SnapshotId {
-  readonly state: PackedState
-}
+/** How long an order waits for its commit. It succeeds all the same, and is committed later. */
+const ORDER_MS = 2000
 
 /** The process of which snapshots are taken. */
 interface KeptProcess extends CommittingProcess {
@@ -82,10 +63,6 @@ interface KeptProcess extends CommittingProcess {
   readonly hasRun: boolean
   nowMs(): number
   wallMs(): number
-  keepElsewhere(taken: Taken): Effect.Effect<StorageOutcome>
-  /** Waits until the record of a durable name wakes it no later than `dueMs`. */
-  keepDue(dueMs: number): Effect.Effect<ClaimOutcome>
-  keepLater(inMs: number): void
   /** Called when `last` has changed. */
   stored(): void
 }
@@ -93,7 +70,9 @@ interface KeptProcess extends CommittingProcess {
 /** The snapshots of one process. */
 export class ProcessSnapshots {
   readonly plan: SnapshotPlan
-  readonly ancestry: Ancestry
+  readonly ancestry: Ancestry = new Ancestry()
+  readonly row: RowCursor = new RowCursor()
+  readonly storage: StorageOwner<KeptProcess>
   readonly #process: KeptProcess
   #seq = 0
   /** The state from which the process restarts after a crash: the newest replicated one, or else the one it started with. */
@@ -137,10 +116,10 @@ export class ProcessSnapshots {
   /** Whether a warning was logged that the state can't be encoded. */
   #isUnfit = false
 
-  constructor(plan: SnapshotPlan, process: KeptProcess) {
+  constructor(plan: SnapshotPlan, process: KeptProcess, storage: StorageOwner<KeptProcess>) {
+    this.storage = storage
     this.plan = plan
     this.#process = process
-    this.ancestry = new Ancestry(process.epoch)
     this.#commits = this.isEachCall ? new TurnCommits(process, this) : undefined
   }
 
@@ -205,6 +184,7 @@ export class ProcessSnapshots {
   }
 
   #voidEarlier(): void {
+    this.row.voidCommits()
     this.#voidTaken = this.#taken
     this.#lastTaken = ++this.#taken
     this.expire()
@@ -213,6 +193,7 @@ export class ProcessSnapshots {
   /** Takes the process back to `last`; `false` if there is none. */
   rollBack(): boolean {
     const { last } = this
+    this.row.voidCommits()
     if (last === undefined) return false
     install(this.#process, last)
     this.#lastImage = last
@@ -341,65 +322,87 @@ export class ProcessSnapshots {
   }
 
   /** Replicates the last committed image: during a turn the present one has changes that may yet be undone. */
-  readonly keep: Effect.Effect<Keeping> = Effect.suspend(() => this.#process.isFree ? this.keepPresent : this.#keepLast)
+  readonly commit: Effect.Effect<CommitOutcome> = Effect.suspend(() =>
+    this.#process.isFree ? this.commitPresent : this.#commitLast
+  )
 
   /** Replicates the present image, unless the replicas have it. */
-  readonly keepPresent: Effect.Effect<Keeping> = Effect.suspend(() => {
+  readonly commitPresent: Effect.Effect<CommitOutcome> = Effect.suspend(() => {
     this.#isDue = false
     const captured = this.capture()
-    if (typeof captured === "string") return Effect.succeed<Keeping>({ unfit: captured })
+    if (typeof captured === "string") return Effect.succeed<CommitOutcome>({ _tag: "Unfit", detail: captured })
     const taken = ++this.#taken
     const takenMs = this.#process.wallMs()
     const answered = this.#commits?.answered ?? []
-    return this.#turn.withPermits(1)(Effect.suspend(() => this.#keep(captured, taken, takenMs, answered)))
+    return this.#turn.withPermits(1)(Effect.suspend(() => this.#commit(captured, taken, takenMs, answered)))
   })
 
-  /** Stores the image by a write that begins after this moment; `true` proves that no later copy has written or fenced. */
+  /** Stores the image by a write that begins after this moment; `true` proves that no other copy has written. */
   readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
     this.expire()
     const expired = this.#expired
-    return Effect.map(this.keep, (keeping) => {
+    return Effect.map(this.commit, (outcome) => {
       // the schedule retries, and begins the merge of an outdated copy
-      if (keeping !== "kept") this.#process.keepLater(RETRY_MS)
-      return keeping === "kept" && this.#confirmedExpired >= expired
+      if (outcome !== STORED) this.schedule(RETRY_MS)
+      return outcome === STORED && this.#confirmedExpired >= expired
     })
   })
 
+  /** Commits an order that the claim has got. It never waits for a turn, which may have given it. */
+  commitOrder(order: Order): Effect.Effect<void> {
+    if (!this.storage.storesOrders(this.#process)) return Effect.void
+    this.row.orders = withOrder(this.row.orders, order)
+    this.expire()
+    const { status, type } = this.#process
+    if (status !== "running" && status !== "passive") return Effect.void
+    return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(this.confirm)), ORDER_MS))
+  }
+
+  /** Commits an end that the process has decided, and returns whether it holds; `undefined` if it needs no commit. */
+  commitEnd(): Effect.Effect<boolean> | undefined {
+    const attempt = this.storage.commitEnd(this.#process)
+    if (attempt === undefined) return undefined
+    const isOpen = (outcome: CommitOutcome): boolean =>
+      outcome !== STORED && outcome !== SUPERSEDED && this.#process.status !== "closed"
+    const settled = Effect.repeat(attempt, { while: isOpen, schedule: Schedule.spaced(RETRY_MS) })
+    return Effect.map(settled, (outcome) => outcome === STORED)
+  }
+
   /** Replicates the last snapshot again. */
-  readonly #keepLast: Effect.Effect<Keeping> = Effect.suspend(() =>
+  readonly #commitLast: Effect.Effect<CommitOutcome> = Effect.suspend(() =>
     this.#turn.withPermits(1)(
       Effect.suspend(() =>
         this.#last === undefined || this.#isCurrent
-          ? Effect.succeed<Keeping>("kept")
-          : this.#keep({ state: this.#last, image: this.#lastImage! }, this.#lastTaken, this.#lastMs, [])
+          ? Effect.succeed(STORED)
+          : this.#commit({ state: this.#last, image: this.#lastImage! }, this.#lastTaken, this.#lastMs, [])
       )
     )
   )
 
-  #keep(
+  #commit(
     { image, state }: Captured,
     number: number,
     takenMs: number,
     answered: ReadonlyArray<MovedCall>
-  ): Effect.Effect<StorageOutcome> {
+  ): Effect.Effect<CommitOutcome> {
     const isVoid = (): boolean => number <= this.#voidTaken
-    if (isVoid()) return Effect.succeed("not kept")
-    if (number < this.#lastTaken) return Effect.succeed("kept")
+    if (isVoid()) return Effect.succeed(FAILED)
+    if (number < this.#lastTaken) return Effect.succeed(STORED)
     const isChanged = this.#last === undefined || !equal(state, this.#last)
     if (this.#isCurrent && !isChanged) {
       this.#lastTaken = number
       this.#lastImage = image
-      return Effect.succeed("kept")
+      return Effect.succeed(STORED)
     }
     const { epoch } = this.#process
     const expired = this.#expired
     const before = this.#last === undefined || this.#lastId === undefined
       ? undefined
       : { ...this.#lastId, state: this.#last }
-    const taken: Taken = { seq: ++this.#seq, takenMs, state, answered, before, hasSends: isInUse(image.ledger), isVoid }
-    return Effect.map(this.#send(taken, image), (outcome) => {
-      if (outcome !== "kept") return outcome
-      if (isVoid()) return "not kept"
+    const taken: Taken = { seq: ++this.#seq, takenMs, image, state, answered, before, isVoid }
+    return Effect.map(this.storage.commit(this.#process, taken), (outcome) => {
+      if (outcome !== STORED) return outcome
+      if (isVoid()) return FAILED
       this.#last = state
       this.#lastImage = image
       this.#lastTaken = number
@@ -416,20 +419,12 @@ export class ProcessSnapshots {
     })
   }
 
-  /** Sends a snapshot. The record of a durable name has to wake the process for its timers first: waking early is harmless. */
-  #send(taken: Taken, { agenda }: Image): Effect.Effect<StorageOutcome> {
-    if (agenda === undefined || agenda === this.lastAgenda || agenda.timers.length === 0) {
-      return this.#process.keepElsewhere(taken)
-    }
-    const dueMs = earliestMs(agenda.timers)
-    this.mayBeDue(dueMs)
-    return Effect.flatMap(
-      this.#process.keepDue(dueMs),
-      (outcome) => outcome === "kept" ? this.#process.keepElsewhere(taken) : Effect.succeed(outcome)
-    )
-  }
-
   // ---- schedule
+
+  /** Schedules a snapshot; an earlier time that is already scheduled stays. */
+  schedule(inMs: number): void {
+    this.storage.schedule(this.#process, inMs)
+  }
 
   /** Called between a handler's end and the reply. With `eachCall`, the reply waits until the state is replicated. */
   readonly beforeAnswer: BeforeAnswer = (envelope, exit, goOn) => {
@@ -440,8 +435,8 @@ export class ProcessSnapshots {
       return true
     }
     // taken before the next message starts: with a busy mailbox the process is never idle
-    if (this.#isDue) Effect.runForkWith(this.#process.type.context)(this.#keepNow(this.keepPresent))
-    else this.#process.keepLater(this.plan.everyMs)
+    if (this.#isDue) Effect.runForkWith(this.#process.type.context)(this.#commitNow(this.commitPresent))
+    else this.schedule(this.plan.everyMs)
     return false
   }
 
@@ -450,19 +445,21 @@ export class ProcessSnapshots {
     this.settleAwaited(false)
     if (!this.isCommitting) return
     this.expire()
+    this.row.voidCommits()
     this.#commits!.giveUp()
   }
 
   /** Called when the process begins to serve. Schedules the first snapshot of a given state, or of changes by `run`. */
   serves(): void {
-    if (this.packed !== undefined || agendaOf(this.#process) !== undefined) this.#process.keepLater(0)
-    else if (this.#process.type.implementation?.run !== undefined) this.#process.keepLater(this.#lookMs)
+    if (this.packed !== undefined || agendaOf(this.#process) !== undefined || this.row.orders.length > 0) {
+      this.schedule(0)
+    } else if (this.#process.type.implementation?.run !== undefined) this.schedule(this.#lookMs)
   }
 
   /** Called when a turn is undone. A periodic snapshot may have come due during it, and no reply follows to take that. */
   undone(): void {
     if (this.isEachCall) this.serves()
-    else this.#process.keepLater(0)
+    else this.schedule(0)
   }
 
   get #lookMs(): number {
@@ -474,23 +471,25 @@ export class ProcessSnapshots {
     const { isFree, isYetToStart, status } = this.#process
     if (status !== "running" && status !== "passive" && !isYetToStart) return Effect.void
     if (!isFree) this.#isDue = true
-    return this.#keepNow(this.keep)
+    return this.#commitNow(this.commit)
   })
 
-  #keepNow(keep: Effect.Effect<Keeping>): Effect.Effect<void> {
-    return Effect.flatMap(keep, (keeping) => {
+  #commitNow(commit: Effect.Effect<CommitOutcome>): Effect.Effect<void> {
+    return Effect.flatMap(commit, (outcome) => {
       const { name, sworm } = this.#process
       // asking the store of names begins the merge with a copy that only the store knows
-      if (keeping === "superseded") {
-        return Effect.map(this.#process.isOutdated(), (is) => this.#process.keepLater(is ? REFUSED_RETRY_MS : RETRY_MS))
+      if (outcome === SUPERSEDED) {
+        return Effect.map(
+          this.storage.isOutdated(this.#process),
+          (is) => this.schedule(is ? REFUSED_RETRY_MS : RETRY_MS)
+        )
       }
-      const unfit = typeof keeping === "object" && "unfit" in keeping ? keeping.unfit : undefined
+      const unfit = outcome._tag === "Unfit" ? outcome.detail : undefined
       const isNew = unfit !== undefined && !this.#isUnfit
       this.#isUnfit = unfit !== undefined
-      const isRefused = typeof keeping === "object" && unfit === undefined
-      if (keeping === "not kept") this.#process.keepLater(RETRY_MS)
-      else if (isRefused) this.#process.keepLater(REFUSED_RETRY_MS)
-      else if (this.#process.hasRun) this.#process.keepLater(this.#lookMs)
+      if (outcome === FAILED) this.schedule(RETRY_MS)
+      else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
+      else if (this.#process.hasRun) this.schedule(this.#lookMs)
       return isNew ? warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`) : Effect.void
     })
   }

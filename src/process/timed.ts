@@ -68,7 +68,7 @@ export abstract class TimedProcess extends Followable {
     // the store may have an older image, with the timers of the earlier claim
     this.snapshots?.mayBeDue(List.earliestMs(claimed))
     // the image of a move may have a turn that was never stored; its source has listed the timers that were
-    const committed = this.snapshots?.ancestry.hasMovedHere === true ? undefined : this.snapshots?.lastAgenda?.timers
+    const committed = this.snapshots?.row.hasMovedHere === true ? undefined : this.snapshots?.lastAgenda?.timers
     return committed ?? List.withoutWake(claimed)
   }
 
@@ -138,7 +138,7 @@ export abstract class TimedProcess extends Followable {
     const ended = isMerged ? List.endedBy(agendaOf(this)?.ended ?? [], this.#present, timers) : []
     setAgenda(this, { timers, ended, isStopping: agendaOf(this)?.isStopping === true })
     // outside a turn no reply waits for the commit
-    if (this.isFree) this.keepLater(0)
+    if (this.isFree) this.snapshots?.schedule(0)
   }
 
   /** Puts a call of `stop` into the image, so that it takes effect even if this node is lost before the name has ended. */

@@ -2,7 +2,7 @@
  * Changes of registrations: metadata, groups, aliases, links and leases (PROTOCOL H28). They are sent to the
  * holder of the name, the only node that writes its claim.
  */
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import type { Location } from "../calls/locator.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
@@ -20,6 +20,7 @@ import type { Core } from "../node/core.ts"
 import { Method } from "../requests/table.ts"
 import type { Leases } from "./leases.ts"
 import type { Lookups } from "./lookups.ts"
+import { isOrder, type Order } from "../protocol/rules/rows.ts"
 
 export class Changes {
   readonly #core: Core
@@ -94,12 +95,17 @@ export class Changes {
         change: { _tag: "Metadata", metadata }
       })
       if (version === undefined) return AGAIN
+      yield* this.#commit(sworm, at.name, { _tag: "Metadata", metadata })
       return { section: node.section, version, metadata }
     })
     return Effect.map(
       retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt),
       ({ metadata }) => metadata
     )
+  }
+
+  #commit(sworm: string, name: string, order: Order): Effect.Effect<void> {
+    return this.#core.parts.processes.get(sworm, name)?.snapshots?.commitOrder(order) ?? Exit.void
   }
 
   /** Locates the holder; `AGAIN` while the name moves. */
@@ -122,7 +128,11 @@ export class Changes {
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })
       if (version === undefined) return Effect.fail(new NotRegistered({ sworm, name }))
       if (change._tag === "Renew") this.#leases.renew(sworm, name)
-      return Effect.map(this.#core.accepted(version), (is) => is ? version : AGAIN)
+      const committed = isOrder(change) && change._tag !== "Renew" ? this.#commit(sworm, name, change) : Exit.void
+      return Effect.map(
+        Effect.flatMapEager(committed, () => this.#core.accepted(version)),
+        (is) => is ? version : AGAIN
+      )
     })
   }
 }

@@ -26,6 +26,13 @@ interface RegistrationLease extends SharedLease {
   endsAtMs: number
 }
 
+export interface ExpiredLease {
+  readonly leaseMs: number
+  /** Whether it has not been renewed since. */
+  readonly isExpired: () => boolean
+  readonly startOver: () => void
+}
+
 /** Compares by value: a claim that is decoded again has a new array. */
 const areSame = (a: Claim["merged"], b: Claim["merged"]): boolean =>
   a === b || (a.length === b.length && a.every((id, at) => id === b[at]))
@@ -105,7 +112,7 @@ export class Leases {
   /** Ends expired leases periodically. */
   drive(
     { parts }: Core,
-    expire: (sworm: string, name: string, isExpired: () => boolean) => Effect.Effect<void>
+    expire: (sworm: string, name: string, lease: ExpiredLease) => Effect.Effect<void>
   ): Effect.Effect<void, never, Scope.Scope> {
     return this.#ticker.drive({
       everyMs: LOOK_EVERY_MS,
@@ -117,7 +124,7 @@ export class Leases {
             continue
           }
           const isExpired = () => (this.#leases.get(keyOf(sworm, name))?.endsAtMs ?? Infinity) <= this.#nowMs()
-          parts.fork(expire(sworm, name, isExpired))
+          parts.fork(expire(sworm, name, { leaseMs: lease.leaseMs, isExpired, startOver: () => this.#extend(lease) }))
         }
       },
       isIdle: () => this.size === 0 && parts.members.everyone().length <= 1,

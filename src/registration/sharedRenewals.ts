@@ -1,10 +1,12 @@
 /**
- * Renewals of a durable name's lease during a network partition. Each side may run a copy, and the stored end of one deletes
- * the state of both. So while a member is away, renewals go into the name's record, and a copy reads that before it expires.
+ * Renewals of a lease during a network partition. Each side may run a copy, and the stored end of one deletes the state of both.
+ * So a cached process commits its renewals, which makes the store refuse the other copy's end. Other durable names have only their
+ * record: while a member is away, renewals go there, and a copy reads that before it expires.
  */
 import { Effect } from "effect"
 import type { DurableNames } from "../durable/durableNames.ts"
 import type { Core } from "../node/core.ts"
+import { later } from "../util/alarms.ts"
 
 /** A renewal is stored at most once in this share of the lease. */
 const STORED_SHARE = 1 / 4
@@ -15,6 +17,8 @@ export interface SharedLease {
   readonly leaseMs: number
   /** The last renewal in the record that this copy has written or read. */
   renewedMs?: number | undefined
+  /** `"again"`: it has been renewed since its last commit, which is less than half a lease ago. */
+  committing?: "once" | "again" | undefined
   /** Whether a member has been dead. It stays set: an evicted member may still run a copy. */
   isShared?: boolean | undefined
 }
@@ -35,7 +39,23 @@ export class SharedRenewals {
     return (lease.isShared ||= statuses.includes("dead")) || statuses.includes("suspect")
   }
 
+  /** Commits a renewal at once, and then at most twice in a lease. */
+  #commit(lease: SharedLease): void {
+    const { fork, processes } = this.#core.parts
+    const process = processes.get(lease.sworm, lease.name)
+    if (process?.snapshots?.storage.storesOrders(process) !== true) return
+    if (lease.committing !== undefined) return void (lease.committing = "again")
+    lease.committing = "once"
+    fork(process.snapshots.commitOrder({ _tag: "Renew" }))
+    fork(later(lease.leaseMs / 2, () => {
+      const isDue = lease.committing === "again"
+      lease.committing = undefined
+      if (isDue) this.#commit(lease)
+    }))
+  }
+
   store(lease: SharedLease): void {
+    this.#commit(lease)
     const { leaseMs, name, renewedMs = -Infinity, sworm } = lease
     const nowMs = this.#core.parts.wallMs()
     if (Math.abs(nowMs - renewedMs) < leaseMs * STORED_SHARE || !this.mayRunTwice(lease)) return

@@ -18,6 +18,7 @@ import type { Registered, Registration } from "../requests/messages/registration
 import { Method } from "../requests/table.ts"
 import type { DurableNames } from "../durable/durableNames.ts"
 import type { Waking } from "../durable/waking.ts"
+import type { RowEnd } from "../protocol/rules/rows.ts"
 
 /** A registrar's request to start a process, or to claim an adopted name. */
 export interface StartCommand {
@@ -27,8 +28,8 @@ export interface StartCommand {
   readonly epoch: number
   /** Hybrid timestamp of the registration: it orders claims with the same epoch. */
   readonly start: number
-  /** Set if a durable name has ended before, up to this epoch: what is stored of its state is not continued. */
-  readonly endedEpoch?: number
+  /** Set if a durable name has ended before: what is stored of that registration is not continued. */
+  readonly storedEnd?: RowEnd
 }
 
 /** Shared by all claims, most of which have empty lists. */
@@ -99,7 +100,7 @@ export class Starter {
           ? again
           : before === undefined
           ? this.#startInBackend(asked)
-          : this.#startInBackend({ ...asked, epoch: Math.max(asked.epoch, before + 1), endedEpoch: before })
+          : this.#startInBackend({ ...asked, epoch: Math.max(asked.epoch, before.epoch + 1), storedEnd: before })
       ),
       Effect.flatMap((made): StartAttempt => {
         if (made === AGAIN || made.section !== this.#core.parts.node.section) return Effect.succeed(made)
@@ -144,7 +145,7 @@ export class Starter {
     if (full !== undefined) return Exit.fail(full)
     return this.#recall.mayBeStored(sworm, spec)
       ? Effect.flatMap(
-        this.#recall.stored(sworm, name, spec, asked.endedEpoch),
+        this.#recall.stored(sworm, name, spec, asked.storedEnd),
         (stored) => this.#startFrom(asked, spec, stored)
       )
       : this.#startFrom(asked, spec, undefined)
@@ -225,7 +226,7 @@ export class Starter {
     const recalled = stored?.recalled
     // otherwise the stored state would count as that of another copy until the first write has replaced it
     if (recalled !== undefined) process?.snapshots?.ancestry.comesAfter(recalled.after, true)
-    else if (stored?.strangers !== undefined) process?.snapshots?.ancestry.comesAfter(stored.strangers, false)
+    if (stored !== undefined) process?.snapshots?.row.advance(stored.base)
     if (process !== undefined && continued !== undefined) applyRecalled(core, process, continued)
     const first = process === undefined ? claim : core.names.withEarly(process, claim)
     const version = core.names.apply(sworm, name, { _tag: "Start", claim: first })

@@ -29,6 +29,8 @@ import type { HolderAnswer, ToEnd } from "../requests/messages/registration.ts"
 import type { EndedName, StoredEnds } from "../durable/storedEnds.ts"
 import { isDone } from "../util/done.ts"
 import { countProcess } from "../util/effectInternals.ts"
+import { STORED } from "../process/storage.ts"
+import type { ExpiredLease } from "./leases.ts"
 
 export type UnregisterOutcome = Exit.Exit<void, NotRegistered | Unavailable>
 
@@ -179,21 +181,35 @@ export class Ends {
     return section === undefined ? AGAIN : yield* this.#endAt(section, ending)
   })
 
-  /** Ends a registration whose lease has expired. `isExpired` is asked again after a wait for its sends. */
-  expire(sworm: string, name: string, isExpired: () => boolean): Effect.Effect<void> {
+  /** Ends a registration whose lease has expired. */
+  expire(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
     return Effect.suspend(() => {
       if (this.#core.operations.isUnderWay(sworm, name) || this.#held(sworm, name).length === 0) return Effect.void
       const process = this.#core.parts.processes.get(sworm, name)
       // the process waits for its sends already, and an expired lease is looked at again
       if (process?.isDraining === true) return Effect.void
       const settled = this.#settleSends(sworm, name)
-      if (settled === undefined) {
-        return Effect.asVoid(this.#endClosed(sworm, name, () => this.#end(sworm, name, "LeaseExpired")))
-      }
+      if (settled === undefined) return this.#lapse(sworm, name, lease)
       // goes on at once: a call before the next look could make new sends
-      const goOn = () => process !== undefined && isExpired() ? this.expire(sworm, name, isExpired) : Effect.void
+      const goOn = () => process !== undefined && lease.isExpired() ? this.expire(sworm, name, lease) : Effect.void
       return Effect.flatMap(settled, goOn)
     })
+  }
+
+  /** A cached process commits its end first. Its lease starts over if another copy has written, or the store is away. */
+  #lapse(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
+    const { operations, parts: { nowMs, processes } } = this.#core
+    const process = processes.get(sworm, name)
+    const end = () => Effect.asVoid(this.#endClosed(sworm, name, () => this.#end(sworm, name, "LeaseExpired")))
+    const committed = process?.snapshots?.storage.commitEnd(process)
+    if (committed === undefined) return end()
+    if (nowMs() - process!.snapshots!.row.otherChangedMs < lease.leaseMs) return Effect.void
+    const ended = () =>
+      Effect.flatMap(
+        committed,
+        (outcome) => outcome === STORED && processes.get(sworm, name) === process ? end() : Effect.sync(lease.startOver)
+      )
+    return operations.run(sworm, name, ended) ?? Effect.void
   }
 
   /** Ends a process of this node whose registration has ended elsewhere. */

@@ -3,8 +3,7 @@
  * after the loss of all nodes, and stays in memory until then. Nodes of earlier releases, which would erase its ledger, read the
  * mark as part of the process type, and so never start it.
  *
- * No transaction spans the stores of names and of snapshots. So the mark is stored before the first such snapshot, and removed
- * after the last one.
+ * The mark is stored before the first such snapshot, or in its transaction, and removed after the last one.
  *
  * An earlier node that shares the store and lacks the mark would replace the snapshot without the ledger. A snapshot that it
  * can't read is no remedy, since it overwrites such a one, too. So no mark is set while such a node may be behind a split.
@@ -16,7 +15,6 @@ import { ledgerOf } from "../image/image.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { takesSends } from "../placement/earlierHosts.ts"
-import type { ClaimOutcome } from "../process/commits.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { markedType } from "../protocol/rules/claimExtras.ts"
 import { Method } from "../requests/table.ts"
@@ -24,7 +22,7 @@ import { Method } from "../requests/table.ts"
 export class Marks {
   readonly #core: Core
   readonly #durable: Pick<DurableNames, "claimed" | "keeps" | "settled">
-  /** Processes whose mark the stores are known to have. */
+  /** Processes whose mark the backend and the earlier hosts are known to have. */
   readonly #stored = new WeakSet<LocalProcess>()
   /** The epoch in which a process has removed the mark from its record. */
   readonly #removed = new WeakMap<LocalProcess, number>()
@@ -62,15 +60,14 @@ export class Marks {
         "would erase sends, so they wait until it is back, or a node of this release has started with its id"
   }
 
-  set(process: LocalProcess): Effect.Effect<ClaimOutcome> {
-    if (this.#stored.has(process) && this.has(process)) return Exit.succeed("kept")
+  set(process: LocalProcess): Effect.Effect<boolean> {
+    if (this.#stored.has(process) && this.has(process)) return Exit.succeed(true)
     const version = this.whyNotYet(process) === undefined ? this.#write(process, true) : undefined
-    if (version === undefined) return Exit.succeed("not kept")
+    if (version === undefined) return Exit.succeed(false)
     return Effect.gen({ self: this }, function* () {
-      if (!(yield* this.#core.accepted(version)) || !(yield* this.#reachesOlder(process, version))) return "not kept"
-      const outcome = yield* process.keepClaim()
-      if (outcome === "kept") this.#stored.add(process)
-      return outcome
+      const isKnown = (yield* this.#core.accepted(version)) && (yield* this.#reachesOlder(process, version))
+      if (isKnown) this.#stored.add(process)
+      return isKnown
     })
   }
 

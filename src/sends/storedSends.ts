@@ -17,7 +17,6 @@ import { Deliver, type DoneQuery, IsDone, type Pin, PinAlias, type Return } from
 import type { DurableNames } from "../durable/durableNames.ts"
 import type { Hosted } from "../hosted/hosted.ts"
 import { agendaOf, changeLedger, ledgerOf } from "../image/image.ts"
-import type { ClaimOutcome } from "../process/commits.ts"
 import type { Envelope } from "../process/envelope.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { SendArguments, SendsOwner } from "../process/owner.ts"
@@ -240,7 +239,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   /** Called before a snapshot with a ledger that is in use is stored. */
-  mark(process: LocalProcess): Effect.Effect<ClaimOutcome> {
+  mark(process: LocalProcess): Effect.Effect<boolean> {
     this.#beginTending(process)
     return this.#marks.set(process)
   }
@@ -258,7 +257,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   serves(process: LocalProcess): void {
     // a merge may have replaced the image that had called `stop`
     const isEnding = agendaOf(process)?.isStopping === true || (this.#offices.get(process)?.settling ?? 0) > 0
-    if (process.isDraining && !isEnding) process.drain(false)
+    if (process.isDraining && !isEnding && !process.isEnding) process.drain(false)
     if (this.#hasWork(process)) this.#beginTending(process)
   }
 
@@ -374,13 +373,15 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (!process.isFree) return
     const { snapshots } = process
     // sends leave, and the mark goes, only after a write in the present epoch
-    if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) return process.keepLater(STORE_AFTER_MS)
+    if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) {
+      return process.snapshots?.schedule(STORE_AFTER_MS)
+    }
     const quietMs = process.isDraining ? Infinity : process.nowMs() - office.storedMs
     if (outbox.hasReceipts || senders.hasAnswers) {
       if (quietMs < WRITE_AFTER_MS) return
       const before = ledgerOf(process)
       this.beforeCommit(process)
-      if (ledgerOf(process) !== before) process.keepLater(0)
+      if (ledgerOf(process) !== before) process.snapshots?.schedule(0)
     } else if (quietMs >= UNMARK_AFTER_MS && !office.isUnmarking && this.#isEmpty(process)) {
       this.#unmark(process, office)
     }

@@ -47,6 +47,9 @@ import { listenersOf, onClusterChange, type RoomParts } from "./listeners.ts"
 import { Readiness } from "./readiness.ts"
 import { IsOneProgram, IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
 import { watchMistakes } from "../util/mistakes.ts"
+import { Committer } from "../commit/committer.ts"
+import { Erasure } from "../commit/erasure.ts"
+import type { EraseRow } from "../durable/dueNames.ts"
 
 /** The parts that the services use. */
 export interface Engine extends RoomParts {
@@ -80,14 +83,19 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const snapshotStore = Option.getOrUndefined(yield* Effect.serviceOption(SnapshotStore))
 
   const { backend, connect, core } = yield* makeCore(given, makeBackend)
-  const durable = makeDurable(core, nameStore)
-  const snapshots = makeSnapshots(core, snapshotStore, durable)
-  yield* Effect.addFinalizer(() => Effect.andThen(durable.durable.close, snapshots.stored.end))
+  const snapshots = makeSnapshots(core, snapshotStore)
+  const durable = makeDurable(core, nameStore, snapshots.sharing)
+  const { rows } = snapshots
+  const erasure = rows && new Erasure(core, rows, durable)
+  const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.outlive, rows?.requests.use.end]
+  yield* Effect.addFinalizer(() => Effect.forEach(lastWrites, (write) => write ?? Effect.void))
   const registration = makeRegistration(core, durable, snapshots)
   const handoff = makeHandoff(core, snapshots)
   const supervision = yield* makeSupervision(core, durable, snapshots, registration)
 
   const { changed, isVisitor } = core.parts
+  const sends = new StoredSends({ core, ...durable, ...registration, isFenced: rows?.isFenced === true })
+  const eraseRow: EraseRow = (...end) => erasure?.resume(...end) ?? Effect.void
   const rooms: RoomParts = {
     core,
     ...durable,
@@ -95,8 +103,10 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     ...registration,
     ...handoff,
     ...supervision,
-    names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.giveAway),
-    sends: new StoredSends({ core, ...durable, ...registration, isFenced: snapshots.stored.isFenced }),
+    names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.giveAway, eraseRow),
+    sends,
+    erasure,
+    committer: new Committer({ core, sends, ...durable, ...snapshots, ...supervision }),
     comparing: new Comparing(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),
     unmet: new UnmetOptions(core, {
       snapshots: snapshotStore,
@@ -124,7 +134,7 @@ const drive = Effect.fnUntraced(function* (
 ): Effect.fn.Return<void, never, Scope.Scope> {
   const { isAlone, memory, options } = core.parts
   yield* residency.drive(isAlone)
-  yield* leases.drive(core, (sworm, name, isExpired) => ends.expire(sworm, name, isExpired))
+  yield* leases.drive(core, (sworm, name, lease) => ends.expire(sworm, name, lease))
   yield* redistribution.drive
   yield* core.quorum.drive
   if (memory.isWatched) yield* Effect.forkScoped(memory.watch)

@@ -1,6 +1,6 @@
 /**
  * What the upper rooms do when the backend, the directory, the calls or the core report something. What a process reports is
- * in `supervision/endings.ts`. The order within a listener decides the order of a node's messages, and so the trace hashes.
+ * in `supervision/processOwner.ts`. The order within a listener decides the order of a node's messages, and so the trace hashes.
  */
 import type { NamesInStore } from "../durable/namesInStore.ts"
 import type { DurableParts } from "../durable/parts.ts"
@@ -17,19 +17,25 @@ import type { RegistrationParts } from "../registration/parts.ts"
 import type { DirectoryListener } from "../registry/directory.ts"
 import type { StoredSends } from "../sends/storedSends.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
-import { ownerOf } from "../supervision/endings.ts"
+import { ownerOf } from "../supervision/processOwner.ts"
 import type { SupervisionParts } from "../supervision/parts.ts"
 import { comeBack, type ReturnMode } from "../supervision/returning.ts"
 import { storeTrouble } from "../supervision/unreadable.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Comparing } from "./comparing.ts"
 import type { UnmetOptions } from "./unmetOptions.ts"
+import type { Committer } from "../commit/committer.ts"
+import type { Erasure } from "../commit/erasure.ts"
+import { mayHaveRow } from "../snapshots/rowEnds.ts"
 
 /** The parts of all rooms that listen. */
 export interface RoomParts extends DurableParts, SnapshotParts, RegistrationParts, HandoffParts, SupervisionParts {
   readonly core: Core
   readonly names: NamesInStore
   readonly sends: StoredSends
+  readonly committer: Committer
+  /** `undefined` without a snapshot store. */
+  readonly erasure: Erasure | undefined
   readonly comparing: Comparing
   readonly unmet: UnmetOptions
 }
@@ -45,6 +51,7 @@ export const listenersOf = (rooms: RoomParts): CoreListeners => ({
 /** Members, hosts or a quorum have changed: `CoreParts.changed`. */
 export const onClusterChange = (rooms: RoomParts): void => {
   if (rooms.core.parts.authority?.holds() === false) rooms.recall.parked.parkAll()
+  rooms.sharing.look()
   rooms.reconciler.lookAtAll()
   rooms.redistribution.clusterChanged()
   rooms.comparing.look()
@@ -55,7 +62,7 @@ export const onClusterChange = (rooms: RoomParts): void => {
 }
 
 const backendListener = (
-  { core, garbageCollector, keeper, names, recall, reconciler, snapshots }: RoomParts
+  { core, garbageCollector, keeper, names, recall, reconciler, replication }: RoomParts
 ): BackendListener => {
   const { launcher, operations, quorum, reports } = core
   const { changed, convergence, directory, fork, members, node, options, sections } = core.parts
@@ -72,7 +79,7 @@ const backendListener = (
       if (!affectsPlacement(member, before)) return
       changed.emit()
       keeper.look()
-      snapshots.look()
+      replication.look()
       sections.wake()
       quorum.hurry()
     },
@@ -146,7 +153,7 @@ const callsListener = (
   dropped: (sworm, name, dropped) => reports.castDropped(sworm, name, dropped)
 })
 
-const nameListener = ({ budget, durable, leases, reconciler, stored }: RoomParts): NameListener => ({
+const nameListener = ({ budget, core, durable, erasure, leases, reconciler }: RoomParts): NameListener => ({
   made: (process) => {
     budget.came(process)
     reconciler.line.free(process.sworm, process.name)
@@ -158,11 +165,15 @@ const nameListener = ({ budget, durable, leases, reconciler, stored }: RoomParts
     durable.watchMetadata(sworm, name, before, claim)
   },
   ended: (sworm, name, epoch, registrations, reason) => {
-    if (reason !== "GivenUp") stored.remove(sworm, name, epoch)
+    const hasRow = erasure !== undefined &&
+      core.parts.directory.view(sworm, name).claims.some(({ claim }) => mayHaveRow(core, sworm, claim))
+    if (hasRow && reason !== "GivenUp") erasure.begin(sworm, name, { registrations, epoch })
     durable.ended(sworm, name, registrations, epoch)
   },
   orphaned: (sworm, name, { epoch, reason, registrations }, isMine) => {
     if (durable.keeps(sworm) && durable.isKeeper(sworm)) durable.ended(sworm, name, registrations, epoch)
-    if (isMine && reason !== "GivenUp") stored.resumeRemoval(sworm, name, epoch)
+    // its node was lost while the name was closing, and so perhaps before the erasure
+    const isUnfinished = isMine && core.parts.directory.closing.of(sworm, name).size > 0
+    if (isUnfinished && reason !== "GivenUp") erasure?.begin(sworm, name, { registrations, epoch })
   }
 })

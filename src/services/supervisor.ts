@@ -17,6 +17,7 @@ import { explain, plan } from "../inspection/explain.ts"
 import { statusOf } from "../inspection/witnesses.ts"
 import * as Known from "../util/knownOptions.ts"
 import { reportOptions } from "../util/mistakes.ts"
+import { takesSnapshots } from "./durability.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
   const { changes, core, ends, givenUps, registering, resetting, witnesses } = engine
@@ -56,17 +57,23 @@ export const supervisorOf = (engine: Engine): Supervisor => {
   }
 }
 
-const host = Effect.fnUntraced(function* ({ core: { parts }, names, readiness, sends, unmet }: Engine, hosted: Hosted) {
-  yield* unmet.require(hosted)
-  yield* sends.check(hosted)
-  yield* names.host(hosted)
-  parts.processes.host(hosted)
-  const { maxChildren, placement, types } = hosted
-  const marked = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
-  const offer: Offer = { types: [...types.keys(), ...marked], placement: placement.name, maxChildren }
-  readiness.hosts(parts.sections.write(swormKey(hosted.id), offer))
-  yield* unmet.check(hosted)
-})
+const host = Effect.fnUntraced(
+  function* ({ core: { parts }, names, readiness, sends, sharing, sweeper, unmet }: Engine, hosted: Hosted) {
+    yield* unmet.require(hosted)
+    yield* sends.check(hosted)
+    if ([...hosted.types.values()].some(takesSnapshots)) {
+      yield* sharing.announce
+      sweeper?.begin()
+    }
+    yield* names.host(hosted)
+    parts.processes.host(hosted)
+    const { maxChildren, placement, types } = hosted
+    const marked = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
+    const offer: Offer = { types: [...types.keys(), ...marked], placement: placement.name, maxChildren }
+    readiness.hosts(parts.sections.write(swormKey(hosted.id), offer))
+    yield* unmet.check(hosted)
+  }
+)
 
 const unhost = ({ core: { parts }, names, redistribution }: Engine, sworm: string): Effect.Effect<unknown> => {
   parts.sections.write(swormKey(sworm), undefined)

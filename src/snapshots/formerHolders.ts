@@ -21,3 +21,7 @@ export const mayReturn = (members: Members, section: SectionId): boolean => {
  */
 export const isStranger = (members: Members, section: SectionId): boolean =>
   (members.member(nodeOf(section))?.boot ?? -Infinity) < bootOf(section)
+
+/** Whether no member is away, and so no copy of a process can run unknown to this node. */
+export const isClusterWhole = (members: Members): boolean =>
+  members.everyone().every(({ status }) => status === "alive" || status === "left")

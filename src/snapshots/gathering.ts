@@ -18,7 +18,8 @@ import { keyOf } from "../util/keyOf.ts"
 import { sectionOf } from "../backend/views.ts"
 import { type BodyOf, Method } from "../requests/table.ts"
 import type { Slot } from "../registry/nameEntries.ts"
-import type { Stored, Unstored } from "./stored.ts"
+import type { LoadedRow, RowStore } from "./rowStore.ts"
+import type { Unstored } from "./storeRequests.ts"
 
 /** Timeout of members that are not listed as replicas. */
 const ASK_TIMEOUT_MS = 1000
@@ -32,7 +33,7 @@ const RETRY_MS = 100
 /** The snapshots of a name that were found; `stored` is one of them. */
 export interface Gathered {
   readonly found: ReadonlyArray<Snapshot>
-  readonly stored?: Snapshot | undefined
+  readonly stored?: LoadedRow | undefined
   /** Why the store's snapshot, if there is one, is not among them. */
   readonly failure?: Unstored | undefined
 }
@@ -47,12 +48,12 @@ export interface UndecodableSnapshot {
 export class Gathering {
   readonly #core: Pick<Core, "parts">
   readonly #table: SnapshotTable
-  readonly #stored: Stored
+  readonly #rows: RowStore | undefined
 
-  constructor(core: Pick<Core, "parts">, table: SnapshotTable, stored: Stored) {
+  constructor(core: Pick<Core, "parts">, table: SnapshotTable, rows: RowStore | undefined) {
     this.#core = core
     this.#table = table
-    this.#stored = stored
+    this.#rows = rows
   }
 
   /** All present members but this node. */
@@ -62,7 +63,7 @@ export class Gathering {
   }
 
   /** Collects the snapshots of a name from these nodes, this one and the store. */
-  gather(slot: Slot, epoch: number, asked: ReadonlyArray<SectionId>, mustFence = false): Effect.Effect<Gathered> {
+  gather(slot: Slot, epoch: number, asked: ReadonlyArray<SectionId>): Effect.Effect<Gathered> {
     const { name, sworm, view } = slot
     const { node, nowMs, options } = this.#core.parts
     const listed = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
@@ -75,9 +76,7 @@ export class Gathering {
         (other) => this.#ask(other, { sworm, name, epoch }, listed.has(other) ? untilMs : 0),
         { concurrency: "unbounded" }
       )
-      const read = Effect.result(
-        mustFence ? this.#stored.fence(sworm, name, epoch) : this.#readStored(sworm, name, epoch)
-      )
+      const read = Effect.result(this.#rows?.load(slot) ?? Effect.undefined)
       const both = Effect.all([answers, read], { concurrency: others.length === 0 ? 1 : 2 })
       return Effect.map(both, ([answered, result]): Gathered => {
         const found = [...own, ...answered.flat()]
@@ -85,11 +84,6 @@ export class Gathering {
         return { found: result.success === undefined ? found : [...found, result.success], stored: result.success }
       })
     })
-  }
-
-  /** Fences the stored state if a node that can't be reached may still write it. That takes a write. */
-  #readStored(sworm: string, name: string, epoch: number): ReturnType<Stored["get"]> {
-    return this.#stored.isClusterWhole ? this.#stored.get(sworm, name) : this.#stored.fence(sworm, name, epoch)
   }
 
   #ask(

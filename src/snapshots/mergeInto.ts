@@ -1,5 +1,5 @@
 /** Merges the image of another copy into a frozen process. Conflicts and restored snapshots both come this way. */
-import type { Claim } from "../protocol/rules/claims.ts"
+import { type Claim, includesAll } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { madeExact, type TimerList } from "../protocol/rules/timers.ts"
 import { capture, install } from "../image/image.ts"
@@ -11,6 +11,8 @@ import { reportDropped } from "./droppedStates.ts"
 export interface OtherCopy {
   /** Whether it has every change that the process has acknowledged. */
   readonly isBehind: boolean
+  /** Whether it is the row, which replaces the image whatever that has. */
+  readonly isTaken?: boolean | undefined
   /**
    * The timers of its claim, for an image without an agenda. `undefined` if they are unknown: then those of the process's
    * claim count. Its agenda would bring along the timers of a turn that is given up.
@@ -21,6 +23,10 @@ export interface OtherCopy {
 /** Whether a copy has started from its args and acknowledged nothing. It gives way to any other, however old its lineage. */
 export const isBlank = ({ snapshots }: LocalProcess, { extras }: Pick<Claim, "extras">): boolean =>
   snapshots?.isEachCall === true && snapshots.packed === undefined && extras?.replicas === undefined
+
+/** Whether the row decides the metadata, groups and aliases of two copies, so that their claims must not be united. */
+export const hasDetailsInRow = (process: LocalProcess | undefined, mine: Claim, theirs: Claim): boolean =>
+  process?.snapshots?.row.hasDetails === true && includesAll(mine.registrations, theirs.registrations)
 
 /** Returns whose image the process has now. `continuity` is that of its present image. */
 export const mergeInto = (
@@ -42,7 +48,9 @@ export const mergeInto = (
   const isTimed = hasTimers && process.snapshots?.isEachCall === true
   const mine = isTimed ? { ...own, agenda: own.agenda ?? agendaOf(listed) } : own
   const theirs = isTimed ? { ...other, agenda: other.agenda ?? agendaOf(claimed ?? listed) } : other
-  const merged = mergeImages(process, mine, theirs, (text) => core.reports.warn(text), isBehind)
+  const merged = copy.isTaken === true
+    ? theirs
+    : mergeImages(process, mine, theirs, (text) => core.reports.warn(text), isBehind)
   // a copy that is behind has no changes of its own
   if (merged === mine || !isBehind) reportDropped(core, process, [mine, theirs], merged)
   if (merged === mine) return "mine"

@@ -1,38 +1,40 @@
-/** Builds the parts that keep and restore states. `Stored.onRefusal` reports the snapshots that the store refuses. */
+/** Builds the parts that replicate, store and restore states. */
+import type { SnapshotStore } from "../SnapshotStore.ts"
 import type { Core } from "../node/core.ts"
 import { SnapshotTable } from "../protocol/rules/snapshots.ts"
-import type { SnapshotStore } from "../SnapshotStore.ts"
 import { Gathering } from "./gathering.ts"
 import { SnapshotKeeper } from "./keptForOthers.ts"
-import { Snapshots } from "./ownSnapshots.ts"
 import { Recall } from "./recall.ts"
-import type { FinalEpoch } from "./removals.ts"
-import { makeSetAside } from "./setAside.ts"
+import { Replication } from "./replication.ts"
+import { RowStore } from "./rowStore.ts"
 import { SnapshotMerger } from "./snapshotMerger.ts"
-import { Stored } from "./stored.ts"
+import { StoreSharing } from "./storeSharing.ts"
+import { Sweeper } from "./sweeper.ts"
 
 export interface SnapshotParts {
-  readonly stored: Stored
+  /** `undefined` without a snapshot store. */
+  readonly rows: RowStore | undefined
+  readonly sweeper: Sweeper | undefined
+  readonly sharing: StoreSharing
   readonly recall: Recall
   readonly merger: SnapshotMerger
   readonly keeper: SnapshotKeeper
-  readonly snapshots: Snapshots
+  readonly replication: Replication
 }
 
-export const makeSnapshots = (
-  core: Core,
-  store: SnapshotStore | undefined,
-  { storedEnds }: { readonly storedEnds: { readonly finalEpoch: FinalEpoch } }
-): SnapshotParts => {
+export const makeSnapshots = (core: Core, store: SnapshotStore | undefined): SnapshotParts => {
   const table = new SnapshotTable(core.parts.options.snapshotBytes)
-  const stored = new Stored(core, store, (...end) => storedEnds.finalEpoch(...end))
-  const gathering = new Gathering(core, table, stored)
-  const merger = new SnapshotMerger(core, table, gathering)
+  const rows = store && new RowStore(core, store)
+  const sharing = new StoreSharing(core, rows)
+  const gathering = new Gathering(core, table, rows)
+  const merger = new SnapshotMerger(core, table, gathering, sharing, rows)
   return {
-    stored,
-    recall: new Recall(core, gathering, stored, makeSetAside(store, stored)),
+    rows,
+    sweeper: rows && new Sweeper(core, rows),
+    sharing,
+    recall: new Recall(core, gathering, sharing, rows),
     merger,
     keeper: new SnapshotKeeper(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),
-    snapshots: new Snapshots(core, stored, table, (...merge) => merger.mergeStored(...merge))
+    replication: new Replication(core, sharing, table)
   }
 }

@@ -3,7 +3,7 @@
  * partition several copies may have acknowledged calls: their states are merged.
  */
 import { Effect } from "effect"
-import type { Held, Spec } from "../protocol/rules/claims.ts"
+import { type Held, type Spec, union } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { afterAll, keptBySource, lineages, type Snapshot, storedFirst } from "../protocol/rules/snapshots.ts"
@@ -14,7 +14,6 @@ import type { GivenState } from "../process/processCode.ts"
 import { Unavailable } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import { reportDropped } from "./droppedStates.ts"
-import { endWriter, isEndMarker, usedEpoch } from "./endMarker.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import {
   accountedBy,
@@ -24,11 +23,24 @@ import {
   isUndecodableSide,
   type UndecodableSnapshot
 } from "./gathering.ts"
-import type { SetAside } from "./setAside.ts"
-import type { Stored, Unstored } from "./stored.ts"
 import { parkedBy, ParkedStates } from "./parkedStates.ts"
 import { applyHandled, decodeHandled } from "../image/handled.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
+import type { RowBase } from "../process/rowCursor.ts"
+import {
+  type ClaimDetails,
+  isEndedRow,
+  isOfRegistration,
+  type ProcessRow,
+  type RowEnd
+} from "../protocol/rules/rows.ts"
+import { nameKey } from "../protocol/wire/entries.ts"
+import { isClusterWhole } from "./formerHolders.ts"
+import { erase } from "./rowEnds.ts"
+import type { LoadedRow, RowStore } from "./rowStore.ts"
+import { setAside } from "./setAside.ts"
+import type { Unstored } from "./storeRequests.ts"
+import type { StoreSharing } from "./storeSharing.ts"
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -43,8 +55,6 @@ export interface Recalled extends GivenState {
   readonly merged: ReadonlyArray<ClaimId>
   /** Deduplication tables of the merged copies. Answers count only if the state has the changes that they acknowledge. */
   readonly handledTables: ReadonlyArray<{ readonly table: unknown; readonly withAnswers: boolean }>
-  /** Whether the store has not answered: it may have a newer state. */
-  readonly isStoreUnread?: boolean
   /** Whether it comes from a replica's snapshot that the snapshot store lacks. */
   readonly isAheadOfStore: boolean
   /** Why a state that `reset` has skipped can't be decoded. */
@@ -71,14 +81,23 @@ export const isUndecodable = (found: Recollection): found is UndecodableSnapshot
 
 export const isUnread = (found: Recollection): found is UnreadStore => found !== undefined && "unread" in found
 
+/** The result of a search for the state of a name. */
+export interface Recovery {
+  readonly found: Recollection
+  readonly row: LoadedRow | undefined
+  /** `undefined` without the answer of a store. */
+  readonly base: RowBase | undefined
+  /** Set if they may be newer than those of the name's claims. */
+  readonly details: ClaimDetails | undefined
+}
+
 /** The stored state; its epoch counts even if the state is unusable. */
 export interface StoredState {
   readonly epoch: number
   readonly recalled: Recalled | undefined
   /** Whether the copy that has stored it may still run behind a partition. */
   readonly mayRunElsewhere?: boolean
-  /** Copies of an ended registration that may still run in another cluster. */
-  readonly strangers?: ReadonlyArray<ClaimId>
+  readonly base: RowBase
 }
 
 const AFRESH = "It is kept: run a program that can read it, or restore a damaged one from a backup. " +
@@ -87,15 +106,15 @@ const AFRESH = "It is kept: run a program that can read it, or restore a damaged
 export class Recall {
   readonly #core: Core
   readonly #gathering: Gathering
-  readonly #stored: Stored
-  readonly #setAside: SetAside
+  readonly #sharing: StoreSharing
+  readonly #rows: RowStore | undefined
   readonly parked: ParkedStates
 
-  constructor(core: Core, gathering: Gathering, stored: Stored, setAside: SetAside) {
+  constructor(core: Core, gathering: Gathering, sharing: StoreSharing, rows: RowStore | undefined) {
     this.#core = core
     this.#gathering = gathering
-    this.#stored = stored
-    this.#setAside = setAside
+    this.#sharing = sharing
+    this.#rows = rows
     this.parked = new ParkedStates(core)
   }
 
@@ -109,7 +128,7 @@ export class Recall {
   }
 
   mayBeStored(sworm: string, spec: Spec): boolean {
-    return this.#stored.isThere && this.isKept(sworm, spec)
+    return this.#rows !== undefined && this.isKept(sworm, spec)
   }
 
   /**
@@ -119,44 +138,65 @@ export class Recall {
    * Without the store's answer no process starts from its args, and an `"eachCall"` process not from a replica either: that
    * may be stale, and the process could acknowledge nothing anyway.
    */
-  recall(slot: Slot, spec: Spec, epoch: number, anyway = false): Effect.Effect<Recollection> {
+  recall(slot: Slot, spec: Spec, epoch: number, anyway = false): Effect.Effect<Recovery> {
     const { name, sworm } = slot
     const held = slot.view.claims
-    const asked = this.#mayBeAnywhere(slot, spec) ? this.#gathering.others() : this.#leftBy(slot)
-    const plan = this.#typeOf(sworm, spec.type)?.options.snapshot
-    // an `"eachCall"` copy that this node has never heard of may acknowledge a change between this read and the first write
+    const type = this.#typeOf(sworm, spec.type)
+    const isCached = type !== undefined && this.#sharing.canCache(type) && this.#sharing.isShared(sworm, held)
+    const isReplicated = isCached ? this.keepers(slot).length > 0 : this.#mayBeAnywhere(slot, spec)
     const snapshots = this.#mayHaveSnapshot(slot, spec)
-      ? this.#gathering.gather(slot, epoch, asked, plan?.everyMs === 0)
+      ? this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#leftBy(slot))
       : Effect.succeed<Gathered>({ found: [] })
     const all = Effect.flatMapEager(
       this.parked.fetch(slot),
       (parked) => Effect.map(snapshots, (gathered) => ({ ...gathered, found: [...gathered.found, ...parked] }))
     )
-    return Effect.map(all, (gathered): Recollection => {
-      const found = this.#combine(sworm, name, spec.type, gathered, held, anyway)
-      const { failure } = gathered
-      if (failure === undefined || plan === undefined) return found
-      if (failure.isDamaged === true) return found ?? { undecodable: failure.detail }
-      if (found === undefined || plan.everyMs === 0) return { unread: failure.detail }
-      return isUndecodable(found) ? found : { ...found, isStoreUnread: true }
+    return Effect.map(all, (gathered): Recovery => {
+      const { failure, stored: row } = gathered
+      // the replicas of a cached process only stand in for a row that is missing or damaged
+      const hasAll = isCached && row?.isComplete === true && row.head.version > 0
+      const found = this.#combine(sworm, name, spec.type, gathered, held, anyway, hasAll && !anyway)
+      const base = failure === undefined || failure.isDamaged === true
+        ? this.#rows?.baseOf(slot, row ?? failure?.row)
+        : undefined
+      const recovery = { found, row, base, details: hasAll ? this.#newerDetails(slot, row) : undefined }
+      const plan = type?.options.snapshot
+      if (failure === undefined || plan === undefined) return recovery
+      if (failure.isDamaged === true) return { ...recovery, found: found ?? { undecodable: failure.detail } }
+      return found === undefined || plan.everyMs === 0 ? { ...recovery, found: { unread: failure.detail } } : recovery
     })
+  }
+
+  /** The claim of the row's writer may have orders that came while the store was away. */
+  #newerDetails({ name, sworm, view: { claims: [top] } }: Slot, row: ProcessRow): ClaimDetails | undefined {
+    const { details } = row.head
+    if (details === undefined || top === undefined || !isOfRegistration(row, top.claim.registrations)) return undefined
+    const isAsNew = top.section === row.holder && top.claim.epoch === row.epoch && details.claimVersion > 0 &&
+      this.#core.parts.sections.replica.versionOf(top.section, nameKey(sworm, name)) >= details.claimVersion
+    return isAsNew ? undefined : details
   }
 
   /**
    * Keeps a copy of the stored state if `reset` is about to discard one that can't be decoded, and adds its place to the reason.
    * If the store fails, the name waits for it.
    */
-  setAside(slot: Slot, found: Recollection): Effect.Effect<Recollection> {
-    if (found === undefined || isUnread(found)) return Effect.succeed(found)
+  setAside(slot: Slot, recovery: Recovery): Effect.Effect<Recovery> {
+    const { base, found, row } = recovery
+    if (this.#rows === undefined || found === undefined || isUnread(found)) return Effect.succeed(recovery)
     const why = isUndecodable(found) ? found.undecodable : found.skipped
-    if (why === undefined) return Effect.succeed(found)
-    return Effect.match(this.#setAside(slot), {
-      onFailure: (unread): Recollection => ({ unread }),
-      onSuccess: (where): Recollection => {
-        if (where === undefined) return found
-        return isUndecodable(found)
-          ? { ...found, undecodable: `${why}. ${where}` }
-          : { ...found, skipped: `${why}. ${where}` }
+    if (why === undefined) return Effect.succeed(recovery)
+    return Effect.match(setAside(this.#rows, slot, row), {
+      onFailure: ({ detail }): Recovery => ({ ...recovery, found: { unread: detail } }),
+      onSuccess: (key): Recovery => {
+        if (key === undefined) return recovery
+        const told =
+          `${why}. A copy of the stored state stays in the snapshot store, under the sworm "" and the name "${key}"`
+        return {
+          ...recovery,
+          found: isUndecodable(found) ? { ...found, undecodable: told } : { ...found, skipped: told },
+          // the copy owns the logs now
+          base: base && { ...base, head: { ...base.head, setAside: union(base.head.setAside, [key]) }, logs: [] }
+        }
       }
     })
   }
@@ -175,28 +215,25 @@ export class Recall {
 
   /**
    * Returns the stored state of a name that is registered again after a restart of the whole cluster. Fails if the store
-   * does not answer: a new process would overwrite what is stored. `storedEnd`: the record of a durable name has ended up to
-   * this epoch.
+   * does not answer: a new process would overwrite what is stored. `storedEnd`: the end in the record of a durable name.
    */
-  stored(sworm: string, name: string, spec: Spec, storedEnd?: number): Effect.Effect<StoredState, Unavailable> {
+  stored(sworm: string, name: string, spec: Spec, storedEnd?: RowEnd): Effect.Effect<StoredState, Unavailable> {
     const unavailable = ({ detail, isDamaged }: Unstored): Unavailable =>
       new Unavailable({ operation: `register "${name}"`, detail: isDamaged === true ? `${detail}. ${AFRESH}` : detail })
     return Effect.gen({ self: this }, function* (): Effect.fn.Return<StoredState, Unstored> {
-      const found = yield* this.#stored.get(sworm, name)
-      if (found === undefined) return { epoch: 0, recalled: undefined }
-      const afresh: StoredState = {
-        epoch: usedEpoch(found),
-        recalled: undefined,
-        strangers: this.#stored.strangersIn(found)
-      }
-      if (isEndMarker(found)) return afresh
+      const [rows, process] = [this.#rows!, { sworm, name }]
+      const found = yield* rows.load(process)
+      const afresh: StoredState = { epoch: found?.epoch ?? 0, recalled: undefined, base: rows.baseOf(process, found) }
+      if (found === undefined || isEndedRow(found)) return afresh
       const { endedEpoch, endReason } = this.#core.parts.directory.view(sworm, name)
       // its removal has failed, and a failover would take it for the state of this registration once the tombstone is gone
-      if (found.epoch <= Math.max(storedEnd ?? 0, endReason === "GivenUp" ? 0 : endedEpoch)) {
-        yield* this.#stored.markEnded({ sworm, name }, found)
-        return { ...afresh, epoch: endWriter(found.epoch).epoch }
+      const isOver = storedEnd !== undefined &&
+        (found.head.version === 0 ? found.epoch <= storedEnd.epoch : isOfRegistration(found, storedEnd.registrations))
+      if (isOver || (endReason !== "GivenUp" && found.epoch <= endedEpoch)) {
+        const end = { registrations: found.head.registrations, epoch: found.epoch }
+        return { ...afresh, base: (yield* erase(this.#core, rows, process, end, afresh.base)) ?? afresh.base }
       }
-      if (storedEnd !== undefined) return afresh
+      if (storedEnd !== undefined && found.head.version === 0) return afresh
       if (found.type !== spec.type) {
         const ref = { sworm, name, node: this.#core.parts.node.id, epoch: found.epoch }
         const detail = `it was stored by a "${found.type}", and its name is registered as a "${spec.type}" now`
@@ -204,7 +241,7 @@ export class Recall {
       }
       const recalled = this.#combine(sworm, name, spec.type, { found: [found], stored: found }, [])
       if (isUndecodable(recalled)) return yield* Effect.fail({ detail: recalled.undecodable, isDamaged: true })
-      return { ...afresh, recalled, mayRunElsewhere: !this.#stored.isClusterWhole }
+      return { ...afresh, recalled, mayRunElsewhere: !isClusterWhole(this.#core.parts.members) }
     }).pipe(Effect.mapError(unavailable))
   }
 
@@ -233,7 +270,8 @@ export class Recall {
     type: string,
     { found, stored }: Gathered,
     held: ReadonlyArray<Held>,
-    anyway = false
+    anyway = false,
+    hasRowAll = false
   ): Recalled | UndecodableSnapshot | undefined {
     const { directory, wallMs } = this.#core.parts
     const { endedEpoch, endReason } = directory.view(sworm, name)
@@ -248,7 +286,8 @@ export class Recall {
     let taken: ReadonlyArray<Snapshot> = []
     let undecodable: UndecodableSnapshot | undefined
     // within one lineage, the default conflict resolution keeps the first
-    for (const one of hosted.implementation?.resolveConflict === undefined ? storedFirst(usable, stored) : usable) {
+    const inOrder = hosted.implementation?.resolveConflict === undefined ? storedFirst(usable, stored) : usable
+    for (const one of hasRowAll && stored?.type === type && isValid(stored) ? [stored] : inOrder) {
       const side = decodeSide(hosted, one, momentOf(this.#core.parts))
       if (isUndecodableSide(side)) undecodable ??= side
       else {
@@ -281,13 +320,16 @@ export class Recall {
       epoch: newest.epoch,
       continuity: merged.continuity,
       isComplete: newest.isComplete,
-      isAheadOfStore: this.#stored.isThere &&
+      isAheadOfStore: this.#rows !== undefined &&
         taken.some(({ epoch, holder, seq }) =>
           holder !== stored?.holder || epoch !== stored.epoch || seq !== stored.seq
         ),
       after,
       merged: [...usable.flatMap(keptBySource), ...usable.flatMap(parkedBy)],
-      handledTables: usable.map((one) => ({ table: one.handled, withAnswers: taken.includes(one) })),
+      handledTables: [...new Set([...usable, ...taken])].map((one) => ({
+        table: one.handled,
+        withAnswers: taken.includes(one)
+      })),
       skipped: undecodable?.undecodable
     }
   }

@@ -7,10 +7,10 @@ import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { bytesOf, diffOf } from "../image/packedState.ts"
-import type { Taken } from "../process/takeSnapshots.ts"
 import type { NoAnswer, Requests } from "../requests/requests.ts"
 import { type BodyOf, Method } from "../requests/table.ts"
 import type { PatchedSnapshot, ReplicaReply } from "../requests/messages/images.ts"
+import type { Taken } from "../process/storage.ts"
 
 const MIB = 1024 * 1024
 /** Timeout of a replica. */

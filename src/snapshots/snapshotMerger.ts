@@ -1,6 +1,6 @@
 /**
- * Merges snapshots into a running process: those of a duplicate that has died before the conflict was resolved (H23), and a
- * stored one that is newer than the state from which the process has started.
+ * Merges snapshots into a running process: those of a duplicate that has died before the conflict was resolved (H23), and
+ * the row that another copy has committed. A cached process merges nothing: it takes the row.
  */
 import { Effect } from "effect"
 import type { Claim, Held } from "../protocol/rules/claims.ts"
@@ -25,15 +25,33 @@ import { Method } from "../requests/table.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { isLeft } from "./formerHolders.ts"
 import { stepDown } from "./stepDown.ts"
+import { claimAfter, isAmong, isEndedRow, isOfRegistration, type ProcessRow } from "../protocol/rules/rows.ts"
+import type { LoadedRow, RowStore } from "./rowStore.ts"
+import type { StoreSharing } from "./storeSharing.ts"
 
 const NOTHING: ReadonlyArray<never> = []
+
+/** Whether a row of the process has changes that this copy lacks. In less clear cases its next commit decides. */
+const lacks = ({ snapshots, type }: LocalProcess, claim: Claim, row: ProcessRow): boolean =>
+  row.type === type.name && (isOfRegistration(row, claim.registrations) || row.continuity === claim.continuity) &&
+  snapshots!.row.hasOrigin && !snapshots!.row.isReset && !isAmong(snapshots!.row.included, row.head)
 
 export class SnapshotMerger {
   readonly #core: Core
   readonly #table: SnapshotTable
   readonly #gathering: Gathering
+  readonly #sharing: StoreSharing
+  readonly #rows: RowStore | undefined
 
-  constructor(core: Core, table: SnapshotTable, gathering: Gathering) {
+  constructor(
+    core: Core,
+    table: SnapshotTable,
+    gathering: Gathering,
+    sharing: StoreSharing,
+    rows: RowStore | undefined
+  ) {
+    this.#sharing = sharing
+    this.#rows = rows
     this.#core = core
     this.#table = table
     this.#gathering = gathering
@@ -80,7 +98,7 @@ export class SnapshotMerger {
     const gathered = Effect.suspend(() =>
       this.#gathering.gather(slot, names.nextEpoch(sworm, name), this.#gathering.others())
     )
-    return this.#whileFrozen(process, gathered, ({ failure, found }, claim) => {
+    return this.#whileFrozen(process, gathered, ({ found, stored }, claim) => {
       const after = [...snapshots.ancestry.after, ...claim.merged]
       // duplicates on living nodes are merged by conflict resolution
       const others = lineages(found).filter((one) =>
@@ -88,8 +106,10 @@ export class SnapshotMerger {
         isLeft(slot.view, one.holder, one.holder === unable || members.isGone(one.holder)) && !isIn(after, one)
       )
       const ahead = others.filter((other) => snapshots.isIncludedIn(afterAll(other.after, [other]), node.section))
-      if (failure !== undefined && failure.isDamaged !== true) snapshots.ancestry.noteStoreUnread(true)
-      const undecodable = this.#mergeInto(process, claim, others, ahead)
+      const isCached = this.#sharing.isCached(process)
+      const undecodable = isCached && stored !== undefined && lacks(process, claim, stored)
+        ? this.#take(process, claim, stored)
+        : this.#mergeInto(process, claim, isCached ? [] : others, ahead)
       if (undecodable !== undefined) return undecodable
       snapshots.ancestry.comesAfter(afterAll([], accountedBy(others, unmergedStates)), false)
       if (!snapshots.isEachCall) {
@@ -99,20 +119,44 @@ export class SnapshotMerger {
     })
   }
 
-  /** Merges the stored state into the process (`catchUp.ts`), if the process still has this epoch. */
-  mergeStored(process: LocalProcess, epoch: number, stored: Snapshot, isAhead: boolean): Effect.Effect<void> {
-    const { name, snapshots, status, sworm } = process
-    if (status !== "running" && status !== "passive") return Effect.void
+  /** Takes or merges the row that has refused a commit of the process, unless that has got another epoch meanwhile. */
+  reload(process: LocalProcess, refusing: ProcessRow, resolution: "take" | "merge"): Effect.Effect<void> {
+    const { epoch, name, snapshots, status, sworm } = process
+    if (snapshots === undefined || (status !== "running" && status !== "passive")) return Effect.void
+    const load = Effect.orElseSucceed(this.#rows!.load(process), () => undefined)
     const merge = () =>
-      this.#whileFrozen(process, Effect.void, (_, claim) => {
-        if (claim.epoch !== epoch) return undefined
-        const after = afterAll(stored.after, [stored])
-        const isBehind = isAhead || snapshots?.isIncludedIn(after, this.#core.parts.node.section) === true
-        const undecodable = this.#mergeInto(process, claim, [stored], isBehind ? [stored] : [])
-        if (undecodable === undefined) snapshots?.ancestry.comesAfter(after, isAhead)
+      this.#whileFrozen(process, load, (row, claim) => {
+        if (claim.epoch !== epoch || row?.holder !== refusing.holder || row.epoch !== refusing.epoch) return undefined
+        if (isEndedRow(row) || isAmong(snapshots.row.included, row.head)) return undefined
+        if (resolution === "take") return this.#take(process, claim, row)
+        const after = afterAll(row.after, [row])
+        const isBehind = snapshots.isIncludedIn(after, this.#core.parts.node.section)
+        const undecodable = this.#mergeInto(process, claim, [row], isBehind ? [row] : [])
+        if (undecodable === undefined) snapshots.ancestry.comesAfter(after, false)
         return undecodable
       })
     return this.#core.operations.run(sworm, name, merge) ?? Effect.void
+  }
+
+  /** Replaces the image of a frozen process and the details of its claim by those of its row, and raises its epoch. */
+  #take(process: LocalProcess, claim: Claim, row: LoadedRow): UndecodableSnapshot | undefined {
+    const { names, parts } = this.#core
+    const { name, sworm, type } = process
+    const { ancestry, row: cursor } = process.snapshots!
+    const side = decodeSide(type, row, momentOf(parts))
+    if (isUndecodableSide(side)) return side
+    const handled = decodeHandled(row.handled, parts.nowMs())
+    mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true })
+    applyHandled(parts, sworm, name, process, handled, { isAll: false, isUnstored: true })
+    ancestry.comesAfter(afterAll(row.after, [row]), true)
+    cursor.advance(this.#rows!.baseOf(process, row))
+    cursor.otherChangedMs = parts.nowMs()
+    process.reloaded()
+    const { extras, groups, merged, metadata, registrations } = claimAfter(row, claim, cursor.orders)
+    const epoch = Math.max(names.nextEpoch(sworm, name), row.epoch + 1)
+    const other = { registrations, groups, extras, metadata, merged }
+    names.apply(sworm, name, { _tag: "Merge", epoch, continuity: row.continuity, other })
+    return undefined
   }
 
   /**
@@ -139,7 +183,7 @@ export class SnapshotMerger {
       Effect.ensuring(Effect.sync(() => {
         const claim = names.entry(sworm, name)?.claim
         if (process.isFrozen && claim?.mode === "live") process.serve(claim.epoch)
-        owner.part.keepLater(process, 0)
+        process.snapshots?.schedule(0)
       }))
     )
   }
@@ -182,7 +226,7 @@ export class SnapshotMerger {
         isUnstored: core.parts.hasSnapshotStore
       })
     }
-    // the store refuses an epoch below that of its snapshot
+    // a copy yields to a row of a higher epoch
     const epoch = Math.max(core.names.nextEpoch(sworm, name), ...others.map(({ epoch }) => epoch + 1))
     core.names.apply(sworm, name, { _tag: "Merge", epoch, continuity })
     return undefined

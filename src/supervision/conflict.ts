@@ -40,6 +40,7 @@ import { isBlank } from "../snapshots/mergeInto.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { inGroups } from "../util/slices.ts"
 import { Merging } from "./merging.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
 
 /** Limits of the backoff between tries. The copy is frozen meanwhile. */
 const RETRY_MIN_MS = 20
@@ -77,7 +78,7 @@ export class ConflictResolver {
   /** Copies whose last request had no state, because that does not encode. */
   readonly #unfit = new WeakSet<LocalProcess>()
 
-  constructor(core: Core, merger: SnapshotMerger) {
+  constructor(core: Core, merger: SnapshotMerger, sharing: StoreSharing) {
     this.#core = core
     const { options, requests } = core.parts
     // relays for a copy that can't reach the surviving one (H18)
@@ -86,7 +87,7 @@ export class ConflictResolver {
       ({ survivor, ...copy }) =>
         Effect.orElseSucceed(requests.ask(survivor, Method.settle, copy, options.handoffTimeoutMs), () => undefined)
     )
-    new Merging(core, this.#raised, merger)
+    new Merging(core, this.#raised, merger, sharing)
   }
 
   /** Begins to resolve a conflict in which this node's copy is superseded. */
@@ -283,6 +284,7 @@ export class ConflictResolver {
       state: isRead ? encoded.value : null,
       handled,
       snapshot: process?.snapshots?.current,
+      orders: process?.snapshots?.row.orders.length === 0 ? undefined : process?.snapshots?.row.orders,
       attachments: hasAnswers ? encodeAttachments(attachmentsOf(process)) : undefined
     }
   }

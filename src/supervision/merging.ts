@@ -4,7 +4,7 @@
  */
 import { Effect, Exit, Metric } from "effect"
 import { type Claim, compareClaims, type Held, union } from "../protocol/rules/claims.ts"
-import { extrasOf, mergedExtras } from "../protocol/rules/claimExtras.ts"
+import { applyChange, extrasOf, mergedExtras, withExtras } from "../protocol/rules/claimExtras.ts"
 import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { afterCopy, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import { BadFrame } from "../protocol/wire/wire.ts"
@@ -18,10 +18,12 @@ import type { Core } from "../node/core.ts"
 import { applyHandled, decodeHandled, type Floors } from "../image/handled.ts"
 import { replaces } from "../image/merge.ts"
 import { reportClaimedTimers, reportUndecoded } from "../snapshots/droppedStates.ts"
-import { mergeInto } from "../snapshots/mergeInto.ts"
+import { hasDetailsInRow, mergeInto } from "../snapshots/mergeInto.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { Method } from "../requests/table.ts"
 import type { MergeReply, SupersededImage } from "../requests/messages/images.ts"
+import { STORED } from "../process/storage.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
 
 export const settled = Metric.counter("sworm_conflicts_settled", {
   description: "Names that ran twice after a split, and whose other copy was merged into this node's",
@@ -41,10 +43,12 @@ export class Merging {
   readonly #core: Core
   readonly #raised: Raised
   readonly #merger: SnapshotMerger
+  readonly #sharing: StoreSharing
   /** The copies without a state whose snapshots a process has looked for, and whether it has merged one. */
   readonly #recalled = new WeakMap<LocalProcess, Map<ClaimId, boolean>>()
 
-  constructor(core: Core, raised: Raised, merger: SnapshotMerger) {
+  constructor(core: Core, raised: Raised, merger: SnapshotMerger, sharing: StoreSharing) {
+    this.#sharing = sharing
     this.#merger = merger
     this.#core = core
     this.#raised = raised
@@ -85,9 +89,13 @@ export class Merging {
       if (!mayFreeze) return Exit.succeed(NOT_NOW)
       if (claim.merged.includes(id)) return this.#kept(process, id)
       if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(NOT_NOW)
-      const recalling = withState || process === undefined ? undefined : this.#recallFirst(process, theirs)
+      // the row has all that either copy has acknowledged
+      const isCached = process !== undefined && this.#sharing.isCached(process)
+      const recalling = (withState && !isCached) || process === undefined
+        ? undefined
+        : this.#recallFirst(process, theirs)
       if (recalling !== undefined) return Effect.as(recalling, NOT_NOW)
-      const undecodable = withState && process !== undefined
+      const undecodable = withState && process !== undefined && !isCached
         ? this.#whyUndecodable(process, claim, theirs, state)
         : undefined
       const isRaised = process !== undefined && this.#raised.get(process)?.has(theirs.section) === true
@@ -101,7 +109,7 @@ export class Merging {
         const claim = core.names.entry(sworm, name)?.claim
         if (claim === undefined || (process !== undefined && !process.isFrozen)) return Exit.succeed(NOT_NOW)
         const hasImage = process !== undefined && (withState || !process.type.hasState)
-        const merged = hasImage && !isKnown(process, claim, theirs.section, snapshot)
+        const merged = hasImage && !isCached && !isKnown(process, claim, theirs.section, snapshot)
           ? this.#mergeImages(process, claim, theirs, state, attachments)
           : "mine"
         // the timers of an `"eachCall"` copy are in its image, and were merged with it
@@ -116,14 +124,20 @@ export class Merging {
         if (process !== undefined) this.#raised.get(process)?.delete(theirs.section)
         core.parts.fork(Metric.update(settled, 1))
         core.reports.log.add("Conflict", sworm, name, nodeOf(theirs.section))
+        const united = isCached && hasDetailsInRow(process, claim, theirs.claim)
+          ? withExtras(claim, { link: extrasOf(claim).link ?? extrasOf(theirs.claim).link })
+          : { ...claim, groups: union(claim.groups, theirs.claim.groups), extras: mergedExtras(claim, theirs.claim) }
+        const { extras, groups, metadata } = (isCached ? process.snapshots!.row.inherit(copy.orders ?? []) : [])
+          .reduce<Claim>(applyChange, united)
         core.names.apply(sworm, name, {
           _tag: "Merge",
           epoch,
           continuity: merged === "theirs" ? theirs.claim.continuity : claim.continuity,
           other: {
             registrations: union(claim.registrations, theirs.claim.registrations),
-            groups: union(claim.groups, theirs.claim.groups),
-            extras: mergedExtras(claim, theirs.claim),
+            groups,
+            extras,
+            metadata,
             // the other's state contains what that copy had merged
             merged: union(withState ? theirs.claim.merged : [], claim.merged, [id]).slice(-MAX_MERGED)
           }
@@ -180,8 +194,8 @@ export class Merging {
     const isRecalled = process !== undefined && this.#recalled.get(process)?.get(id) === true
     const done = (version: number): MergeReply => ({ ok: true, version, isRecalled: isRecalled || undefined })
     return Effect.flatMapEager(
-      process?.snapshots?.keep ?? Exit.succeed("kept" as const),
-      (kept) => Exit.succeed(kept === "kept" ? done(replica.version(replica.own)) : NOT_NOW)
+      process?.snapshots?.commit ?? Exit.succeed(STORED),
+      (kept) => Exit.succeed(kept === STORED ? done(replica.version(replica.own)) : NOT_NOW)
     )
   }
 

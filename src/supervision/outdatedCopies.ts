@@ -14,17 +14,18 @@ import { mergedExtras } from "../protocol/rules/claimExtras.ts"
 import { type Claim, includesAll, union } from "../protocol/rules/claims.ts"
 import { areEnded, type DurableName, isRival, type WriteOutcome } from "../protocol/rules/durableNames.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import { isIn, type Snapshot } from "../protocol/rules/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Ends } from "../registration/unregister.ts"
 import { reportClaimedTimers } from "../snapshots/droppedStates.ts"
-import { catchesUp } from "../snapshots/catchUp.ts"
-import { isEndMarker } from "../snapshots/endMarker.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
-import type { Stored } from "../snapshots/stored.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { DurableNames } from "../durable/durableNames.ts"
+import { isEndedRow, type ProcessRow } from "../protocol/rules/rows.ts"
+import { isClusterWhole } from "../snapshots/formerHolders.ts"
+import { hasDetailsInRow } from "../snapshots/mergeInto.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
+import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 
 const LOOK_MS = 1000
 /** How long the other copy must store nothing before this one overtakes it while a member is dead. */
@@ -52,18 +53,19 @@ export class OutdatedCopies {
   readonly #core: Core
   readonly #ends: Ends
   readonly #merger: SnapshotMerger
-  readonly #stored: Stored
+  readonly #rows: RowStore | undefined
+  /** Processes that are about to close, since a store has the end of their registration. */
+  readonly #ended = new WeakSet<LocalProcess>()
   readonly #durable: DurableNames
   readonly #copies = new Map<string, Outdated>()
   #isLooking = false
 
-  constructor(core: Core, ends: Ends, merger: SnapshotMerger, stored: Stored, durable: DurableNames) {
+  constructor(core: Core, ends: Ends, merger: SnapshotMerger, rows: RowStore | undefined, durable: DurableNames) {
     this.#durable = durable
-    this.#stored = stored
+    this.#rows = rows
     this.#core = core
     this.#ends = ends
     this.#merger = merger
-    stored.onRefusal(({ name, sworm }, snapshot) => this.#refusedBySnapshot(sworm, name, snapshot))
   }
 
   /** The store has kept another claim than that of this node. */
@@ -72,17 +74,31 @@ export class OutdatedCopies {
     if (claim === undefined) return
     if (outcome === "ended") {
       const ended = stored.ended.map(({ registration }) => registration)
-      if (areEnded(claim.registrations, ended)) this.#core.parts.fork(this.#ends.endHere(sworm, name))
+      if (areEnded(claim.registrations, ended)) this.endedElsewhere({ sworm, name })
       return
     }
     this.#note(sworm, name, stored, true)
   }
 
+  endedElsewhere({ name, sworm }: NamedProcess): void {
+    const { fork, processes } = this.#core.parts
+    const process = processes.get(sworm, name)
+    if (process !== undefined) this.#ended.add(process)
+    fork(this.#ends.endHere(sworm, name))
+  }
+
   /** The other copy may have no record: its name isn't durable, or it was lost between its writes to the two stores. */
-  #refusedBySnapshot(sworm: string, name: string, snapshot: Snapshot): void {
-    const { authority, members, processes } = this.#core.parts
-    const { epoch, holder } = snapshot
-    if (authority !== undefined || isEndMarker(snapshot) || this.#claimOf(sworm, name) === undefined) return
+  refusedByRow({ name, sworm }: NamedProcess, row: ProcessRow): void {
+    const { authority, members, node, processes } = this.#core.parts
+    const { epoch, holder } = row
+    // a second cluster with the same name, which `StoreUse` can't tell apart
+    if (members.member(nodeOf(holder)) === undefined) {
+      const text =
+        `The snapshot store has a newer state of "${name}", from "${nodeOf(holder)}", which is no node of this ` +
+        `cluster: changes here are not kept. If two clusters named "${node.cluster}" use the store, give each a store of its own`
+      this.#core.reports.warn(text, "unknown holder")
+    }
+    if (authority !== undefined || isEndedRow(row) || this.#claimOf(sworm, name) === undefined) return
     // without durable names, a node that is no member belongs to a second cluster, which must not be overtaken
     const isLost = members.member(nodeOf(holder)) === undefined
       ? processes.hosted(sworm)?.names === "durable"
@@ -101,7 +117,13 @@ export class OutdatedCopies {
   }
 
   /** Whether the store of names keeps another copy: changes of this one are lost with it. */
-  has({ epoch, name, sworm }: LocalProcess): boolean {
+  has(process: LocalProcess): boolean {
+    const { epoch, name, sworm } = process
+    if (this.#ended.has(process)) {
+      // an operation on the name may have prevented the end
+      this.#core.parts.fork(Effect.suspend(() => process.isServing ? this.#ends.endHere(sworm, name) : Effect.void))
+      return true
+    }
     if (this.#copies.size === 0) return false
     const copy = this.#copies.get(keyOf(sworm, name))
     if (copy?.isRecord !== true) return false
@@ -136,7 +158,7 @@ export class OutdatedCopies {
       (latest) => Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raise(latest))
     ))
     // a copy that is in the registry is merged by conflict resolution
-    if (authority !== undefined || this.#stored.isClusterWhole) {
+    if (authority !== undefined || isClusterWhole(this.#core.parts.members)) {
       return directory.slot(sworm, name)?.only === undefined ? Effect.void : overtake
     }
     const isMet = directory.view(sworm, name).claims.some(({ section }) =>
@@ -160,9 +182,9 @@ export class OutdatedCopies {
   #isOtherQuiet(copy: Outdated): Effect.Effect<boolean> {
     const { name, quiet, sworm } = copy
     const { node, nowMs, processes } = this.#core.parts
-    const isSafe = this.#stored.isFenced && processes.get(sworm, name)?.snapshots?.isEachCall === true
+    const isSafe = this.#rows?.isFenced === true && processes.get(sworm, name)?.snapshots?.isEachCall === true
     if (!isSafe || (quiet !== undefined && nowMs() - quiet.sinceMs < QUIET_MS)) return Effect.succeed(false)
-    return Effect.match(this.#stored.get(sworm, name), {
+    return Effect.match(this.#rows!.read(copy), {
       onFailure: () => false,
       onSuccess: (last) => {
         // a copy that only the store of names refuses goes on writing snapshots itself
@@ -186,10 +208,6 @@ export class OutdatedCopies {
     if (other !== undefined && process !== undefined && process.snapshots?.isEachCall !== true) {
       reportClaimedTimers(this.#core, process, claim, { claim: other, section: holder })
     }
-    // the merge has not happened if a turn has waited for the store meanwhile
-    const lacksState = process?.snapshots !== undefined &&
-      !isIn(process.snapshots.ancestry.after, { holder, epoch, seq: 0 })
-    if (lacksState && !catchesUp(this.#core, process)) process.snapshots.ancestry.noteStoreUnread(true)
     names.attempt(sworm, name, {
       _tag: "Merge",
       epoch: Math.max(epoch + 1, names.nextEpoch(sworm, name)),
@@ -198,9 +216,11 @@ export class OutdatedCopies {
       ...other === undefined ? {} : {
         other: {
           registrations: union(claim.registrations, other.registrations),
-          groups: union(claim.groups, other.groups),
-          extras: mergedExtras(claim, other),
-          metadata: this.#durable.mergedMetadata(process, claim, other),
+          ...hasDetailsInRow(process, claim, other) ? { groups: claim.groups, extras: claim.extras } : {
+            groups: union(claim.groups, other.groups),
+            extras: mergedExtras(claim, other),
+            metadata: this.#durable.mergedMetadata(process, claim, other)
+          },
           // the other claim is not listed: its copy may have acknowledged more since the snapshot that was merged
           merged: claim.merged
         }

@@ -31,12 +31,12 @@ export interface SupervisionParts {
 export const makeSupervision = Effect.fnUntraced(function* (
   core: Core,
   { durable, leavingMemory, waking }: Pick<DurableParts, "durable" | "leavingMemory" | "waking">,
-  { merger, recall, stored }: Pick<SnapshotParts, "merger" | "recall" | "stored">,
+  { merger, recall, rows, sharing }: Pick<SnapshotParts, "merger" | "recall" | "rows" | "sharing">,
   { changes, ends, leases, registering }: Pick<RegistrationParts, "changes" | "ends" | "leases" | "registering">
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
-  const outdated = new OutdatedCopies(core, ends, merger, stored, durable)
+  const outdated = new OutdatedCopies(core, ends, merger, rows, durable)
   durable.onRefusal((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
-  const resolver = new ConflictResolver(core, merger)
+  const resolver = new ConflictResolver(core, merger, sharing)
   const replaceStale = makeReplaceStale(core, durable)
   const reconciler = new Reconciler({ core, resolver, recall, merger, leases, replaceStale })
   const { takeovers } = reconciler
@@ -47,7 +47,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
     outdated,
     links: new Links(core),
     givenUps,
-    resetting: new Resetting({ core, givenUps, takeovers, registering, changes, stored, waking }),
+    resetting: new Resetting({ core, givenUps, takeovers, registering, changes, rows, waking }),
     timers: yield* TimerQueues.make(core.parts.workload.pacer),
     snapshotQueue: yield* SnapshotQueues.makeQueue,
     residency: new Residency(core.parts.nowMs, (process) => {

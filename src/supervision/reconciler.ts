@@ -24,7 +24,6 @@ import { keyOf } from "../util/keyOf.ts"
 import { Review } from "../util/slices.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import type { ConflictResolver } from "./conflict.ts"
-import { catchesUp } from "../snapshots/catchUp.ts"
 import type { Recall } from "../snapshots/recall.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { ColdOrphans } from "./coldOrphans.ts"
@@ -277,8 +276,10 @@ export class Reconciler {
       }
       case "Renew": {
         const { epoch, isStale, registrations } = decision
-        // a copy that catches up with the store stays in its lineage: a new one would lose against an older snapshot
-        const isAnew = isStale === true && (process === undefined || !catchesUp(core, process))
+        // a copy that takes its row stays in its lineage: a new one would lose against an older snapshot
+        const takesRow = core.parts.hasSnapshotStore && process?.snapshots?.isEachCall === true &&
+          process.type.implementation?.resolveConflict === undefined
+        const isAnew = isStale === true && !takesRow
         const continuity = isAnew ? core.parts.stamps.next(core.parts.wallMs()) : mine!.continuity
         return void core.names.apply(sworm, name, { _tag: "Rise", epoch, registrations, continuity })
       }

@@ -6,11 +6,12 @@ import type { Core } from "../node/core.ts"
 import type { Changes } from "../registration/changes.ts"
 import type { Registering } from "../registration/register.ts"
 import { Method, type ReplyOf } from "../requests/table.ts"
-import type { Stored } from "../snapshots/stored.ts"
 import type { ResetOptions } from "../Supervisor.ts"
 import { NotRegistered, type ProcessRef, type RegisterError, Unavailable } from "../SwormError.ts"
 import type { GivenUps } from "./givenUp.ts"
 import type { Takeovers } from "./takeover.ts"
+import { erase } from "../snapshots/rowEnds.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
 
 /** How long `reset` waits for the process to run. */
 const START_TIMEOUT_MS = 30_000
@@ -21,7 +22,7 @@ export interface ResetParts {
   readonly takeovers: Takeovers
   readonly registering: Registering
   readonly changes: Changes
-  readonly stored: Stored
+  readonly rows: RowStore | undefined
   readonly waking: Waking
 }
 
@@ -58,7 +59,7 @@ export class Resetting {
 
   /** Registers a name again that was freed when its process was given up. */
   #register(sworm: string, name: string, dropsState: boolean): Reset {
-    const { changes, givenUps, registering, stored } = this.#parts
+    const { changes, core, givenUps, registering, rows } = this.#parts
     const entry = givenUps.find(sworm, name)
     if (entry === undefined) return Effect.fail(new NotRegistered({ sworm, name }))
     const { epoch, groups, metadata, spec } = entry
@@ -66,7 +67,11 @@ export class Resetting {
       if (dropsState) {
         const unavailable = ({ detail }: { readonly detail: string }) =>
           new Unavailable({ operation: `reset "${name}"`, detail })
-        yield* Effect.mapError(stored.drop(sworm, name, epoch), unavailable)
+        if (rows !== undefined) {
+          yield* Effect.mapError(erase(core, rows, { sworm, name }, { registrations: [], epoch }), unavailable)
+        } else if (core.parts.processes.hosted(sworm) === undefined) {
+          return yield* unavailable({ detail: `only a node that hosts "${sworm}" can drop a state` })
+        }
         this.#reportDrop({ sworm, name, node: this.#parts.core.parts.node.id, epoch })
       }
       const ref = yield* registering.register({ sworm, name, spec, metadata })
@@ -129,14 +134,19 @@ export class Resetting {
     const process = processes.get(sworm, name)
     if (!isBegun || process === undefined) return "busy"
     this.#reportDrop(process.ref)
+    const { snapshots } = process
+    if (snapshots === undefined) return "restarts"
     // the order also drops a stored state that the process has yet to read
-    if (process.snapshots !== undefined) process.snapshots.ancestry.noteStoreUnread(false)
+    snapshots.row.isReset = true
     const isStored = (): boolean => {
-      process.keepLater(0)
-      return process.snapshots?.isStored !== false
+      snapshots.schedule(0)
+      return snapshots.isStored
     }
-    const stored = Effect.repeat(Effect.sleep(LOOK_MS), { until: isStored })
-    return (yield* Effect.timeoutOption(stored, STORE_TIMEOUT_MS))._tag === "Some" ? "restarts" : "not stored"
+    const stored = yield* Effect.repeat(Effect.sleep(LOOK_MS), { until: isStored }).pipe(
+      Effect.timeoutOption(STORE_TIMEOUT_MS),
+      Effect.ensuring(Effect.sync(() => snapshots.row.isReset = false))
+    )
+    return stored._tag === "Some" ? "restarts" : "not stored"
   })
 
   #reportDrop(ref: ProcessRef): void {

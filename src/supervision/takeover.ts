@@ -27,7 +27,14 @@ import type { ReplaceStale } from "../durable/staleClaims.ts"
 import type { Host } from "../placement/hosts.ts"
 import { Quorum } from "../placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { applyRecalled, isUndecodable, isUnread, type Recall, type Recalled } from "../snapshots/recall.ts"
+import {
+  applyRecalled,
+  isUndecodable,
+  isUnread,
+  type Recall,
+  type Recalled,
+  type Recovery
+} from "../snapshots/recall.ts"
 import type { UndecodableSnapshot } from "../snapshots/gathering.ts"
 import { startMillis } from "../registration/limits.ts"
 import { Method } from "../requests/table.ts"
@@ -35,6 +42,8 @@ import type { Slot } from "../registry/nameEntries.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
 import { storeTrouble, UndecodableNames } from "./unreadable.ts"
 import { countTakeover } from "./probations.ts"
+import { areEnded } from "../protocol/rules/durableNames.ts"
+import { withDetails } from "../protocol/rules/rows.ts"
 
 const RETRY_MIN_MS = 200
 const RETRY_MAX_MS = 10_000
@@ -298,13 +307,16 @@ export class Takeovers {
     const unseen = hosted !== undefined && Quorum.usesQuorum(hosted) ? UNSEEN_RESTARTS : 0
     const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name)) + unseen
     let dropped: Pick<Recalled, "after" | "epoch" | "ledger"> | undefined
+    let stored: Pick<Recovery, "base" | "details"> | undefined
     const start = (decided: TakeOver, recalled?: Recalled, missing?: MissingState): Effect.Effect<Unreadable> => {
       const taken = (process: LocalProcess, latest: TakeOver): Effect.Effect<undefined> => {
         if (this.#delays.size > 0) this.#delays.delete(keyOf(sworm, name))
         const least = Math.max(epoch, latest.epoch, process.epoch, (dropped?.epoch ?? 0) + 1)
         // a dropped state counts as merged: otherwise it would come back as that of a dead duplicate
         if (dropped !== undefined) process.snapshots?.ancestry.comesAfter(dropped.after, true)
-        this.#taken(process, { ...latest, epoch: least }, recalled, { missing, isAnew })
+        if (stored?.base !== undefined) process.snapshots?.row.advance(stored.base)
+        const from = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
+        this.#taken(process, { ...latest, from, epoch: least }, recalled, { missing, isAnew })
         const isDropped = dropsState || (missing !== undefined && "undecodable" in missing)
         if (isDropped && latest.from.extras?.hasSends === true) {
           core.reports.sendsReset(process.ref, dropped?.ledger?.pending.length)
@@ -335,12 +347,19 @@ export class Takeovers {
     if (!this.#recall.mayFind(slot, spec)) return start(decision)
     const recalled = this.#recall.recall(slot, spec, epoch, isAnew)
     const secured = isAnew && !dropsState
-      ? Effect.flatMap(recalled, (found) => this.#recall.setAside(slot, found))
+      ? Effect.flatMap(recalled, (recovery) => this.#recall.setAside(slot, recovery))
       : recalled
-    return Effect.flatMap(secured, (found): Effect.Effect<Unreadable> => {
+    return Effect.flatMap(secured, ({ base, details, found }): Effect.Effect<Unreadable> => {
+      stored = { base, details }
       const still = this.#care.decide(slot, isHome)
       // a change meanwhile makes the reconciler decide again
       if (still?._tag !== "TakeOver") return Effect.undefined
+      const { registrations } = still
+      // its holder was lost between the commit of its end and the tombstone
+      if (core.parts.authority === undefined && base !== undefined && areEnded(registrations, base.head.ended)) {
+        core.names.apply(sworm, name, { _tag: "End", registrations, epoch: slot.view.highestEpoch, reason: "Ended" })
+        return Effect.undefined
+      }
       if (isUnread(found)) {
         this.#undecodable.noteUnread(slot, found.unread)
         return this.#later(slot, found.unread, STORE_RETRY_MAX_MS)
@@ -376,9 +395,6 @@ export class Takeovers {
     if (recalled !== undefined) process.snapshots?.ancestry.comesAfter(recalled.after, true)
     // its former holder may have undone that turn, and so does not have all that this copy shows
     if (recalled?.isAheadOfStore === true) process.snapshots?.countAsChanged()
-    if (recalled?.isStoreUnread === true && process.snapshots !== undefined) {
-      process.snapshots.ancestry.noteStoreUnread(true)
-    }
     // with a snapshot after each call, nothing was acknowledged before the first one; a reset begins a new lineage
     const isUnbroken = recalled?.isComplete ??
       (!isAnew && process.snapshots?.isEachCall === true && extrasOf(from).replicas === undefined)

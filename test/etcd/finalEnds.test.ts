@@ -50,7 +50,7 @@ const setUp = Effect.fnUntraced(function* (backend: "etcd" | "gossip", stop: Eff
     a,
     start,
     leave: Scope.close(scope, Exit.void),
-    hasState: Effect.map(snapshots.get("Tills", "till"), (stored) => stored !== undefined),
+    hasState: Effect.map(snapshots.get("Tills", "till"), (stored) => stored !== undefined && !isEndedRow(decodeRow(stored))),
     cutOff: (isCut: boolean) =>
       Effect.andThen(
         Effect.sync(() => isCut ? cut.add("a") : cut.delete("a")),

@@ -2,7 +2,7 @@
 import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
-import { type Simulation } from "@sworm/sworm/testing"
+import type { Simulation } from "@sworm/sworm/testing"
 import { Town, type TownOptions } from "./simulated.ts"
 
 export const protocol = [
@@ -22,7 +22,7 @@ const state = Schema.Array(Schema.String)
 /** Allows all crashes of a history. */
 const restartLimit = { max: 1000, within: "1 second" } as const
 
-export const Once = Process.make("Once", { state, protocol, snapshot: "eachCall", restartLimit })
+export const Once = Process.make("Once", { state, protocol, snapshot: { every: "call", replicas: 1 }, restartLimit })
 export const Twice = Process.make("Twice", { state, protocol, snapshot: { every: "call", replicas: 2 }, restartLimit })
 export const Often = Process.make("Often", { state, protocol, snapshot: { every: "200 millis" }, restartLimit })
 

@@ -9,6 +9,7 @@ import { makeNames } from "../../adapters/sql/names.ts"
 import { makeSnapshots } from "../../adapters/sql/snapshots.ts"
 import { prepareTables, tablesOf } from "../../adapters/sql/tables.ts"
 import { nameOf } from "./suite.ts"
+import { ITEMS, transactionsOf } from "../../src/rows/transactions.ts"
 
 it.live("all statements of a store in SQLite search by an index, whatever the number of their rows", () =>
   Effect.scoped(Effect.gen(function* () {
@@ -30,7 +31,8 @@ it.live("all statements of a store in SQLite search by an index, whatever the nu
     statements.clear()
     const commits = new GroupCommit(database)
     yield* commits.run
-    const [names, snapshots] = [makeNames(database, commits, tables, "id"), makeSnapshots(database, commits, tables)]
+    const names = makeNames(database, commits, tables, "id")
+    const snapshots = makeSnapshots(database, commits, tables, names)
     const records = Array.from({ length: 511 }, (_, at) => nameOf(`${at}`, 1, { aliases: [`a${at}`], groups: ["g"] }))
     const all = records.map(({ name }) => name)
     const each = <A, E>(run: (name: string) => Effect.Effect<A, E>) =>
@@ -38,6 +40,16 @@ it.live("all statements of a store in SQLite search by an index, whatever the nu
 
     yield* names.write(records)
     yield* names.write(records.map((record) => ({ ...record, revision: 2 })))
+    const { commit, range, removeRange, removeRow } = transactionsOf(snapshots)!
+    const data = Uint8Array.of(1)
+    yield* each((name) => {
+      const record = { ...records[Number(name)]!, revision: 3 }
+      const items = [[`new ${name}`, data], [`old ${name}`, undefined]] as const
+      return commit({ sworm: record.sworm, name, version: 1, id: name, over: undefined, data, items, record })
+    })
+    for (const isReversed of [false, true]) yield* range({ sworm: ITEMS, from: "new", to: "o", limit: 10, isReversed })
+    yield* removeRange({ sworm: ITEMS, from: "new", to: "o", limit: 10 })
+    yield* removeRow(records[0]!.sworm, "0", "0")
     yield* names.read("S", all)
     yield* names.withAlias("S", "a1")
     yield* each((name) => names.withAlias("S", `a${name}`))

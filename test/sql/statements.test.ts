@@ -49,12 +49,13 @@ const start = (names: ReadonlyArray<string>, sqlite = new DatabaseSync(":memory:
     const id = yield* prepareTables(database, tables)
     const queue = new GroupCommit(database)
     yield* queue.run
+    const records = makeNames(database, queue, tables, id)
     const services = yield* Layer.build(Counters.layer.pipe(
       Layer.provide(CounterLayer),
       Layer.provide(Memory.layer),
       Layer.provide([
-        Layer.succeed(SnapshotStore.SnapshotStore)(makeSnapshots(database, queue, tables)),
-        Layer.succeed(NameStore.NameStore)(makeNames(database, queue, tables, id))
+        Layer.succeed(SnapshotStore.SnapshotStore)(makeSnapshots(database, queue, tables, records)),
+        Layer.succeed(NameStore.NameStore)(records)
       ])
     ))
     const counters = Context.get(services, Counters)

@@ -43,6 +43,8 @@ export interface NameWrite {
   readonly ended: ReadonlyArray<RegistrationId>
   /** The epoch up to which they have ended; 0 without any. */
   readonly endedEpoch: number
+  /** Ended registrations whose row has been erased. */
+  readonly erased?: ReadonlyArray<RegistrationId> | undefined
   readonly renewedMs?: number | undefined
   /** Set until the holder has stored a snapshot: the store may have sends of another copy, so their mark has to stay. */
   readonly keepsMark?: boolean | undefined
@@ -66,6 +68,14 @@ export const areEnded = (
   ended: ReadonlyArray<RegistrationId>
 ): boolean => registrations.every((id) => ended.includes(id))
 
+/** The end of all registrations in a record. */
+export const endOf = (
+  { claim, ended, epoch }: DurableName
+): { readonly registrations: ReadonlyArray<RegistrationId>; readonly epoch: number } => ({
+  registrations: [...ended.map(({ registration }) => registration), ...claim?.registrations ?? []],
+  epoch
+})
+
 /** Whether a claim has had no snapshot yet, in any copy that it knows of. */
 export const isUnstored = (claim: Claim): boolean => claim.extras?.replicas === undefined
 
@@ -78,7 +88,7 @@ export const endedIn = (named: ReadonlyArray<string>): ReadonlyArray<Registratio
   named.map((id) => isLapse(id) ? lapsedIn(id) : id)
 
 /** The snapshots of a lost cluster: that there were some means that a state without one is lost, not new. */
-const LOST: Replicas = { epoch: 0, seq: 0, nodes: [], after: [] }
+export const LOST: Replicas = { epoch: 0, seq: 0, nodes: [], after: [] }
 
 /**
  * The claim as its record has it: without the nodes that keep snapshots, which are gone when the record is needed. `dueMs` is
@@ -117,6 +127,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
     keepsMark,
     tombed,
     renewedMs: after.renewedMs ?? before.renewedMs,
+    erased: after.erased ?? before.erased,
     claim: claim === undefined || areEnded(claim.registrations, ended) ? undefined : claim,
     ended,
     endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)

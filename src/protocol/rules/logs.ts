@@ -1,9 +1,8 @@
 /**
  * A log as a state has it: its latest entries, and the number of full parts that are stored beside the state.
  *
- * A part is cut only from entries that are stored already, and always at the same entry. Each stored state descends from the one
- * before, so every copy of a process writes the same bytes under the key of a part. That needs no fence, and a write that no
- * state refers to yet is not wasted.
+ * A commit stores the full parts of the latest entries, and the next append drops these entries from the state. A part is always
+ * cut at the same entry, and each row follows from the one before, so every copy writes the same bytes under the key of a part.
  */
 
 /** A part has the first entries whose lengths add up to this. Part of the stored format. */
@@ -28,7 +27,10 @@ export interface LogValue extends PartsOfLog {
 
 export const EMPTY_LOG: LogValue = { id: "", parts: 0, sealed: 0, tail: [], cleared: [] }
 
-export const partKey = ({ id }: PartsOfLog, part: number): string => `${part} ${id}`
+export const partKey = ({ id }: PartsOfLog, part: number): string => `log ${part} ${id}`
+
+export const partKeysOf = (log: PartsOfLog): ReadonlyArray<string> =>
+  Array.from({ length: log.parts }, (_, at) => partKey(log, at))
 
 /** The full parts at the beginning of a tail. */
 export const fullParts = ({ tail }: LogValue): ReadonlyArray<ReadonlyArray<string>> => {
@@ -50,7 +52,7 @@ export const withParts = (log: LogValue, parts: ReadonlyArray<ReadonlyArray<stri
   return { ...log, parts: log.parts + parts.length, sealed: log.sealed + entries, tail: log.tail.slice(entries) }
 }
 
-/** An empty log that remembers the parts of this one. A turn that was not stored may have written the next ones. */
+/** An empty log that remembers the parts of this one. */
 export const clearedLog = (log: LogValue): LogValue => {
   const parts = log.parts + fullParts(log).length
   return { ...EMPTY_LOG, cleared: parts === 0 ? log.cleared : [...log.cleared, { id: log.id, parts }] }
@@ -61,9 +63,10 @@ const isLog = (field: unknown): field is LogValue => {
   return typeof id === "string" && [parts, sealed].every(Number.isSafeInteger) && [tail, cleared].every(Array.isArray)
 }
 
-/** The keys of the parts of all logs among the fields of an encoded state. */
-export const partKeysIn = (state: unknown): ReadonlyArray<string> =>
-  Object.values(typeof state === "object" && state !== null && !(Symbol.iterator in state) ? state : {})
-    .filter(isLog)
-    .flatMap((log) => clearedLog(log).cleared)
-    .flatMap((log) => Array.from({ length: log.parts }, (_, at) => partKey(log, at)))
+/** The logs among the fields of a state, encoded or not. */
+export const logsIn = (state: unknown): ReadonlyArray<LogValue> =>
+  Object.values(typeof state === "object" && state !== null && !(Symbol.iterator in state) ? state : {}).filter(isLog)
+
+/** The parts that the store may have of these logs. */
+export const storedPartsOf = (logs: ReadonlyArray<LogValue>): ReadonlyArray<PartsOfLog> =>
+  logs.flatMap((log) => clearedLog(log).cleared)

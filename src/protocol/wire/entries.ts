@@ -411,6 +411,9 @@ export const storeKey = (sworm: string): string => `${STORE}${sworm}`
 /** The sworm of such a key. */
 export const parseStoreKey = (key: string): string | undefined => key[0] === STORE ? key.slice(1) : undefined
 
+/** Key of the id of a node's snapshot store. Earlier releases store and forward it without reading it. */
+export const ROW_STORE_KEY = "rows"
+
 // ---- names that no node can resume
 
 const UNDECODABLE = "u"

@@ -26,9 +26,22 @@ import {
   type WireFormat
 } from "../formats.ts"
 import { named } from "./registration.ts"
+import { type CommitRange, isOrder, type Order } from "../../protocol/rules/rows.ts"
+import { decodeChange, encodeChange } from "../../protocol/wire/entries.ts"
+import { asArray, asCount, asText } from "../../protocol/wire/reading.ts"
 
 const claim = format("claim", decodeClaim, encodeClaim)
 const image = { withState: flag, state: plain, handled: list(plain) }
+
+const commitRange = format("[writer, first, last]", (u): CommitRange => {
+  const [writer, first, last] = asArray(u, 3)
+  return [asText(writer), asCount(first), asCount(last)]
+})
+const orders = format(
+  "[change, …]",
+  (u): ReadonlyArray<Order> => asArray(u).map(decodeChange).filter(isOrder),
+  (all) => all.map(encodeChange)
+)
 
 // ---- moves
 
@@ -46,7 +59,9 @@ export const offer = fields({
   tried,
   /** Failures of linked processes that it has restarted for, where its claim doesn't say all of it. */
   answered: omissible(list(count)),
-  attachments: omissible(bytes)
+  attachments: omissible(bytes),
+  /** The commits that the image includes, and the orders that its row may lack. */
+  row: omissible(fields({ included: maybe(list(commitRange)), orders }))
 })
 export type Offered = ValueOf<typeof offer>
 
@@ -90,7 +105,9 @@ export const supersededFields = {
   ...image,
   /** The copy's last snapshot. */
   snapshot: maybe(fields({ epoch: count, seq: count })),
-  attachments: omissible(bytes)
+  attachments: omissible(bytes),
+  /** The orders that its row may lack. */
+  orders: omissible(orders)
 }
 export const superseded = fields(supersededFields)
 export type SupersededImage = ValueOf<typeof superseded>

@@ -8,6 +8,7 @@ import type { Machine } from "./Machine.ts"
 import { type StoreArrival, type StoreCondition, type StoreKind, StoreLinks, type StoreScope } from "./StoreLinks.ts"
 import { StrictStore } from "./StrictStore.ts"
 import type { Timeline } from "./Timeline.ts"
+import { type RowCommit, type Transactions, transactionsOf, withTransactions } from "../../rows/transactions.ts"
 
 /** The stores of a world, as one run of a node reaches them. */
 export interface NodeStores {
@@ -29,8 +30,10 @@ export class Stores {
   readonly #snapshots = SnapshotStore.makeMemory()
   readonly #names = NameStore.makeMemory("simulated")
   readonly #strict: StrictStore
+  readonly #hasTransactions: boolean
 
-  constructor(timeline: Timeline, seed: number) {
+  constructor(timeline: Timeline, seed: number, hasTransactions = false) {
+    this.#hasTransactions = hasTransactions
     this.#links = new StoreLinks(timeline, seed)
     this.#strict = new StrictStore(timeline)
   }
@@ -62,6 +65,7 @@ export class Stores {
     const fenced = { fence: remote("fenced.fence", fence), put: remote("fenced.put", put) }
     const snapshots = { ...unfencedSnapshots, fenced }
     const names = this.#namesOf(machine)
+    if (this.#hasTransactions) withTransactions(snapshots, this.#transactionsOf(machine, names))
     const layer = Layer.succeedContext(
       Context.add(Context.make(SnapshotStore.SnapshotStore, snapshots), NameStore.NameStore, names)
     )
@@ -84,6 +88,25 @@ export class Stores {
     const remote = this.#remote(machine, "snapshots", snapshotStoreError)
     const { get, put, remove } = this.#snapshots
     return { get: remote("get", get), put: remote("put", put), remove: remote("remove", remove) }
+  }
+
+  #transactionsOf(machine: Machine, names: NameStore.NameStore): Transactions {
+    const remote = this.#remote(machine, "snapshots", snapshotStoreError)
+    const { commit, range, removeRange, removeRow } = transactionsOf(this.#snapshots)!
+    const { read, write } = this.#names
+    const commitWithRecord = Effect.fnUntraced(function* (change: RowCommit) {
+      const { name, record, sworm } = change
+      if (record === undefined) return yield* commit(change)
+      const [before] = yield* read(sworm, [name])
+      return before?.revision === record.revision - 1 && (yield* commit(change)) && (yield* write([record]))[0]!
+    })
+    return {
+      names,
+      commit: remote("commit", commitWithRecord),
+      range: remote("range", range),
+      removeRange: remote("removeRange", removeRange),
+      removeRow: remote("removeRow", removeRow)
+    }
   }
 
   #namesOf(machine: Machine): NameStore.NameStore {

@@ -33,6 +33,11 @@ export interface WorldOptions<A, E> {
    * only. Default `true`.
    */
   readonly promises?: boolean | undefined
+  /**
+   * Whether the stores write a state, its name's record and its items by one request, `commit`, as the `Sql` stores do.
+   * Default `false`: they behave like stores of your own.
+   */
+  readonly transactions?: boolean | undefined
 }
 
 /** An effect that runs on a node, and its result once it has ended. */
@@ -71,7 +76,7 @@ export class World<A, E = never> {
     this.#options = options
     this.#random = seededRandom(mix32(seed ^ 0x51ab))
     this.timeline = new Timeline(mix32(seed ^ 0x7133), options.promises)
-    this.stores = new Stores(this.timeline, mix32(seed ^ 0x5707))
+    this.stores = new Stores(this.timeline, mix32(seed ^ 0x5707), options.transactions)
     const machineOf = (node: string): Machine | undefined => this.nodes.get(node)?.machine
     this.network = Effect.runSync(VirtualNetwork.make({
       ...options.weather ?? FAIR,

@@ -1,6 +1,5 @@
 // An outdated copy or write undoes nothing that is stored, and an end leaves no log.
 import { assert, it } from "@effect/vitest"
-import { Option } from "effect"
 import { startBank } from "./accounts.ts"
 
 for (const side of ["other", "holder"] as const) {
@@ -30,7 +29,7 @@ it("A lease that is no longer renewed expires while a member is dead", async () 
 })
 
 it("Keys survive a copy that overtakes another and dies after a block of answers", async () => {
-  const { balance, cutOff, deposit, on, open, pass, restart, world } = await startBank()
+  const { balance, cutOff, deposit, open, pass, restart, world } = await startBank()
   const { holder, other } = await open()
   const depositAll = async () => {
     for (let key = 0; key < 300; key++) await deposit(holder, 1, `${key}`.padStart(36, "0"))
@@ -38,11 +37,10 @@ it("Keys survive a copy that overtakes another and dies after a block of answers
   await depositAll()
   await cutOff(holder)
   await deposit(other, 1)
-  const { epoch } = Option.getOrThrow(await on(other, (bank) => bank.whereis("ada")))
   let isKilled = false
-  world.stores.observe(({ args, method, node, result }) => {
-    if (isKilled || node !== holder || method !== "fenced.put" || result !== true) return
-    isKilled = String(args[1]).startsWith("answers") && (args[3] as { epoch: number }).epoch > epoch
+  world.stores.observe(({ args, method, node }) => {
+    if (isKilled || node !== holder || method !== "put") return
+    isKilled = String(args[1]).startsWith("answers")
     if (isKilled) world.crash(holder)
   })
   for (let tries = 0; tries < 20 && !isKilled; tries++) await deposit(holder, 0).catch(() => pass(3000))

@@ -104,9 +104,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
         fork(Effect.andThen(later, Effect.sync(() => process.awaitMove() && process.serve(epoch))))
         return true
       },
-      used: nothing,
-      keep: () => Effect.succeed("not kept"),
-      keepLater: nothing
+      used: nothing
     }
     const restart = isLikely(0.5) ? "permanent" : "transient"
     const process = new Watched(owner, hosted, type, "one", { type: type.name, args: {}, restart }, epoch)

@@ -107,6 +107,7 @@ export class Tellers {
       fenced: {
         ...fenced,
         put: (sworm, name, bytes, writer) => {
+          if (sworm === "") return fenced.put(sworm, name, bytes, writer)
           const node = decodeSnapshot(msgpack.decode(bytes)).holder.split("/")[1]!
           const one = { store: "snapshots", name, node, bytes: bytes.byteLength } as const
           return write(one, () => fenced.put(sworm, name, bytes, writer))

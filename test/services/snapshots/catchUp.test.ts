@@ -100,7 +100,7 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
     assert.deepStrictEqual(["before", "half"].filter((op) => written.some((text) => text.includes(op))), ["before"])
   })
 
-  it("and that costs nothing for a start or a call, and one write for a move", async () => {
+  it("and that takes no fence, and no other epoch after a move", async () => {
     const { counts, store } = countingStore()
     const town = await townOf(IDS, { store }, { merges: false })
     const { node } = await town.get("a", register(Once, "one"))
@@ -109,7 +109,7 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
     await town.ended(town.moving("one", IDS.find((id) => id !== node)!, node))
     const epoch = town.epoch("a", "one")
     for (const op of ["3", "4"]) await town.get("a", add(Once, "one", op))
-    assert.deepStrictEqual([counts.fences, town.epoch("a", "one")], [1, epoch])
+    assert.deepStrictEqual([counts.fences, town.epoch("a", "one")], [0, epoch])
   })
 })
 

@@ -56,7 +56,9 @@ describe("a turn", () => {
       await books.town.pass(2000)
       const rang = books.count("+rang")
       const exit = await books.town.ask("a", (bank) => books.client(bank).Read())
-      outcomes.add(JSON.stringify(exit._tag === "Success" ? exit.value : /NotRegistered/.exec(textOf(exit))?.[0]))
+      outcomes.add(
+        JSON.stringify(exit._tag === "Success" ? exit.value : /NotRegistered/.exec(textOf(exit))?.[0] ?? textOf(exit))
+      )
       assert.strictEqual(rang, exit._tag === "Success" && exit.value.includes("rang") ? 1 : 0, `lost at ${atMs} ms`)
     }
     assert.sameMembers([...outcomes], ["[]", JSON.stringify(whole)])
@@ -136,6 +138,8 @@ it("the answer in a replica's snapshot is not given before the store has the cha
   let isWritable = true
   const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
   const books = await new Books({
+    // otherwise it would start from the row
+    merges: true,
     store: ({ fenced, ...store }) => ({
       ...store,
       fenced: { ...fenced!, put: (...write) => Effect.suspend(() => isWritable ? fenced!.put(...write) : away) }

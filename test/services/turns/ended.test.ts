@@ -3,6 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import type { SnapshotStore } from "@sworm/sworm"
 import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { isEndedRow } from "../../../src/protocol/rules/rows.ts"
+import { decodeRow } from "../../../src/protocol/wire/rows.ts"
 
 type Operation = "put" | "remove" | "fence"
 
@@ -49,7 +51,7 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     assert.deepStrictEqual(await reopened(books), [])
   })
 
-  it("nothing is left in the store a minute after such an end", async () => {
+  it("no state is left in the store a minute after such an end", async () => {
     const { books, delays } = withDelays("memory", isFenced)
     await books.open()
     delays.put = 500
@@ -57,7 +59,8 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     await books.town.pass(100)
     await close(books, "a")
     await books.town.pass(65_000)
-    assert.isUndefined(await Effect.runPromise(books.stores.snapshots.get("Bank", NAME)))
+    const left = await Effect.runPromise(books.stores.snapshots.get("Bank", NAME))
+    assert.strictEqual(left && isEndedRow(decodeRow(left)), isFenced ? true : undefined)
   })
 
   it("a copy behind a partition acknowledges nothing after the end", async () => {

@@ -2,6 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { isEndedRow } from "../../../src/protocol/rules/rows.ts"
+import { decodeRow } from "../../../src/protocol/wire/rows.ts"
 
 const close = (books: Books, by: string): void =>
   void books.town.begin(
@@ -45,7 +47,16 @@ describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
     let removals = 0
     const books = await new Books({
       town: { strict: () => ({}) },
-      store: (store) => ({ ...store, remove: (...at) => ++removals === 1 ? Effect.never : store.remove(...at) })
+      store: ({ fenced, ...store }) => ({
+        ...store,
+        fenced: {
+          ...fenced!,
+          put: (...write) =>
+            write[1] === NAME && isEndedRow(decodeRow(write[2])) && ++removals === 1
+              ? Effect.never
+              : fenced!.put(...write)
+        }
+      })
     }).open(Account, ["a"])
     await books.done("a", "+paid")
     close(books, by)

@@ -6,10 +6,11 @@ import { Process, Sworm } from "@sworm/sworm"
 import type { Files } from "../../../adapters/snapshots/SnapshotDirectory.ts"
 import { makeFileSystem } from "../../../adapters/snapshots/store.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
-import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../../../src/protocol/rules/snapshots.ts"
+import type { Snapshot } from "../../../src/protocol/rules/snapshots.ts"
 import { Town } from "../simulated.ts"
 import { steer } from "../support.ts"
 import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { decodeRow, encodeRow } from "../../../src/protocol/wire/rows.ts"
 
 const filesIn = (disk: Map<string, Uint8Array>): Files => {
   const done = () => Promise.resolve()
@@ -81,10 +82,11 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
 
 describe("a stored state that can't be decoded", () => {
   const change = async (books: Books, how: (stored: Snapshot) => Partial<Snapshot>): Promise<Uint8Array> => {
-    const { get, put } = books.stores.snapshots
-    const stored = decodeSnapshot(msgpack.decode((await Effect.runPromise(get("Bank", NAME)))!))
-    const bytes = new Uint8Array(msgpack.encode(encodeSnapshot({ ...stored, ...how(stored) })))
-    await Effect.runPromise(put("Bank", NAME, bytes))
+    const { fenced, get } = books.stores.snapshots
+    const stored = decodeRow((await Effect.runPromise(get("Bank", NAME)))!)
+    const head = { ...stored.head, version: stored.head.version + 1, id: "other.1" }
+    const bytes = encodeRow({ ...stored, ...how(stored) }, head)
+    await Effect.runPromise(fenced!.put("Bank", NAME, bytes, { epoch: head.version, copy: head.id }))
     return bytes
   }
 

@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Supervisor, SwormError } from "@sworm/sworm"
 import { Account, Books, NAME, Periodic } from "./accounts.ts"
+import { decodeRow } from "../../../src/protocol/wire/rows.ts"
 
 /** Books whose store only "a" can reach while `link.isCut`. */
 const withLink = (merges: boolean) => {
@@ -16,7 +17,7 @@ const withLink = (merges: boolean) => {
       get: (...args) => link.isCut ? away : store.get(...args),
       fenced: {
         fence: (...args) => link.isCut ? away : fenced!.fence(...args),
-        put: (...args) => link.isCut && !args[3].copy.endsWith("/a") ? away : fenced!.put(...args)
+        put: (...args) => link.isCut && !decodeRow(args[2]).holder.endsWith("/a") ? away : fenced!.put(...args)
       }
     })
   })

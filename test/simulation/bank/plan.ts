@@ -43,7 +43,7 @@ const firstFeatures = [
 ] as const
 
 /** What `--without` can switch off: parts of the workload, of the nodes' setup, and kinds of faults. */
-export const features = [...firstFeatures, "transfers", "tills", "rivals", ...safeFeatures] as const
+export const features = [...firstFeatures, "transfers", "tills", "rivals", "transactions", ...safeFeatures] as const
 export type Feature = typeof features[number]
 
 export interface Setup {
@@ -56,6 +56,8 @@ export interface Setup {
   readonly merges: boolean
   /** Whether accounts send, which they can't with a `resolveConflict`. */
   readonly sends: boolean
+  /** Whether the stores have transactions, as those in SQL have. */
+  readonly transactions: boolean
   readonly sleeps: boolean
   /** Whether accounts have the default restart limit, or one that they never reach. */
   readonly givesUp: boolean
@@ -112,6 +114,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
   const laterDice = diceOf(seed, 3)
   for (const feature of ["transfers", "tills"] as const) if (laterDice.chance(0.85)) chosen.add(feature)
   if (laterDice.chance(0.25)) chosen.add("rivals")
+  if (laterDice.chance(0.5)) chosen.add("transactions")
   const isAllowed: Has = (feature) => !without.includes(feature)
   const has: Has = (feature) => chosen.has(feature) && isAllowed(feature)
   const isStrict = (dice.chance(STRICT_SHARE) && isAllowed("strict")) || !isAllowed("gossip")
@@ -130,6 +133,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     switches: has("switch") && (!isStrict || sleepingNames === "all") && isAllowed(isStrict ? "gossip" : "strict"),
     merges: has("merges"),
     sends: has("transfers") && !has("merges"),
+    transactions: has("transactions"),
     sleeps: has("sleep"),
     givesUp: has("giveups") && has("deaths"),
     restartsNodes: dice.chance(0.7),

@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
 import { QUIET_MS, type Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"
+import { inParts } from "./arrivals.ts"
 import { checkers } from "./checkers.ts"
 import { AUDIT_MS, Clients } from "./client.ts"
 import { entriesIn, subjectOf, subjects } from "./entries.ts"
@@ -68,14 +69,20 @@ class History {
       () => this.#backend,
       (machine) => this.safes?.layerOn(machine)
     )
-    this.world = new Simulation.World({ seed, node, silenceTimeoutMs: SILENCE_MS, promises: false })
+    this.world = new Simulation.World({
+      seed,
+      node,
+      silenceTimeoutMs: SILENCE_MS,
+      promises: false,
+      transactions: setup.transactions
+    })
     this.world.trace.isVerbose = verbose
     this.world.trace.remark(0, JSON.stringify(setup))
-    this.world.stores.observe((arrival) => this.#onArrival(arrival))
+    this.world.stores.observe(inParts((arrival) => this.#onArrival(arrival)))
     this.#sends = new StoredSends(this.ledger)
-    if (setup.sends) this.world.stores.observe((arrival) => this.#sends.onArrival(arrival))
+    if (setup.sends) this.world.stores.observe(inParts((arrival) => this.#sends.onArrival(arrival)))
     this.#clients = new Clients(this.world, this.ledger, setup)
-    this.safes = setup.safes && new Safes(setup.safes, this.world, (nodes) => {
+    this.safes = setup.safes && new Safes(setup.safes, this.world, setup.transactions, (nodes) => {
       this.#inflictOnAll("Crash", nodes)
       this.#inflictOnAll("Start", nodes)
     })

@@ -20,10 +20,16 @@ describe("a seed of the bank with transfers", () => {
     ["forgets a sender whose end a strict backend has refused", 2900835, 2],
     ["wakes a name whose record has reached the store long after its due time", 2911025, 2]
   ])("%s", async (_, seed, nodes) => {
-    assert.deepStrictEqual((await simulate(planOf(seed, { nodes, without: ["rivals", "safes"] }))).violations, [])
+    assert.deepStrictEqual(
+      (await simulate(planOf(seed, { nodes, without: ["rivals", "safes", "transactions"] }))).violations,
+      []
+    )
   }, TIMEOUT_MS)
 
   it("goes on with a receiver whose stop a merge has replaced", async () => {
-    assert.deepStrictEqual((await simulate(planOf(5910777, { nodes: 5, without: ["safes"] }))).violations, [])
+    assert.deepStrictEqual(
+      (await simulate(planOf(5910777, { nodes: 5, without: ["safes", "transactions"] }))).violations,
+      []
+    )
   }, TIMEOUT_MS)
 })

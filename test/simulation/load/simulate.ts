@@ -42,7 +42,12 @@ class History implements Hooks {
   constructor(plan: Plan, verbose: boolean) {
     this.#plan = plan
     this.#dice = diceOf(plan.seed, 0xca11)
-    this.world = new Simulation.World({ seed: plan.seed, node: nodesOf(plan, this), promises: false })
+    this.world = new Simulation.World({
+      seed: plan.seed,
+      node: nodesOf(plan, this),
+      promises: false,
+      transactions: plan.seed % 4 >= 2
+    })
     this.world.trace.isVerbose = verbose
     if (verbose) {
       this.world.stores.observe(({ args, method, node, store }) => {

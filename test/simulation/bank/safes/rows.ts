@@ -81,11 +81,11 @@ export class Rows {
     this.#outages.delete(scope)
   }
 
-  remnantsOf(safe: SafeRecord): ReadonlyArray<Remnant> {
+  remnantsOf(safe: SafeRecord, hasTransactions: boolean): ReadonlyArray<Remnant> {
     return [...this.#rows].filter(([, row]) => row.safe === safe).map(([key, { isPart, node, writtenMs }]) => {
       const isHit = (one: Trouble): boolean =>
         (one.node ?? node) === node && one.fromMs - COMMIT_MS <= writtenMs && writtenMs <= one.toMs + COMMIT_MS
-      return { key, isPart, writtenMs, mayBeOrphan: isPart && this.#troubles.some(isHit) }
+      return { key, isPart, writtenMs, mayBeOrphan: isPart && !hasTransactions && this.#troubles.some(isHit) }
     })
   }
 }

@@ -3,6 +3,7 @@ import { Cause, Effect, Exit, Schedule } from "effect"
 import type { Simulation } from "@sworm/sworm/testing"
 import { AUDIT_MS } from "../client.ts"
 import type { World } from "../nodes.ts"
+import { inParts } from "../arrivals.ts"
 import { type Client, clientOf } from "./client.ts"
 import type { Order, SafeOperation, SafeSetup } from "./plan.ts"
 import { safesOn, type Services } from "./process.ts"
@@ -17,16 +18,23 @@ export class Safes {
   readonly rows = new Rows(this.records)
   readonly #setup: SafeSetup
   readonly #world: World
+  readonly #hasTransactions: boolean
   readonly #restart: (nodes: ReadonlyArray<string>) => void
   readonly #services = new Map<string, Services>()
   #tear: Extract<Order, { _tag: "Tear" }> & { readonly node: string; readonly safe: string } | undefined
   #lastId = 0
 
-  constructor(setup: SafeSetup, world: World, restart: (nodes: ReadonlyArray<string>) => void) {
+  constructor(
+    setup: SafeSetup,
+    world: World,
+    hasTransactions: boolean,
+    restart: (nodes: ReadonlyArray<string>) => void
+  ) {
+    this.#hasTransactions = hasTransactions
     this.#setup = setup
     this.#world = world
     this.#restart = (nodes) => void world.timeline.at(this.#nowMs, () => restart(nodes))
-    world.stores.observe((arrival) => this.#onArrival(arrival))
+    world.stores.observe(inParts((arrival) => this.#onArrival(arrival)))
   }
 
   layerOn(machine: Simulation.Machine): ReturnType<typeof safesOn> {
@@ -67,9 +75,10 @@ export class Safes {
     await this.audit(node, "after its puts were repeated")
     const ended = await this.#forEach(node, "immortal", "doesn't end", (client) => client.close)
     const untilMs = this.#nowMs + ERASE_MS
-    const isErased = (safe: SafeRecord) => this.rows.remnantsOf(safe).every(({ mayBeOrphan }) => mayBeOrphan)
+    const isErased = (safe: SafeRecord) =>
+      this.rows.remnantsOf(safe, this.#hasTransactions).every(({ mayBeOrphan }) => mayBeOrphan)
     while (this.#nowMs < untilMs && !ended.every(isErased)) await this.#world.timeline.pass(this.#nowMs + 500)
-    for (const safe of ended) safe.remnants = this.rows.remnantsOf(safe)
+    for (const safe of ended) safe.remnants = this.rows.remnantsOf(safe, this.#hasTransactions)
   }
 
   get #nowMs(): number {

@@ -2,17 +2,15 @@
  * The engine's side of a process: renews its claim when it restarts, ends its registration, and stores its timers,
  * links and groups.
  */
-import { Deferred, Effect, Exit } from "effect"
+import { Deferred, Effect } from "effect"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
-import { dueAt } from "../protocol/rules/durableNames.ts"
 import { areSameTimers, ownId } from "../protocol/rules/timers.ts"
 import { Alarms, later } from "../util/alarms.ts"
 import { describe } from "../util/describe.ts"
 import { countProcess } from "../util/effectInternals.ts"
 import { AnswerExpiry } from "../process/answerExpiry.ts"
 import type { LocalProcess, ProcessOwner } from "../process/localProcess.ts"
-import type { ClaimOutcome } from "../process/commits.ts"
 import type { Core } from "../node/core.ts"
 import type { StoredSends } from "../sends/storedSends.ts"
 import type { DurableParts } from "../durable/parts.ts"
@@ -22,17 +20,16 @@ import { CLOSE_MS } from "../registration/unregister.ts"
 import { moveOn } from "../handoff/moveOn.ts"
 import type { HandoffParts } from "../handoff/parts.ts"
 import type { RegistrationParts } from "../registration/parts.ts"
-import type { SnapshotParts } from "../snapshots/parts.ts"
 import { makeProbations } from "./probations.ts"
+import type { StorageOwner } from "../process/storage.ts"
 
 /** The parts that a process reaches through its owner. */
 export type OwnerParts =
-  & { readonly core: Core; readonly sends: StoredSends }
+  & { readonly core: Core; readonly sends: StoredSends; readonly committer: StorageOwner<LocalProcess> }
   & Pick<DurableParts, "durable" | "storedEnds">
-  & Pick<SnapshotParts, "snapshots" | "stored">
   & Pick<RegistrationParts, "ends">
   & Pick<HandoffParts, "mover" | "redistribution">
-  & Pick<SupervisionParts, "givenUps" | "links" | "outdated" | "residency" | "snapshotQueue" | "timers">
+  & Pick<SupervisionParts, "givenUps" | "links" | "residency" | "snapshotQueue" | "timers">
 
 /** Limit for the answers to messages with a key that a process remembers, and the same as a share of `maxStateBytes`. */
 const MAX_ANSWER_BYTES = 4 * 1024 * 1024
@@ -45,8 +42,8 @@ const END_MS = 10_000
 const acceptedEnds = new WeakMap<LocalProcess, Deferred.Deferred<boolean>>()
 
 export const ownerOf = (parts: OwnerParts): ProcessOwner => {
-  const { core, durable, ends, givenUps, links, mover, outdated, redistribution, residency } = parts
-  const { sends, snapshotQueue, snapshots, storedEnds, timers } = parts
+  const { core, durable, ends, givenUps, links, mover, redistribution, residency } = parts
+  const { sends, snapshotQueue, storedEnds, timers } = parts
   const { closings, forked, linkedFailures, names, operations, quorum, reports } = core
   const { authority, directory, fork, node, nowMs, options, processes, stamps, timings, wallMs } = core.parts
   const answers = new AnswerExpiry(fork)
@@ -55,14 +52,6 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
 
   const armTimers = (process: LocalProcess): void =>
     timers.replace(process, process.alarmsOf(names.extras(process.sworm, process.name)?.timers ?? []))
-
-  const keepClaim = (process: LocalProcess): Effect.Effect<ClaimOutcome> => {
-    if (!durable.keeps(process.sworm)) return Exit.succeed("kept")
-    return Effect.match(durable.settled(process.sworm, process.name, "store"), {
-      onFailure: () => "not kept",
-      onSuccess: (outcome) => outcome === "written" && !outdated.has(process) ? "kept" : "superseded"
-    })
-  }
 
   return {
     node,
@@ -191,37 +180,8 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     used: (process) => residency.used(process),
     sends,
     deadlines: new Alarms(nowMs, (millis, run) => fork(later(millis, run))),
-    logParts: parts.stored.logParts,
-    keep: (process, taken) => {
-      const recorded = taken.hasSends
-        ? sends.mark(process)
-        : durable.mayHaveRival(process.sworm, claimOf(process))
-        ? keepClaim(process)
-        : undefined
-      return recorded === undefined ? snapshots.keep(process, taken) : Effect.flatMapEager(
-        recorded,
-        (outcome) => outcome === "kept" ? snapshots.keep(process, taken) : Exit.succeed(outcome)
-      )
-    },
-    hasStore: () => snapshots.hasStore,
-    keepClaim,
-    keepDue: (process, dueMs) => {
-      const { name, sworm } = process
-      const claim = durable.keeps(sworm) ? claimOf(process) : undefined
-      if (claim === undefined) return Exit.succeed("kept")
-      // otherwise the record is early enough, once the writes that are under way have ended
-      if (dueMs < (dueAt(claim, wallMs()) ?? Infinity)) durable.claimed(sworm, name, claim)
-      return keepClaim(process)
-    },
-    isOutdated: (process) => {
-      const { name, sworm } = process
-      if (!durable.keeps(sworm)) return Exit.succeed(false)
-      if (outdated.has(process)) return Exit.succeed(true)
-      // the store compares the claim only when it is written
-      durable.claimed(sworm, name, claimOf(process))
-      return Effect.map(Effect.exit(durable.settled(sworm, name, "store")), () => outdated.has(process))
-    },
-    keepEnd: (process) => {
+    storage: parts.committer,
+    awaitEnd: (process) => {
       const { name, sworm } = process
       const accepted = acceptedEnds.get(process)
       if (accepted !== undefined) {
@@ -230,7 +190,6 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       return durable.keeps(sworm) ? Effect.isSuccess(durable.settled(sworm, name, "store")) : undefined
     },
     maxAnswerBytes: Math.min(MAX_ANSWER_BYTES, options.maxStateBytes * ANSWERS_SHARE),
-    remembers: (process) => answers.add(process),
-    keepLater: (process, inMs) => snapshotQueue.add(process, inMs)
+    remembers: (process) => answers.add(process)
   }
 }

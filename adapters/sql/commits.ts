@@ -1,0 +1,122 @@
+/** The commit of a row in SQL: the row, its items and its name's record in one transaction. */
+import { Effect } from "effect"
+import type { RowCommit } from "../../src/rows/transactions.ts"
+import type { WriteKind } from "./GroupCommit.ts"
+import {
+  BYTES,
+  type Database,
+  type Dialect,
+  partsOf,
+  SHARED_LOCK_MS,
+  type Statement,
+  type Value,
+  valuesOf
+} from "./database.ts"
+import { planNames } from "./names.ts"
+import type { Tables } from "./tables.ts"
+import { areWritten, PLACE, sortedByPlace, toBytes } from "./text.ts"
+
+export interface EncodedCommit {
+  readonly sworm: Uint8Array
+  readonly name: Uint8Array
+  readonly key: string
+  readonly id: Uint8Array
+  readonly commit: RowCommit
+}
+
+/** The column `copy` has the id of the last commit. With a join, SQLite would search the whole table instead. */
+const idOfRow = ({ snapshots }: Tables): string =>
+  `(SELECT o.copy FROM ${snapshots} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
+
+/** Limits the wait for a locked row in a statement that commits by itself. */
+const BRIEFLY = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
+
+/** PostgreSQL compares the version again after it has waited for a row's lock. */
+const upsertRows = (
+  tables: Tables,
+  dialect: Dialect,
+  rows: ReadonlyArray<EncodedCommit>,
+  isAlone = false
+): Statement => {
+  const bytes = BYTES[dialect]
+  const hasRecords = rows.some(({ commit }) => commit.record !== undefined)
+  const revision = `(SELECT n.revision FROM ${tables.names} n WHERE n.sworm = v.column1 AND n.name = v.column2${
+    dialect === "pg" ? " FOR UPDATE" : ""
+  })`
+  const params: Array<Value> = []
+  for (const { commit: { data, over, record, version }, id, name, sworm } of rows) {
+    params.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over))
+    if (hasRecords) params.push(record === undefined ? null : record.revision - 1)
+  }
+  return {
+    sql: `INSERT INTO ${tables.snapshots} AS s (sworm, name, data, epoch, copy)
+      SELECT v.column1, v.column2, v.column3, v.column4, v.column5
+      FROM ${valuesOf([bytes, bytes, bytes, "BIGINT", bytes, bytes, ...hasRecords ? ["BIGINT"] : []], rows.length)}
+      WHERE (v.column6 IS NULL OR ${idOfRow(tables)} IN (v.column6, v.column5))
+        ${hasRecords ? `AND (v.column7 IS NULL OR v.column7 = ${revision})` : ""} ${isAlone ? `AND ${BRIEFLY}` : ""}
+      ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
+      WHERE ${IS_LATER}
+      RETURNING ${PLACE[dialect]}`,
+    params
+  }
+}
+
+/** The condition of `FencedSnapshots.put`. */
+export const IS_LATER =
+  "s.epoch IS NULL OR excluded.epoch > s.epoch OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))"
+
+/** PostgreSQL plans this faster than the upsert. */
+const updateRow = (
+  { snapshots }: Tables,
+  { commit: { data, over, version }, id, name, sworm }: EncodedCommit
+): Statement => ({
+  sql:
+    `UPDATE ${snapshots} SET data = ?, epoch = ?, copy = ? WHERE sworm = ? AND name = ? AND copy IN (?, ?) AND ${BRIEFLY} RETURNING 1`,
+  params: [data, version, id, sworm, name, toBytes(over!), id]
+})
+
+const writeItems = (tables: Tables, dialect: Dialect, rows: ReadonlyArray<EncodedCommit>): ReadonlyArray<Statement> => {
+  const bytes = BYTES[dialect]
+  const items = rows.flatMap(({ commit, id, name, sworm }) =>
+    commit.items.map(([key, value]) => [sworm, name, id, toBytes(key), ...value === undefined ? [] : [value]])
+  )
+  const ofWinners = (columns: string, part: ReadonlyArray<ReadonlyArray<Value>>): string =>
+    `SELECT CAST('' AS ${bytes}), ${columns} FROM ${valuesOf(part[0]!.map(() => bytes), part.length)}
+      WHERE ${idOfRow(tables)} = v.column3`
+  const puts = partsOf(items.filter(({ length }) => length === 5)).map((part) => ({
+    sql: `INSERT INTO ${tables.snapshots} (sworm, name, data) ${ofWinners("v.column4, v.column5", part)}
+      ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data`,
+    params: part.flat()
+  }))
+  const removals = partsOf(items.filter(({ length }) => length === 4)).map((part) => ({
+    sql: `DELETE FROM ${tables.snapshots} WHERE (sworm, name) IN (${ofWinners("v.column4", part)})`,
+    params: part.flat()
+  }))
+  return [...puts, ...removals]
+}
+
+export const commits = (tables: Tables, { dialect, send }: Database): WriteKind<EncodedCommit, boolean> => ({
+  isConditional: true,
+  placeOf: ({ key }) => key,
+  bytesOf: ({ commit: { data, items }, name }) =>
+    items.reduce((sum, [key, value]) => sum + 100 + key.length + (value?.length ?? 0), 200 + name.length + data.length),
+  shortcut: send && ((rows) => {
+    if (rows.some(({ commit }) => commit.items.length > 0 || commit.record !== undefined)) return undefined
+    const isLone = rows.length === 1 && rows[0]!.commit.over !== undefined
+    const statement = isLone ? updateRow(tables, rows[0]!) : upsertRows(tables, dialect, sortedByPlace(rows), true)
+    return Effect.map(send(statement), (written) => areWritten(rows, written))
+  }),
+  plan: (rows) => {
+    const upserts = (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part) =>
+      upsertRows(tables, dialect, part)
+    )
+    const records = rows.flatMap(({ commit: { record }, id, name, sworm }) =>
+      record === undefined ? [] : [{ sworm, name, record, id }]
+    )
+    const recording = records.length === 0 ? [] : planNames(tables, dialect, records, idOfRow(tables)).statements
+    return {
+      statements: [...upserts, ...writeItems(tables, dialect, rows), ...recording],
+      results: (returned) => areWritten(rows, returned.slice(0, upserts.length).flat())
+    }
+  }
+})

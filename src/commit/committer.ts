@@ -1,0 +1,116 @@
+/** The order of a commit: what is written where, before a snapshot of a process counts as stored. */
+import { Effect } from "effect"
+import type { DurableParts } from "../durable/parts.ts"
+import type { LogParts } from "../hosted/ownCode.ts"
+import { encodeHandled } from "../image/handled.ts"
+import type { Core } from "../node/core.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { type CommitOutcome, FAILED, type StorageOwner, STORED, type Taken } from "../process/storage.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { isInUse } from "../protocol/rules/sends.ts"
+import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import type { StoredSends } from "../sends/storedSends.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+import { floorsFor } from "../snapshots/retaining.ts"
+import type { SupervisionParts } from "../supervision/parts.ts"
+import { RecordWriter } from "./recordWriter.ts"
+import { logPartsIn } from "./rowItems.ts"
+import { RowWriter } from "./rowWriter.ts"
+
+const NOTHING = new Uint8Array()
+
+export type CommitterParts =
+  & { readonly core: Core; readonly sends: StoredSends }
+  & Pick<DurableParts, "durable">
+  & Pick<SnapshotParts, "merger" | "replication" | "rows" | "sharing">
+  & Pick<SupervisionParts, "outdated" | "snapshotQueue">
+
+export class Committer implements StorageOwner<LocalProcess> {
+  readonly hasStore: boolean
+  readonly logParts: LogParts | undefined
+  readonly #parts: CommitterParts
+  readonly #records: RecordWriter
+  readonly #row: RowWriter | undefined
+
+  constructor(parts: CommitterParts) {
+    const { rows } = parts
+    this.#parts = parts
+    this.#records = new RecordWriter(parts)
+    this.#row = rows && new RowWriter({ ...parts, rows, records: this.#records })
+    this.hasStore = rows !== undefined
+    this.logParts = rows && logPartsIn(rows)
+  }
+
+  readonly commit: (process: LocalProcess, taken: Taken) => Effect.Effect<CommitOutcome> = Effect.fnUntraced(
+    { self: this },
+    function* (this: Committer, process: LocalProcess, taken: Taken): Effect.fn.Return<CommitOutcome> {
+      const { core, replication, sends } = this.#parts
+      // 1. the mark of sends in the claim, so that no node drops them
+      if (isInUse(taken.image.ledger) && !(yield* sends.mark(process))) return FAILED
+
+      // 2. the name's record, so that it wakes the process in time. With transactions it goes with the row
+      const isTogether = this.#records.goesWithRow(process, taken)
+      const recorded = isTogether ? STORED : yield* this.#records.writeBefore(process, taken)
+      if (recorded !== STORED) return recorded
+
+      // 3. the replicas, if it has any. A partition side without quorum acknowledges nothing
+      const claim = core.names.claimOf(process)
+      if (claim === undefined || taken.isVoid() || !core.quorum.isBigEnough(process.hosted)) return FAILED
+      const snapshot = this.#snapshotOf(process, claim, taken)
+      const replicas = replication.replicasOf(process)
+      const replicated = yield* replication.replicate(process, replicas, snapshot, taken)
+      if (replicated !== STORED) return replicated
+
+      // 4. the row and its items, over the row that this copy has read
+      const record = isTogether ? this.#records.lend(process, claim, taken) : undefined
+      if (isTogether && record === undefined) return yield* this.commit(process, taken)
+      const written = this.#row === undefined ? STORED : yield* this.#row.write(process, snapshot, taken, record)
+      if (written === "without the record") return yield* this.commit(process, taken)
+      if (written !== STORED) return written
+
+      // 5. the claim, which tells a failover where the snapshots are
+      const list = (): boolean => replication.list(process, snapshot, replicas)
+      return (record === undefined ? list() : this.#records.follow(process, claim, taken, list)) ? STORED : FAILED
+    }
+  )
+
+  /** Its state is added where that is sent or stored whole. */
+  #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, { answered, seq, takenMs }: Taken): Snapshot {
+    const { core } = this.#parts
+    const { name, snapshots, sworm, type } = process
+    const floors = floorsFor(core, process)
+    return {
+      epoch,
+      seq,
+      holder: core.parts.node.section,
+      after: snapshots!.ancestry.after,
+      takenMs,
+      continuity,
+      isComplete: snapshots!.isEachCall,
+      type: type.name,
+      state: NOTHING,
+      handled: encodeHandled(core.parts, sworm, name, process, { answered, floors, isForLoss: true })
+    }
+  }
+
+  schedule(process: LocalProcess, inMs: number): void {
+    this.#parts.snapshotQueue.add(process, inMs)
+  }
+
+  /** A strict backend has the one claim of a name itself. */
+  storesOrders({ type }: LocalProcess): boolean {
+    return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)
+  }
+
+  commitEnd(process: LocalProcess): Effect.Effect<CommitOutcome> | undefined {
+    return this.storesOrders(process) && this.#parts.sharing.isCached(process) ? this.#row!.end(process) : undefined
+  }
+
+  awaitRecord(process: LocalProcess): Effect.Effect<CommitOutcome> {
+    return this.#records.settled(process)
+  }
+
+  isOutdated(process: LocalProcess): Effect.Effect<boolean> {
+    return this.#records.isOutdated(process)
+  }
+}

@@ -1,0 +1,62 @@
+/** The interface between the snapshots of a process and its node, which commits them (`src/commit`). */
+import type { Effect } from "effect"
+import type { LogParts } from "../hosted/ownCode.ts"
+import type { Image } from "../image/image.ts"
+import type { PackedState } from "../image/packedState.ts"
+import type { MovedCall } from "../protocol/rules/calls.ts"
+import type { SnapshotId } from "../protocol/rules/snapshots.ts"
+
+export type CommitOutcome =
+  | { readonly _tag: "Stored" }
+  /** A replica or a store has not answered. */
+  | { readonly _tag: "Failed" }
+  /** Another copy of the process goes first, or has committed a state that this one lacks. */
+  | { readonly _tag: "Superseded" }
+  /** `Refused`: another cluster uses the store. `Unfit`: the state can't be encoded. */
+  | { readonly _tag: "Refused" | "Unfit"; readonly detail: string }
+
+export const STORED: CommitOutcome = { _tag: "Stored" }
+export const FAILED: CommitOutcome = { _tag: "Failed" }
+export const SUPERSEDED: CommitOutcome = { _tag: "Superseded" }
+
+/** Delay before a failed commit is tried again. */
+export const RETRY_MS = 100
+
+/** An image, and its bytes. */
+export interface Captured {
+  readonly image: Image
+  readonly state: PackedState
+}
+
+/** A snapshot that is to be committed. */
+export interface Taken extends Captured {
+  readonly seq: number
+  /** In ms since 1970. */
+  readonly takenMs: number
+  /** Replies that wait for this snapshot. They are stored with it, for the deduplication of retried calls. */
+  readonly answered: ReadonlyArray<MovedCall>
+  /** The previous snapshot, which the replicas may have: then only the difference is sent. */
+  readonly before: KeptState | undefined
+  /** Whether the process has replaced its image since: then this one must not be written. */
+  readonly isVoid: () => boolean
+}
+
+export interface KeptState extends SnapshotId {
+  readonly state: PackedState
+}
+
+export interface StorageOwner<P> {
+  /** `undefined` without a snapshot store. */
+  readonly logParts: LogParts | undefined
+  readonly hasStore: boolean
+  commit(process: P, taken: Taken): Effect.Effect<CommitOutcome>
+  schedule(process: P, inMs: number): void
+  /** Whether its row has its metadata, groups, aliases and renewals. */
+  storesOrders(process: P): boolean
+  /** Commits an end that this copy has decided; `undefined` if no other copy can have changes that it lacks. */
+  commitEnd(process: P): Effect.Effect<CommitOutcome> | undefined
+  /** Waits until the record of a durable name has its claim. */
+  awaitRecord(process: P): Effect.Effect<CommitOutcome>
+  /** Whether the record of a durable name is that of another copy. */
+  isOutdated(process: P): Effect.Effect<boolean>
+}

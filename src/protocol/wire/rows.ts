@@ -1,0 +1,68 @@
+/**
+ * The stored form of a row. Earlier releases demand a snapshot of ten fields, so the head is the first of its handled calls, in
+ * the form of one that has expired. They read such a row, and write one without a head.
+ */
+import { type ClaimDetails, commitId, NO_HEAD, type ProcessRow, type RowHead } from "../rules/rows.ts"
+import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../rules/snapshots.ts"
+import { msgpack } from "./codec.ts"
+import { joinedBytes } from "./patchedBytes.ts"
+import { asArray, asCount, asText, asTexts, optional } from "./reading.ts"
+
+const HEAD = "0/row"
+
+const encodeHead = ({ details, ended, garbage, id, registrations, setAside, version }: RowHead): unknown => [
+  version,
+  id,
+  registrations,
+  ended,
+  details === undefined ? null : [
+    details.claimVersion,
+    details.groups,
+    details.aliases,
+    ...details.metadata === undefined ? [] : [details.metadata]
+  ],
+  setAside,
+  garbage
+]
+
+const decodeDetails = (u: unknown): ClaimDetails => {
+  const [claimVersion, groups, aliases, metadata] = asArray(u)
+  return { claimVersion: asCount(claimVersion), groups: asTexts(groups), aliases: asTexts(aliases), metadata }
+}
+
+const decodeHead = (u: unknown): RowHead => {
+  const [version, id, registrations, ended, details, setAside, garbage] = asArray(u)
+  return {
+    version: asCount(version),
+    id: asText(id),
+    registrations: asTexts(registrations),
+    ended: asTexts(ended),
+    details: optional(details, decodeDetails),
+    setAside: asTexts(setAside),
+    garbage: asTexts(garbage)
+  }
+}
+
+export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
+  const [calls, casts, floors] = asArray(snapshot.handled)
+  const handled = [[[HEAD, snapshot.epoch, 0, [0, encodeHead(head)]], ...asArray(calls)], casts, floors]
+  return new Uint8Array(msgpack.encode(encodeSnapshot(snapshot).with(-1, handled)))
+}
+
+/** Throws `BadFrame` on anything else. */
+export const decodeRow = (bytes: Uint8Array): ProcessRow => {
+  const snapshot = decodeSnapshot(msgpack.decode(bytes))
+  const { epoch, holder, seq, takenMs } = snapshot
+  const [all, casts, floors] = asArray(snapshot.handled ?? [[], [], []])
+  const calls = asArray(all).map((call) => asArray(call))
+  // an earlier release may pass a head on, under a later epoch
+  const own = calls.find(([caller, itsEpoch]) => caller === HEAD && itsEpoch === epoch)
+  return {
+    ...snapshot,
+    state: joinedBytes(snapshot.state),
+    handled: [calls.filter(([caller]) => caller !== HEAD), casts, floors],
+    head: own === undefined
+      ? { ...NO_HEAD, id: commitId(`${takenMs}/${epoch}/${holder}`, seq) }
+      : decodeHead(asArray(own[3])[1])
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * The transactions of Sworm's own stores. They are found by the identity of a store: a program that wraps one, as in
+ * `{ ...store, put }`, expects every write to pass through its methods.
+ */
+import type { Effect } from "effect"
+import type { NameStore, WrittenName } from "../NameStore.ts"
+import type { SnapshotStoreError } from "../SwormError.ts"
+
+/** The sworm of items: records in the snapshot store that belong to a row, such as older answers and the parts of logs. */
+export const ITEMS = ""
+
+/** Sets an item, or removes it. */
+export type ItemWrite = readonly [key: string, value: Uint8Array | undefined]
+
+export interface RowCommit {
+  readonly sworm: string
+  readonly name: string
+  readonly version: number
+  readonly id: string
+  /** The id of the row to replace. Without one, only the condition of `FencedSnapshots.put` applies. */
+  readonly over: string | undefined
+  readonly data: Uint8Array
+  /** Has each key once. */
+  readonly items: ReadonlyArray<ItemWrite>
+  /** Replaces the name's record, which must have the revision before. */
+  readonly record?: WrittenName | undefined
+}
+
+/** Names from `from` on and before `to`, in the order of their UTF-8. */
+export interface RowRange {
+  readonly sworm: string
+  readonly from: string
+  readonly to: string | undefined
+  readonly limit: number
+  readonly isReversed?: boolean | undefined
+}
+
+export type RangeEntry = readonly [name: string, data: Uint8Array]
+
+export interface Transactions {
+  /** The store whose records a commit can include. */
+  readonly names: NameStore | undefined
+  /** Writes all of a commit, or returns `false` and writes nothing. Repeating it does no harm, however late. */
+  readonly commit: (commit: RowCommit) => Effect.Effect<boolean, SnapshotStoreError>
+  readonly range: (range: RowRange) => Effect.Effect<ReadonlyArray<RangeEntry>, SnapshotStoreError>
+  /** Returns how many it has removed. */
+  readonly removeRange: (range: RowRange) => Effect.Effect<number, SnapshotStoreError>
+  /** Removes a row if it is still that of this commit. */
+  readonly removeRow: (sworm: string, name: string, id: string) => Effect.Effect<void, SnapshotStoreError>
+}
+
+const known = new WeakMap<object, Transactions>()
+
+export const withTransactions = <Store extends object>(store: Store, transactions: Transactions): Store => {
+  known.set(store, transactions)
+  return store
+}
+
+export const transactionsOf = (store: object | undefined): Transactions | undefined => store && known.get(store)

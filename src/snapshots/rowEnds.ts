@@ -1,0 +1,81 @@
+/** Replaces the row of a name that has ended by a small one without data, and removes its items. */
+import { Effect } from "effect"
+import type { Core } from "../node/core.ts"
+import type { RowBase } from "../process/rowCursor.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { type Claim, union } from "../protocol/rules/claims.ts"
+import { partKeysOf } from "../protocol/rules/logs.ts"
+import { commitId, endedRow, isErasedBy, type RowEnd } from "../protocol/rules/rows.ts"
+import { decodeRow } from "../protocol/wire/rows.ts"
+import type { RowStore } from "./rowStore.ts"
+import { orMissing, type Unstored } from "./storeRequests.ts"
+import type { NamedProcess } from "./storedAnswers.ts"
+import { sweepRow } from "./sweeper.ts"
+
+/** Limit of reads in one attempt, since an outdated copy may go on writing. */
+const MAX_READS = 8
+
+/** Whether the process of a claim may have a row. */
+export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolean =>
+  parts.hasSnapshotStore && (extrasOf(claim).replicas !== undefined ||
+    parts.processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")?.options.snapshot !== undefined)
+
+/** The keys of a row's items, and of the items of what `reset` has set aside. */
+export const itemsOf = (
+  rows: RowStore,
+  process: NamedProcess,
+  base: RowBase
+): Effect.Effect<ReadonlyArray<string>, Unstored> =>
+  Effect.gen(function* () {
+    const bases = [base]
+    for (const key of base.head.setAside) {
+      const bytes = yield* orMissing(rows.item(key))
+      const copy = yield* Effect.option(Effect.try(() => bytes && decodeRow(bytes)))
+      if (copy._tag === "Some") bases.push(rows.baseOf(process, copy.value))
+    }
+    return union(base.head.setAside, ...bases.map(({ blocks, logs }) => [...blocks, ...logs.flatMap(partKeysOf)]))
+  })
+
+/** Commits an end over `base`. Returns the base after it, or `undefined` if the store has another row. */
+export const commitEnd = (
+  { parts: { node, wallMs } }: Core,
+  rows: RowStore,
+  process: NamedProcess,
+  base: RowBase,
+  end: RowEnd
+): Effect.Effect<RowBase | undefined, Unstored> =>
+  Effect.gen(function* () {
+    const id = commitId(rows.newId(), 0)
+    const row = endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
+    const items = rows.transactions === undefined ? [] : [sweepRow(process, id, wallMs())]
+    const unused = yield* itemsOf(rows, process, base)
+    const committed = yield* rows.commit(process, base, { snapshot: row, head: row.head, items, parts: [], unused })
+    if (committed === undefined) return undefined
+    const after = rows.baseOf(process, { ...row, head: committed.head })
+    // the row still lists what has just been removed
+    const isListed = rows.transactions === undefined && unused.length + base.head.garbage.length > 0
+    if (!isListed || after.head.garbage.length > 0) return after
+    const head = { ...row.head, id: commitId(rows.newId(), 0) }
+    const tidied = yield* rows.commit(process, after, { snapshot: row, head, items, parts: [], unused: [] })
+    return tidied === undefined ? after : rows.baseOf(process, { ...row, head: tidied.head })
+  })
+
+/** Commits an end over whichever row it applies to. Returns the base after it, or `undefined` if it applies to none. */
+export const erase = (
+  core: Core,
+  rows: RowStore,
+  process: NamedProcess,
+  end: RowEnd,
+  known?: RowBase
+): Effect.Effect<RowBase | undefined, Unstored> =>
+  Effect.gen(function* () {
+    for (let base = known, epoch = end.epoch, reads = 0; reads < MAX_READS; reads++) {
+      const after = base && (yield* commitEnd(core, rows, process, base, { ...end, epoch }))
+      if (after !== undefined) return after
+      const row = yield* orMissing(rows.read(process, base?.over))
+      if (!isErasedBy(row, end)) return undefined
+      base = rows.baseOf(process, row, base?.over)
+      epoch = Math.max(epoch, row?.epoch ?? 0)
+    }
+    return yield* Effect.fail({ detail: `another copy keeps writing "${process.name}"` })
+  })
