@@ -3,8 +3,18 @@
  *
  * @module
  */
-import type { DateTime, Effect, Ref, Schedule, Schema, Scope, Stream } from "effect"
-import { Context, Duration, Schema as S } from "effect"
+import {
+  Context,
+  type DateTime,
+  Duration,
+  type Effect,
+  type Ref,
+  type Schedule,
+  type Schema,
+  Schema as S,
+  type Scope,
+  type Stream
+} from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { HandoffAnswer } from "./Handoff.ts"
 import type { BusyTimers, CommittingSelf } from "./hosted/ownCode.ts"
@@ -26,17 +36,22 @@ export type Restart = "permanent" | "transient" | "temporary"
  */
 export interface SnapshotOptions {
   /**
-   * `"call"`: a call is answered only once the replicas have stored the state that it left. Losing a node then loses
+   * `"call"`: a call is answered only once the store or the replicas have the state that it left. Losing a node then loses
    * nothing that was acknowledged, and each call that changes the state costs one more round trip. A duration: the
    * state is sent when it has changed, at most this often; changes since then are lost with the node.
    */
   readonly every: Duration.Input | "call"
   /**
    * How many other nodes keep the state: the next ones in the name's placement order, or as many as there are. Default
-   * 1, which survives the loss of any one node. More replicas survive more losses at once, but each snapshot goes to
-   * all.
+   * 1, which survives the loss of any one node; none where a shared store with conditional writes has each turn. More replicas
+   * survive more losses at once, but each snapshot goes to all.
    */
   readonly replicas?: number | undefined
+  /**
+   * With `every: "call"`: the next handler runs while a state is being written, and waiting turns share the next write. A
+   * handler's own I/O can then see changes that are not stored yet. Default `false`.
+   */
+  readonly groupCommit?: boolean | undefined
 }
 
 /**

@@ -62,8 +62,11 @@ const queueAdvice = (
   const alike = messages.filter((other) => other.node === node && other.sworm === sworm && other.type === type)
   const total = (part: keyof Parts): number => alike.reduce((sum, { calls, parts }) => sum + calls * parts[part], 0)
   const most = total("busy") > total("store") ? "busy" : "store"
-  if (!alike.some(({ parts }) => parts[most] >= SLOW_PART_MS) || total(most) <= total("handler")) return undefined
-  return `the turns before them wait for the ${most === "busy" ? "event loop" : "store"}: ${causes[most][1]}`
+  if (total(most) <= total("handler")) return undefined
+  const isSlow = alike.some(({ parts }) => parts[most] >= SLOW_PART_MS)
+  if (most === "busy") return isSlow ? `the turns before them wait for the event loop: ${causes.busy[1]}` : undefined
+  const shared = 'let them share writes, by snapshot: { every: "call", groupCommit: true }'
+  return `the turns before them wait for the store: ${isSlow ? `${causes.store[1]}; or ` : ""}${shared}`
 }
 
 export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<Finding> => {

@@ -35,6 +35,8 @@ const BYTES_MAX = 8 * 1024 * 1024
 const WAITING_BYTES_MAX = 256 * 1024 * 1024
 /** Limit of a row in PostgreSQL, which ends a session for a message of 1 GB: that would fail the other rows, too. */
 const POSTGRES_ROW_BYTES_MAX = 256 * 1024 * 1024
+/** Transactions at a time in PostgreSQL, so that a write need not wait for the round trip of another. */
+const POSTGRES_WRITERS = 3
 /** A locked row is tried again this often before its write fails. Later writes of it get one try, until one succeeds. */
 const LOCKED_RETRIES = 10
 const LOCKED_PLACES_MAX = 10_000
@@ -67,6 +69,8 @@ export class GroupCommit {
   readonly #asideTurn = Semaphore.makeUnsafe(1)
   /** Records whose last write has failed for a lock. */
   readonly #locked = new Set<string>()
+  /** Records that the transactions under way change. */
+  readonly #writing = new Set<string>()
   #isClosed = false
 
   constructor(database: Database) {
@@ -111,12 +115,16 @@ export class GroupCommit {
     const loop = Effect.forever(Effect.suspend(() => {
       const batch = this.#take()
       if (batch.length > 0) {
-        return Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closed())))
+        const committed = Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closed())))
+        return Effect.map(committed, () => batch.forEach(({ place }) => this.#writing.delete(place)))
       }
       this.#hasWork.closeUnsafe()
       return this.#hasWork.await
     }))
-    return Effect.asVoid(Effect.forkScoped(Effect.ensuring(loop, Effect.sync(() => this.#close()))))
+    const loops = Effect.replicateEffect(loop, this.#database.dialect === "pg" ? POSTGRES_WRITERS : 1, {
+      concurrency: "unbounded"
+    })
+    return Effect.asVoid(Effect.forkScoped(Effect.ensuring(loops, Effect.sync(() => this.#close()))))
   }
 
   #close(): void {
@@ -129,7 +137,7 @@ export class GroupCommit {
   #take(): ReadonlyArray<Write> {
     const batch: Array<Write> = []
     const later: Array<Write> = []
-    const places = new Set<string>()
+    const places = this.#writing
     let bytes = 0
     let at = 0
     while (at < this.#waiting.length && batch.length < ROWS_MAX && bytes < BYTES_MAX) {

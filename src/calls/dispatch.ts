@@ -36,6 +36,7 @@ import { unfitPayload } from "../schemas/misfits.ts"
 import { CallReceiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
 import type { Workload } from "../process/workload.ts"
+import { outputGate } from "../process/outputGate.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
@@ -166,8 +167,20 @@ export const make = Effect.fnUntraced(function* (
     return known.process
   }
 
+  const gateOf = (name: string, limitMs: number): Effect.Effect<void, CallError> | undefined => {
+    const fiber = Fiber.getCurrent()!
+    const process = processOf(fiber)
+    return process &&
+      outputGate(fiber, process, limitMs, (detail) => new CallError({ name, reason: "Timeout", detail }))
+  }
+
   /** Begins a call within the calling fiber: if that belongs to a handler, its process waits for the answer. */
-  const begin = (to: Callee, message: Message, input: unknown) => {
+  const begin = (to: Callee, message: Message, input: unknown): Effect.Effect<unknown, unknown> => {
+    const gate = gateOf(to.name, to.timeoutMs)
+    return gate === undefined ? beginNow(to, message, input) : Effect.flatMap(gate, () => beginNow(to, message, input))
+  }
+
+  const beginNow = (to: Callee, message: Message, input: unknown) => {
     const { name, sworm } = to
     let payload: unknown
     try {
@@ -197,6 +210,7 @@ export const make = Effect.fnUntraced(function* (
     call: (callee, message, input) => immediate(call, callee, message, input),
     cast: (sworm, name, message, input) =>
       Effect.try({ try: () => message.make(input), catch: (error) => unfit(name, message, input, error) }).pipe(
+        Effect.tap(() => gateOf(name, timeoutMs) ?? Exit.void),
         Effect.flatMap((payload) => {
           const headers = currentHeaders(message)
           const cast = (span?: Tracer.AnySpan) => caster.cast(sworm, name, message, payload, timeoutMs, span, headers)

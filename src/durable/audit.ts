@@ -4,6 +4,8 @@
  * states, timers and sends. So its claim is written again, and the refusal takes its usual way (`supervision/outdatedCopies.ts`).
  *
  * While the other copy may still run, that needs a reason. Otherwise two idle copies would overtake each other in turns.
+ *
+ * A process is audited in each round if it is in use, or its record is overdue; otherwise rarely, and after a change of the cluster.
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
@@ -14,6 +16,7 @@ import { inGroups } from "../util/slices.ts"
 import type { DurableNames } from "./durableNames.ts"
 
 const AUDIT_MS = 30_000
+const IDLE_ROUNDS = 12
 /** Records in one read, and the pause after it: 10,000 names a second at most. */
 const PAGE = 500
 const PAUSE_MS = 50
@@ -29,13 +32,22 @@ export class Audit {
 
   /** Audits the processes of a sworm as long as this node hosts it. */
   watch(sworm: string): Effect.Effect<void> {
-    const auditPage = (page: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-      Effect.forEach(page, (process) => this.#audit(process), { concurrency: "unbounded", discard: true }).pipe(
-        Effect.andThen(Effect.sleep(PAUSE_MS))
+    let [round, changedRound] = [0, 0]
+    this.#core.parts.changed.listen(() => changedRound = round)
+    const auditAll = Effect.flatMap(this.#overdue(sworm), (overdue) => {
+      const isWhole = ++round === changedRound + 1 || round % IDLE_ROUNDS === 0 || overdue.size === PAGE
+      const audits = [...this.#core.parts.processes.of(sworm)].flatMap((process) => {
+        const isUsed = process.isServing && (process.takeUse() || process.isFollowed)
+        return isUsed || isWhole || overdue.has(process.name)
+          ? [Effect.suspend(() => this.#audit(process, isUsed))]
+          : []
+      })
+      return Effect.forEach(
+        inGroups(audits, PAGE),
+        (page) => Effect.andThen(Effect.all(page, { concurrency: "unbounded", discard: true }), Effect.sleep(PAUSE_MS)),
+        { discard: true }
       )
-    const auditAll = Effect.suspend(() =>
-      Effect.forEach(inGroups([...this.#core.parts.processes.of(sworm)], PAGE), auditPage, { discard: true })
-    )
+    })
     return Effect.whileLoop({
       while: () => this.#durable.keeps(sworm),
       body: () => this.#durable.isPrivate ? this.#durable.nextChange() : Effect.delay(auditAll, AUDIT_MS),
@@ -43,10 +55,18 @@ export class Audit {
     })
   }
 
-  #audit(process: LocalProcess): Effect.Effect<void> {
+  #overdue(sworm: string): Effect.Effect<ReadonlySet<string>> {
+    const found = this.#durable.access.use(
+      "look for due names",
+      (store) =>
+        store.due(sworm, { after: { dueMs: -1, name: "" }, untilMs: this.#core.parts.wallMs() - AUDIT_MS, limit: PAGE })
+    )
+    return Effect.map(Effect.orElseSucceed(found, () => []), (records) => new Set(records.map(({ name }) => name)))
+  }
+
+  #audit(process: LocalProcess, isUsed: boolean): Effect.Effect<void> {
     const { name, sworm } = process
     if (!process.isServing || !this.#durable.keeps(sworm)) return Effect.void
-    const isUsed = process.takeUse() || process.isFollowed
     const { node, wallMs } = this.#core.parts
     return Effect.match(this.#durable.read(sworm, name), {
       // the store's errors are logged where they occur

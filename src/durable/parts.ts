@@ -5,7 +5,7 @@ import { DurableNames } from "./durableNames.ts"
 import { LeavingMemory } from "./leavingMemory.ts"
 import { StoredEnds } from "./storedEnds.ts"
 import { Waking } from "./waking.ts"
-import type { StoreSharing } from "../snapshots/storeSharing.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
 
 export interface DurableParts {
   readonly durable: DurableNames
@@ -14,9 +14,13 @@ export interface DurableParts {
   readonly leavingMemory: LeavingMemory
 }
 
-export const makeDurable = (core: Core, store: NameStore | undefined, sharing: StoreSharing): DurableParts => {
+export const makeDurable = (
+  core: Core,
+  store: NameStore | undefined,
+  { recall, sharing }: Pick<SnapshotParts, "recall" | "sharing">
+): DurableParts => {
   const durable = new DurableNames(core, store)
-  const waking = new Waking(core, durable)
+  const waking = new Waking(core, durable, recall)
   return {
     durable,
     waking,

@@ -3,14 +3,14 @@
  * so the store refuses it if the record has been replaced meanwhile.
  *
  * That needs a revision to identify its record, and revisions begin again once an ended name is forgotten. So ended records
- * are not remembered, and others only for as long as a slow store takes.
+ * are not remembered, and others for far less time than that takes.
  */
 import type { StoredName } from "../NameStore.ts"
 import { keyOf } from "../util/keyOf.ts"
 
-const MAX_AGE_MS = 30_000
+const MAX_AGE_MS = 60 * 60_000
 /** Limit of each of the two generations. */
-const MAX_RECORDS = 1024
+const MAX_RECORDS = 4096
 const MAX_RECORD_BYTES = 4096
 
 export interface RecentRecord {

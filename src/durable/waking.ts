@@ -26,6 +26,9 @@ import { keyOf } from "../util/keyOf.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
 import type { RowEnd } from "../protocol/rules/rows.ts"
+import type { Slot } from "../registry/nameEntries.ts"
+import type { Recall } from "../snapshots/recall.ts"
+import { ReadAhead } from "../util/readAhead.ts"
 
 /**
  * What became of a name that was unknown here. `"absent"`: no process has it. `"coming"`: one exists, and its claim is about
@@ -58,7 +61,13 @@ export class Waking {
   /** Names whose records can't be read, as their last look-up has found. */
   readonly #unreadable = new Set<string>()
 
-  constructor(core: Core, durable: DurableNames) {
+  readonly #recall: Recall
+  /** Names that a look-up has just found absent: `ensure` registers them next. Its write of the record is conditional. */
+  readonly #absent: ReadAhead<{ readonly end: RowEnd | undefined }>
+
+  constructor(core: Core, durable: DurableNames, recall: Recall) {
+    this.#recall = recall
+    this.#absent = new ReadAhead(core.parts.nowMs)
     this.#core = core
     this.#durable = durable
     const { authority, directory, requests } = core.parts
@@ -70,6 +79,13 @@ export class Waking {
   /** A program on this node uses a sworm with durable names. */
   declare(sworm: string): void {
     if (this.#core.parts.authority?.letsSleep !== false) this.#declared.add(sworm)
+  }
+
+  /** Drops what was read ahead of a name that has started or ended since. */
+  nameChanged({ first, name, sworm }: Slot): void {
+    this.#absent.take(sworm, name)
+    for (const alias of first?.extras?.aliases ?? []) this.#absent.take(sworm, alias)
+    if (first?.mode !== "released") this.#recall.ahead.take(sworm, name)
   }
 
   /** Why nobody can tell whether a name exists. */
@@ -115,9 +131,15 @@ export class Waking {
     if (before !== undefined) return Deferred.await(before)
     const result = Deferred.makeUnsafe<Woken>()
     this.#underWay.set(key, result)
-    const look = Effect.matchEffect(this.find(sworm, name), {
+    this.#recall.readAhead(sworm, name, false)
+    const look = Effect.matchEffect(this.#read(sworm, name), {
       onFailure: troubled,
-      onSuccess: (found) => found === undefined ? absent : this.#begin(sworm, found)
+      onSuccess: ({ found, record }) => {
+        if (found !== undefined) return this.#begin(sworm, found)
+        // on a strict backend only the owner of a name can rely on its record
+        if (this.#core.parts.authority === undefined) this.#absent.put(sworm, name, { end: record && endOf(record) })
+        return absent
+      }
     })
     // a caller that gives up does not stop it for the others
     this.#core.parts.fork(Effect.map(Effect.exit(look), (exit) => {
@@ -129,9 +151,16 @@ export class Waking {
 
   /** Reads the record of a name or an alias. */
   find(sworm: string, name: string): Effect.Effect<Sleeping | undefined, string> {
-    return Effect.flatMap(this.#durable.read(sworm, name), (record) => {
-      const found = this.#living(sworm, name, record)
-      return found === undefined ? this.#findByAlias(sworm, name) : Exit.succeed(found)
+    return Effect.map(this.#read(sworm, name), ({ found }) => found)
+  }
+
+  #read(sworm: string, name: string) {
+    const both = Effect.zip(this.#durable.read(sworm, name), Effect.exit(this.#findByAlias(sworm, name)), {
+      concurrent: true
+    })
+    return Effect.flatMap(both, ([record, byAlias]) => {
+      const own = this.#living(sworm, name, record)
+      return Effect.map(own === undefined ? byAlias : Exit.succeed(own), (found) => ({ record, found }))
     })
   }
 
@@ -204,6 +233,9 @@ export class Waking {
    */
   beforeStart(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
+    const absent = this.#absent.take(sworm, name)
+    if (absent !== undefined) return Exit.succeed(absent.end)
+    this.#recall.readAhead(sworm, name, true)
     return Effect.flatMap(
       Effect.zip(this.#restoreIfStored(sworm, name), this.#findByAlias(sworm, name), { concurrent: true }),
       ([before, owner]) =>

@@ -133,6 +133,7 @@ export interface SnapshotPlan {
   readonly replicas: number
   /** Whether the type has set `replicas`: then it has them although a store has each of its turns. */
   readonly hasOwnReplicas?: boolean | undefined
+  readonly groupCommit?: boolean | undefined
 }
 
 /** A sworm with the process types that this node can run. */

@@ -14,7 +14,7 @@ import { asArray, asFlag, asTexts } from "../protocol/wire/reading.ts"
 import { decodeLedger, encodeLedger } from "../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../schemas/unknownFields.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
-import { type AttachedBytes, pack, type PackedState, unpack } from "./packedState.ts"
+import { type AttachedBytes, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
 import { ownTimers } from "../protocol/wire/suspicion.ts"
 
 // ---- the state
@@ -68,7 +68,10 @@ const decodeAgenda = (u: unknown): Agenda => {
 
 const NO_ANSWERS: AttachedBytes = { recent: new Uint8Array(), blocks: [], bytes: 0 }
 
-const attachedBytes = ({ agenda, answers, ledger }: Attachments): AttachedBytes | undefined => {
+export const attachedBytes = (
+  { agenda, answers: own, ledger }: Attachments,
+  answers: KeyedAnswers["frozen"] | undefined = own
+): AttachedBytes | undefined => {
   const known = answers?.size === 0 ? undefined : answers
   if (agenda === undefined && ledger === undefined) return known
   const { blocks, bytes, recent } = known ?? NO_ANSWERS
@@ -111,9 +114,9 @@ export const decodeAttachments = (
 
 // ---- snapshots
 
-/** Packs an encoded state with its attachments. `like` is the previous snapshot, by which the size is estimated. */
-export const packImage = (encoded: unknown, attachments: Attachments, like?: PackedState): PackedState =>
-  pack(encoded, attachedBytes(attachments), like)
+/** Packs an encoded state with its attachments. */
+export const packImage = (encoded: unknown, attachments: Attachments): PackedState =>
+  withAttachments(pack(encoded), attachedBytes(attachments))
 
 export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): Exit.Exit<Image, unknown> => {
   try {

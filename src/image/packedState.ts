@@ -65,22 +65,20 @@ export class StateWithAnswers {
 export const bytesOf = (packed: PackedState): Uint8Array => packed instanceof Uint8Array ? packed : packed.join()
 
 /**
- * Packs a state into a buffer that can be kept: `encode` returns a view of a shared one. `like` is the previous state, by
+ * Packs a state into a buffer that can be kept: `encode` returns a view of a shared one. `before` is the previous state, by
  * which the size is estimated.
  */
-export const pack = (plain: unknown, answers?: AttachedBytes, like?: PackedState): PackedState => {
-  if (answers !== undefined) {
-    const before = like instanceof StateWithAnswers ? like.state.byteLength : 0
-    return new StateWithAnswers(
-      before < MIN_ALONE_BYTES ? msgpack.encode(plain) : msgpack.encodeAlone(plain, before),
-      answers
-    )
-  }
+export const pack = (plain: unknown, before?: PackedState): Uint8Array => {
+  const like = before instanceof StateWithAnswers ? before.state : before
   if (like === undefined || like.byteLength < MIN_ALONE_BYTES) return new Uint8Array(msgpack.encode([plain]))
   const packed = msgpack.encodeAlone([plain], Math.ceil(like.byteLength * (1 + MAX_SLACK / 2)))
   const { byteLength } = packed
   return packed.buffer.byteLength > byteLength * (1 + MAX_SLACK) ? new Uint8Array(packed) : packed
 }
+
+/** Adds attachments to a state that `pack` has returned. */
+export const withAttachments = (state: Uint8Array, attached: AttachedBytes | undefined): PackedState =>
+  attached === undefined ? state : new StateWithAnswers(state.subarray(1), attached)
 
 export interface Unpacked {
   readonly state: unknown

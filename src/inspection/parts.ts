@@ -8,11 +8,13 @@ import type { Takeovers } from "../supervision/takeover.ts"
 import type { Recorder } from "./recorder.ts"
 import type { Witnesses } from "./witnesses.ts"
 import type { Waking } from "../durable/waking.ts"
+import type { LeavingMemory } from "../durable/leavingMemory.ts"
 
 export interface InspectedParts {
   readonly core: Core
   readonly durable: DurableNames
   readonly waking: Waking
+  readonly leavingMemory: LeavingMemory
   readonly names: NamesInStore
   readonly sends: StoredSends
   readonly redistribution: Redistribution

@@ -1,19 +1,20 @@
 /**
- * Commits of the turns of a process with `snapshot: "eachCall"`: a handler ends, the state is encoded and replicated, and only
- * then the caller gets the reply. So a change that was acknowledged is not lost with this node.
+ * Commits of the turns of a process with `snapshot: "eachCall"`: a handler ends, its image is committed, and only then the
+ * caller gets the reply. Turns that end while a commit is under way share the next one; `mailbox.ts` decides whether any begin.
  *
  * Faults:
- * - A replica does not acknowledge: the reply waits while the snapshot is tried again.
- * - The process ends or restarts before its state is replicated: the call fails with `OutcomeUnknown`, since its effect may
- *   be lost.
- * - The snapshot store refuses the state: the call fails with `OutcomeUnknown`, and the process goes back to its last snapshot.
+ * - A replica or the store does not answer: the replies wait while the commit is tried again.
+ * - A handler dies: the turns before it are committed first, and the process restarts from their image.
+ * - The process ends or restarts otherwise: the waiting calls fail with `OutcomeUnknown`, since their effects may be lost.
+ * - The store refuses the image: all turns since the last commit are undone, and their calls fail with `OutcomeUnknown`.
  */
-import { Effect, Exit, type Fiber } from "effect"
+import { Cause, Deferred, Effect, Exit, type Fiber } from "effect"
 import { type Carrier, installAttachments } from "../image/image.ts"
 import { equal, type PackedState } from "../image/packedState.ts"
+import { packSavepoint, type Savepoint } from "../image/savepoint.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
-import { CallError } from "../SwormError.ts"
+import { areSame } from "../protocol/wire/patches.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import type { ProcessStatus } from "./status.ts"
 import { type CommitOutcome, RETRY_MS, type StorageOwner, STORED, SUPERSEDED } from "./storage.ts"
@@ -22,131 +23,182 @@ export interface CommittingProcess extends Carrier {
   readonly name: string
   readonly status: ProcessStatus
   readonly atHand: Envelope | undefined
+  cancel(envelope: Envelope): boolean
 }
 
 /** The members of `ProcessSnapshots` that a commit uses. */
 interface CommittedSnapshots {
-  readonly commitPresent: Effect.Effect<CommitOutcome>
   readonly storage: StorageOwner<CommittingProcess>
   readonly isStored: boolean
   readonly packed: PackedState | undefined
-  capture(): { readonly state: PackedState } | string
+  save(): Savepoint | string
+  commitSaved(savepoint: Savepoint, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome>
+  expire(): void
   rollBack(): boolean
   noteCaller(caller: SectionId): void
 }
 
 type HandlerExit = Exit.Exit<unknown, unknown>
 
+interface EndedTurn {
+  readonly envelope: Envelope
+  readonly exit: HandlerExit
+  readonly goOn: (reply: HandlerExit) => void
+  readonly hasDied: boolean
+  /** Whether its image differs from that of the waiting turn before it. */
+  readonly isChange: boolean
+  /** Its entry in the deduplication table, if its call is from another node. */
+  readonly answered: MovedCall | undefined
+  /** Completes with whether it is stored; allocated when a later handler waits for that. */
+  stored?: Deferred.Deferred<boolean>
+}
+
+/** The number of turns that a commit has stored, or why none of them is. */
+type Settlement = number | { readonly why: string; readonly isUndone: boolean }
+
+const ENDED = { why: "its process ended before its changes were stored", isUndone: false }
+
+const refusal = (why: string): Effect.Effect<Settlement> =>
+  Exit.succeed({ why: `its change is not stored: ${why}`, isUndone: true })
+
 export class TurnCommits {
   readonly #process: CommittingProcess
   readonly #snapshots: CommittedSnapshots
-  /** Fibers that delay a reply until the state is replicated. */
-  readonly #fibers = new Set<Fiber.Fiber<unknown, unknown>>()
-  readonly #answered = new Set<MovedCall>()
+  #turns: Array<EndedTurn> = []
+  #latest: Savepoint | undefined
+  /** The commit that is under way. */
+  #writing: { fiber?: Fiber.Fiber<Settlement> } | undefined
+  #isReplying = false
 
   constructor(process: CommittingProcess, snapshots: CommittedSnapshots) {
     this.#process = process
     this.#snapshots = snapshots
   }
 
-  get isWaiting(): boolean {
-    return this.#fibers.size > 0
+  /** The image after the turns that wait; `undefined` if none does. */
+  get latest(): Savepoint | undefined {
+    return this.#latest
   }
 
-  /** The delayed replies to remote calls. */
-  get answered(): ReadonlyArray<MovedCall> {
-    return [...this.#answered]
+  /** Waits for the turns that have ended so far, and returns whether they are stored; `undefined` if there are none. */
+  get earlier(): Effect.Effect<boolean> | undefined {
+    const last = this.#turns.at(-1)
+    return last && Deferred.await(last.stored ??= Deferred.makeUnsafe())
   }
 
-  /** Commits a turn that has ended with `exit`, and calls `goOn` with the reply to send. */
-  begin(envelope: Envelope, exit: HandlerExit, goOn: (reply: HandlerExit) => void): void {
-    const process = this.#process
-    const unknown = () => callError(process, "OutcomeUnknown", "its process ended before its changes were stored")
-    // the process restarts or ends, and the effect of this call is lost
-    if (process.status !== "running" && process.status !== "frozen") return goOn(unknown())
-    const fiber = Effect.runForkWith(process.type.context)(this.#commit(envelope, exit))
-    this.#fibers.add(fiber)
-    fiber.addObserver((done) => {
-      this.#fibers.delete(fiber)
-      goOn(done._tag === "Success" && done.value !== undefined ? done.value : unknown())
-    })
+  /** Commits a turn that has ended with `exit`, and calls `goOn` with the reply to send. Returns whether others can follow it. */
+  add(envelope: Envelope, ended: HandlerExit, goOn: (reply: HandlerExit) => void): boolean {
+    const hasDied = Exit.isFailure(ended) && Cause.hasDies(ended.cause)
+    const saved = hasDied || !this.#isOpen ? undefined : this.#snapshots.save()
+    if (typeof saved !== "object") {
+      const exit = hasDied
+        ? ended
+        : saved === undefined
+        ? callError(this.#process, "OutcomeUnknown", ENDED.why)
+        : Exit.die(saved)
+      if (this.#turns.length === 0) goOn(exit)
+      else this.#turns.push({ envelope, exit, goOn, hasDied: true, isChange: false, answered: undefined })
+      return false
+    }
+    const answered = envelope.record?.(ended)
+    if (answered !== undefined) this.#snapshots.noteCaller(answered.caller)
+    const before = this.#latest
+    const isChange = before !== undefined &&
+      (before.image.agenda !== saved.image.agenda || !areSame(before.state, saved.state))
+    this.#latest = saved
+    this.#turns.push({ envelope, exit: ended, goOn, hasDied: false, isChange, answered })
+    this.#write()
+    return true
   }
 
   /** Fails the waiting calls with `OutcomeUnknown`. */
   giveUp(): void {
-    for (const fiber of this.#fibers) fiber.interruptUnsafe()
+    this.#writing?.fiber?.interruptUnsafe()
+    this.#settle(ENDED)
   }
 
-  /**
-   * Replicates the state after a call, and retries until that succeeds. Returns the reply to send, which is a defect if the
-   * state can't be encoded; or `undefined` if the process has ended or restarted meanwhile.
-   */
-  #commit(envelope: Envelope, exit: HandlerExit): Effect.Effect<HandlerExit | undefined> {
-    const answered = envelope.record?.(exit)
-    if (answered !== undefined) {
-      this.#answered.add(answered)
-      this.#snapshots.noteCaller(answered.caller)
-    }
+  get #isOpen(): boolean {
+    return this.#process.status === "running" || this.#process.status === "frozen"
+  }
+
+  #write(): void {
+    if (this.#writing !== undefined || this.#isReplying || this.#latest === undefined) return
+    const writing: { fiber?: Fiber.Fiber<Settlement> } = this.#writing = {}
     const before = this.#snapshots.isStored ? this.#snapshots.packed : undefined
+    writing.fiber = Effect.runForkWith(this.#process.type.context)(this.#attempt(before))
+    writing.fiber.addObserver((exit) => {
+      if (this.#writing === writing) this.#settle(exit._tag === "Success" ? exit.value : ENDED)
+    })
+  }
+
+  /** Commits the turns that wait, and tries again until that succeeds or can't. `before` is the stored image before them. */
+  #attempt(before: PackedState | undefined): Effect.Effect<Settlement> {
+    const { length } = this.#turns
+    const answered: Array<MovedCall> = []
+    for (const turn of this.#turns) {
+      if (turn.answered !== undefined) answered.push(turn.answered)
+      // changes that cancel each other need a write, too: only the store can tell an outdated copy
+      if (turn.isChange) this.#snapshots.expire()
+    }
+    const settle = (outcome: CommitOutcome): Effect.Effect<Settlement> =>
+      outcome === STORED ? Exit.succeed(length) : this.#afterFailure(outcome, before)
+    return Effect.flatMap(
+      this.#snapshots.commitSaved(this.#latest!, answered),
+      (outcome) =>
+        outcome === STORED
+          ? Effect.flatMapEager(this.#snapshots.storage.awaitRecord(this.#process), settle)
+          : settle(outcome)
+    )
+  }
+
+  #afterFailure(outcome: CommitOutcome, before: PackedState | undefined): Effect.Effect<Settlement> {
     const { storage } = this.#snapshots
-    const keep = Effect.flatMap(
-      this.#snapshots.commitPresent,
-      (outcome): Effect.Effect<CommitOutcome> =>
-        outcome === STORED ? storage.awaitRecord(this.#process) : Effect.succeed(outcome)
-    )
-    const attempt: Effect.Effect<HandlerExit | undefined> = Effect.flatMap(
-      keep,
-      (outcome): Effect.Effect<HandlerExit | undefined> => {
-        if (outcome === STORED) return Effect.succeed(exit)
-        if ("detail" in outcome) return Effect.succeed(this.#unkept(envelope, outcome))
-        const { status } = this.#process
-        // conflict resolution waits for the replies of a frozen copy: a retry would block it
-        const isLost = outcome === SUPERSEDED && status === "frozen"
-        // the turn stays out of the merge, since its caller may have repeated it at the surviving copy. Without a store, that copy
-        // may have started from the turn, and would go back with this one
-        if (isLost && storage.hasStore) this.#undo(envelope)
-        if (isLost || (status !== "running" && status !== "frozen")) return Effect.undefined
-        const again = Effect.andThen(Effect.sleep(RETRY_MS), attempt)
-        if (outcome !== SUPERSEDED) return again
-        return Effect.flatMap(
-          storage.isOutdated(this.#process),
-          (is) => is ? Effect.succeed(this.#outdated(envelope, exit, before)) : again
-        )
-      }
-    )
-    return Effect.ensuring(attempt, Effect.sync(() => void (answered !== undefined && this.#answered.delete(answered))))
+    if ("detail" in outcome) return refusal(outcome.detail)
+    if (!this.#isOpen) return Exit.succeed(ENDED)
+    const again = Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#attempt(before))
+    if (outcome !== SUPERSEDED) return again
+    // conflict resolution waits for the replies of a frozen copy. The turns stay out of the merge, since their callers may have
+    // repeated them at the surviving copy. Without a store, that copy may have started from them, and would go back with this one
+    if (this.#process.status === "frozen") return Exit.succeed({ ...ENDED, isUndone: storage.hasStore })
+    return Effect.flatMap(storage.isOutdated(this.#process), (isOutdated) => {
+      if (!isOutdated) return again
+      // an outdated copy runs until the partition heals, and answers calls that change nothing
+      const isUnchanged = before !== undefined && this.#turns.every(({ isChange }) => !isChange) &&
+        equal(packSavepoint(this.#latest!), before)
+      return isUnchanged
+        ? Exit.succeed(this.#turns.length)
+        : refusal("another copy of it runs behind a network partition, which the store keeps")
+    })
   }
 
-  /**
-   * The reply of an outdated copy, which runs until the partition heals: calls that have changed nothing since `before` are
-   * answered.
-   */
-  #outdated(envelope: Envelope, exit: HandlerExit, before: PackedState | undefined): HandlerExit {
-    const captured = this.#snapshots.capture()
-    if (typeof captured === "string") return Exit.die(captured)
-    if (before !== undefined && equal(captured.state, before)) return exit
-    const why = "another copy of it runs behind a network partition, which the store keeps"
-    return this.#unkept(envelope, { _tag: "Refused", detail: why })
-  }
-
-  /**
-   * Returns the reply for an image that was not stored: a defect if it does not match its schema, otherwise an error. The
-   * change is undone, so that no later message sees it; the outcome is unknown, since a replica may have it.
-   */
-  #unkept(envelope: Envelope, outcome: Extract<CommitOutcome, { detail: string }>): Exit.Exit<never, unknown> {
-    if (outcome._tag === "Unfit") return Exit.die(outcome.detail)
-    this.#undo(envelope)
-    const detail = `its change is not stored: ${outcome.detail}`
-    return Exit.fail(new CallError({ name: this.#process.name, reason: "OutcomeUnknown", detail }))
-  }
-
-  /** Takes the process back to its last snapshot, after a turn that was not stored. */
-  #undo(envelope: Envelope): void {
+  /** Takes the process back to its last snapshot. Returns the message at hand, whose turn is void with the others. */
+  #undo(): Envelope | undefined {
     const process = this.#process
+    const { atHand } = process
     // the change of a reentrant call fails the waiting handler's turn, too, and is undone with it
-    if ((process.atHand ?? envelope) !== envelope) return
+    const first = this.#turns.find(({ envelope }) => envelope.isHeld === true || (atHand ?? envelope) === envelope)
+      ?.envelope
+    if (first === undefined) return undefined
     const restore = (): void => void (this.#snapshots.rollBack() || installAttachments(process, {}))
-    if (envelope.turn === undefined) restore()
-    else envelope.turn.undo(restore)
+    if (first.turn === undefined) restore()
+    else first.turn.undo(restore)
+    atHand?.turn?.annul()
+    return atHand
+  }
+
+  #settle(settlement: Settlement): void {
+    const isStored = typeof settlement === "number"
+    const voided = !isStored && settlement.isUndone ? this.#undo() : undefined
+    const turns = this.#turns.splice(0, isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
+    if (this.#turns.length === 0) this.#latest = undefined
+    this.#writing = undefined
+    for (const [at, { exit, goOn, hasDied }] of turns.entries()) {
+      // callers that call again at once share the next commit
+      this.#isReplying = at < turns.length - 1
+      goOn(isStored || hasDied ? exit : callError(this.#process, "OutcomeUnknown", settlement.why))
+    }
+    if (voided !== undefined && this.#process.atHand === voided) this.#process.cancel(voided)
+    for (const { stored } of turns) if (stored !== undefined) Deferred.doneUnsafe(stored, Exit.succeed(isStored))
+    this.#write()
   }
 }

@@ -57,6 +57,8 @@ export interface Envelope {
   hasWaitedForStore?: boolean | undefined
   /** Set for a send to a process on probation, once it may begin. */
   readonly isAdmitted?: boolean | undefined
+  /** Set while its reply waits for a commit, and later messages may be handled. */
+  isHeld?: boolean | undefined
   /** Set if the call is timed. */
   timing?: Timing | undefined
 }
@@ -73,9 +75,12 @@ export const callError = (
   detail: string
 ): Exit.Exit<never, CallError> => Exit.fail(failedCall(process.name, reason, detail))
 
-/** Returns `false` if the reply can be sent now. Otherwise it calls `goOn` once, later, with the reply to send. */
+/**
+ * Returns `undefined` if the reply can be sent now. Otherwise it calls `goOn` once with the reply to send, and returns whether
+ * later turns could share the commit.
+ */
 export type BeforeAnswer = (
   envelope: Envelope,
   exit: Exit.Exit<unknown, unknown>,
   goOn: (exit: Exit.Exit<unknown, unknown>) => void
-) => boolean
+) => "alone" | "shareable" | undefined

@@ -15,14 +15,14 @@ import { Resident } from "./processCode.ts"
 import type { ProcessSnapshots } from "./takeSnapshots.ts"
 
 export abstract class Followable extends Resident {
-  abstract readonly snapshots: ProcessSnapshots | undefined
+  abstract override readonly snapshots: ProcessSnapshots | undefined
 
   /** Whether somebody follows a view of its state. */
   get isFollowed(): boolean {
     return this.published?.isUnused === false
   }
 
-  protected get isAtomic(): boolean {
+  get isAtomic(): boolean {
     return this.snapshots?.isEachCall === true
   }
 

@@ -16,10 +16,9 @@
  * Base classes: `Mailbox` queues messages, `Resident` runs the user's code, `Followable` shows the state to followers,
  * `Timed` sets timers, and `Arriving` is the target's side of a move.
  */
-import { Cause, Effect, Exit, Fiber } from "effect"
+import { Effect, Exit, Fiber } from "effect"
 import type { FencingToken, StopReason } from "../Process.ts"
 import type { Spec, Timer } from "../protocol/rules/claims.ts"
-import { nestingOf } from "../protocol/wire/nesting.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import { withContinuityOf } from "../util/continuityOf.ts"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
@@ -28,7 +27,7 @@ import { describe } from "../util/describe.ts"
 import { Arriving } from "./arriving.ts"
 import { type BeforeAnswer, callError, type Envelope } from "./envelope.ts"
 import type { Failed } from "./mailbox.ts"
-import { agendaOf, answersOf, capture, changeLedger, installAttachments, ledgerOf, setAgenda } from "../image/image.ts"
+import { agendaOf, answersOf, capture, changeLedger, installAttachments, ledgerOf } from "../image/image.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn, recallOwnTurns } from "./ownTurns.ts"
 import type { GivenState } from "./processCode.ts"
@@ -42,6 +41,7 @@ import { Turn } from "./turn.ts"
 import type { CallError, ProcessRef } from "../SwormError.ts"
 import type { Workload } from "./workload.ts"
 import { attemptOfSend, type Probation } from "./attempts.ts"
+import { beginTurn, endTurn } from "./turnBounds.ts"
 
 export type ProcessOwner = OwnerOf<LocalProcess>
 
@@ -271,48 +271,11 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
   // ---- turns
 
   protected beginTurn(envelope: Envelope): Exit.Exit<unknown, unknown> | undefined {
-    const { firing, message, payload } = envelope
-    if (message.isRead === true && firing === undefined) return undefined
-    const tooDeep = this.isAtomic ? nestingOf(payload) : undefined
-    if (tooDeep !== undefined && firing === undefined) return callError(this, "Encoding", `its payload ${tooDeep}`)
-    envelope.turn = new Turn(this)
-    return firing === undefined || this.beginsFiring(firing) ? undefined : Exit.void
+    return beginTurn(this, envelope)
   }
 
   protected endTurn(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> | undefined {
-    const { firing, turn } = envelope
-    if (this.status !== "running" && this.status !== "frozen") return undefined
-    if (turn?.isVoid === true) {
-      this.#restoreState()
-      return callError(this, "OutcomeUnknown", "its process has restarted before its changes were stored")
-    }
-    const isCut = turn?.isCut(exit) === true
-    if (isCut) this.#undo(envelope, turn)
-    if (firing !== undefined) this.hasFired(firing)
-    if (isCut) {
-      const overload = turn.takeOverload()
-      return overload === undefined ? exit : Exit.fail(overload)
-    }
-    if (exit._tag === "Failure" && Cause.hasDies(exit.cause)) return undefined
-    if (this.stopsAfter) this.noteStop()
-    if (ledgerOf(this) !== undefined) this.#owner.sends?.beforeCommit(this)
-    return undefined
-  }
-
-  #undo(envelope: Envelope, turn: Turn): void {
-    const { handled } = this
-    const inner = handled[handled.indexOf(envelope) + 1]
-    if (inner !== undefined) return inner.turn === undefined ? undefined : turn.leaveTo(inner.turn)
-    turn.undo(handled.length === 1 && !this.hasRun ? () => this.#restoreState() : undefined)
-    this.snapshots?.undone()
-  }
-
-  /** Undoes changes that a handler has made to the state in place, as only the last snapshot can. */
-  #restoreState(): void {
-    if (!this.isAtomic || !this.snapshots!.hasStrayed) return
-    const agenda = agendaOf(this)
-    this.snapshots!.rollBack()
-    setAgenda(this, agenda)
+    return endTurn<LocalProcess>(this, envelope, exit, this.#owner.sends)
   }
 
   get looseTimers(): TimerList | undefined {

@@ -3,7 +3,8 @@
  *
  * Normal case: `receive` runs the handler immediately if no message runs or waits, else it queues the message. When the
  * handler has finished, the sender gets the reply, and `pump` takes the next message. A handler that returns an `Exit`
- * needs no fiber. With `snapshot: "eachCall"`, `beforeAnswer` delays the reply until the state is replicated.
+ * needs no fiber. With `snapshot: "eachCall"`, `beforeAnswer` delays the reply until the state is committed. With
+ * `groupCommit`, and among the messages of sends, the next handler runs meanwhile: the reply is *held*.
  *
  * Faults:
  * - A full queue refuses messages: the call fails with `MailboxFull`. So does one that is too slow (`shedding.ts`).
@@ -65,6 +66,8 @@ class Concurrent {
   shedding: Shedding | undefined
   /** Whether the queue waits for the pacer. */
   isPaced = false
+  /** Number of held replies. */
+  held = 0
   /** Reentrant calls. */
   nested: Map<Envelope, Nested> | undefined
   /** Messages that only read. */
@@ -86,6 +89,7 @@ export abstract class Mailbox implements WaitingProcess {
   /** Services for the process's code; `undefined` unless it is resident. */
   protected abstract readonly context: Context.Context<never> | undefined
   abstract readonly isResident: boolean
+  abstract readonly snapshots: { readonly earlierTurns: Effect.Effect<boolean> | undefined } | undefined
   /** Whether the process's code has called `stop`: it ends after the current message. */
   protected stopsAfter = false
   #current: Envelope | undefined
@@ -185,9 +189,27 @@ export abstract class Mailbox implements WaitingProcess {
     return this.#current
   }
 
-  /** Whether no message is being handled. */
+  /** Whether no message is being handled, or waits for its commit. */
   get isFree(): boolean {
-    return this.#current === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
+    return this.#mayBegin(undefined)
+  }
+
+  #mayBegin(next: Envelope | undefined): boolean {
+    const concurrent = this.#concurrent
+    if (this.#current !== undefined || concurrent === undefined) return this.#current === undefined
+    return (concurrent.nested?.size ?? 0) === 0 && (concurrent.held === 0 || (next !== undefined && this.#shares(next)))
+  }
+
+  /** Whether the turn of a message may share a commit with those before and after it. */
+  #shares({ message }: Envelope): boolean {
+    const { mailboxCapacity, snapshot } = this.options
+    return (snapshot?.groupCommit === true || message.isOfSends === true) && !message.isStream && !this.stopsAfter &&
+      (this.#concurrent?.held ?? 0) < mailboxCapacity
+  }
+
+  /** Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held. */
+  get heldTurns(): Effect.Effect<boolean> | undefined {
+    return (this.#concurrent?.held ?? 0) === 0 ? undefined : this.snapshots?.earlierTurns
   }
 
   /** Clears a pending `stop` or crash before a restart. */
@@ -222,7 +244,7 @@ export abstract class Mailbox implements WaitingProcess {
       const isServing = this.status === "running" && !this.stopsAfter
       if (isServing && (this.isReadable || this.#isCycle(envelope))) return this.#read(envelope)
     }
-    if (this.status === "running" && this.isFree) {
+    if (this.status === "running" && this.#mayBegin(this.#queue?.[0] ?? envelope)) {
       if (depth < MAX_DEPTH && this.waiting === 0 && !isRead(envelope)) return this.#handle(envelope)
       // the first queued message is about to begin
       this.#enqueue(envelope, 1)
@@ -450,7 +472,7 @@ export abstract class Mailbox implements WaitingProcess {
       (crashOf(exit) ?? (isInterrupted(exit) && envelope.turn === undefined ? exit : undefined))
     if (uncommitted !== undefined) return this.#finishNested(envelope, uncommitted)
     for (const turn of this.turns) turn.advance()
-    const waits = this.beforeAnswer?.(envelope, exit, (late) => this.#finishNested(envelope, late)) === true
+    const waits = this.beforeAnswer?.(envelope, exit, (late) => this.#finishNested(envelope, late)) !== undefined
     if (!waits) this.#finishNested(envelope, exit)
     else if (timing !== undefined) this.timings.awaitsSnapshot(timing)
   }
@@ -537,7 +559,7 @@ export abstract class Mailbox implements WaitingProcess {
   }
 
   /** The messages that are being handled, the outermost first. */
-  protected get handled(): ReadonlyArray<Envelope> {
+  get handled(): ReadonlyArray<Envelope> {
     return [...this.#current === undefined ? [] : [this.#current], ...this.#concurrent?.nested?.keys() ?? []]
   }
 
@@ -558,12 +580,24 @@ export abstract class Mailbox implements WaitingProcess {
     const { timing } = envelope
     if (timing !== undefined) timing.handledMs = this.timings.nowMs
     const waits = beforeAnswer(envelope, exit, (late) => this.#finish(envelope, late))
-    if (waits && timing !== undefined) this.timings.awaitsSnapshot(timing)
-    return waits
+    if (waits === undefined) return false
+    if (timing !== undefined) this.timings.awaitsSnapshot(timing)
+    // the message of a timer stays at hand, so that the timer doesn't fire again
+    const isHeld = waits === "shareable" && this.#current === envelope && this.#shares(envelope) &&
+      envelope.timer === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
+    if (isHeld) {
+      envelope.isHeld = true
+      ;(this.#concurrent ??= new Concurrent()).held++
+      this.#current = undefined
+      this.pump()
+    }
+    return true
   }
 
   #finish(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
-    this.#current = undefined
+    if (envelope.isHeld === true) this.#concurrent!.held--
+    else this.#current = undefined
+    envelope.isHeld &&= false
     const pending = this.#takeCrash()
     const crash = crashOf(exit) ?? pending
     if (this.published !== undefined && crash === undefined) this.publishHandled()
@@ -573,7 +607,7 @@ export abstract class Mailbox implements WaitingProcess {
   }
 
   protected pump(): void {
-    while (this.status === "running" && this.isFree) {
+    while (this.status === "running" && this.#mayBegin(this.#queue?.[0])) {
       if (this.stopsAfter) return this.stopped()
       const concurrent = this.#concurrent
       if (concurrent === undefined) return
@@ -596,7 +630,7 @@ export abstract class Mailbox implements WaitingProcess {
 
   /** Begins the first queued message. */
   #next(): void {
-    const envelope = this.status === "running" && this.isFree ? this.#queue?.shift() : undefined
+    const envelope = this.status === "running" && this.#mayBegin(this.#queue?.[0]) ? this.#queue?.shift() : undefined
     if (envelope === undefined) return
     if (this.guard !== undefined && !this.guard(envelope)) this.#refuse(envelope)
     else if (isRead(envelope) && this.isReadable) this.#read(envelope)

@@ -48,13 +48,18 @@ export const checkOptions = (
   const limit = check(of, restartLimit ?? {}, limitRules, "restartLimit.")
   const copies = check(of, typeof snapshot === "object" ? snapshot : {}, snapshotRules, "snapshot.")
   if (copies.refused !== undefined) throw copies.refused
+  const unmet = typeof snapshot === "object" && snapshot.groupCommit === true && snapshot.every !== "call"
+    ? [
+      `Option snapshot.groupCommit of ${of} has no effect, since no call waits for a write. Give every: "call", or leave it out`
+    ]
+    : []
   return {
     options: {
       ...own.options,
       restartLimit: limit.warnings.length === 0 ? restartLimit : undefined,
       snapshot: copies.warnings.length === 0 ? snapshot : { ...copies.options, every: 10 }
     },
-    warnings: [...own.warnings, ...limit.warnings, ...copies.warnings]
+    warnings: [...own.warnings, ...limit.warnings, ...copies.warnings, ...unmet]
   }
 }
 
@@ -87,7 +92,7 @@ const snapshotPlan = (wanted: Process.ProcessOptions["snapshot"]): SnapshotPlan 
   const { every, replicas = 1 } = wanted
   // a shorter interval would cost as much as a snapshot for each call, without its guarantee
   const everyMs = every === "call" ? 0 : Math.max(10, Duration.toMillis(Duration.fromInputUnsafe(every)))
-  return { everyMs, replicas, hasOwnReplicas: wanted.replicas !== undefined }
+  return { everyMs, replicas, hasOwnReplicas: wanted.replicas !== undefined, groupCommit: wanted.groupCommit === true }
 }
 
 const shutdownMillis = (timeout: NonNullable<Process.ProcessOptions["shutdownTimeout"]>): number =>

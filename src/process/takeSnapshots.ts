@@ -15,14 +15,12 @@
  */
 import { Cause, Effect, Exit, Fiber, Schedule, Semaphore } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
-import { textOf } from "../protocol/wire/failures.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import type { SnapshotPlan } from "../hosted/hosted.ts"
-import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"
-import { decodeImage, encodeState, packImage, unpackImage } from "../image/formats.ts"
-import { type Agenda, agendaOf, capture, type Image, install } from "../image/image.ts"
+import { decodeImage, unpackImage } from "../image/formats.ts"
+import { type Agenda, agendaOf, capture, type Image, install, setAgenda } from "../image/image.ts"
 import { earliestMs } from "../protocol/rules/timers.ts"
 import { Ancestry } from "./ancestry.ts"
 import { type CommittingProcess, TurnCommits } from "./commits.ts"
@@ -42,6 +40,8 @@ import {
   SUPERSEDED,
   type Taken
 } from "./storage.ts"
+import { packSavepoint, restore, type Savepoint, savepointOf } from "../image/savepoint.ts"
+import { areSame } from "../protocol/wire/patches.ts"
 
 /** Delay after the snapshot store has refused a snapshot; longer, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
@@ -98,6 +98,8 @@ export class ProcessSnapshots {
   #taken = 0
   /** Number of the state in `#last`; it never decreases. Invariant: `#lastTaken <= #taken`. */
   #lastTaken = 0
+  /** Number of the last state that was on its way to the store. */
+  #sentTaken = 0
   /** Snapshots up to this number are void. */
   #voidTaken = 0
   /** Whether `#last` is a change that no turn has made, and not stored yet. */
@@ -135,7 +137,12 @@ export class ProcessSnapshots {
 
   /** Whether a turn has ended, and its reply waits until it is stored. */
   get isCommitting(): boolean {
-    return this.#commits?.isWaiting === true
+    return this.#commits?.latest !== undefined
+  }
+
+  /** Waits for the turns that have ended so far, and returns whether they are stored; `undefined` if there are none. */
+  get earlierTurns(): Effect.Effect<boolean> | undefined {
+    return this.#commits?.earlier
   }
 
   /** The time that the snapshot store took for the last snapshot. */
@@ -160,8 +167,8 @@ export class ProcessSnapshots {
 
   /** Called when the process starts from a given state: it is the one to restart from until there is a newer snapshot. */
   begin(ageMs = 0): void {
-    const captured = this.capture()
-    if (typeof captured !== "string") [this.#last, this.#lastImage] = [captured.state, captured.image]
+    const saved = this.save()
+    if (typeof saved !== "string") [this.#last, this.#lastImage] = [packSavepoint(saved), saved.image]
     this.#lastId = undefined
     this.#voidEarlier()
     this.#lastMs = this.#process.wallMs() - ageMs
@@ -201,11 +208,20 @@ export class ProcessSnapshots {
     return true
   }
 
-  /** Whether the image differs from `last`, although no snapshot is on its way. */
-  get hasStrayed(): boolean {
-    if (this.#last === undefined || this.#taken > this.#lastTaken) return false
-    const captured = this.capture()
-    return typeof captured === "string" || !equal(captured.state, this.#last)
+  /** Undoes the changes that an interrupted handler has made to the state in place. */
+  restoreState(): void {
+    const process = this.#process
+    const [latest, present] = [this.#commits?.latest, this.save()]
+    if (latest !== undefined) {
+      if (typeof present === "string" || !areSame(present.state, latest.state)) {
+        restore(process, latest, momentOf(process))
+      }
+    } else if (this.#last !== undefined && this.#taken === this.#lastTaken) {
+      if (typeof present === "object" && equal(packSavepoint(present), this.#last)) return
+      const agenda = agendaOf(process)
+      this.rollBack()
+      setAgenda(process, agenda)
+    }
   }
 
   /** Called before the process restarts from its args. The replicas keep the old state until they get the new one. */
@@ -297,9 +313,9 @@ export class ProcessSnapshots {
 
   /** Id of the last snapshot if the state has not changed since; otherwise `undefined`. */
   get current(): SnapshotId | undefined {
-    const captured = this.capture()
-    if (this.#last === undefined || typeof captured === "string") return undefined
-    return equal(captured.state, this.#last) ? this.#lastId : undefined
+    const saved = this.save()
+    if (this.#last === undefined || typeof saved === "string") return undefined
+    return equal(packSavepoint(saved), this.#last) ? this.#lastId : undefined
   }
 
   /** The state from which the process restarts after a crash, encoded. */
@@ -308,17 +324,12 @@ export class ProcessSnapshots {
   }
 
   /** Returns the present image, or why it can't be encoded. */
-  capture(): Captured | string {
+  save(): Savepoint | string {
     // the agenda of a type that had `"eachCall"` in an earlier deployment is in the claim by now
     const image = this.isEachCall ? capture(this.#process) : { ...capture(this.#process), agenda: undefined }
-    const encoded = encodeState(this.#process.type, image)
-    if (encoded._tag === "Failure") return `its state does not encode: ${describe(encoded)}`
-    if (this.#seq < CHECKED_SNAPSHOTS) checkFields(this.#process.type, image.state)
-    try {
-      return { image, state: packImage(encoded.value, image, this.#last) }
-    } catch (error) {
-      return `its state does not encode: ${textOf(error)}`
-    }
+    const saved = savepointOf(this.#process.type, image, this.#last)
+    if (typeof saved === "object" && this.#seq < CHECKED_SNAPSHOTS) checkFields(this.#process.type, image.state)
+    return saved
   }
 
   /** Replicates the last committed image: during a turn the present one has changes that may yet be undone. */
@@ -329,13 +340,19 @@ export class ProcessSnapshots {
   /** Replicates the present image, unless the replicas have it. */
   readonly commitPresent: Effect.Effect<CommitOutcome> = Effect.suspend(() => {
     this.#isDue = false
-    const captured = this.capture()
-    if (typeof captured === "string") return Effect.succeed<CommitOutcome>({ _tag: "Unfit", detail: captured })
-    const taken = ++this.#taken
-    const takenMs = this.#process.wallMs()
-    const answered = this.#commits?.answered ?? []
-    return this.#turn.withPermits(1)(Effect.suspend(() => this.#commit(captured, taken, takenMs, answered)))
+    const saved = this.save()
+    return typeof saved === "string"
+      ? Effect.succeed<CommitOutcome>({ _tag: "Unfit", detail: saved })
+      : this.commitSaved(saved, [])
   })
+
+  /** `answered`: the replies that wait for the image. */
+  commitSaved(saved: Savepoint, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
+    const [taken, takenMs] = [++this.#taken, this.#process.wallMs()]
+    return this.#turn.withPermit(
+      Effect.suspend(() => this.#commit({ image: saved.image, state: packSavepoint(saved) }, taken, takenMs, answered))
+    )
+  }
 
   /** Stores the image by a write that begins after this moment; `true` proves that no other copy has written. */
   readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
@@ -388,6 +405,9 @@ export class ProcessSnapshots {
     const isVoid = (): boolean => number <= this.#voidTaken
     if (isVoid()) return Effect.succeed(FAILED)
     if (number < this.#lastTaken) return Effect.succeed(STORED)
+    // the store may have a later turn with its items, which is tried again
+    if (number < this.#sentTaken && this.isCommitting) return Effect.succeed(FAILED)
+    this.#sentTaken = number
     const isChanged = this.#last === undefined || !equal(state, this.#last)
     if (this.#isCurrent && !isChanged) {
       this.#lastTaken = number
@@ -428,16 +448,16 @@ export class ProcessSnapshots {
 
   /** Called between a handler's end and the reply. With `eachCall`, the reply waits until the state is replicated. */
   readonly beforeAnswer: BeforeAnswer = (envelope, exit, goOn) => {
-    // the process restarts from the last snapshot: there is no new state to replicate
-    if (Exit.isFailure(exit) && Cause.hasDies(exit.cause)) return false
+    // until the first commit, messages that only read have no stored image to look at
     if (this.#commits !== undefined) {
-      this.#commits.begin(envelope, exit, goOn)
-      return true
+      return this.#commits.add(envelope, exit, goOn) && this.isStored ? "shareable" : "alone"
     }
+    // the process restarts from the last snapshot: there is no new state to replicate
+    if (Exit.isFailure(exit) && Cause.hasDies(exit.cause)) return undefined
     // taken before the next message starts: with a busy mailbox the process is never idle
     if (this.#isDue) Effect.runForkWith(this.#process.type.context)(this.#commitNow(this.commitPresent))
     else this.schedule(this.plan.everyMs)
-    return false
+    return undefined
   }
 
   /** Called when the process restarts or ends: calls whose state is not replicated yet fail with `OutcomeUnknown`. */

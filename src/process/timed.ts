@@ -142,7 +142,7 @@ export abstract class TimedProcess extends Followable {
   }
 
   /** Puts a call of `stop` into the image, so that it takes effect even if this node is lost before the name has ended. */
-  protected noteStop(): void {
+  noteStop(): void {
     if (this.isAtomic) setAgenda(this, { timers: this.#present, ended: [], isStopping: true })
   }
 
@@ -273,12 +273,12 @@ export abstract class TimedProcess extends Followable {
   }
 
   /** Called when the turn of a timer begins; `false` if the timer has been cancelled or replaced meanwhile. */
-  protected beginsFiring(firing: Timer): boolean {
+  beginsFiring(firing: Timer): boolean {
     return !this.isAtomic || this.#consume(firing)
   }
 
   /** Called when the handler of a timer has ended or died. */
-  protected hasFired(firing: Timer): void {
+  hasFired(firing: Timer): void {
     if (!this.isAtomic) this.#consume(firing)
   }
 

@@ -6,7 +6,7 @@ import { Effect, Exit } from "effect"
 import type { Location } from "../calls/locator.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import { type InvalidInput, NotOwner, NotRegistered, type Unavailable } from "../SwormError.ts"
+import { type InvalidInput, NotOwner, NotRegistered, Unavailable } from "../SwormError.ts"
 import {
   AGAIN,
   again,
@@ -21,6 +21,19 @@ import { Method } from "../requests/table.ts"
 import type { Leases } from "./leases.ts"
 import type { Lookups } from "./lookups.ts"
 import { isOrder, type Order } from "../protocol/rules/rows.ts"
+import { CurrentProcess } from "../process/currentProcess.ts"
+import { outputGate } from "../process/outputGate.ts"
+
+const gated = (operation: string): Effect.Effect<void, Unavailable> =>
+  Effect.withFiber((fiber) =>
+    outputGate(
+      fiber,
+      fiber.getRef(CurrentProcess),
+      CHANGE_TIMEOUT_MS,
+      (detail) => new Unavailable({ operation, detail })
+    ) ??
+      Exit.void
+  )
 
 export class Changes {
   readonly #core: Core
@@ -64,7 +77,10 @@ export class Changes {
       const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, { sworm, name: at.name, change })
       return version === undefined ? AGAIN : { section: at.section, version }
     })
-    return retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt)
+    return Effect.andThen(
+      gated(operation),
+      () => retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt)
+    )
   }
 
   /** Computes new metadata from the current one. Only the holder can do so atomically: others fail with `NotOwner`. */
@@ -99,7 +115,7 @@ export class Changes {
       return { section: node.section, version, metadata }
     })
     return Effect.map(
-      retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt),
+      Effect.andThen(gated(operation), () => retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt)),
       ({ metadata }) => metadata
     )
   }

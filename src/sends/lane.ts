@@ -89,7 +89,7 @@ export class SendLane {
   }
 
   get #sends(): ReadonlyArray<Rules.StoredSend> {
-    return this.#outbox.deliverable.filter((send) => Rules.isTo(send, this.#to))
+    return this.#outbox.deliverableTo(this.#to)
   }
 
   /** Delivers until nothing is left that may leave, and calls `onEnd` in that moment. */
@@ -101,7 +101,7 @@ export class SendLane {
           this.#attempts = new Attempts(first, this.#outbox.process.nowMs())
         }
         const attempts = this.#attempts
-        const why = yield* this.#attempt(attempts)
+        const why = yield* post.inLine(this.#to, Effect.suspend(() => this.#attempt(attempts)))
         if (why === undefined) continue
         attempts.why = why
         if (this.trouble !== undefined) reports.warn(this.trouble, `pending send ${this.#to.sworm}`)
@@ -114,7 +114,7 @@ export class SendLane {
 
   #attempt(attempts: Attempts): LaneStep {
     if (this.#isProofConfirmed && this.#outbox.own(attempts.send)?.isTried === false) return this.#deliver(attempts)
-    return Effect.flatMap(this.#outbox.process.snapshots!.confirm, (isLatest) => {
+    return Effect.flatMap(this.#outbox.confirm, (isLatest) => {
       if (!isLatest) return wait("the snapshot store has not confirmed that this is the latest copy of the sender")
       this.#isProofConfirmed = true
       return this.#deliver(attempts)
@@ -180,12 +180,13 @@ export class SendLane {
         attempts.depth = obstacle.depth
         return wait("its receiver has no room for the sends that its handler makes")
       case "Doubted": {
-        const isAgain = attempts.doubts++ > 0
+        const isAgain = attempts.doubts++ > 1
         this.#parts.post.noteLineage({ sworm: send.sworm, name: send.pinned ?? send.name }, obstacle.proof.continuity)
         return this.#unlessEndedWith(send, copy, () => {
           this.#proof = obstacle.proof
           this.#isProofConfirmed = false
-          return isAgain ? wait("its receiver asks for another fenced write") : proceed
+          // without leaving the line, or the ticket would expire
+          return isAgain ? wait("its receiver asks for another fenced write") : this.#attempt(attempts)
         })
       }
       case "Alias":

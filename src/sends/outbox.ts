@@ -2,7 +2,7 @@
  * The sends of one copy of a process: adds them to its turns, and keeps what it has learnt about them since. A receipt is
  * stored with the next change of the process, so it costs no write of its own: a repetition after a crash changes nothing.
  */
-import { Effect, Exit, Ref } from "effect"
+import { Effect, Exit, Fiber, Ref } from "effect"
 import type { DoneQuery, Pin, Return } from "../calls/sendMessages.ts"
 import { changeLedger, ledgerOf } from "../image/image.ts"
 import { equal } from "../image/packedState.ts"
@@ -13,6 +13,7 @@ import { CallError, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { decodeReturned, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
+import { isTestClock } from "../util/clocks.ts"
 
 /** This copy's knowledge of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
 export interface OwnSend {
@@ -25,7 +26,13 @@ export interface OwnSend {
 
 const idOf = ({ life, number }: Rules.SendId): string => `${number} ${life}`
 
+/** A fenced write has all pending sends. With many, it waits this long for each of them, so that their lanes share it. */
+const CONFIRM_MS_PER_SEND = 0.1
+const MANY_SENDS = 16
+
 export class Outbox {
+  /** The fenced write that has not begun yet. */
+  #nextConfirm: Fiber.Fiber<boolean> | undefined
   readonly process: LocalProcess
   readonly #life: string
   /** Never goes back, even if a turn is undone: that turn may have been stored. */
@@ -82,6 +89,28 @@ export class Outbox {
   get deliverable(): ReadonlyArray<Rules.StoredSend> {
     return this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.pending : []
   }
+
+  deliverableTo(to: Rules.SendAddress): ReadonlyArray<Rules.StoredSend> {
+    const { isServing, snapshots } = this.process
+    const stored = isServing && snapshots?.isStoredInEpoch === true ? snapshots.lastImage?.ledger?.pending ?? [] : []
+    return stored.filter((send) => Rules.isTo(send, to) && !this.#handled.has(idOf(send)))
+  }
+
+  /** Makes a fenced write that begins after this moment; `true` proves that this is the latest copy. */
+  readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
+    const { snapshots, type } = this.process
+    const pending = snapshots!.lastImage?.ledger?.pending.length ?? 0
+    if (pending < MANY_SENDS) return snapshots!.confirm
+    // the clock of a test may stand still
+    const pause = Effect.clockWith((clock) =>
+      isTestClock(clock) ? Effect.yieldNow : Effect.sleep(pending * CONFIRM_MS_PER_SEND)
+    )
+    const shared = Effect.flatMap(pause, () => {
+      this.#nextConfirm = undefined
+      return this.process.isServing ? snapshots!.confirm : Exit.succeed(false)
+    })
+    return Fiber.join(this.#nextConfirm ??= Effect.runForkWith(type.context)(shared))
+  })
 
   noteHandled(sends: ReadonlyArray<Rules.StoredSend>): void {
     for (const send of sends) this.#handled.add(idOf(send))

@@ -1,5 +1,5 @@
 /** The cluster's services for senders and receivers: calls to each other, starts, and whether a name has ended. */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Semaphore } from "effect"
 import type { LedgerMessage } from "../calls/sendMessages.ts"
 import { DEFAULT_TIMEOUT_MS } from "../Dispatch.ts"
 import type { DurableNames } from "../durable/durableNames.ts"
@@ -20,6 +20,9 @@ const SKEW_MS = 60 * 60_000
 /** Limit of the receivers whose lineage a node remembers. */
 const MAX_LINEAGES = 50_000
 
+/** Limit of a node's deliveries to one receiver at a time: a crowd waits here, since each repetition costs its sender a write. */
+const MAX_DELIVERING = 128
+
 /** The outcome of a call. `Absent`: no process has the name. `Older`: it runs on a node of a release without sends. */
 export type Reached<Reply> =
   | { readonly _tag: "Replied"; readonly reply: Reply }
@@ -38,6 +41,7 @@ export class Post {
   readonly #parts: PostParts
   /** The receiver that was used last comes last. */
   readonly #lineages = new Map<string, number>()
+  readonly #lines = new Map<string, { readonly permits: Semaphore.Semaphore; lanes: number }>()
 
   constructor(parts: PostParts) {
     this.#parts = parts
@@ -58,6 +62,20 @@ export class Post {
     const key = keyOf(sworm, name)
     if (!lineages.delete(key) && lineages.size >= MAX_LINEAGES) lineages.delete(lineages.keys().next().value!)
     lineages.set(key, continuity)
+  }
+
+  /** Runs the attempt of a lane in its turn among those to the same receiver. */
+  inLine<A>({ name, sworm }: SendAddress, attempt: Effect.Effect<A>): Effect.Effect<A> {
+    return Effect.suspend(() => {
+      const key = keyOf(sworm, name)
+      const line = this.#lines.get(key) ?? { permits: Semaphore.makeUnsafe(MAX_DELIVERING), lanes: 0 }
+      this.#lines.set(key, line)
+      line.lanes++
+      return Effect.ensuring(
+        line.permits.withPermit(attempt),
+        Effect.sync(() => --line.lanes === 0 && this.#lines.delete(key))
+      )
+    })
   }
 
   call<Payload, Reply>(

@@ -11,9 +11,11 @@ const ASK_AFTER_MS = 3000
 /** With more records than this, which each snapshot contains, senders are asked sooner. */
 const CROWDED = 100
 const CROWDED_ASK_AFTER_MS = 500
+/** The senders before this many latest ones are asked at once, so that a crowd finds room. */
+const LATEST = 256
 const MAX_PAUSE_MS = 60_000
 /** Limit of questions of one receiver that wait for their answers. */
-const MAX_ASKING = 256
+const MAX_ASKING = 512
 
 interface Inquiry {
   readonly sinceMs: number
@@ -22,13 +24,19 @@ interface Inquiry {
   state: "open" | "asking" | "done"
 }
 
-const idOf = ({ life, number, to }: KnownSender): string => `${number} ${life} ${to}`
+const ids = new WeakMap<KnownSender, string>()
+const idOf = (record: KnownSender): string => {
+  if (!ids.has(record)) ids.set(record, `${record.number} ${record.life} ${record.to}`)
+  return ids.get(record)!
+}
 
 export class Senders {
   readonly #process: LocalProcess
   readonly #post: Post
   #inquiries = new Map<string, Inquiry>()
   #asking = 0
+  /** Whether an answer may be missing from the present image. */
+  #hasNews = false
 
   constructor(process: LocalProcess, post: Post) {
     this.#process = process
@@ -39,6 +47,10 @@ export class Senders {
     return this.#process.snapshots?.lastImage?.ledger?.senders ?? []
   }
 
+  get isCrowded(): boolean {
+    return this.#records.length > LATEST
+  }
+
   /** Returns the questions that are due. `isUrgent`: the process waits for them to end. */
   due(isUrgent: boolean): ReadonlyArray<Effect.Effect<void>> {
     const nowMs = this.#process.nowMs()
@@ -46,10 +58,13 @@ export class Senders {
     const fresh = (): Inquiry => ({ sinceMs: nowMs, failures: 0, askedMs: -Infinity, state: "open" })
     this.#inquiries = new Map(records.map((record) => [idOf(record), this.#inquiries.get(idOf(record)) ?? fresh()]))
     const afterMs = isUrgent ? 0 : records.length > CROWDED ? CROWDED_ASK_AFTER_MS : ASK_AFTER_MS
-    return records.flatMap((record) => {
+    // a turn that has applied answers may have been undone
+    this.#hasNews = true
+    return records.flatMap((record, at) => {
       const inquiry = this.#inquiries.get(idOf(record))!
       const pauseMs = Math.min(isUrgent ? ASK_AFTER_MS : MAX_PAUSE_MS, 50 * 2 ** Math.min(inquiry.failures, 16))
-      const isDue = nowMs >= inquiry.sinceMs + afterMs && nowMs >= inquiry.askedMs + pauseMs
+      const isDue = (at < records.length - LATEST || nowMs >= inquiry.sinceMs + afterMs) &&
+        nowMs >= inquiry.askedMs + pauseMs
       return inquiry.state === "open" && isDue && this.#asking < MAX_ASKING ? [this.#ask(record, inquiry)] : []
     })
   }
@@ -65,6 +80,7 @@ export class Senders {
       inquiry.state = isDone ? "done" : "open"
       inquiry.askedMs = this.#process.nowMs()
       inquiry.failures++
+      this.#hasNews ||= isDone
     })
   }
 
@@ -76,6 +92,7 @@ export class Senders {
 
   /** Removes the senders that are done from the present image. */
   applyAnswers(): void {
-    if (this.#inquiries.size > 0) changeLedger(this.#process, (ledger) => withoutRecords(ledger, this.#isDone))
+    if (this.#hasNews) changeLedger(this.#process, (ledger) => withoutRecords(ledger, this.#isDone))
+    this.#hasNews = false
   }
 }

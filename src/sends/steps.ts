@@ -2,26 +2,22 @@
  * Runs the user's code for sends as steps of one turn. A step that doesn't succeed is undone by itself, and doesn't crash the
  * process: a send that comes back has changed nothing, and one that is repeated must not use up the restart limit.
  */
-import { Effect, Exit, Ref } from "effect"
-import { unpackImage } from "../image/formats.ts"
-import { agendaOf, install, ledgerOf } from "../image/image.ts"
-import { bytesOf, type PackedState } from "../image/packedState.ts"
+import { Effect, Exit } from "effect"
 import { momentOf } from "../process/keyedCalls.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Turn } from "../process/turn.ts"
 import { Overloaded } from "../SwormError.ts"
+import { restore, type Savepoint } from "../image/savepoint.ts"
 
 export class TurnSteps {
   readonly #process: LocalProcess
   readonly #turn: Turn
-  /** The image before the next step, as bytes: a handler may change the state in place. */
-  #before: PackedState | undefined
+  /** The image before the next step. */
+  #before: Savepoint | undefined
 
   constructor(process: LocalProcess, turn: Turn) {
     this.#process = process
     this.#turn = turn
-    const { lastImage, packed } = process.snapshots!
-    if (!process.hasRun && lastImage?.state === Ref.getUnsafe(process.state)) this.#before = packed
   }
 
   /**
@@ -33,7 +29,7 @@ export class TurnSteps {
     conclude: (exit: Exit.Exit<unknown, unknown>, isOverloaded: boolean) => A
   ): Effect.Effect<A> {
     return Effect.suspend(() => {
-      const before = this.#before ?? this.#pack()
+      const before = this.#before ?? this.#process.snapshots!.save()
       if (typeof before === "string") return Effect.succeed(conclude(Exit.die(before), false))
       this.#turn.advance()
       return Effect.flatMap(Effect.exit(Effect.suspend(code)), (exit) => {
@@ -45,28 +41,14 @@ export class TurnSteps {
     })
   }
 
-  #end(before: PackedState, exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> {
-    const after = exit._tag === "Success" ? this.#pack() : undefined
+  #end(before: Savepoint, exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> {
+    const after = exit._tag === "Success" ? this.#process.snapshots!.save() : undefined
     if (typeof after === "object") {
       this.#before = after
       return exit
     }
     this.#before = before
-    this.#turn.undo(() => this.#restore(before))
+    this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))
     return after === undefined ? exit : Exit.die(after)
-  }
-
-  /** Returns the packed image, or why it can't be encoded. */
-  #pack(): PackedState | string {
-    const captured = this.#process.snapshots!.capture()
-    return typeof captured === "string" ? captured : captured.state
-  }
-
-  /** Restores state and answers. The turn has restored the parts that nothing changes in place. */
-  #restore(packed: PackedState): void {
-    const process = this.#process
-    const image = unpackImage(process.type, bytesOf(packed), momentOf(process))
-    if (image._tag === "Failure") return
-    install(process, { ...image.value, agenda: agendaOf(process), ledger: ledgerOf(process) })
   }
 }

@@ -250,6 +250,11 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const isUsed = isInUse(process.snapshots?.lastImage?.ledger)
     if (isUsed || office.wasInUse) office.storedMs = process.nowMs()
     office.wasInUse = isUsed
+    if (office.senders.isCrowded) {
+      for (const question of office.senders.due(false)) {
+        this.#parts.core.parts.fork(Effect.andThen(Effect.yieldNow, question))
+      }
+    }
     this.#deliver(office)
   }
 

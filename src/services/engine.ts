@@ -84,7 +84,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
 
   const { backend, connect, core } = yield* makeCore(given, makeBackend)
   const snapshots = makeSnapshots(core, snapshotStore)
-  const durable = makeDurable(core, nameStore, snapshots.sharing)
+  const durable = makeDurable(core, nameStore, snapshots)
   const { rows } = snapshots
   const erasure = rows && new Erasure(core, rows, durable)
   const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.outlive, rows?.requests.use.end]

@@ -122,9 +122,10 @@ const haveSameLabels = (a: MemberRecord, b: MemberRecord): boolean => {
 }
 
 const directoryListener = (
-  { core, garbageCollector, givenUps, keeper, links, reconciler }: RoomParts
+  { core, garbageCollector, givenUps, keeper, links, reconciler, waking }: RoomParts
 ): DirectoryListener => ({
   onName: (slot) => {
+    waking.nameChanged(slot)
     reconciler.look(slot)
     if (slot.first?.extras !== undefined) links.look(slot)
     givenUps.look(slot)

@@ -45,6 +45,8 @@ export interface UndecodableSnapshot {
   readonly found?: { readonly after: ReadonlyArray<ClaimId>; readonly epoch: number }
 }
 
+export type RowLoad = Effect.Effect<LoadedRow | undefined, Unstored>
+
 export class Gathering {
   readonly #core: Pick<Core, "parts">
   readonly #table: SnapshotTable
@@ -63,7 +65,12 @@ export class Gathering {
   }
 
   /** Collects the snapshots of a name from these nodes, this one and the store. */
-  gather(slot: Slot, epoch: number, asked: ReadonlyArray<SectionId>): Effect.Effect<Gathered> {
+  gather(
+    slot: Slot,
+    epoch: number,
+    asked: ReadonlyArray<SectionId>,
+    load: RowLoad | undefined = this.#rows?.load(slot)
+  ): Effect.Effect<Gathered> {
     const { name, sworm, view } = slot
     const { node, nowMs, options } = this.#core.parts
     const listed = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
@@ -76,7 +83,7 @@ export class Gathering {
         (other) => this.#ask(other, { sworm, name, epoch }, listed.has(other) ? untilMs : 0),
         { concurrency: "unbounded" }
       )
-      const read = Effect.result(this.#rows?.load(slot) ?? Effect.undefined)
+      const read = Effect.result(load ?? Effect.undefined)
       const both = Effect.all([answers, read], { concurrency: others.length === 0 ? 1 : 2 })
       return Effect.map(both, ([answered, result]): Gathered => {
         const found = [...own, ...answered.flat()]

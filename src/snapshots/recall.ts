@@ -2,7 +2,7 @@
  * Restores the state of a process that is about to start, from the snapshots of a lost node (H23) or from the store. After a
  * partition several copies may have acknowledged calls: their states are merged.
  */
-import { Effect } from "effect"
+import { Deferred, Effect, Exit } from "effect"
 import { type Held, type Spec, union } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
@@ -21,6 +21,7 @@ import {
   type Gathered,
   type Gathering,
   isUndecodableSide,
+  type RowLoad,
   type UndecodableSnapshot
 } from "./gathering.ts"
 import { parkedBy, ParkedStates } from "./parkedStates.ts"
@@ -41,6 +42,7 @@ import type { LoadedRow, RowStore } from "./rowStore.ts"
 import { setAside } from "./setAside.ts"
 import type { Unstored } from "./storeRequests.ts"
 import type { StoreSharing } from "./storeSharing.ts"
+import { ReadAhead } from "../util/readAhead.ts"
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -109,6 +111,8 @@ export class Recall {
   readonly #sharing: StoreSharing
   readonly #rows: RowStore | undefined
   readonly parked: ParkedStates
+  /** Rows of names that are about to start here. If one is outdated by then, the first commit of its process is refused. */
+  readonly ahead: ReadAhead<RowLoad>
 
   constructor(core: Core, gathering: Gathering, sharing: StoreSharing, rows: RowStore | undefined) {
     this.#core = core
@@ -116,6 +120,23 @@ export class Recall {
     this.#sharing = sharing
     this.#rows = rows
     this.parked = new ParkedStates(core)
+    this.ahead = new ReadAhead(core.parts.nowMs)
+  }
+
+  /** Begins to load the row of a name beside its record, if a cached process is likely to start from it on this node. */
+  readAhead(sworm: string, name: string, isHere: boolean): void {
+    const { placing, parts: { fork, node, processes } } = this.#core
+    const hosted = processes.hosted(sworm)
+    const type = [...hosted?.types.values() ?? []].find((one) => this.#sharing.canCache(one))
+    if (type === undefined || !(isHere || placing.home(hosted!, name, type.name)?.id === node.id)) return
+    const loaded = Deferred.makeUnsafe<LoadedRow | undefined, Unstored>()
+    this.ahead.put(sworm, name, Deferred.await(loaded))
+    fork(Deferred.into(this.#rows!.load({ sworm, name }), loaded))
+  }
+
+  #isCached(sworm: string, spec: Spec, held?: ReadonlyArray<Held>): boolean {
+    const type = this.#typeOf(sworm, spec.type)
+    return type !== undefined && this.#sharing.canCache(type) && this.#sharing.isShared(sworm, held)
   }
 
   #typeOf(sworm: string, type: string): HostedType | undefined {
@@ -142,10 +163,20 @@ export class Recall {
     const { name, sworm } = slot
     const held = slot.view.claims
     const type = this.#typeOf(sworm, spec.type)
-    const isCached = type !== undefined && this.#sharing.canCache(type) && this.#sharing.isShared(sworm, held)
+    const isCached = this.#isCached(sworm, spec, held)
+    const ahead = this.ahead.take(sworm, name)
+    // a process without a row would show its first state without a commit
+    const load = !isCached || anyway || ahead === undefined
+      ? undefined
+      : Effect.flatMap(ahead, (row) =>
+        row !== undefined && held.some(({ claim }) =>
+            isOfRegistration(row, claim.registrations)
+          )
+          ? Exit.succeed(row)
+          : this.#rows!.load(slot))
     const isReplicated = isCached ? this.keepers(slot).length > 0 : this.#mayBeAnywhere(slot, spec)
     const snapshots = this.#mayHaveSnapshot(slot, spec)
-      ? this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#leftBy(slot))
+      ? this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#leftBy(slot), load)
       : Effect.succeed<Gathered>({ found: [] })
     const all = Effect.flatMapEager(
       this.parked.fetch(slot),
@@ -222,7 +253,8 @@ export class Recall {
       new Unavailable({ operation: `register "${name}"`, detail: isDamaged === true ? `${detail}. ${AFRESH}` : detail })
     return Effect.gen({ self: this }, function* (): Effect.fn.Return<StoredState, Unstored> {
       const [rows, process] = [this.#rows!, { sworm, name }]
-      const found = yield* rows.load(process)
+      const ahead = this.ahead.take(sworm, name)
+      const found = yield* ahead !== undefined && this.#isCached(sworm, spec) ? ahead : rows.load(process)
       const afresh: StoredState = { epoch: found?.epoch ?? 0, recalled: undefined, base: rows.baseOf(process, found) }
       if (found === undefined || isEndedRow(found)) return afresh
       const { endedEpoch, endReason } = this.#core.parts.directory.view(sworm, name)

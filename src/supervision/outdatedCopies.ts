@@ -158,13 +158,12 @@ export class OutdatedCopies {
       (latest) => Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raise(latest))
     ))
     // a copy that is in the registry is merged by conflict resolution
-    if (authority !== undefined || isClusterWhole(this.#core.parts.members)) {
-      return directory.slot(sworm, name)?.only === undefined ? Effect.void : overtake
-    }
     const isMet = directory.view(sworm, name).claims.some(({ section }) =>
       section !== node.section && !directory.isGone(section)
     )
-    return isMet ? Effect.void : Effect.flatMap(this.#isOtherQuiet(copy), (is) => is ? overtake : Effect.void)
+    if (isMet) return Effect.void
+    if (authority !== undefined || isClusterWhole(this.#core.parts.members)) return overtake
+    return Effect.flatMap(this.#isOtherQuiet(copy), (is) => is ? overtake : Effect.void)
   }
 
   /** Reads the record again: the other copy may have changed its metadata, groups or aliases since the refusal. */

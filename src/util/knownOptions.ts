@@ -2,13 +2,13 @@
 /** The options of each public function. Generated from their types by `node scripts/options.ts`. */
 import type { OptionShape } from "./optionMistakes.ts"
 
-export const processType: OptionShape = {args: {}, state: {}, protocol: {}, rememberKeys: {}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}}}}
+export const processType: OptionShape = {args: {}, state: {}, protocol: {}, rememberKeys: {}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}, groupCommit: {words: [false, true]}}}}
 export const implementation: OptionShape = {init: {}, handlers: {}, run: {}, beginHandoff: {}, resolveConflict: {}, stop: {}, quarantine: {}, returned: {}}
 export const timer: OptionShape = {id: {}}
 export const commit: OptionShape = {timeout: {}}
 export const send: OptionShape = {start: {}}
 export const view: OptionShape = {middleware: {}, recheckEvery: {}}
-export const sworm: OptionShape = {processes: {}, durable: {words: [false, true]}, placement: {}, redistribution: {words: ["active", "passive"]}, maxChildren: {}, maxResident: {}, names: {words: ["durable", "memory"]}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}}}, key: {}, metadata: {}}
+export const sworm: OptionShape = {processes: {}, durable: {words: [false, true]}, placement: {}, redistribution: {words: ["active", "passive"]}, maxChildren: {}, maxResident: {}, names: {words: ["durable", "memory"]}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}, groupCommit: {words: [false, true]}}}, key: {}, metadata: {}}
 export const daemons: OptionShape = {size: {}, placement: {}, backoff: {}}
 export const singleton: OptionShape = {placement: {}, backoff: {}}
 export const register: OptionShape = {restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, metadata: {}, lease: {}, timeout: {}, clientMiddleware: {words: [false, true]}}

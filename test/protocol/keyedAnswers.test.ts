@@ -113,19 +113,19 @@ describe("a packed state with answers", () => {
     const answers = new KeyedAnswers()
     assert.deepStrictEqual(bytesOf(packImage({ n: 1 }, { answers })), bytesOf(pack({ n: 1 })))
     answers.add("a", [0, 1], at(0))
-    const packed = bytesOf(pack({ n: 1 }, answers))
+    const packed = bytesOf(packImage({ n: 1 }, { answers }))
     assert.deepStrictEqual((msgpack.decode(packed) as [unknown])[0], { n: 1 })
     assert.deepStrictEqual(unpack(packed), { state: { n: 1 }, answers: answers.encode() })
   })
 
   it("differs little from the one before, wherever the state has changed", () => {
     const answers = new KeyedAnswers()
-    let last = pack(before, answers)
+    let last = packImage(before, { answers })
     let sent = 0
     for (let nth = 0; nth < 5000; nth++) {
       answers.add(`order ${nth}`, [0, nth], at(nth))
       const state = { ...before, rows: before.rows.toSpliced(nth % 2000, nth % 2, { id: nth, text: "new" }) }
-      const packed = pack(nth % 50 === 0 ? state : before, answers)
+      const packed = packImage(nth % 50 === 0 ? state : before, { answers })
       const whole = bytesOf(packed)
       const patch = diffOf(last, packed, whole.byteLength / 2)
       if (nth > 0) {
@@ -138,13 +138,13 @@ describe("a packed state with answers", () => {
       last = packed
     }
     assert.isBelow(sent / 5000, 2000)
-    assert.isTrue(equal(last, pack(before, answers)))
+    assert.isTrue(equal(last, packImage(before, { answers })))
   })
 
   it("can refer to answers that are stored elsewhere", () => {
     const answers = new KeyedAnswers()
     for (let nth = 0; nth < 2000; nth++) answers.add(`order ${nth}`, [0, nth], at(nth))
-    const packed = pack(before, answers) as StateWithAnswers
+    const packed = packImage(before, { answers }) as StateWithAnswers
     const referring = packReferring(packed, [1, 2])
     assert.isBelow(referring.byteLength, packed.byteLength - answers.bytes + 10_000)
     assert.deepStrictEqual(unpack(referring).state, before)

@@ -92,14 +92,14 @@ describe.for([1, 32])("%i callers at once", (callers) => {
   const each = <A, E>(call: (name: string) => Effect.Effect<A, E>) =>
     Effect.forEach(names, (name) => call(name), { concurrency: "unbounded" })
 
-  it.effect("of new names share five reads and three transactions", () =>
+  it.effect("of new names share three reads and two transactions", () =>
     Effect.gen(function* () {
       const { add, countsOf } = yield* start(["first"])
-      // record, alias, both again under the registrar's lock, snapshot; then record, snapshot, record that has a snapshot
-      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 5, transactions: 3, statements: 3 })
+      // record, alias and row; then the record; then row and record
+      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 3, transactions: 2, statements: 3 })
     }))
 
-  it.effect("of sleeping names share two reads and three statements, whatever their groups", () =>
+  it.effect("of sleeping names share three reads and two statements, whatever their groups", () =>
     Effect.gen(function* () {
       const sqlite = new DatabaseSync(":memory:")
       yield* Effect.scoped(Effect.flatMap(
@@ -107,8 +107,8 @@ describe.for([1, 32])("%i callers at once", (callers) => {
         ({ counters }) => each((name) => counters.join("all", name))
       ))
       const { add, countsOf } = yield* start(["first"], sqlite)
-      // record, fence, snapshot; then record and snapshot
-      assert.deepInclude(yield* countsOf(each(add)), { reads: 2, statements: 3 })
+      // record, alias and row; then record and row
+      assert.deepInclude(yield* countsOf(each(add)), { reads: 3, statements: 2 })
       assert.deepStrictEqual(yield* each((name) => add(name, 0)), names.map(() => 2))
     }))
 })

@@ -171,6 +171,19 @@ export class KeyedAnswers {
     return this.#blocks
   }
 
+  /** The encoded answers of this moment, in constant time: `#recent` only grows, or is replaced. */
+  get frozen(): Pick<KeyedAnswers, "blocks" | "bytes" | "recent" | "size"> {
+    const [latest, { length }, latestBytes] = [this.#recent, this.#recent, this.#recentBytes]
+    return {
+      blocks: this.#blocks,
+      bytes: this.bytes,
+      size: this.size,
+      get recent() {
+        return joined(latest.slice(0, length).map(({ encoded }) => encoded).reverse(), latestBytes)
+      }
+    }
+  }
+
   /** All answers, encoded. */
   encode(): Uint8Array {
     return joined([this.recent, ...this.#blocks.map(({ bytes }) => bytes)], this.bytes)

@@ -86,7 +86,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   })
 })
 
-it("idle names leave memory once a dead node is forgotten; a live one is not forgotten", async () => {
+it("idle names leave memory although a node is dead; a live one is not forgotten", async () => {
   const plant = await Plant.open("gossip")
   const forget = (id: string) => Effect.flatMap(inside, (node) => node.forget(id))
   assert.include((await plant.get(Effect.flip(forget("c")))).detail, "can be reached")
@@ -100,8 +100,5 @@ it("idle names leave memory once a dead node is forgotten; a live one is not for
     )
   )
   const awake = Effect.delay(Effect.flatMap(Durables, (all) => all.count()), 60_000)
-  assert.strictEqual(await plant.get(awake), names.length)
-  assert.match(await plant.findings(), /the dead node "c" may return: .*sworm forget/)
-  await plant.get(forget("c"))
   assert.deepStrictEqual([await plant.get(awake), await plant.findings()], [0, ""])
 }, TIMEOUT_MS)

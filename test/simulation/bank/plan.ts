@@ -43,7 +43,15 @@ const firstFeatures = [
 ] as const
 
 /** What `--without` can switch off: parts of the workload, of the nodes' setup, and kinds of faults. */
-export const features = [...firstFeatures, "transfers", "tills", "rivals", "transactions", ...safeFeatures] as const
+export const features = [
+  ...firstFeatures,
+  "transfers",
+  "tills",
+  "rivals",
+  "transactions",
+  "groupCommit",
+  ...safeFeatures
+] as const
 export type Feature = typeof features[number]
 
 export interface Setup {
@@ -58,6 +66,7 @@ export interface Setup {
   readonly sends: boolean
   /** Whether the stores have transactions, as those in SQL have. */
   readonly transactions: boolean
+  readonly groupCommit: boolean
   readonly sleeps: boolean
   /** Whether accounts have the default restart limit, or one that they never reach. */
   readonly givesUp: boolean
@@ -115,6 +124,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
   for (const feature of ["transfers", "tills"] as const) if (laterDice.chance(0.85)) chosen.add(feature)
   if (laterDice.chance(0.25)) chosen.add("rivals")
   if (laterDice.chance(0.5)) chosen.add("transactions")
+  if (laterDice.chance(0.5)) chosen.add("groupCommit")
   const isAllowed: Has = (feature) => !without.includes(feature)
   const has: Has = (feature) => chosen.has(feature) && isAllowed(feature)
   const isStrict = (dice.chance(STRICT_SHARE) && isAllowed("strict")) || !isAllowed("gossip")
@@ -134,6 +144,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     merges: has("merges"),
     sends: has("transfers") && !has("merges"),
     transactions: has("transactions"),
+    groupCommit: has("groupCommit"),
     sleeps: has("sleep"),
     givesUp: has("giveups") && has("deaths"),
     restartsNodes: dice.chance(0.7),
@@ -147,8 +158,11 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
       const atMs = index < ACCOUNTS.length - 1 ? OPEN_MS : BOOT_MS + dice.below(STORM_MS / 2)
       return { atMs, node: dice.pick(nodes), operation: { _tag: "Open", account } }
     }),
-    ...Array.from({ length: requests }, (_, index) => requestsOf(diceOf(seed, 100 + index), nodes, index + 1, has))
-      .flat(),
+    ...inBursts(
+      diceOf(seed, 6),
+      setup.groupCommit ? BURST_SHARE : 0,
+      Array.from({ length: requests }, (_, index) => requestsOf(diceOf(seed, 100 + index), nodes, index + 1, has))
+    ),
     ...has("closes") ? closesOf(diceOf(seed, 1), nodes) : [],
     ...hasFaults ? faultsOf(diceOf(seed, 2), nodes, isAllowed) : [],
     ...setup.sends ? transfersOf(diceOf(seed, 4), nodes, requests, has) : [],
@@ -189,6 +203,20 @@ const requestsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, id: num
   }
   if (kind < 0.93) return has("reads") ? [step({ _tag: "Read", account })] : []
   return has("views") ? [step({ _tag: "Follow", account, forMs: 2000 + dice.below(STORM_MS) })] : []
+}
+
+const BURST_SHARE = 0.6
+
+/** Moves a share of the requests to the account and the moment of the one before, so that their turns share a write. */
+const inBursts = (dice: Simulation.Dice, share: number, requests: ReadonlyArray<ReadonlyArray<Step>>): Array<Step> => {
+  let leader: { readonly atMs: number; readonly account: string } | undefined
+  return requests.flatMap((steps) => {
+    const all = steps as ReadonlyArray<{ atMs: number; node: string; operation: Operation }>
+    if (all[0] === undefined) return []
+    if (leader === undefined || !dice.chance(share)) leader = { atMs: all[0].atMs, account: all[0].operation.account }
+    const [{ account }, shiftMs] = [leader, leader.atMs - all[0].atMs]
+    return all.map((step) => ({ ...step, atMs: step.atMs + shiftMs, operation: { ...step.operation, account } }))
+  })
 }
 
 /** The ids of transfers begin here, above those of other requests. */

@@ -8,7 +8,7 @@ const faults: ReadonlyArray<Feature> = ["crash", "leave", "roll", "hold", "cut",
 
 /** The plan of a seed that has shown its fault without transfers and safes. */
 const earlierPlanOf = (seed: number, nodes: number): Plan =>
-  planOf(seed, { nodes, without: ["transfers", "rivals", "safes", "transactions"] })
+  planOf(seed, { nodes, without: ["transfers", "rivals", "safes", "transactions", "groupCommit"] })
 
 describe("a seed of the bank", () => {
   it.each(["gossip", "strict"] as const)(

@@ -31,7 +31,9 @@ const stopsBefore = ({ stops }: SafeRecord, { atMs }: Audit) => stops.filter((st
 const mayHaveEnded = (safe: SafeRecord, { life, sentMs }: Put, audit: Audit): boolean =>
   audit.content?.life !== life && (
     safe.name === LEASED ||
-    safe.ends.some(({ by, doneMs }) => doneMs >= sentMs && (by !== "reset" || audit.content !== undefined)) ||
+    safe.ends.some(({ by, doneMs }) =>
+      doneMs >= sentMs && (by !== "reset" || audit.content !== undefined || stopsBefore(safe, audit).length > 0)
+    ) ||
     stopsBefore(safe, audit).some((stop) => !isVoid(safe, stop, life))
   )
 
@@ -116,8 +118,12 @@ const ends: Checker = {
     const firstMs = Math.min(...safe.ends.map(({ sentMs }) => sentMs), ...safe.stops.map(({ atMs }) => atMs))
     const life = safe.puts.find(({ doneMs }) => doneMs < firstMs)?.life
     return safe.ends.filter(({ doneMs }) => life !== undefined && doneMs < Infinity).flatMap(({ by, doneMs }) => {
+      // such an end succeeds without the store, which alone could tell a copy behind a split
+      const isUntold = isVolatile(safe.name) && safe.troubledEndsMs?.includes(doneMs) === true
       const seen = [
-        ...safe.puts.filter((put) => put.life === life && put.sentMs > doneMs).map((put) => at(put.doneMs)),
+        ...safe.puts.filter((put) => !isUntold && put.life === life && put.sentMs > doneMs).map((put) =>
+          at(put.doneMs)
+        ),
         ...contentsOf(safe).filter((audit) => audit.life === life && audit.atMs > doneMs).map(({ when }) => when)
       ]
       const violations = first(seen).map((when) =>

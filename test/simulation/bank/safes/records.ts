@@ -72,6 +72,8 @@ export class SafeRecord {
   readonly erasedMs = new Map<string, number>()
   /** What the store has after the last end; `undefined` if that has failed. */
   remnants: ReadonlyArray<Remnant> | undefined
+  /** When ends were acknowledged while a store was slow or away. */
+  troubledEndsMs?: ReadonlyArray<number>
 
   constructor(name: string) {
     this.name = name

@@ -81,6 +81,11 @@ export class Rows {
     this.#outages.delete(scope)
   }
 
+  /** Whether a store was slow or away for some node at this time. */
+  hadOutage(atMs: number): boolean {
+    return this.#troubles.some(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs)
+  }
+
   remnantsOf(safe: SafeRecord, hasTransactions: boolean): ReadonlyArray<Remnant> {
     return [...this.#rows].filter(([, row]) => row.safe === safe).map(([key, { isPart, node, writtenMs }]) => {
       const isHit = (one: Trouble): boolean =>

@@ -63,6 +63,9 @@ export class Safes {
   calm(): void {
     this.#tear = undefined
     this.rows.onCalm(this.#nowMs)
+    for (const safe of this.records.safes.values()) {
+      safe.troubledEndsMs = safe.ends.map(({ doneMs }) => doneMs).filter((ms) => this.rows.hadOutage(ms))
+    }
   }
 
   async audit(node: string, when: string): Promise<void> {

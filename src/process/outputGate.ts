@@ -1,0 +1,25 @@
+/**
+ * The output gate of group commit: a handler that has seen the changes of earlier turns reaches other processes only once those
+ * are stored. Their commit never waits for the handler.
+ */
+import { Effect, type Fiber } from "effect"
+import type { Mailbox } from "./mailbox.ts"
+import { CurrentTurn } from "./turn.ts"
+
+/** Returns the wait for the code on a fiber, or `undefined` if it has none. The code is interrupted if the turns are undone. */
+export const outputGate = <E>(
+  fiber: Fiber.Fiber<unknown, unknown>,
+  process: Mailbox | undefined,
+  timeoutMs: number,
+  late: (detail: string) => E
+): Effect.Effect<void, E> | undefined => {
+  const turn = process?.snapshots === undefined ? undefined : fiber.getRef(CurrentTurn)
+  if (turn?.isVoid === true && process!.options.snapshot?.groupCommit === true) return Effect.interrupt
+  const earlier = turn === undefined ? undefined : process!.heldTurns
+  if (earlier === undefined) return undefined
+  const detail = `it was not begun, since earlier changes of "${process!.name}" were not stored within ${timeoutMs} ms`
+  return Effect.flatMap(
+    Effect.timeoutOrElse(earlier, { duration: timeoutMs, orElse: () => Effect.fail(late(detail)) }),
+    (areStored) => areStored ? Effect.void : Effect.interrupt
+  )
+}

@@ -1,0 +1,33 @@
+/** Keeps the results of reads for the step that follows at once, which would otherwise repeat them. Each is taken once. */
+import { keyOf } from "./keyOf.ts"
+
+const MAX_AGE_MS = 1000
+const MAX_ENTRIES = 4096
+
+export class ReadAhead<A> {
+  readonly #nowMs: () => number
+  /** The oldest first. */
+  readonly #entries = new Map<string, { readonly value: A; readonly atMs: number }>()
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs
+  }
+
+  put(sworm: string, name: string, value: A): void {
+    const atMs = this.#nowMs()
+    this.take(sworm, name)
+    for (const [key, entry] of this.#entries) {
+      if (atMs - entry.atMs < MAX_AGE_MS && this.#entries.size < MAX_ENTRIES) break
+      this.#entries.delete(key)
+    }
+    this.#entries.set(keyOf(sworm, name), { value, atMs })
+  }
+
+  take(sworm: string, name: string): A | undefined {
+    if (this.#entries.size === 0) return undefined
+    const key = keyOf(sworm, name)
+    const entry = this.#entries.get(key)
+    this.#entries.delete(key)
+    return entry !== undefined && this.#nowMs() - entry.atMs < MAX_AGE_MS ? entry.value : undefined
+  }
+}
