@@ -31,7 +31,7 @@
  *
  * @module
  */
-import { Effect, Option, Ref, Schema } from "effect"
+import { Effect, Ref, Schema } from "effect"
 import { type LoggingSelf, type LogParts, typesWithLogs } from "./hosted/ownCode.ts"
 import * as Process from "./Process.ts"
 import {
@@ -44,6 +44,7 @@ import {
   withParts
 } from "./protocol/rules/logs.ts"
 import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.ts"
+import { readPart } from "./rows/logParts.ts"
 
 /** A log in a state. Its fields are Sworm's own: use the functions that `of` returns. */
 export interface Log {
@@ -92,25 +93,11 @@ const CONCURRENCY = { concurrency: 16 }
 
 const asLogging = (self: object): LoggingSelf => self as LoggingSelf
 
-const decodePart = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Array(Schema.String)))
-
 /** Drops the entries from the state that are stored in parts. */
 const sealed = (log: Log, stored: ReadonlyArray<string>): Log =>
   stored.length === 0
     ? log
     : withParts(log, fullParts(log).filter((_, at) => stored.includes(partKey(log, log.parts + at))))
-
-const readPart = (
-  store: LogParts,
-  name: string,
-  key: string
-): Effect.Effect<ReadonlyArray<string>, SnapshotStoreError> =>
-  Effect.flatMap(store.get(key), (bytes) => {
-    const part = bytes === undefined ? Option.none() : decodePart(new TextDecoder().decode(bytes))
-    if (Option.isSome(part)) return Effect.succeed(part.value)
-    const detail = `the part "${key}" of a log of "${name}" is missing or damaged. Restore the store from a backup`
-    return Effect.fail(new SnapshotStoreError({ detail, isDamaged: true }))
-  })
 
 /** Reads parts from the last one backwards, until it has the entries from an index on. */
 const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log: Log, from: number) {

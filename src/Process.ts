@@ -21,6 +21,7 @@ import type { BusyTimers, CommittingSelf } from "./hosted/ownCode.ts"
 import type { CallError } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
+import type { VersionList } from "./Versions.ts"
 
 export type { ProcessRef } from "./SwormError.ts"
 
@@ -104,7 +105,7 @@ export interface ProcessOptions {
 export interface TypeOptions extends ProcessOptions {
   /**
    * How long a process remembers the answer to a message with a key; a later repetition is executed again. A process has
-   * room for 10,000 answers, and refuses new keys beyond that. Default 10 minutes.
+   * room for 10,000 answers. Further ones go into a SQL store; without one, new keys are refused. Default 10 minutes.
    */
   readonly rememberKeys?: Duration.Input | undefined
 }
@@ -346,6 +347,7 @@ export interface ProcessType<
   readonly state: State
   readonly protocol: ReadonlyArray<Rpcs>
   readonly options: TypeOptions
+  readonly versions?: Pick<VersionList<unknown>, "steps"> | undefined
   /** The views that can be followed, by name. */
   readonly views: ReadonlyMap<string, StateView>
 }
@@ -366,6 +368,8 @@ export interface Definition<
   readonly args?: Args | undefined
   /** The process's memory, which it keeps when it moves. Leave it out for a process without a state. */
   readonly state?: State | undefined
+  /** The earlier shapes of the state, up to the present one. Default: none. */
+  readonly versions?: VersionList<NoInfer<State>["Type"]> | undefined
   /** The messages that the process answers, each made by `Rpc.make`. */
   readonly protocol: Rpcs
 }
@@ -401,7 +405,7 @@ export const make = <
   name: Name,
   definition: Definition<Args, State, Rpcs>
 ): ProcessType<Name, Schema.Struct<Args>, State, Rpcs[number]> => {
-  const { args, protocol, state, ...options } = definition
+  const { args, protocol, state, versions, ...options } = definition
   if (state !== undefined && !S.isSchema(state)) {
     throw new TypeError(`Option state of "${name}" is no schema: put its fields into Schema.Struct`)
   }
@@ -411,6 +415,7 @@ export const make = <
     state: state ?? (S.Void as Schema.Top as State),
     protocol,
     options,
+    ...versions === undefined ? {} : { versions },
     views: new Map()
   }
 }

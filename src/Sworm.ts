@@ -342,6 +342,7 @@ export const Service = <Self>() =>
       Effect.map(Effect.context<never>(), (context) => ({ implementation, context }))
     ) as unknown as Layer.Layer<never>
   }
+  typesOfSworms.set(receiver, clientTypes)
   return Object.assign(tag, {
     layer: Layer.effect(tag)(host),
     layerClient: Layer.effect(tag)(client),
@@ -371,3 +372,4 @@ import { explainingTestClock } from "./calls/testClock.ts"
 import * as Known from "./util/knownOptions.ts"
 import { refusalOf, reportMistake, warnOfMistake } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
+import { typesOfSworms } from "./hosted/ownCode.ts"

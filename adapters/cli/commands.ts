@@ -10,6 +10,7 @@ import { doctor, events, explain, find, ls, members, status, top } from "./queri
 import { run } from "./run.ts"
 import { stored } from "./stored.ts"
 import { interrupt, resume, workflows } from "./workflows.ts"
+import { exportStates, reset, state } from "./states.ts"
 
 const nodes = Flag.Int("nodes").pipe(
   Flag.withDescription("Number of nodes; default: one for each core"),
@@ -50,6 +51,8 @@ export const sworm = Command.make("sworm").pipe(
     top,
     ls,
     stored,
+    state,
+    exportStates,
     workflows,
     resume,
     interrupt,
@@ -59,6 +62,7 @@ export const sworm = Command.make("sworm").pipe(
     call,
     move,
     restart,
+    reset,
     end,
     cordon,
     uncordon,

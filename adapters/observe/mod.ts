@@ -23,6 +23,7 @@ import { workflows } from "./workflows.ts"
 import { serve, type ServeOptions } from "./server.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
+import { states } from "./states.ts"
 
 export { type Health, live, ready, started } from "./health.ts"
 export type { ServeOptions } from "./server.ts"
@@ -70,6 +71,9 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
     const context = yield* Effect.context<Observed>()
     const look = yield* Layer.build(Metrics.layer)
     const services = Layer.succeedContext(Context.merge(context, look))
-    const all = Layer.provide(Layer.mergeAll(routes, dashboard, find, stored, workflows, views, actions), services)
+    const all = Layer.provide(
+      Layer.mergeAll(routes, dashboard, find, stored, workflows, views, actions, states(options.states === true)),
+      services
+    )
     return { address: yield* serve(all, reportOptions("Observe.layer", Known.observe, options)) }
   }))

@@ -23,10 +23,14 @@ export interface ServeOptions {
    * `/started` and `/ready` never need it. Default: none.
    */
   readonly token?: string | Redacted.Redacted | undefined
+  /** Whether operators may read, export, correct and reset stored states. Needs `token`. Default `false`. */
+  readonly states?: boolean | undefined
 }
 
 const MAX_CONNECTIONS = 256
 const MAX_BODY_BYTES = 64 * 1024
+/** Limit of a corrected state, which only a client with the token can send. */
+const MAX_STATE_BYTES = 8 * 1024 * 1024
 const REQUEST_MS = 10_000
 /** Paths that need no token: the probes, and the page, which asks its user for the token. */
 const PUBLIC_PATHS = new Set(["/live", "/started", "/ready", "/", "/page.css", "/page.js"])
@@ -87,8 +91,9 @@ export const rejection = (request: IncomingRequest, token: string | undefined): 
   const isQuestion = method === "GET" || method === "HEAD"
   if (!isQuestion && method !== "POST") return [405, "only GET and POST are supported"]
   const hasBody = Number(headers["content-length"] ?? 0) > 0 || headers["transfer-encoding"] !== undefined
-  if (isQuestion ? hasBody : !(Number(headers["content-length"]) <= MAX_BODY_BYTES)) {
-    return [413, `GET requests must have no body, and POST requests one of at most ${MAX_BODY_BYTES} bytes`]
+  const maxBytes = token !== undefined && pathOf(url) === "/state" ? MAX_STATE_BYTES : MAX_BODY_BYTES
+  if (isQuestion ? hasBody : !(Number(headers["content-length"]) <= maxBytes)) {
+    return [413, `GET requests must have no body, and POST requests one of at most ${maxBytes} bytes`]
   }
   if (!isQuestion && !isAction(headers)) {
     return [403, "POST requests must be application/json, and not come from a page of another origin"]
@@ -130,12 +135,15 @@ const appOf = Effect.fnUntraced(function* (endpoints: EndpointRoutes) {
 /** Listens until the scope closes; returns the address. */
 export const serve = Effect.fnUntraced(function* (
   endpoints: EndpointRoutes,
-  { listen = variable("SWORM_SHOWN_AT") ?? "127.0.0.1:4180", token: given }: ServeOptions
+  { listen = variable("SWORM_SHOWN_AT") ?? "127.0.0.1:4180", states, token: given }: ServeOptions
 ): Effect.fn.Return<string, TransportError | InvalidInput, Scope.Scope> {
   const token = given === undefined ? undefined : tokenOf(given)
   const address = parseAddress(listen)
   if (address instanceof TransportError) return yield* address
   if (token === "") return yield* new InvalidInput({ what: "token", detail: "it is empty: leave it out, or give one" })
+  if (states === true && token === undefined) {
+    return yield* new InvalidInput({ what: "option states", detail: "states are private: give the option token, too" })
+  }
   if (token !== undefined && !isShowable(token)) {
     yield* warn(
       "The token of this node does not fit into a header, so no request can match it: use one line of letters and digits"

@@ -1,5 +1,6 @@
 /** Puts the public layers together, in the order that they need. */
 import { type Config, Effect, Layer, Redacted } from "effect"
+import { existsSync } from "node:fs"
 import { resolve } from "node:path"
 import * as Discovery from "../../src/Discovery.ts"
 import * as SnapshotStore from "../../src/SnapshotStore.ts"
@@ -33,7 +34,10 @@ const TIMINGS = {
   callTimeout: "20 seconds"
 } as const
 
-const backendOf = ({ database, peers }: Choice, options: SetupOptions): Layer.Layer<SetupServices, SetupError> => {
+const backendOf = (
+  { database, peers }: Choice,
+  options: SetupOptions
+): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> => {
   const { advertise, callTimeout = TIMINGS.callTimeout, id, listen, schema, secret, tls } = options
   const { leaseTtl, preset, silenceTimeout } = TIMINGS
   const alone = (localMessages: "checked" | "encoded") =>
@@ -53,10 +57,10 @@ const backendOf = ({ database, peers }: Choice, options: SetupOptions): Layer.La
   const gossip = Layer.provideMerge(Gossip.layer({ callTimeout, preset }), transport)
   switch (database._tag) {
     case "Memory":
-      return Layer.provide(alone("encoded"), SnapshotStore.layerFencedMemory)
+      return Layer.provideMerge(alone("encoded"), SnapshotStore.layerFencedMemory)
     case "Sqlite": {
       const backend: Layer.Layer<SetupServices, SetupError> = peers === undefined ? alone("checked") : gossip
-      return Layer.provide(backend, Sql.layerSqlite({ file: database.file }))
+      return Layer.provideMerge(backend, Sql.layerSqlite({ file: database.file }))
     }
     case "Postgres": {
       const strict = Layer.provideMerge(
@@ -65,7 +69,7 @@ const backendOf = ({ database, peers }: Choice, options: SetupOptions): Layer.La
       )
       const backend: typeof strict = peers === undefined ? strict : gossip
       return backend.pipe(
-        Layer.provide(Sql.layer({ schema })),
+        Layer.provideMerge(Sql.layer({ schema })),
         Layer.provide(Postgres.layerSqlClient({ url: database.url }))
       )
     }
@@ -99,7 +103,7 @@ const summaryOf = ({ database, peers }: Choice, { listen = variable("SWORM_LISTE
  * A node with its transport, backend and stores, chosen by `database` and `peers`. Fails with `InvalidInput` for an unknown
  * option, and for a database that is missing or of an unknown kind.
  */
-export const layer = (options: SetupOptions): Layer.Layer<SetupServices, SetupError> =>
+export const layer = (options: SetupOptions): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> =>
   Layer.unwrap(Effect.gen(function* () {
     const choice = refusalOf(mistakesIn("Setup", Known.setup, options)) ??
       check("Setup", options, { callTimeout: timer(always) }).refused ?? choose({ ...options })
@@ -116,6 +120,27 @@ export const layer = (options: SetupOptions): Layer.Layer<SetupServices, SetupEr
   }))
 
 /** Like `layer`, with the options of `config`. */
-export const layerConfig: Layer.Layer<SetupServices, SetupError | Config.ConfigError> = Layer.unwrap(
-  Effect.map(config, layer)
-)
+export const layerConfig: Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError | Config.ConfigError> =
+  Layer.unwrap(
+    Effect.map(config, layer)
+  )
+
+/** The store of `layer` without a node, for `States`. Fails with `InvalidInput` for a file that doesn't exist. */
+export const layerStore = (
+  options: Pick<SetupOptions, "database" | "schema">
+): Layer.Layer<SnapshotStore.SnapshotStore, SetupError> =>
+  Layer.unwrap(
+    Effect.gen(function* (): Effect.fn.Return<Layer.Layer<SnapshotStore.SnapshotStore, SetupError>, InvalidInput> {
+      const choice = refusalOf(mistakesIn("Setup", Known.setup, options)) ?? choose({ database: options.database })
+      if (choice instanceof InvalidInput) return yield* choice
+      const { database } = choice
+      if (database._tag === "Postgres") {
+        return Layer.provide(Sql.layer({ schema: options.schema }), Postgres.layerSqlClient({ url: database.url }))
+      }
+      if (database._tag === "Sqlite" && existsSync(database.file)) return Sql.layerSqlite({ file: database.file })
+      return yield* new InvalidInput({
+        what: "option database of Setup",
+        detail: "there is no such file, and so nothing to read"
+      })
+    })
+  )

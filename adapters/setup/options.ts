@@ -121,7 +121,11 @@ export const config: Config.Config<SetupOptions> = Config.all({
       )
   ),
   observe: Config.map(
-    Config.all({ listen: text("SWORM_SHOWN_AT"), token: optional(Config.Redacted("SWORM_TOKEN")) }),
+    Config.all({
+      listen: text("SWORM_SHOWN_AT"),
+      token: optional(Config.Redacted("SWORM_TOKEN")),
+      states: optional(Config.Boolean("SWORM_STATES"))
+    }),
     (options) => options.listen !== undefined && options
   ),
   id: text("SWORM_ID"),

@@ -81,7 +81,7 @@ const check = (path: string): Effect.Effect<BackupContent, SnapshotStoreError, S
       Effect.map(read({ sql: `SELECT count(*) AS count FROM ${rows}`, params: [] }), ([row]) => Number(row?.["count"]))
     return {
       names: yield* count("sworm_names WHERE ended IS NULL"),
-      snapshots: yield* count("sworm_snapshots WHERE data IS NOT NULL")
+      snapshots: yield* count("sworm_snapshots WHERE data IS NOT NULL AND length(sworm) > 0")
     }
   })
 

@@ -20,7 +20,7 @@ import { areWritten, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./te
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 import type { NameStore } from "../../src/NameStore.ts"
-import { type RowRange, withTransactions } from "../../src/rows/transactions.ts"
+import { type FoundItems, type ItemQuery, ITEMS, type RowRange, withTransactions } from "../../src/rows/transactions.ts"
 import { commits, IS_LATER } from "./commits.ts"
 
 interface Place {
@@ -91,6 +91,7 @@ export const makeSnapshots = (
         selectWithData(database, { columns: ["name"], ...within(snapshots, dialect, range) }),
         (rows) => rows.map((row) => [toText(row["name"]), row["data"] as Uint8Array] as const)
       ),
+    items: (sworm, name, query) => readItems(database, snapshots, at(sworm, name), query),
     removeRange: (range) => {
       const { from, params } = within(snapshots, dialect, range)
       // PostgreSQL would read the whole table for a subquery
@@ -117,6 +118,36 @@ const within = (
       AND data IS NOT NULL ORDER BY name${isReversed === true ? " DESC" : ""} LIMIT ?`,
     params: [toBytes(sworm), toBytes(from), ...to === undefined ? [] : [toBytes(to)], limit]
   }
+}
+
+/** The id of the row comes as an item without a name. */
+const readItems = (
+  database: Database,
+  snapshots: string,
+  row: Place,
+  query: ItemQuery
+): Effect.Effect<FoundItems, SnapshotStoreError> => {
+  const byKeys = (places: ReadonlyArray<Place>) => ({
+    from: `${snapshots} WHERE ${among(database.dialect, places.length)}`,
+    params: placesIn(places)
+  })
+  const { from, params } = "keys" in query
+    ? byKeys(filledUp(query.keys.map((key) => at(ITEMS, key))))
+    : within(snapshots, database.dialect, { ...query, sworm: ITEMS })
+  const read = selectWithData(database, {
+    columns: ["name"],
+    from:
+      `(SELECT * FROM (SELECT name, data FROM ${from}) i UNION ALL SELECT NULL, copy FROM ${snapshots} WHERE sworm = ? AND name = ?) v
+      ORDER BY name${"from" in query && query.isReversed === true ? " DESC" : ""}`,
+    params: [...params, row.sworm, row.name]
+  })
+  return Effect.map(read, (rows) => {
+    const id = rows.find(({ name }) => name === null)?.["data"]
+    const items = rows.filter(({ name }) => name !== null).map(({ data, name }) =>
+      [toText(name), data as Uint8Array] as const
+    )
+    return { id: id instanceof Uint8Array ? toText(id) : undefined, items }
+  })
 }
 
 const readAll = (

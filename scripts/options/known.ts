@@ -10,6 +10,9 @@ const REGISTER = "src/SwormClient.ts#RegisterOptions"
 const CALL = "src/Dispatch.ts#CallOptions"
 const SERVED = "adapters/web/served.ts#ServedOptions adapters/web/served.ts#NameOptions"
 const sources: Readonly<Record<string, string>> = {
+  collection: "src/Collection.ts#CollectionOptions",
+  list: "src/Collection.ts#ListOptions",
+  states: "src/States.ts#StatesOptions",
   processType: "src/Process.ts#Definition",
   implementation: "src/Process.ts#Implementation src/Sends.ts#Returning",
   timer: "src/Process.ts#TimerOptions",

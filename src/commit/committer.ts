@@ -5,7 +5,14 @@ import type { LogParts } from "../hosted/ownCode.ts"
 import { encodeHandled } from "../image/handled.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { type CommitOutcome, FAILED, type StorageOwner, STORED, type Taken } from "../process/storage.ts"
+import {
+  type CommitOutcome,
+  FAILED,
+  type ItemAccess,
+  type StorageOwner,
+  STORED,
+  type Taken
+} from "../process/storage.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { isInUse } from "../protocol/rules/sends.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
@@ -104,6 +111,18 @@ export class Committer implements StorageOwner<LocalProcess> {
 
   commitEnd(process: LocalProcess): Effect.Effect<CommitOutcome> | undefined {
     return this.storesOrders(process) && this.#parts.sharing.isCached(process) ? this.#row!.end(process) : undefined
+  }
+
+  itemsOf(process: LocalProcess): ItemAccess | undefined {
+    const { rows, sharing } = this.#parts
+    const transactions = rows?.transactions
+    if (rows === undefined || transactions === undefined || !sharing.canCache(process.type)) return undefined
+    const { name, sworm } = process
+    return {
+      isShared: sharing.isShared(sworm),
+      newId: () => rows.newId(),
+      read: (query) => rows.requests.run(`read entries of "${name}"`, () => transactions.items(sworm, name, query))
+    }
   }
 
   awaitRecord(process: LocalProcess): Effect.Effect<CommitOutcome> {

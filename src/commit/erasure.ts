@@ -116,7 +116,7 @@ export class Erasure {
     if (mayRun && processes.hosted(sworm)?.names === "durable") {
       return yield* erase(this.#core, rows, pending, pending, base)
     }
-    const items = union(base.head.garbage, yield* itemsOf(rows, pending, base))
+    const items = union(base.head.garbage, (yield* itemsOf(rows, pending, base)).keys)
     yield* rows.writeItems(items.map((key) => [key, undefined]))
     yield* rows.requests.run(`forget "${name}"`, (store) => store.remove(sworm, name))
   })

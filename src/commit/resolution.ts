@@ -40,7 +40,8 @@ export const resolutionOf = (
   const hasEnded = row.head.version === 0
     ? row.epoch <= view.endedEpoch
     : !isOfRegistration(row, claim.registrations) && areEnded(row.head.registrations, view.tombed)
-  const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state)
+  const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&
+    row.head.collections.size === 0
   if (hasEnded || isRepeated || cursor.isReset) return "replace"
   const isCached = sharing.isCached(process)
   if (isCached && cursor.hasOrigin) return "take"

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { SnapshotStoreError } from "../SwormError.ts"
 import { type LogParts, typesWithLogs } from "../hosted/ownCode.ts"
 import type { Image } from "../image/image.ts"
-import { bytesOf, type PackedState, packReferring, unpackState } from "../image/packedState.ts"
+import { bytesOf, type PackedState, packReferring } from "../image/packedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { RowBase } from "../process/rowCursor.ts"
 import type { Taken } from "../process/storage.ts"
@@ -14,14 +14,24 @@ import type { ItemWrite } from "../rows/transactions.ts"
 import type { RowChange, RowStore } from "../snapshots/rowStore.ts"
 import type { Unstored } from "../snapshots/storeRequests.ts"
 import { blockKey, type BlockRef, encodeBlock, type NamedProcess, newBlockRef } from "../snapshots/storedAnswers.ts"
+import {
+  entryPrefix,
+  type Generations,
+  isPending,
+  NO_GENERATIONS,
+  pendingItems,
+  withoutExpired
+} from "../protocol/rules/collections.ts"
 
 export interface DividedImage extends Pick<RowChange, "items" | "parts" | "unused"> {
   readonly state: Uint8Array
+  readonly collections: Generations
   /** The items of the row, once it is committed. */
   readonly owned: Pick<RowBase, "blocks" | "logs" | "parts">
 }
 
 const NONE: ReadonlyArray<never> = []
+const NO_ENTRIES = { collections: NO_GENERATIONS, writes: NONE }
 const NO_LOGS = { logs: NONE, keys: NONE, writes: NONE }
 
 /** The slots of blocks that have been on their way to the store. */
@@ -58,6 +68,17 @@ const logsOf = (base: RowBase, { state }: Image) => {
   return { logs: storedPartsOf(logs), keys: parts.map(({ key }) => key), writes }
 }
 
+const entriesOf = (process: LocalProcess, { lastWrite }: Image) => {
+  const all = isPending(lastWrite) ? lastWrite!.generations : process.snapshots!.row.collections!
+  if (all.size === 0) return NO_ENTRIES
+  const collections = withoutExpired(all, process.wallMs())
+  const prefixes = [...collections.values()].map(entryPrefix)
+  return {
+    collections,
+    writes: [...pendingItems(lastWrite, (key) => prefixes.some((prefix) => key.startsWith(prefix)))]
+  }
+}
+
 const without = (all: ReadonlyArray<string>, kept: ReadonlyArray<string>): ReadonlyArray<string> => {
   if (all.length === 0) return NONE
   const set = new Set(kept)
@@ -68,22 +89,22 @@ export const divide = (
   rows: RowStore,
   process: LocalProcess,
   base: RowBase,
-  taken: Taken,
-  continuity: number
+  taken: Taken
 ): DividedImage => {
   const answers = answersOf(rows, process, base, taken.state)
   const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views) ? logsOf(base, taken.image) : NO_LOGS
-  // within a lineage the program may have moved a log, or may not declare it
-  const kept = continuity === base.continuity || base.logs.length === 0
-    ? undefined
-    : storedPartsOf(logsIn(unpackState(taken.state)))
-  const dropped = kept === undefined ? NONE : without(base.logs.flatMap(partKeysOf), kept.flatMap(partKeysOf))
+  const entries = entriesOf(process, taken.image)
+  const { isAnew } = process.snapshots!.row
   return {
     state: answers.state,
-    items: answers.writes,
+    collections: entries.collections,
+    items: entries.writes.length === 0 ? answers.writes : [...answers.writes, ...entries.writes],
     parts: writes,
-    unused: without(base.blocks, answers.keys).concat(dropped),
-    owned: { blocks: answers.keys, logs: kept ?? (logs === NONE ? base.logs : logs), parts: keys }
+    unused: without(base.blocks, answers.keys).concat(
+      isAnew ? without(base.logs.flatMap(partKeysOf), logs.flatMap(partKeysOf)) : NONE
+    ),
+    // the state may have a log that this program doesn't declare
+    owned: { blocks: answers.keys, logs: logs === NONE && !isAnew ? base.logs : logs, parts: keys }
   }
 }
 

@@ -99,9 +99,9 @@ export class RowWriter {
     if (claim === undefined || base === undefined) return Exit.succeed(false)
     const { orders } = cursor
     const { continuity } = snapshot
-    const { items, owned, parts, state, unused } = divide(rows, process, base, taken, continuity)
+    const { collections, items, owned, parts, state, unused } = divide(rows, process, base, taken)
     const details = storage.storesOrders(process) ? this.#detailsOf(process, claim, base) : undefined
-    const head = { ...base.head, id: cursor.nextId(rows), registrations: claim.registrations, details }
+    const head = { ...base.head, id: cursor.nextId(rows), registrations: claim.registrations, details, collections }
     const change = { snapshot: { ...snapshot, state }, head, items, parts, unused, record }
     return Effect.map(rows.commit(process, base, change), (committed) => {
       cursor.answered()
@@ -109,7 +109,8 @@ export class RowWriter {
       cursor.settle(orders)
       // a copy that has gone back meanwhile lacks this row
       if (!isAmong(cursor.included, head)) return true
-      cursor.isReset = false
+      cursor.isReset = cursor.isAnew = false
+      if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
       const { blocks, logs } = owned
       const over = preconditionAfter(committed.head)
       cursor.advance({

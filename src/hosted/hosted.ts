@@ -14,6 +14,8 @@ export interface PlainConversion {
 }
 
 export interface PlainCodec extends PlainConversion {
+  /** Set if values have had earlier shapes: the codec of each, and the number of the one that is written. */
+  readonly versions?: { readonly all: ReadonlyArray<PlainCodec>; readonly written: number } | undefined
   /** Schema of the values and of their encoding. */
   readonly schema: SchemaAST.AST
 }

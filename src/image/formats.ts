@@ -16,6 +16,7 @@ import { collectUnknownFields, withUnknownFields } from "../schemas/unknownField
 import type { Agenda, Attachments, Image } from "./image.ts"
 import { type AttachedBytes, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
 import { ownTimers } from "../protocol/wire/suspicion.ts"
+import { tagVersion, untagVersion } from "../protocol/wire/versionTag.ts"
 
 // ---- the state
 
@@ -27,9 +28,9 @@ export const encodeState = (
   { state, unknownFields }: Image
 ): Exit.Exit<unknown, unknown> => {
   const encoded = codec.encode(state)
-  return unknownFields === undefined || encoded._tag === "Failure"
-    ? encoded
-    : Exit.succeed(withUnknownFields(encodedType(codec), encoded.value, unknownFields))
+  if (unknownFields === undefined || encoded._tag === "Failure") return encoded
+  const [version, value] = untagVersion(encoded.value)
+  return Exit.succeed(tagVersion(version, withUnknownFields(encodedType(codec), value, unknownFields)))
 }
 
 /** Decodes an image from its state, and its attachments if there are any. */
@@ -40,7 +41,11 @@ export const decodeImage = (
 ): Exit.Exit<Image, unknown> => {
   const decoded = codec.decode(data)
   if (decoded._tag === "Failure") return Exit.failCause(decoded.cause)
-  const unknownFields = collectUnknownFields(encodedType(codec), data)
+  const [version, value] = untagVersion(data)
+  // a step decides all fields of the next version
+  const unknownFields = version === (codec.versions?.written ?? 1)
+    ? collectUnknownFields(encodedType(codec), value)
+    : undefined
   return Exit.succeed({ ...attachments, state: decoded.value, unknownFields })
 }
 

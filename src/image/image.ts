@@ -9,6 +9,7 @@ import { KeyedAnswers } from "../protocol/rules/keyedAnswers.ts"
 import { EMPTY_LEDGER, type Ledger } from "../protocol/rules/sends.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { UnknownFields } from "../schemas/unknownFields.ts"
+import type { PendingWrite } from "../protocol/rules/collections.ts"
 
 /** The future of an `"eachCall"` process, as its turns have decided it. */
 export interface Agenda {
@@ -28,6 +29,8 @@ export interface Attachments {
   readonly agenda?: Agenda | undefined
   /** Pending sends, and senders on record; `undefined` until it has had any. */
   readonly ledger?: Ledger | undefined
+  /** The last write to its collections. It never travels: a commit stores it as items. */
+  readonly lastWrite?: PendingWrite | undefined
 }
 
 export interface Image extends Attachments {
@@ -49,6 +52,7 @@ const unknownFields = new WeakMap<object, UnknownFields>()
 const answers = new WeakMap<object, KeyedAnswers>()
 const agendas = new WeakMap<object, Agenda>()
 const ledgers = new WeakMap<object, Ledger>()
+const lastWrites = new WeakMap<object, PendingWrite>()
 
 const put = <A>(parts: WeakMap<object, A>, process: object, part: A | undefined): void =>
   void (part === undefined ? parts.delete(process) : parts.set(process, part))
@@ -73,6 +77,10 @@ export const changeLedger = (process: object, change: (ledger: Ledger) => Ledger
   if (after !== EMPTY_LEDGER) ledgers.set(process, after)
 }
 
+export const lastWriteOf = (process: object): PendingWrite | undefined => lastWrites.get(process)
+
+export const setLastWrite = (process: object, write: PendingWrite): void => void lastWrites.set(process, write)
+
 export const attachmentsOf = (process: object): Attachments => ({
   answers: answers.get(process),
   agenda: agendas.get(process),
@@ -83,6 +91,7 @@ export const attachmentsOf = (process: object): Attachments => ({
 export const capture = (process: Carrier): Image => ({
   state: Ref.getUnsafe(process.state),
   unknownFields: unknownFields.get(process),
+  lastWrite: lastWrites.get(process),
   answers: answers.get(process),
   agenda: agendas.get(process),
   ledger: ledgers.get(process)
@@ -93,6 +102,7 @@ export const installAttachments = (process: Carrier, given: Attachments): void =
   put(answers, process, known)
   put(agendas, process, given.agenda)
   put(ledgers, process, given.ledger)
+  put(lastWrites, process, given.lastWrite)
   if (known !== undefined) process.remembers()
 }
 

@@ -154,6 +154,13 @@ export const completed = (packed: Uint8Array, blocks: ReadonlyArray<Uint8Array>)
   return whole
 }
 
+/** Replaces the state, and keeps what is attached to it. */
+export const withOtherState = (packed: Uint8Array, plain: unknown): Uint8Array => {
+  const rest = packed.subarray(msgpack.decodePart(packed, 1)[1])
+  const state = msgpack.encode(plain)
+  return joined([packed.subarray(0, 1), state, rest], 1 + state.byteLength + rest.byteLength)
+}
+
 /** Writes the length of bytes whose header begins at `at`. */
 const setLength = (packed: Uint8Array, at: number, length: number): void =>
   new DataView(packed.buffer, packed.byteOffset).setUint32(at + 1, length)

@@ -24,6 +24,8 @@ import { type FindView, makeFindView } from "./viewing.ts"
 import { statusOf } from "./witnesses.ts"
 import { forgetMember } from "./forgetting.ts"
 import type { Unavailable } from "../SwormError.ts"
+import { type Correct, makeCorrect } from "./corrections.ts"
+import { makeStateReading, type StateReading } from "./storedStates.ts"
 
 /** Processes grouped by type and status: there may be a million. */
 export interface SeenProcesses {
@@ -78,6 +80,8 @@ export interface Inside extends ConditionRequests {
   readonly timesInAll: () => ReadonlyArray<Sum>
   readonly details: DetailsOf
   readonly view: FindView
+  readonly states: StateReading
+  readonly correct: Correct
   /** Restarts a process on any node, as if it had crashed. */
   readonly restart: RestartByHand
   /** Sets or removes the listener for calls that this node makes. */
@@ -117,6 +121,8 @@ export const insideOf = (engine: InspectedParts): Inside => {
     record: makeClusterRecord(core, recorder),
     details: makeDetails(engine),
     restart: makeRestart(engine),
+    states: makeStateReading(engine),
+    correct: makeCorrect(engine),
     memoryFull: () => memory.fullness(),
     isReady: () => readiness.isReady,
     whyFailing: () => core.firstStarts.whyFailing,

@@ -9,11 +9,15 @@ import type { Recorder } from "./recorder.ts"
 import type { Witnesses } from "./witnesses.ts"
 import type { Waking } from "../durable/waking.ts"
 import type { LeavingMemory } from "../durable/leavingMemory.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
+import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 
 export interface InspectedParts {
   readonly core: Core
   readonly durable: DurableNames
   readonly waking: Waking
+  readonly rows: RowStore | undefined
+  readonly merger: SnapshotMerger
   readonly leavingMemory: LeavingMemory
   readonly names: NamesInStore
   readonly sends: StoredSends

@@ -207,6 +207,7 @@ export class Launcher {
     const { hosted, name, sworm } = process
     const { node, processes } = this.#core.parts
     if (handoff !== undefined) process.snapshots?.begin(handoff.ageMs)
+    else if (process.type.hasState) process.snapshots?.forget()
     if (!this.#core.quorum.holds(hosted)) {
       const detail = "its sworm lost its quorum while the process started"
       return Effect.andThen(process.close("Shutdown"), Exit.fail(new StartFailed({ name, node: node.id, detail })))

@@ -18,6 +18,7 @@ import { areSame } from "../protocol/wire/patches.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import type { ProcessStatus } from "./status.ts"
 import { type CommitOutcome, RETRY_MS, type StorageOwner, STORED, SUPERSEDED } from "./storage.ts"
+import { isPending } from "../protocol/rules/collections.ts"
 
 export interface CommittingProcess extends Carrier {
   readonly name: string
@@ -45,7 +46,7 @@ interface EndedTurn {
   readonly exit: HandlerExit
   readonly goOn: (reply: HandlerExit) => void
   readonly hasDied: boolean
-  /** Whether its image differs from that of the waiting turn before it. */
+  /** Whether it has written entries, or its image differs from that of the waiting turn before it. */
   readonly isChange: boolean
   /** Its entry in the deduplication table, if its call is from another node. */
   readonly answered: MovedCall | undefined
@@ -103,8 +104,8 @@ export class TurnCommits {
     const answered = envelope.record?.(ended)
     if (answered !== undefined) this.#snapshots.noteCaller(answered.caller)
     const before = this.#latest
-    const isChange = before !== undefined &&
-      (before.image.agenda !== saved.image.agenda || !areSame(before.state, saved.state))
+    const isChange = isPending(saved.image.lastWrite) && saved.image.lastWrite !== before?.image.lastWrite ||
+      before !== undefined && (before.image.agenda !== saved.image.agenda || !areSame(before.state, saved.state))
     this.#latest = saved
     this.#turns.push({ envelope, exit: ended, goOn, hasDied: false, isChange, answered })
     this.#write()

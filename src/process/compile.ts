@@ -8,6 +8,7 @@ import { orderedSchema } from "../schemas/plainSchema.ts"
 import { withScheduler } from "../util/scheduler.ts"
 import { isKeyed, isRead, isUninterruptible, keyCallerOf, needsSamePayload } from "./annotations.ts"
 import { resolveOptions } from "./options.ts"
+import { versionedCodec } from "../schemas/versionedCodec.ts"
 
 const compileMessage = (type: string, rpc: Rpc.Any): Message => {
   const { _tag, errorSchema, middlewares, payloadSchema, successSchema } = rpc as Rpc.AnyWithProps
@@ -74,7 +75,7 @@ export const compileType = (
   return {
     name: type.name,
     args: argsCodec(type.args),
-    state: plainCodec(type.state),
+    state: versionedCodec(type.state, type.versions),
     hasState,
     hasReads: type.protocol.some((rpc) => isRead(rpc as Rpc.AnyWithProps)),
     hasKeys,

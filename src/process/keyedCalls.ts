@@ -13,7 +13,7 @@ import type { HostedType, Message } from "../hosted/hosted.ts"
 import { answersOf, openAnswers } from "../image/image.ts"
 import { CALL_ERROR, FAILURE, OTHER_PAYLOAD, SUCCESS } from "../protocol/wire/callFrames.ts"
 import {
-  type KeyedAnswers,
+  KeyedAnswers,
   type Moment,
   type Origin,
   type PlainAnswer,
@@ -27,8 +27,20 @@ import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import type { ProcessStatus } from "./status.ts"
+import { CurrentTurn } from "./turn.ts"
 
 type KeyedResult = Effect.Effect<unknown, unknown>
+
+/** The answers in the store (`spilledAnswers.ts`). */
+export interface SpilledAnswers {
+  readonly hasRoom: boolean
+  /** Returns `undefined` if the store is known to have none with this id. */
+  readonly find: (
+    id: string,
+    caller: string | undefined
+  ) => Effect.Effect<KeyedAnswers | undefined, CallError> | undefined
+  readonly add: (id: string, caller: string | undefined, answer: KeyedAnswers) => void
+}
 
 /** The process that remembers answers. */
 export interface Remembering {
@@ -40,6 +52,7 @@ export interface Remembering {
   wallMs(): number
   /** Limit for all answers, encoded: they move in one request with the state. */
   readonly maxAnswerBytes: number
+  readonly spilledAnswers?: SpilledAnswers | undefined
   /** Called with the first answer, so that answers expire without further messages. */
   remembers(): void
   /** Logs a warning, rate-limited by kind. */
@@ -58,11 +71,14 @@ export const expireAnswers = (process: Remembering): boolean => {
   return known !== undefined && known.size > 0
 }
 
+export const idOfKeyed = ({ message, payload }: Envelope): string | undefined =>
+  PrimaryKey.isPrimaryKey(payload) ? `${message.tag}\n${PrimaryKey.value(payload)}` : undefined
+
 /** Runs the handler of a message with a key, unless its answer is known. */
 export const handleOnce = (process: Remembering, envelope: Envelope, handle: () => KeyedResult): KeyedResult => {
-  const { message: { keyCaller, tag }, payload } = envelope
-  if (!PrimaryKey.isPrimaryKey(payload)) return handle()
-  const id = `${tag}\n${PrimaryKey.value(payload)}`
+  const { keyCaller, tag } = envelope.message
+  const id = idOfKeyed(envelope)
+  if (id === undefined) return handle()
   if (keyCaller === undefined) return handleFor(process, envelope, id, undefined, handle)
   return Effect.flatMap(Effect.exit(keyCaller as Effect.Effect<unknown>), (named) => {
     if (named._tag === "Success" && typeof named.value === "string") {
@@ -92,13 +108,29 @@ const handleFor = (
     return refuse(process, envelope, new CallError({ name, reason: "Encoding", detail: describe(encoded) }))
   }
   const origin = caller === undefined && encoded === undefined ? undefined : { caller, fingerprint: encoded?.value }
-  const known = openAnswers(process)
-  const nowMs = process.nowMs()
-  if (origin !== undefined && known.isOfOtherPayload(id, nowMs, origin)) {
-    return refuse(process, envelope, new KeyReused({ name, reason: "Encoding", detail: OTHER_PAYLOAD }))
+  const repeated = (known: KeyedAnswers | undefined): KeyedResult | undefined => {
+    const nowMs = process.nowMs()
+    if (origin !== undefined && known?.isOfOtherPayload(id, nowMs, origin) === true) {
+      return refuse(process, envelope, new KeyReused({ name, reason: "Encoding", detail: OTHER_PAYLOAD }))
+    }
+    const answer = known?.get(id, nowMs, caller)
+    return answer && read(process, message, answer)
   }
-  const answer = known.get(id, nowMs, caller)
-  if (answer !== undefined) return read(process, message, answer)
+  const inMemory = repeated(answersOf(process))
+  if (inMemory !== undefined) return inMemory
+  const first = (): KeyedResult => handleFirst(process, envelope, id, origin, handle)
+  const stored = process.spilledAnswers?.find(id, caller)
+  return stored === undefined ? first() : Effect.flatMap(stored, (found) => repeated(found) ?? first())
+}
+
+const handleFirst = (
+  process: Remembering,
+  envelope: Envelope,
+  id: string,
+  origin: Origin | undefined,
+  handle: () => KeyedResult
+): KeyedResult => {
+  const [{ message }, caller, known] = [envelope, origin?.caller, openAnswers(process)]
   const scoped = scopedId(id, caller)
   if (known.running.has(scoped)) {
     // a reentrant call: the first one waits for it
@@ -108,18 +140,22 @@ const handleFor = (
       `"${message.tag}" is being handled, and waits for this call with the same key`
     )
   }
-  if (known.isFull(nowMs, process.maxAnswerBytes)) return refuse(process, envelope, overloaded(process, known))
+  const isFull = known.isFull(process.nowMs(), process.maxAnswerBytes)
+  const spilled = isFull ? process.spilledAnswers : undefined
+  if (isFull && spilled?.hasRoom !== true) return refuse(process, envelope, overloaded(process, known))
   const first = Effect.suspend(() => {
     known.running.add(scoped)
     return handle()
   })
   return Effect.onExit(first, (exit) =>
-    Effect.sync(() => {
+    Effect.map(CurrentTurn, (turn) => {
       known.running.delete(scoped)
       const given = plainAnswer(message, exit)
       // a handler may go on after a send that had no room, but its turn is undone
-      if (given === undefined || envelope.turn?.isOverloaded === true) return
-      remember(process, known, id, given, origin)
+      if (given === undefined || turn?.isOverloaded === true) return
+      const answers = spilled === undefined ? known : new KeyedAnswers()
+      remember(process, answers, id, given, origin)
+      if (turn?.isVoid !== true) spilled?.add(id, caller, answers)
       if (known.size === 1) process.remembers()
     }))
 }
@@ -174,7 +210,7 @@ const overloaded = (
   const time = rememberKeysMs === REMEMBER_MS ? "ten minutes" : Duration.format(Duration.millis(rememberKeysMs))
   const detail =
     `it remembers ${size} answers to messages with a key (${kilobytes} KB), and has no room for more. Each ` +
-    `is forgotten after ${time}. Spread such calls over more processes, shorten rememberKeys, or leave out primaryKey ` +
+    `is forgotten after ${time}. Use a SQL store, spread such calls over more processes, shorten rememberKeys, or leave out primaryKey ` +
     "where nobody repeats a call"
   return new Overloaded({ name, reason: "MailboxFull", detail })
 }

@@ -22,7 +22,7 @@ import type { Spec, Timer } from "../protocol/rules/claims.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import { withContinuityOf } from "../util/continuityOf.ts"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
-import type { CommittingSelf, LoggingSelf, LogParts } from "../hosted/ownCode.ts"
+import type { CollectingSelf, CommittingSelf, LoggingSelf, LogParts } from "../hosted/ownCode.ts"
 import { describe } from "../util/describe.ts"
 import { Arriving } from "./arriving.ts"
 import { type BeforeAnswer, callError, type Envelope } from "./envelope.ts"
@@ -42,6 +42,9 @@ import type { CallError, ProcessRef } from "../SwormError.ts"
 import type { Workload } from "./workload.ts"
 import { attemptOfSend, type Probation } from "./attempts.ts"
 import { beginTurn, endTurn } from "./turnBounds.ts"
+import type { SpilledAnswers } from "./keyedCalls.ts"
+import { ProcessEntries } from "./processEntries.ts"
+import { spilledAnswersOf } from "./spilledAnswers.ts"
 
 export type ProcessOwner = OwnerOf<LocalProcess>
 
@@ -61,7 +64,7 @@ class LaterStarts {
   ending: Fiber.Fiber<void> | undefined
 }
 
-export class LocalProcess extends Arriving implements CommittingSelf, LoggingSelf {
+export class LocalProcess extends Arriving implements CollectingSelf, CommittingSelf, LoggingSelf {
   /** `undefined` without the option `snapshot`. */
   readonly snapshots: ProcessSnapshots | undefined
   readonly #owner: ProcessOwner
@@ -100,6 +103,14 @@ export class LocalProcess extends Arriving implements CommittingSelf, LoggingSel
 
   get logParts(): LogParts {
     return this.snapshots!.storage.logParts!
+  }
+
+  get entries(): ProcessEntries {
+    return new ProcessEntries(this)
+  }
+
+  get spilledAnswers(): SpilledAnswers | undefined {
+    return spilledAnswersOf(this)
   }
 
   get storedParts(): ReadonlyArray<string> {

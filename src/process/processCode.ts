@@ -20,7 +20,7 @@ import type { ErasedImplementation, Hosted, HostedType, Message, ResolvedProcess
 import { describe } from "../util/describe.ts"
 import { optionsFor } from "./options.ts"
 import { type Image, installAttachments, installUnknownFields } from "../image/image.ts"
-import { handleOnce } from "./keyedCalls.ts"
+import { handleOnce, type SpilledAnswers } from "./keyedCalls.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
 import { Mailbox } from "./mailbox.ts"
 import { protect } from "./middleware.ts"
@@ -95,6 +95,7 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   protected abstract readonly probation: Probation | undefined
   /** Limit for the answers to messages with a key. */
   abstract get maxAnswerBytes(): number
+  abstract get spilledAnswers(): SpilledAnswers | undefined
   /** Called with the first answer to a message with a key: expired ones are forgotten from then on. */
   abstract remembers(): void
   abstract warn(text: string, kind: string): void

@@ -52,6 +52,10 @@ export class ReadingSelf implements Self<unknown, never> {
     return (this.#process as { readonly logParts?: unknown }).logParts
   }
 
+  get entries(): unknown {
+    return (this.#process as { readonly entries?: unknown }).entries
+  }
+
   get timers(): Timers<never> {
     return this.#process.timers
   }

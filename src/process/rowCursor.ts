@@ -10,6 +10,7 @@ import {
   type RowHead,
   withOrder
 } from "../protocol/rules/rows.ts"
+import { type Generations, NO_GENERATIONS } from "../protocol/rules/collections.ts"
 
 /** A row without its image, as the next commit needs it. */
 export interface RowBase {
@@ -29,6 +30,8 @@ export interface RowBase {
 export interface MovedCursor {
   readonly included: ReadonlyArray<CommitRange> | undefined
   readonly orders: ReadonlyArray<Order>
+  readonly isAnew: boolean
+  readonly collections: Generations | undefined
 }
 
 const NONE: ReadonlyArray<never> = []
@@ -42,6 +45,9 @@ export class RowCursor {
   orders: ReadonlyArray<Order> = NONE
   /** Set while `reset` waits for its commit, which replaces any image. */
   isReset = false
+  /** Whether its state is from its args, and not committed: that commit drops the logs and collections of the row. */
+  isAnew = false
+  #collections: Generations | undefined
   /** When it last took a change of another copy from the row, which may have renewed its lease. */
   otherChangedMs = -Infinity
   #writer: string | undefined
@@ -53,6 +59,11 @@ export class RowCursor {
   #origin: ReadonlyArray<CommitRange> | undefined
   #hasMovedHere = false
   #hasDetails = false
+
+  /** Its stored collections; `undefined` if it has come from an earlier release, and has not seen its row. */
+  get collections(): Generations | undefined {
+    return this.isAnew ? NO_GENERATIONS : this.#collections
+  }
 
   /** Whether it has come by a move, and has not seen its row since. */
   get hasMovedHere(): boolean {
@@ -96,6 +107,8 @@ export class RowCursor {
   /** Called when its image includes a row that it has read or written. */
   advance(base: RowBase): void {
     this.base = base
+    // a row that has gone missing is written again
+    if (base.head.id !== "" || this.#collections === undefined) this.#collections = base.head.collections
     this.#origin = [commitOf(base.head)]
     this.#hasMovedHere = false
     this.#hasDetails = base.head.details !== undefined
@@ -116,13 +129,20 @@ export class RowCursor {
   }
 
   get moved(): MovedCursor {
-    return { included: this.hasOrigin ? this.included.slice(-MAX_RANGES) : undefined, orders: this.orders }
+    return {
+      included: this.hasOrigin ? this.included.slice(-MAX_RANGES) : undefined,
+      orders: this.orders,
+      isAnew: this.isAnew,
+      collections: this.#collections
+    }
   }
 
   /** Called at the target of a move. Earlier releases send no cursor. */
   arrive(moved: MovedCursor | undefined): void {
     this.#hasMovedHere = true
     this.#origin = moved?.included
+    this.#collections = moved?.collections
+    this.isAnew ||= moved?.isAnew === true
     this.orders = moved?.orders ?? NONE
   }
 }

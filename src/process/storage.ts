@@ -5,6 +5,7 @@ import type { Image } from "../image/image.ts"
 import type { PackedState } from "../image/packedState.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { SnapshotId } from "../protocol/rules/snapshots.ts"
+import type { FoundItems, ItemQuery } from "../rows/transactions.ts"
 
 export type CommitOutcome =
   | { readonly _tag: "Stored" }
@@ -45,6 +46,14 @@ export interface KeptState extends SnapshotId {
   readonly state: PackedState
 }
 
+/** The items of one row. */
+export interface ItemAccess {
+  /** Whether all hosts of the sworm commit to this store. */
+  readonly isShared: boolean
+  readonly newId: () => string
+  readonly read: (query: ItemQuery) => Effect.Effect<FoundItems, { readonly detail: string }>
+}
+
 export interface StorageOwner<P> {
   /** `undefined` without a snapshot store. */
   readonly logParts: LogParts | undefined
@@ -55,6 +64,8 @@ export interface StorageOwner<P> {
   storesOrders(process: P): boolean
   /** Commits an end that this copy has decided; `undefined` if no other copy can have changes that it lacks. */
   commitEnd(process: P): Effect.Effect<CommitOutcome> | undefined
+  /** `undefined` unless its turns are committed by transactions. */
+  itemsOf(process: P): ItemAccess | undefined
   /** Waits until the record of a durable name has its claim. */
   awaitRecord(process: P): Effect.Effect<CommitOutcome>
   /** Whether the record of a durable name is that of another copy. */

@@ -34,6 +34,7 @@ import {
   type Captured,
   type CommitOutcome,
   FAILED,
+  type ItemAccess,
   RETRY_MS,
   type StorageOwner,
   STORED,
@@ -42,6 +43,7 @@ import {
 } from "./storage.ts"
 import { packSavepoint, restore, type Savepoint, savepointOf } from "../image/savepoint.ts"
 import { areSame } from "../protocol/wire/patches.ts"
+import { isPending } from "../protocol/rules/collections.ts"
 
 /** Delay after the snapshot store has refused a snapshot; longer, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
@@ -125,6 +127,11 @@ export class ProcessSnapshots {
     this.#commits = this.isEachCall ? new TurnCommits(process, this) : undefined
   }
 
+  /** `undefined` unless its turns are committed by transactions. */
+  get items(): ItemAccess | undefined {
+    return this.storage.itemsOf(this.#process)
+  }
+
   get isEachCall(): boolean {
     return this.plan.everyMs === 0
   }
@@ -176,6 +183,7 @@ export class ProcessSnapshots {
 
   /** Called when a merge has changed the image: that is the one to store and to restart from, and no earlier one. */
   merged(): void {
+    this.row.isAnew = false
     this.begin()
     this.countAsChanged()
   }
@@ -224,8 +232,9 @@ export class ProcessSnapshots {
     }
   }
 
-  /** Called before the process restarts from its args. The replicas keep the old state until they get the new one. */
+  /** Called when the process starts from its args. The replicas keep the old state until they get the new one. */
   forget(): void {
+    this.row.isAnew = true
     this.#isAnew = this.#last !== undefined
     this.#last = this.#lastImage = this.#lastId = undefined
     this.#voidEarlier()
@@ -408,7 +417,7 @@ export class ProcessSnapshots {
     // the store may have a later turn with its items, which is tried again
     if (number < this.#sentTaken && this.isCommitting) return Effect.succeed(FAILED)
     this.#sentTaken = number
-    const isChanged = this.#last === undefined || !equal(state, this.#last)
+    const isChanged = this.#last === undefined || !equal(state, this.#last) || isPending(image.lastWrite)
     if (this.#isCurrent && !isChanged) {
       this.#lastTaken = number
       this.#lastImage = image

@@ -20,6 +20,7 @@ import { Cause, Context, Effect, Exit } from "effect"
 import { answersOf, capture, type Carrier, type Image, install } from "../image/image.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { CallError } from "../SwormError.ts"
+import type { PendingWrite } from "../protocol/rules/collections.ts"
 
 /** The process whose handler runs. */
 export interface TurnOwner extends Carrier {
@@ -93,7 +94,7 @@ export class Turn {
     return this.#handler === "not begun" && !this.#isVoid
   }
 
-  /** Called when a send has no room: the turn is undone, however its handler goes on. */
+  /** Called when a send or an operation on a collection fails: the turn is undone, however its handler goes on. */
   overload(error: CallError): void {
     this.#overload ??= error
   }
@@ -111,6 +112,10 @@ export class Turn {
   /** The number of the last send before this turn. */
   get lastSendBefore(): number {
     return this.#before.image.ledger?.lastNumber ?? 0
+  }
+
+  get lastWriteBefore(): PendingWrite | undefined {
+    return this.#before.image.lastWrite
   }
 
   get isVoid(): boolean {

@@ -280,6 +280,10 @@ export const Method = {
   inspect: request(39, name, Reports.inspection, declined),
   /** any node → a host of the sworm: what has the store of this name or alias? Don't wake it */
   asleep: request(43, name, maybe(orText(Reports.claimSummary)), { ...allowed, ifUnknown: { reply: undefined } }),
+  /** any node → holder: replace the stored state, if it has this revision. A text says why you have not */
+  correct: request(45, fields({ ...named, revision: text, state: plain }), maybe(text), {
+    ifUnknown: { reply: "it runs on a node of an earlier release" }
+  }),
   /** any node → a host of the sworm: has the store names with stored sends? A text says why you can't tell */
   marked: request(42, text, orText(fields({ count, example: nullable(text) })), declined),
   /** a node whose page is open → every node: what have you recorded since this position? */

@@ -52,6 +52,15 @@ export class MemoryRows {
     names: undefined,
     commit: (commit) => Effect.sync(() => this.#commit(commit)),
     range: (range) => Effect.sync(() => this.#range(range)),
+    items: (sworm, name, query) =>
+      Effect.sync(() => {
+        const found = (key: string): ReadonlyArray<RangeEntry> => {
+          const data = this.get(ITEMS, key)?.data
+          return data === undefined ? [] : [[key, data]]
+        }
+        const items = "keys" in query ? query.keys.flatMap(found) : this.#range({ ...query, sworm: ITEMS })
+        return { id: this.get(sworm, name)?.copy, items }
+      }),
     removeRange: (range) =>
       Effect.sync(() => {
         const found = this.#range(range)

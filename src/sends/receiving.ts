@@ -6,7 +6,7 @@ import type { Envelope } from "../process/envelope.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { decodeSpan, receiving } from "../process/tracing.ts"
 import * as Rules from "../protocol/rules/sends.ts"
-import { CallError, Overloaded } from "../SwormError.ts"
+import { CallError, Overloaded, StoreUnavailable } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { fromBytes, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
@@ -55,10 +55,16 @@ const obstacleOf = (
 }
 
 /** Converts the exit of a handler that has not succeeded. */
-const failureOf = (message: Message, exit: Exit.Failure<unknown, unknown>, isLastTry: boolean): Rules.SendObstacle => {
+const failureOf = (
+  receiver: string,
+  message: Message,
+  exit: Exit.Failure<unknown, unknown>,
+  isLastTry: boolean
+): Rules.SendObstacle => {
   let detail = describe(exit).slice(0, MAX_DETAIL)
   if (!Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)) {
     const failure = Cause.squash(exit.cause)
+    if (failure instanceof StoreUnavailable && failure.name === receiver) return later(detail)
     const error = toBytes(message.error, failure)
     if (error._tag === "Success" && error.value.byteLength <= MAX_ERROR_BYTES) {
       return { _tag: "Refused", refusal: { reason: "Failed", detail, error: error.value } }
@@ -94,7 +100,7 @@ const handleOne = (
     const full = isOverloaded ? Rules.whenFull(depths()) : undefined
     const obstacle = exit._tag === "Success"
       ? undefined
-      : full ?? failureOf(message, exit, isLastTry && send === sends[0])
+      : full ?? failureOf(process.name, message, exit, isLastTry && send === sends[0])
     if (obstacle?._tag === "Died") {
       const text =
         `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is undone`

@@ -1,9 +1,9 @@
 /**
- * The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process. A `Log` has
- * the same ones.
+ * The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process. Logs and
+ * collections have the same ones.
  */
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
-import { typesWithLogs } from "../hosted/ownCode.ts"
+import { collectionsOf, typesWithLogs } from "../hosted/ownCode.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 
 const NOT_FENCED = "this node has no snapshot store with conditional writes. Provide one to the backend, such as " +
@@ -40,6 +40,23 @@ export const whySendsAreRefused = (sworms: ReadonlyArray<Hosted>, isFenced: bool
         if (why !== undefined) return `"${type.name}" of "${id}" sends to "${receiver.type.name}", but ${why}`
       }
     }
+  }
+  return undefined
+}
+
+const NO_TRANSACTIONS =
+  "the store of this node has no transactions. Use Setup.layer, a store of @sworm/sworm/sql, or " +
+  "SnapshotStore.layerFencedMemory, and don't wrap it. In a simulation, give the World transactions: true"
+
+/** Returns why a process type of a sworm can't have its collections. */
+export const whyCollectionsAreRefused = (
+  { id, names, types }: Hosted,
+  hasTransactions: boolean
+): string | undefined => {
+  for (const type of types.values()) {
+    if (collectionsOf(type.declared).size === 0) continue
+    const why = whyTypeIsUnfit(id, names === "durable", type) ?? (hasTransactions ? undefined : NO_TRANSACTIONS)
+    if (why !== undefined) return `"${type.name}" of "${id}" has a collection, but ${why}`
   }
   return undefined
 }

@@ -6,7 +6,7 @@ import { Effect, Exit } from "effect"
 import { momentOf } from "../process/keyedCalls.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Turn } from "../process/turn.ts"
-import { Overloaded } from "../SwormError.ts"
+import { Overloaded, StoreUnavailable } from "../SwormError.ts"
 import { restore, type Savepoint } from "../image/savepoint.ts"
 
 export class TurnSteps {
@@ -35,7 +35,14 @@ export class TurnSteps {
       return Effect.flatMap(Effect.exit(Effect.suspend(code)), (exit) => {
         if (this.#turn.isVoid) return Effect.interrupt
         const overload = this.#turn.takeOverload()
-        const ended = this.#end(before, overload === undefined ? exit : Exit.die(overload.detail))
+        const ended = this.#end(
+          before,
+          overload === undefined
+            ? exit
+            : overload instanceof StoreUnavailable
+            ? Exit.fail(overload)
+            : Exit.die(overload.detail)
+        )
         return Effect.succeed(conclude(ended, overload instanceof Overloaded))
       })
     })

@@ -52,6 +52,8 @@ export const listenersOf = (rooms: RoomParts): CoreListeners => ({
 export const onClusterChange = (rooms: RoomParts): void => {
   if (rooms.core.parts.authority?.holds() === false) rooms.recall.parked.parkAll()
   rooms.sharing.look()
+  // a node may have been lost while it swept
+  rooms.rows?.hasTrash.openUnsafe()
   rooms.reconciler.lookAtAll()
   rooms.redistribution.clusterChanged()
   rooms.comparing.look()

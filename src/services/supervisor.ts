@@ -18,6 +18,7 @@ import { statusOf } from "../inspection/witnesses.ts"
 import * as Known from "../util/knownOptions.ts"
 import { reportOptions } from "../util/mistakes.ts"
 import { takesSnapshots } from "./durability.ts"
+import { whyCollectionsAreRefused } from "../sends/requirements.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
   const { changes, core, ends, givenUps, registering, resetting, witnesses } = engine
@@ -58,9 +59,11 @@ export const supervisorOf = (engine: Engine): Supervisor => {
 }
 
 const host = Effect.fnUntraced(
-  function* ({ core: { parts }, names, readiness, sends, sharing, sweeper, unmet }: Engine, hosted: Hosted) {
+  function* ({ core: { parts }, names, readiness, rows, sends, sharing, sweeper, unmet }: Engine, hosted: Hosted) {
     yield* unmet.require(hosted)
     yield* sends.check(hosted)
+    const detail = whyCollectionsAreRefused(hosted, rows?.transactions !== undefined)
+    if (detail !== undefined) yield* Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
     if ([...hosted.types.values()].some(takesSnapshots)) {
       yield* sharing.announce
       sweeper?.begin()

@@ -33,7 +33,8 @@ import {
   isEndedRow,
   isOfRegistration,
   type ProcessRow,
-  type RowEnd
+  type RowEnd,
+  type RowHead
 } from "../protocol/rules/rows.ts"
 import { nameKey } from "../protocol/wire/entries.ts"
 import { isClusterWhole } from "./formerHolders.ts"
@@ -43,6 +44,7 @@ import { setAside } from "./setAside.ts"
 import type { Unstored } from "./storeRequests.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 import { ReadAhead } from "../util/readAhead.ts"
+import { NO_GENERATIONS } from "../protocol/rules/collections.ts"
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -216,6 +218,12 @@ export class Recall {
     if (this.#rows === undefined || found === undefined || isUnread(found)) return Effect.succeed(recovery)
     const why = isUndecodable(found) ? found.undecodable : found.skipped
     if (why === undefined) return Effect.succeed(recovery)
+    // the copy owns the logs and collections of a state that is not continued
+    const headAfter = (head: RowHead, key: string): RowHead => ({
+      ...head,
+      setAside: union(head.setAside, [key]),
+      collections: isUndecodable(found) ? NO_GENERATIONS : head.collections
+    })
     return Effect.match(setAside(this.#rows, slot, row), {
       onFailure: ({ detail }): Recovery => ({ ...recovery, found: { unread: detail } }),
       onSuccess: (key): Recovery => {
@@ -225,8 +233,7 @@ export class Recall {
         return {
           ...recovery,
           found: isUndecodable(found) ? { ...found, undecodable: told } : { ...found, skipped: told },
-          // the copy owns the logs now
-          base: base && { ...base, head: { ...base.head, setAside: union(base.head.setAside, [key]) }, logs: [] }
+          base: base && { ...base, logs: isUndecodable(found) ? [] : base.logs, head: headAfter(base.head, key) }
         }
       }
     })

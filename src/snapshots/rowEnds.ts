@@ -10,7 +10,8 @@ import { decodeRow } from "../protocol/wire/rows.ts"
 import type { RowStore } from "./rowStore.ts"
 import { orMissing, type Unstored } from "./storeRequests.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
-import { sweepRow } from "./sweeper.ts"
+import type { Generations } from "../protocol/rules/collections.ts"
+import { sweepRow } from "./housekeeping.ts"
 
 /** Limit of reads in one attempt, since an outdated copy may go on writing. */
 const MAX_READS = 8
@@ -20,12 +21,12 @@ export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolea
   parts.hasSnapshotStore && (extrasOf(claim).replicas !== undefined ||
     parts.processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")?.options.snapshot !== undefined)
 
-/** The keys of a row's items, and of the items of what `reset` has set aside. */
+/** The items of a row, and those of what `reset` has set aside. */
 export const itemsOf = (
   rows: RowStore,
   process: NamedProcess,
   base: RowBase
-): Effect.Effect<ReadonlyArray<string>, Unstored> =>
+): Effect.Effect<{ readonly keys: ReadonlyArray<string>; readonly collections: Generations }, Unstored> =>
   Effect.gen(function* () {
     const bases = [base]
     for (const key of base.head.setAside) {
@@ -33,7 +34,10 @@ export const itemsOf = (
       const copy = yield* Effect.option(Effect.try(() => bytes && decodeRow(bytes)))
       if (copy._tag === "Some") bases.push(rows.baseOf(process, copy.value))
     }
-    return union(base.head.setAside, ...bases.map(({ blocks, logs }) => [...blocks, ...logs.flatMap(partKeysOf)]))
+    return {
+      keys: union(base.head.setAside, ...bases.map(({ blocks, logs }) => [...blocks, ...logs.flatMap(partKeysOf)])),
+      collections: new Map(bases.flatMap(({ head }) => [...head.collections.values()].map((id) => [id, id])))
+    }
   })
 
 /** Commits an end over `base`. Returns the base after it, or `undefined` if the store has another row. */
@@ -48,8 +52,9 @@ export const commitEnd = (
     const id = commitId(rows.newId(), 0)
     const row = endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
     const items = rows.transactions === undefined ? [] : [sweepRow(process, id, wallMs())]
-    const unused = yield* itemsOf(rows, process, base)
-    const committed = yield* rows.commit(process, base, { snapshot: row, head: row.head, items, parts: [], unused })
+    const { collections, keys: unused } = yield* itemsOf(rows, process, base)
+    const whole = { ...base, head: { ...base.head, collections } }
+    const committed = yield* rows.commit(process, whole, { snapshot: row, head: row.head, items, parts: [], unused })
     if (committed === undefined) return undefined
     const after = rows.baseOf(process, { ...row, head: committed.head })
     // the row still lists what has just been removed

@@ -7,7 +7,7 @@
  * | conditional writes | new items, then the row, then the removal of unused items, which the row lists until then |
  * | neither | the same, with a read in place of the condition. Another copy can write in between |
  */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Latch } from "effect"
 import type { WrittenName } from "../NameStore.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"
 import { completed, unpackState } from "../image/packedState.ts"
@@ -31,6 +31,8 @@ import { ITEMS, type ItemWrite, type Transactions, transactionsOf } from "../row
 import { keyOf } from "../util/keyOf.ts"
 import { orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
 import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
+import { collectionsOf } from "../hosted/ownCode.ts"
+import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 
 /** How often a row is read, if others replace it meanwhile. */
 const READS = 3
@@ -43,7 +45,7 @@ export interface RowChange {
   readonly head: RowHead
   /** Items that the row needs. Without transactions their keys must be new. */
   readonly items: ReadonlyArray<ItemWrite>
-  /** Parts of logs. They are copies of entries in the row, and must not be written unless that is. */
+  /** Items that must not be written unless the row is, such as the parts of logs. */
   readonly parts: ReadonlyArray<ItemWrite>
   /** Keys of the items that only the row before needed. */
   readonly unused: ReadonlyArray<string>
@@ -73,10 +75,12 @@ const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => {
 
 export class RowStore {
   readonly requests: StoreRequests
-  readonly transactions: Transactions | undefined
+  /** Opens when a commit has left entries to the sweeper. */
+  readonly hasTrash: Latch.Latch = Latch.makeUnsafe(false)
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
   readonly #core: Core
+  readonly store: SnapshotStore
   readonly #nonce: string
   #ids = 0
 
@@ -84,11 +88,15 @@ export class RowStore {
     const { node, random } = core.parts
     this.#core = core
     this.requests = new StoreRequests(core, store)
-    this.transactions = transactionsOf(store)
+    this.store = store
     this.isFenced = store.fenced !== undefined
     this.#nonce = [hash32(node.section), random() * 2 ** 32].map((n) => (n >>> 0).toString(36).padStart(7, "0")).join(
       ""
     )
+  }
+
+  get transactions(): Transactions | undefined {
+    return transactionsOf(this.store)
   }
 
   /** Returns letters and digits that no other call returns, on any node. */
@@ -105,7 +113,21 @@ export class RowStore {
       (over?.fence === "due" ? store.fenced?.fence(sworm, name, over.version) : undefined) ?? store.get(sworm, name)
     return Effect.flatMap(
       requests.unlessRefused(requests.run(`read "${name}"`, ask)),
-      (bytes) => requests.decoded(`a snapshot of "${name}"`, () => bytes && decodeRow(bytes))
+      (bytes) =>
+        Effect.flatMapEager(
+          requests.decoded(`a snapshot of "${name}"`, () => bytes && decodeRow(bytes)),
+          (row) => row?.head.version === 0 ? this.#withCollections({ sworm, name }, row) : Exit.succeed(row)
+        )
+    )
+  }
+
+  /** Restores the collections of a row whose head an earlier release has dropped. */
+  #withCollections(process: NamedProcess, row: ProcessRow): Effect.Effect<ProcessRow, Unstored> {
+    const type = this.#core.parts.processes.hosted(process.sworm)?.types.get(row.type)
+    if (type === undefined || collectionsOf(type.declared).size === 0) return Exit.succeed(row)
+    return Effect.flatMap(
+      this.item(directoryKey(process)),
+      (item) => this.requests.decoded(`the collections of "${process.name}"`, () => withDirectory(row, item))
     )
   }
 
@@ -171,6 +193,13 @@ export class RowStore {
 
   /** Replaces the row of `base`; returns `undefined` if the store has another. */
   commit(process: NamedProcess, base: RowBase, change: RowChange): Effect.Effect<Committed | undefined, Unstored> {
+    if (base.head.collections.size + change.head.collections.size === 0) return this.#commit(process, base, change)
+    const { directory, trash } = collectionItems(process, base, change)
+    const committed = this.#commit(process, base, { ...change, parts: [...change.parts, ...directory, ...trash] })
+    return trash.length === 0 ? committed : Effect.ensuring(committed, this.hasTrash.open)
+  }
+
+  #commit(process: NamedProcess, base: RowBase, change: RowChange): Effect.Effect<Committed | undefined, Unstored> {
     const { over } = base
     if (over.fence === "due") return Effect.undefined
     const { transactions } = this

@@ -138,6 +138,15 @@ export class SnapshotMerger {
     return this.#core.operations.run(sworm, name, merge) ?? Effect.void
   }
 
+  /** Makes a frozen process go on from its row; `false` if that can't be read. */
+  takeRow(process: LocalProcess): Effect.Effect<boolean> {
+    return Effect.map(Effect.orElseSucceed(this.#rows!.load(process), () => undefined), (row) => {
+      const claim = this.#core.names.claimOf(process)
+      return row !== undefined && claim !== undefined && process.isFrozen &&
+        this.#take(process, claim, row) === undefined
+    })
+  }
+
   /** Replaces the image of a frozen process and the details of its claim by those of its row, and raises its epoch. */
   #take(process: LocalProcess, claim: Claim, row: LoadedRow): UndecodableSnapshot | undefined {
     const { names, parts } = this.#core

@@ -1,31 +1,27 @@
 /**
- * Deletes ended rows from a store with transactions, once no late commit can revive their names. The commit of an end queues
- * that work as an item whose key begins with its time, so any node can do it, also after a crash.
+ * Deletes from a store with transactions the entries of collections that are cleared, and ended rows once no late commit can
+ * revive their names. Commits queue that work as items (`housekeeping.ts`), so any node can do it, also after a crash.
  */
-import { Effect } from "effect"
+import { Effect, Semaphore } from "effect"
 import type { Core } from "../node/core.ts"
-import { KEEP_ENDS_MS } from "../protocol/rules/durableNames.ts"
+import { endOfPrefix, entryPrefix } from "../protocol/rules/collections.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { asTexts } from "../protocol/wire/reading.ts"
-import { ITEMS, type ItemWrite, type RangeEntry } from "../rows/transactions.ts"
+import { ITEMS, type RangeEntry, type Transactions } from "../rows/transactions.ts"
+import { sweepKey } from "./housekeeping.ts"
 import type { RowStore } from "./rowStore.ts"
-import type { Unstored } from "./storeRequests.ts"
-import type { NamedProcess } from "./storedAnswers.ts"
+import { orMissing, type Unstored } from "./storeRequests.ts"
 
 const LOOK_MS = 60 * 60_000
-const PAGE = 500
-
-const keyAt = (atMs: number, id = ""): string => `sweep ${String(Math.floor(atMs)).padStart(15, "0")} ${id}`
-
-/** Queues the deletion of an ended row. */
-export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: number): ItemWrite => [
-  keyAt(wallMs + KEEP_ENDS_MS, id),
-  new Uint8Array(msgpack.encode(["row", sworm, name, id]))
-]
+const RETRY_MS = 10_000
+const TASKS = 500
+/** Entries that one transaction deletes, so that others don't wait for long. */
+const ENTRIES = 1000
 
 export class Sweeper {
   readonly #core: Core
   readonly #rows: RowStore
+  readonly #oneRange = Semaphore.makeUnsafe(1)
   #isBegun = false
 
   constructor(core: Core, rows: RowStore) {
@@ -34,28 +30,49 @@ export class Sweeper {
   }
 
   begin(): void {
-    if (this.#isBegun || this.#rows.transactions === undefined) return
+    const { hasTrash, transactions } = this.#rows
+    if (this.#isBegun || transactions === undefined) return
     this.#isBegun = true
     // the store's errors are logged where they occur
-    this.#core.parts.fork(Effect.forever(Effect.andThen(Effect.ignore(this.#sweep), Effect.sleep(LOOK_MS))))
+    this.#core.parts.fork(Effect.forever(Effect.matchEffect(Effect.andThen(hasTrash.close, this.#sweep(transactions)), {
+      onFailure: () => Effect.sleep(RETRY_MS),
+      onSuccess: () => Effect.timeoutOption(hasTrash.await, LOOK_MS)
+    })))
   }
 
-  readonly #sweep = Effect.gen({ self: this }, function* () {
-    const { requests, transactions } = this.#rows
-    for (let found = PAGE; found === PAGE;) {
-      const range = { sworm: ITEMS, from: keyAt(0), to: keyAt(this.#core.parts.wallMs() + 1), limit: PAGE }
-      const due = yield* requests.run("look for ended rows", () => transactions!.range(range))
-      yield* Effect.forEach(due, (task) => this.#do(task), { concurrency: "unbounded", discard: true })
-      found = due.length
-    }
-  })
+  #sweep(transactions: Transactions): Effect.Effect<unknown, Unstored> {
+    const due = this.#rows.requests.run(
+      "look for ended rows",
+      () =>
+        transactions.range({
+          sworm: ITEMS,
+          from: sweepKey(0),
+          to: sweepKey(this.#core.parts.wallMs() + 1),
+          limit: TASKS
+        })
+    )
+    const done = Effect.flatMap(
+      due,
+      (tasks) => Effect.forEach(tasks, (task) => this.#do(transactions, task), { concurrency: "unbounded" })
+    )
+    return Effect.repeat(done, { while: ({ length }) => length === TASKS })
+  }
 
-  #do([key, task]: RangeEntry): Effect.Effect<void, Unstored> {
-    const { requests, transactions } = this.#rows
-    const done = requests.run("delete an ended row", () => {
-      const [, sworm, name, id] = asTexts(msgpack.decode(task))
-      return transactions!.removeRow(sworm!, name!, id!)
+  #do({ removeRange, removeRow }: Transactions, [key, task]: RangeEntry): Effect.Effect<void, Unstored> {
+    const { requests } = this.#rows
+    return Effect.gen({ self: this }, function* () {
+      const fields = yield* orMissing(requests.decoded("a task of the sweeper", () => asTexts(msgpack.decode(task))))
+      const [kind, id = "", sworm = "", name = ""] = fields ?? []
+      if (kind === "row") yield* requests.run("delete an ended row", () => removeRow(sworm, name, id))
+      if (kind === "entries") {
+        const from = entryPrefix(id)
+        const some = requests.run(
+          "delete entries",
+          () => removeRange({ sworm: ITEMS, from, to: endOfPrefix(from), limit: ENTRIES })
+        )
+        yield* Effect.repeat(this.#oneRange.withPermit(some), { while: (count) => count > 0 })
+      }
+      yield* this.#rows.writeItems([[key, undefined]])
     })
-    return Effect.andThen(done, this.#rows.writeItems([[key, undefined]]))
   }
 }

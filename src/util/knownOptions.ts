@@ -2,7 +2,10 @@
 /** The options of each public function. Generated from their types by `node scripts/options.ts`. */
 import type { OptionShape } from "./optionMistakes.ts"
 
-export const processType: OptionShape = {args: {}, state: {}, protocol: {}, rememberKeys: {}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}, groupCommit: {words: [false, true]}}}}
+export const collection: OptionShape = {keys: {}, versions: {}}
+export const list: OptionShape = {prefix: {}, after: {}, before: {}, reverse: {words: [false, true]}, limit: {}}
+export const states: OptionShape = {prefix: {}}
+export const processType: OptionShape = {args: {}, state: {}, versions: {}, protocol: {}, rememberKeys: {}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}, groupCommit: {words: [false, true]}}}}
 export const implementation: OptionShape = {init: {}, handlers: {}, run: {}, beginHandoff: {}, resolveConflict: {}, stop: {}, quarantine: {}, returned: {}}
 export const timer: OptionShape = {id: {}}
 export const commit: OptionShape = {timeout: {}}
@@ -50,6 +53,6 @@ export const webServer: OptionShape = {listen: {}, readyPath: {}, notice: {}, le
 export const expose: OptionShape = {views: {}, create: {}, list: {}, maxBytes: {}}
 export const connect: OptionShape = {url: {}, protocol: {words: ["http", "websocket"]}, headers: {}, connectTimeout: {}, webSocket: {}}
 export const promiseCall: OptionShape = {waitForViews: {words: [false, true]}, signal: {}, atMost: {}}
-export const observe: OptionShape = {listen: {}, token: {}}
-export const setup: OptionShape = {database: {}, peers: {}, listen: {}, advertise: {}, secret: {}, tls: {fields: {cert: {}, key: {}, ca: {}, name: {}, optional: {words: [false, true]}}}, observe: {fields: {listen: {}, token: {}}}, id: {}, schema: {}, callTimeout: {}}
-export const start: OptionShape = {signals: {words: [false, true]}, database: {}, peers: {}, listen: {}, advertise: {}, secret: {}, tls: {fields: {cert: {}, key: {}, ca: {}, name: {}, optional: {words: [false, true]}}}, observe: {fields: {listen: {}, token: {}}}, id: {}, schema: {}, callTimeout: {}}
+export const observe: OptionShape = {listen: {}, token: {}, states: {words: [false, true]}}
+export const setup: OptionShape = {database: {}, peers: {}, listen: {}, advertise: {}, secret: {}, tls: {fields: {cert: {}, key: {}, ca: {}, name: {}, optional: {words: [false, true]}}}, observe: {fields: {listen: {}, token: {}, states: {words: [false, true]}}}, id: {}, schema: {}, callTimeout: {}}
+export const start: OptionShape = {signals: {words: [false, true]}, database: {}, peers: {}, listen: {}, advertise: {}, secret: {}, tls: {fields: {cert: {}, key: {}, ca: {}, name: {}, optional: {words: [false, true]}}}, observe: {fields: {listen: {}, token: {}, states: {words: [false, true]}}}, id: {}, schema: {}, callTimeout: {}}

@@ -7,6 +7,8 @@ import * as Etcd from "@sworm/sworm/etcd"
 import { memoryHarness } from "../conformance/suite.ts"
 import { itVirtual } from "../virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
+import { isEndedRow } from "../../src/protocol/rules/rows.ts"
+import { decodeRow } from "../../src/protocol/wire/rows.ts"
 
 const Till = Process.make("Till", {
   state: Schema.Int,
@@ -50,7 +52,10 @@ const setUp = Effect.fnUntraced(function* (backend: "etcd" | "gossip", stop: Eff
     a,
     start,
     leave: Scope.close(scope, Exit.void),
-    hasState: Effect.map(snapshots.get("Tills", "till"), (stored) => stored !== undefined && !isEndedRow(decodeRow(stored))),
+    hasState: Effect.map(
+      snapshots.get("Tills", "till"),
+      (stored) => stored !== undefined && !isEndedRow(decodeRow(stored))
+    ),
     cutOff: (isCut: boolean) =>
       Effect.andThen(
         Effect.sync(() => isCut ? cut.add("a") : cut.delete("a")),

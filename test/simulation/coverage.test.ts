@@ -45,13 +45,14 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, changeNothin
   ["Process.Timers", "timers", ""],
   ["Sends.Sender", "self", ""],
   ["Log.LogOf", "log", "read"],
+  ["Collection.Collection", "statement", "type name get getAll list"],
   ["Fenced.Fenced", "fenced", "read"],
   ["Daemons", "Sworm", ""]
 ]
 
 /** Programs reach `host` only by the layer of a sworm. */
 const usesOf = (receivers: string, member: string): RegExp =>
-  member === "host" ? /\bBank\.layer\b/ : new RegExp(`\\b(${receivers})(\\.${member}\\b|\\[[^\\]]*"${member}")`)
+  member === "host" ? /\bHost\.layer\b/ : new RegExp(`\\b(${receivers})(\\.${member}\\b|\\[[^\\]]*"${member}")`)
 
 describe("the simulated workloads", () => {
   it.each(apis)("use all of %s that changes something", (api, receivers, changeNothing) => {

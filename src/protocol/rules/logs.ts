@@ -4,6 +4,7 @@
  * A commit stores the full parts of the latest entries, and the next append drops these entries from the state. A part is always
  * cut at the same entry, and each row follows from the one before, so every copy writes the same bytes under the key of a part.
  */
+import { untagVersion } from "../wire/versionTag.ts"
 
 /** A part has the first entries whose lengths add up to this. Part of the stored format. */
 const PART_LENGTH = 8 * 1024
@@ -58,14 +59,18 @@ export const clearedLog = (log: LogValue): LogValue => {
   return { ...EMPTY_LOG, cleared: parts === 0 ? log.cleared : [...log.cleared, { id: log.id, parts }] }
 }
 
-const isLog = (field: unknown): field is LogValue => {
+export const isLog = (field: unknown): field is LogValue => {
   const { cleared, id, parts, sealed, tail } = (field ?? {}) as Partial<LogValue>
   return typeof id === "string" && [parts, sealed].every(Number.isSafeInteger) && [tail, cleared].every(Array.isArray)
 }
 
 /** The logs among the fields of a state, encoded or not. */
-export const logsIn = (state: unknown): ReadonlyArray<LogValue> =>
-  Object.values(typeof state === "object" && state !== null && !(Symbol.iterator in state) ? state : {}).filter(isLog)
+export const logsIn = (data: unknown): ReadonlyArray<LogValue> => {
+  const [, state] = untagVersion(data)
+  return Object.values(typeof state === "object" && state !== null && !(Symbol.iterator in state) ? state : {}).filter(
+    isLog
+  )
+}
 
 /** The parts that the store may have of these logs. */
 export const storedPartsOf = (logs: ReadonlyArray<LogValue>): ReadonlyArray<PartsOfLog> =>

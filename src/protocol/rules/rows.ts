@@ -11,6 +11,7 @@ import { type Claim, union } from "./claims.ts"
 import { areEnded } from "./durableNames.ts"
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Snapshot } from "./snapshots.ts"
+import { type Generations, NO_GENERATIONS } from "./collections.ts"
 
 /** The parts of a claim that orders change. */
 export interface ClaimDetails {
@@ -31,6 +32,7 @@ export interface RowHead {
   readonly ended: ReadonlyArray<RegistrationId>
   /** `undefined` where the claim alone has them. */
   readonly details: ClaimDetails | undefined
+  readonly collections: Generations
   /** Keys of the items that `reset` has set aside. */
   readonly setAside: ReadonlyArray<string>
   /** Keys of unused items that a store without transactions may still have. */
@@ -48,6 +50,7 @@ export const NO_HEAD: RowHead = {
   registrations: [],
   ended: [],
   details: undefined,
+  collections: NO_GENERATIONS,
   setAside: [],
   garbage: []
 }

@@ -7,10 +7,13 @@ import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../rules/snapshot
 import { msgpack } from "./codec.ts"
 import { joinedBytes } from "./patchedBytes.ts"
 import { asArray, asCount, asText, asTexts, optional } from "./reading.ts"
+import { type Generations, NO_GENERATIONS } from "../rules/collections.ts"
 
 const HEAD = "0/row"
 
-const encodeHead = ({ details, ended, garbage, id, registrations, setAside, version }: RowHead): unknown => [
+const encodeHead = (
+  { collections, details, ended, garbage, id, registrations, setAside, version }: RowHead
+): unknown => [
   version,
   id,
   registrations,
@@ -22,8 +25,14 @@ const encodeHead = ({ details, ended, garbage, id, registrations, setAside, vers
     ...details.metadata === undefined ? [] : [details.metadata]
   ],
   setAside,
-  garbage
+  garbage,
+  [...collections]
 ]
+
+export const decodeGenerations = (u: unknown): Generations =>
+  asArray(u).length === 0
+    ? NO_GENERATIONS
+    : new Map(asArray(u).map(asTexts).map(([name, id]) => [asText(name), asText(id)]))
 
 const decodeDetails = (u: unknown): ClaimDetails => {
   const [claimVersion, groups, aliases, metadata] = asArray(u)
@@ -31,7 +40,7 @@ const decodeDetails = (u: unknown): ClaimDetails => {
 }
 
 const decodeHead = (u: unknown): RowHead => {
-  const [version, id, registrations, ended, details, setAside, garbage] = asArray(u)
+  const [version, id, registrations, ended, details, setAside, garbage, collections] = asArray(u)
   return {
     version: asCount(version),
     id: asText(id),
@@ -39,7 +48,8 @@ const decodeHead = (u: unknown): RowHead => {
     ended: asTexts(ended),
     details: optional(details, decodeDetails),
     setAside: asTexts(setAside),
-    garbage: asTexts(garbage)
+    garbage: asTexts(garbage),
+    collections: decodeGenerations(collections)
   }
 }
 

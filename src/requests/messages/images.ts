@@ -29,6 +29,7 @@ import { named } from "./registration.ts"
 import { type CommitRange, isOrder, type Order } from "../../protocol/rules/rows.ts"
 import { decodeChange, encodeChange } from "../../protocol/wire/entries.ts"
 import { asArray, asCount, asText } from "../../protocol/wire/reading.ts"
+import { decodeGenerations } from "../../protocol/wire/rows.ts"
 
 const claim = format("claim", decodeClaim, encodeClaim)
 const image = { withState: flag, state: plain, handled: list(plain) }
@@ -37,6 +38,7 @@ const commitRange = format("[writer, first, last]", (u): CommitRange => {
   const [writer, first, last] = asArray(u, 3)
   return [asText(writer), asCount(first), asCount(last)]
 })
+const generations = format("[[collection, generation], …]", decodeGenerations, (all) => [...all])
 const orders = format(
   "[change, …]",
   (u): ReadonlyArray<Order> => asArray(u).map(decodeChange).filter(isOrder),
@@ -61,7 +63,7 @@ export const offer = fields({
   answered: omissible(list(count)),
   attachments: omissible(bytes),
   /** The commits that the image includes, and the orders that its row may lack. */
-  row: omissible(fields({ included: maybe(list(commitRange)), orders }))
+  row: omissible(fields({ included: maybe(list(commitRange)), orders, isAnew: flag, collections: maybe(generations) }))
 })
 export type Offered = ValueOf<typeof offer>
 

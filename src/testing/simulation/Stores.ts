@@ -92,7 +92,7 @@ export class Stores {
 
   #transactionsOf(machine: Machine, names: NameStore.NameStore): Transactions {
     const remote = this.#remote(machine, "snapshots", snapshotStoreError)
-    const { commit, range, removeRange, removeRow } = transactionsOf(this.#snapshots)!
+    const { commit, items, range, removeRange, removeRow } = transactionsOf(this.#snapshots)!
     const { read, write } = this.#names
     const commitWithRecord = Effect.fnUntraced(function* (change: RowCommit) {
       const { name, record, sworm } = change
@@ -104,6 +104,7 @@ export class Stores {
       names,
       commit: remote("commit", commitWithRecord),
       range: remote("range", range),
+      items: remote("items", items),
       removeRange: remote("removeRange", removeRange),
       removeRow: remote("removeRow", removeRow)
     }

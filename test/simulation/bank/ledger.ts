@@ -67,6 +67,8 @@ export class AccountRecord {
 }
 
 export class Ledger {
+  /** Statements that a turn has found to differ from its state. */
+  readonly mismatches: Array<string> = []
   readonly accounts = new Map<string, AccountRecord>()
   /** When the store first had each entry. */
   readonly storedMs = new Map<string, number>()

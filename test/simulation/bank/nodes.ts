@@ -10,6 +10,7 @@ import { Credit, type Manner, manner, type Payment, Till, TILLS, transferOrder }
 import type { Setup } from "./plan.ts"
 import { FORGETFUL } from "./safes/plan.ts"
 import type { safesOn } from "./safes/process.ts"
+import { statementOf } from "./statement.ts"
 
 const Entries = Schema.Array(Schema.String)
 const timer = { ...manner, afterMs: Schema.Int, turns: Schema.Int }
@@ -30,9 +31,19 @@ export const Account = Process.make("Account", {
   ]
 })
 
-export const Statement = View.of(Account, "Statement", Entries, (books) => books)
+const viewOf = (type: typeof Account) => View.of(type, "Statement", Entries, (books) => books)
+const bankOf = (type: typeof Account) => Sworm.Service<Bank>()("Bank", { processes: [type, Till], names: "durable" })
+
+export const Statement = viewOf(Account)
 
 export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Till], names: "durable" }) {}
+
+/** Declares the accounts of one setup. Clients reach them by `Bank` and `Account`, which have the same names. */
+const declare = ({ groupCommit, statements }: Setup) => {
+  const type: typeof Account = { ...Account, options: { snapshot: { every: "call", groupCommit } }, views: new Map() }
+  viewOf(type)
+  return { type, Host: bankOf(type), statement: statements ? statementOf(type) : undefined }
+}
 
 export type World = Simulation.World<Bank, unknown>
 type Self = Pick<Process.Self<Books>, "epoch" | "name" | "state" | "stop">
@@ -56,6 +67,7 @@ export const nodesOf = (
   backendNow: () => Setup["backend"],
   safesOf: (machine: Simulation.Machine) => ReturnType<typeof safesOn> | undefined
 ): Simulation.WorldOptions<Bank, unknown>["node"] => {
+  const { Host, statement, type } = declare(setup)
   let runs = 0
   let starts = 0
   const diedOnce = new Set<string>()
@@ -63,7 +75,13 @@ export const nodesOf = (
   return (id, seeds, machine, stores) => {
     const note = (name: string, epoch: number, text: string): void =>
       trace().note(machine.nowMs, `${name} at ${id}@${epoch} ${text}`)
-    const write = ({ epoch, name, state }: Self, subject: string): Effect.Effect<string> =>
+    const compare = (self: Self): Effect.Effect<void> => statement?.compare(self, ledger.mismatches) ?? Effect.void
+    const write = (self: Self, subject: string): Effect.Effect<string> =>
+      statement === undefined || TILLS.includes(self.name) ? append(self, subject) : Effect.tap(
+        append(self, subject),
+        Effect.andThen(statement.record(self), runs % 3 === 0 ? compare(self) : Effect.void)
+      )
+    const append = ({ epoch, name, state }: Self, subject: string): Effect.Effect<string> =>
       Ref.modify(state, (books) => {
         const entry = entryOf(subject, ++runs, machine.nowMs)
         if (!ledger.writtenMs.has(subject)) ledger.writtenMs.set(subject, machine.nowMs)
@@ -115,7 +133,7 @@ export const nodesOf = (
     })
 
     // without the declaration no client asks for a transfer
-    const accounts = Bank.toLayer(setup.sends ? Sender : Account as typeof Sender, {
+    const accounts = Bank.toLayer(setup.sends ? Sends.from(type, [Account, Till]) : type as typeof Sender, {
       init: ({ epoch, handoff, name }) =>
         Effect.sync((): Books => {
           note(name, epoch, `begins with ${handoff?.join("") ?? "its args"}`)
@@ -158,7 +176,7 @@ export const nodesOf = (
           yield* endCredit(self, entry, payment)
         }),
         Read: (_, { state }) => Ref.get(state),
-        Audit: (_, { state }) => Ref.get(state),
+        Audit: (_, self) => Effect.andThen(compare(self), Ref.get(self.state)),
         Close: (_, { stop }) => stop
       },
       returned: Effect.fnUntraced(function* (send, self) {
@@ -199,7 +217,7 @@ export const nodesOf = (
       if (trace().isVerbose) trace().remark(machine.nowMs, `${id} logs ${logLevel}: ${message}`)
     })
     const safes = safesOf(machine)
-    return (safes === undefined ? Bank.layer : Layer.merge(Bank.layer, safes)).pipe(
+    return (safes === undefined ? Host.layer : Layer.merge(Host.layer, safes)).pipe(
       Layer.provide([accounts, tills, ...setup.sends ? [Layer.effectDiscard(noteDrops)] : []]),
       Layer.provide(backend),
       Layer.provide([stores.layer, Logger.layer([logger])])

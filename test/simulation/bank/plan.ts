@@ -50,6 +50,7 @@ export const features = [
   "rivals",
   "transactions",
   "groupCommit",
+  "statements",
   ...safeFeatures
 ] as const
 export type Feature = typeof features[number]
@@ -67,6 +68,8 @@ export interface Setup {
   /** Whether the stores have transactions, as those in SQL have. */
   readonly transactions: boolean
   readonly groupCommit: boolean
+  /** Whether accounts also keep their entries in a collection. */
+  readonly statements: boolean
   readonly sleeps: boolean
   /** Whether accounts have the default restart limit, or one that they never reach. */
   readonly givesUp: boolean
@@ -145,6 +148,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     sends: has("transfers") && !has("merges"),
     transactions: has("transactions"),
     groupCommit: has("groupCommit"),
+    statements: has("transactions") && !has("merges") && isAllowed("statements"),
     sleeps: has("sleep"),
     givesUp: has("giveups") && has("deaths"),
     restartsNodes: dice.chance(0.7),

@@ -35,6 +35,7 @@ export const simulate = async (plan: Plan, verbose = false): Promise<Result> => 
   const { ledger, safes, world } = history
   const tally = new Tally()
   const violations = [
+    ...ledger.mismatches.slice(0, 1),
     ...checkers.flatMap(({ check, name }) =>
       [...ledger.accounts.values()].flatMap((account) => check(account, ledger, tally.judgeOf(name)))
     ),

@@ -1,0 +1,134 @@
+/** Implements `sworm state get`, `sworm state set`, `sworm export` and `sworm reset`. */
+import { Effect, Option, Schema, Stream } from "effect"
+import { readFile } from "node:fs/promises"
+import process from "node:process"
+import { Argument, Command, Flag } from "effect/cli"
+import type { ExportLine, ShownState } from "../../src/inspection/storedStates.ts"
+import { asLine } from "../../src/protocol/wire/text.ts"
+import { textOf } from "../../src/protocol/wire/failures.ts"
+import { common, named, optional, reporting, swormOf, withTarget } from "./options.ts"
+import { good } from "./output.ts"
+import { Code, CommandError, get, post, streamLines } from "./request.ts"
+
+const PROGRESS_MS = 1000
+
+const refused = (message: string): CommandError => new CommandError({ code: Code.refused, message })
+const misused = (message: string): CommandError => new CommandError({ code: Code.usage, message })
+
+const getState = Command.make(
+  "get",
+  { ...common, ...named },
+  reporting(function* ({ name, sworm }) {
+    const shown = yield* get<ShownState>("/state", { sworm: yield* swormOf(sworm, name), name })
+    return { json: shown, text: JSON.stringify(shown, null, 2) }
+  })
+).pipe(Command.withDescription("Prints the stored state of a name as JSON, without waking it"))
+
+const decodeFile = Schema.decodeUnknownEffect(
+  Schema.Struct({ sworm: Schema.String, name: Schema.String, revision: Schema.String, state: Schema.Unknown })
+)
+
+/** Windows PowerShell redirects output as UTF-16. A decoder drops the byte order mark. */
+const textIn = (bytes: Uint8Array): string =>
+  new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8", { fatal: true }).decode(
+    bytes
+  )
+
+const readCorrection = Effect.fnUntraced(function* (file: string) {
+  const bytes = yield* Effect.tryPromise({
+    try: () => readFile(file),
+    catch: (error) => misused(`Cannot read ${file}: ${textOf(error)}`)
+  })
+  const text = yield* Effect.try({
+    try: () => textIn(bytes),
+    catch: () => misused(`${file} is neither UTF-8 nor UTF-16: save it as UTF-8`)
+  })
+  const data = yield* Effect.try({
+    try: (): unknown => JSON.parse(text),
+    catch: (error) => misused(`${file} is no JSON: ${textOf(error)}`)
+  })
+  return yield* Effect.mapError(
+    decodeFile(data),
+    () => misused(`${file} must be the output of "sworm state get", with only its state changed`)
+  )
+})
+
+const setState = Command.make(
+  "set",
+  { ...common, ...named, file: Argument.String("file") },
+  reporting(function* ({ file, name, sworm }) {
+    const correction = yield* readCorrection(file)
+    if (correction.name !== name || Option.exists(sworm, (given) => given !== correction.sworm)) {
+      return yield* misused(`${file} has the state of "${asLine(correction.name)}" of "${asLine(correction.sworm)}"`)
+    }
+    yield* post("/state", correction)
+    return { json: { done: true }, text: good(`"${name}" has its new state`) }
+  })
+).pipe(Command.withDescription('Replaces a state by the corrected output of "get", unless it has changed since'))
+
+export const state = Command.make("state").pipe(
+  Command.withDescription("Shows or corrects the stored state of a name"),
+  Command.withSubcommands([getState, setState])
+)
+
+const dropState = Flag.Boolean("drop-state").pipe(
+  Flag.withDescription("Deletes its state, logs and collections, and starts it from its args"),
+  Flag.withDefault(false)
+)
+
+export const reset = Command.make(
+  "reset",
+  { ...common, ...named, dropState },
+  reporting(function* ({ dropState, name, sworm }) {
+    yield* post("/reset", { sworm: yield* swormOf(sworm, name), name, dropState })
+    return { json: { done: true }, text: good(`"${name}" runs${dropState ? ", from its args" : ""}`) }
+  })
+).pipe(
+  Command.withDescription(
+    "Starts a process that pauses or was given up; one whose state is unreadable starts from its args"
+  )
+)
+
+/** Waits until a slow reader has taken the text. */
+const written = (text: string): Effect.Effect<void, CommandError> =>
+  Effect.callback((resume) =>
+    void process.stdout.write(
+      text,
+      (error) => resume(error ? Effect.fail(refused(`Cannot write: ${error.message}`)) : Effect.void)
+    )
+  )
+
+const exportAll = Effect.fnUntraced(function* (sworm: string, prefix: string | undefined) {
+  const counts = { states: 0, entries: 0, unreadable: 0 }
+  let end: { readonly error?: string } | undefined
+  const progress = Effect.sync(() => process.stderr.write(`${counts.states} states, ${counts.entries} entries\n`))
+  const isData = (text: string): boolean => {
+    const line = JSON.parse(text) as ExportLine | NonNullable<typeof end>
+    if (!("name" in line)) end = line
+    else {
+      counts["collection" in line || "log" in line ? "entries" : "states"]++
+      if (line.unreadable !== undefined) counts.unreadable++
+    }
+    return "name" in line
+  }
+  const lines = Stream.filter(streamLines(`/export?${new URLSearchParams({ sworm, prefix: prefix ?? "" })}`), isData)
+  yield* Effect.raceFirst(
+    Stream.runForEachArray(lines, (some) => written(`${some.join("\n")}\n`)),
+    Effect.forever(Effect.delay(progress, PROGRESS_MS))
+  )
+  if (end === undefined || end.error !== undefined) {
+    return yield* refused(`The export is not complete: ${end?.error ?? "the node has ended it"}`)
+  }
+  yield* progress
+  if (counts.unreadable > 0) {
+    return yield* refused(`${counts.unreadable} of them can't be read: their lines have the field "unreadable"`)
+  }
+})
+
+export const exportStates = Command.make(
+  "export",
+  { ...common, sworm: Argument.String("sworm"), prefix: optional("prefix", "Only names that begin with this") },
+  (given) => withTarget(given)(exportAll(given.sworm, given.prefix))
+).pipe(
+  Command.withDescription("Prints the stored states, collections and logs of a sworm as JSON lines; it wakes no name")
+)

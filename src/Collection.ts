@@ -1,0 +1,163 @@
+/**
+ * Collections: ordered keys and values of one process, which stay in the store. A turn writes only the entries that it changes,
+ * and a process wakes and moves without them, however many it has.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Ref, Schema } from "effect"
+ * import { Rpc } from "effect/rpc"
+ * import { Collection, Process, Sworm } from "@sworm/sworm"
+ *
+ * const Room = Process.make("Room", {
+ *   state: Schema.Int,
+ *   protocol: [
+ *     Rpc.make("Post", { payload: { text: Schema.String } }),
+ *     Rpc.make("Latest", { success: Schema.Array(Schema.String) })
+ *   ]
+ * })
+ * const messages = Collection.of(Room, "messages", Schema.String, { keys: "integer" })
+ *
+ * class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], durable: true }) {}
+ *
+ * export const RoomLive = Rooms.toLayer(Room, {
+ *   init: () => Effect.succeed(0),
+ *   handlers: {
+ *     Post: ({ text }, self) => Effect.flatMap(Ref.updateAndGet(self.state, (n) => n + 1), (n) => messages.set(self, n, text)),
+ *     Latest: (_, self) =>
+ *       Effect.map(messages.list(self, { reverse: true, limit: 50 }), ({ entries }) => entries.map(({ value }) => value))
+ *   }
+ * })
+ * ```
+ *
+ * @module
+ */
+import { Effect, Option, type Schema } from "effect"
+import { type CallError, InvalidInput } from "./SwormError.ts"
+import { type CollectingSelf, collectionsOf, type DeclaredCollection, type EntryAccess } from "./hosted/ownCode.ts"
+import type { EntryKey } from "./protocol/rules/collections.ts"
+import { EntryCoder, UnfitEntry } from "./schemas/entryCoder.ts"
+import { versionedCodec } from "./schemas/versionedCodec.ts"
+import { refusalOf, reportOptions } from "./util/mistakes.ts"
+import { mistakesIn } from "./util/optionMistakes.ts"
+import type { VersionList } from "./Versions.ts"
+import type * as Process from "./Process.ts"
+import * as Known from "./util/knownOptions.ts"
+
+/** The `self` of a handler or of `run`. */
+export type CollectionOwner<State> = Pick<Process.Self<State>, "name" | "state" | "stop">
+
+export interface CollectionOptions<Keys extends "text" | "integer" = "text" | "integer", Value = unknown> {
+  /** Texts of at most 512 bytes, in the order of their UTF-8, or safe integers. Default `"text"`. */
+  readonly keys?: Keys | undefined
+  /** The earlier shapes of its values. Default: none. */
+  readonly versions?: VersionList<Value> | undefined
+}
+
+export interface ListOptions<Key = string | number> {
+  /** Only keys that begin with this text. Default: all. */
+  readonly prefix?: (Key & string) | undefined
+  /** Only keys above this one. Default: all. */
+  readonly after?: Key | undefined
+  /** Only keys below this one. Default: all. */
+  readonly before?: Key | undefined
+  /** Whether the highest key comes first. Default `false`. */
+  readonly reverse?: boolean | undefined
+  /** From 1 to 1,000. Default 100. */
+  readonly limit?: number | undefined
+}
+
+export interface CollectionEntry<Key, Value> {
+  readonly key: Key
+  readonly value: Value
+}
+
+export interface CollectionPage<Key, Value> {
+  readonly entries: ReadonlyArray<CollectionEntry<Key, Value>>
+  /** The options for the next page; `undefined` on the last. */
+  readonly next: ListOptions<Key> | undefined
+}
+
+/**
+ * The operations on one collection of a process type. Writes belong to the turn: make them in a handler, or in `Process.commit`.
+ * If the store is away or a limit is exceeded, the turn is undone and its caller gets a `CallError`.
+ */
+export interface Collection<State, Key, Value> {
+  readonly type: Process.Any
+  readonly name: string
+  readonly get: (self: CollectionOwner<State>, key: Key) => Effect.Effect<Option.Option<Value>>
+  /** Reads up to 1,000 keys at once. */
+  readonly getAll: (
+    self: CollectionOwner<State>,
+    keys: ReadonlyArray<Key>
+  ) => Effect.Effect<ReadonlyArray<Option.Option<Value>>>
+  readonly list: (self: CollectionOwner<State>, options?: ListOptions<Key>) => Effect.Effect<CollectionPage<Key, Value>>
+  /** A value may take 128 KiB. */
+  readonly set: (self: CollectionOwner<State>, key: Key, value: Value) => Effect.Effect<void>
+  readonly remove: (self: CollectionOwner<State>, key: Key) => Effect.Effect<void>
+  /** Removes all entries, in constant time. */
+  readonly clear: (self: CollectionOwner<State>) => Effect.Effect<void>
+}
+
+/**
+ * Declares a collection of a process type with a state. Its sworm needs `durable: true`, and a SQL store or the one in memory: the
+ * sworm's layer dies otherwise. Throws `InvalidInput` if the type has a collection with this name already.
+ */
+export const of = <T extends Process.Any, S extends Schema.Top, const Keys extends "text" | "integer" = "text">(
+  type: T,
+  name: string,
+  schema: S,
+  options: CollectionOptions<Keys, S["Type"]> = {}
+): Collection<T["state"]["Type"], Keys extends "integer" ? number : string, S["Type"]> => {
+  const what = `collection "${name}" of "${type.name}"`
+  const refusal = refusalOf(mistakesIn(what, { ...Known.collection, keys: { words: ["text", "integer"] } }, options))
+  if (refusal !== undefined) throw refusal
+  if (!/^\P{Cc}{1,100}$/u.test(name)) {
+    throw new InvalidInput({ what, detail: "name it by 1 to 100 printable characters" })
+  }
+  if (collectionsOf(type).has(name)) {
+    throw new InvalidInput({ what, detail: "it is declared twice: declare it once, and share that" })
+  }
+  const declared: DeclaredCollection = { codec: versionedCodec(schema, options.versions), keys: options.keys ?? "text" }
+  collectionsOf(type).set(name, declared)
+  const coder = new EntryCoder(declared)
+
+  /** Runs an operation whose encoding or decoding may throw. Its errors are not the handler's: they undo its turn. */
+  const checked = <A>(self: object, use: (entries: EntryAccess) => Effect.Effect<A, CallError>): Effect.Effect<A> => {
+    const { entries } = self as CollectingSelf
+    const used = Effect.catchDefect(
+      Effect.suspend(() => use(entries)),
+      (error) => error instanceof UnfitEntry ? entries.refuse(`in "${name}", ${error.message}`) : Effect.die(error)
+    )
+    return used as Effect.Effect<A>
+  }
+  const getAll = (self: object, keys: ReadonlyArray<EntryKey>) =>
+    checked(
+      self,
+      (entries) =>
+        Effect.map(entries.get(name, coder.keys(keys)), (values) =>
+          values.map((bytes, at) =>
+            bytes === undefined ? Option.none() : Option.some(coder.decode(keys[at]!, bytes))
+          ))
+    )
+
+  const collection: Collection<unknown, EntryKey, unknown> = {
+    type,
+    name,
+    getAll,
+    get: (self, key) => Effect.map(getAll(self, [key]), ([found]) => found!),
+    list: (self, given = {}) =>
+      checked(self, (access) => {
+        const { limit, ...range } = coder.range(reportOptions("list", Known.list, given))
+        return Effect.map(access.list(name, { ...range, limit: limit + 1 }), (found) => {
+          const entries = found.slice(0, limit).map((entry) => coder.entry(entry))
+          const bound = given.reverse === true ? "before" : "after"
+          return { entries, next: found.length > limit ? { ...given, [bound]: entries.at(-1)!.key } : undefined }
+        })
+      }),
+    set: (self, key, value) =>
+      checked(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value))),
+    remove: (self, key) => checked(self, (entries) => entries.write(name, coder.key(key))),
+    clear: (self) => checked(self, (entries) => entries.write(name))
+  }
+  return collection as never
+}

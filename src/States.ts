@@ -1,0 +1,162 @@
+/**
+ * Reads stored states and collections without waking their processes: for reports, and to check a new program before a deploy.
+ * It needs the `SnapshotStore` only, not a node, and changes nothing. Each state is read as one turn has left it, but processes
+ * go on meanwhile.
+ *
+ * @example
+ * ```ts
+ * import { Schema, Stream } from "effect"
+ * import { Process, States, Sworm } from "@sworm/sworm"
+ *
+ * const Account = Process.make("Account", { state: Schema.Int, protocol: [] })
+ * class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], durable: true }) {}
+ *
+ * export const total = Stream.runFold(States.stream(Bank, Account), () => 0, (sum, { state }) => sum + state)
+ * ```
+ *
+ * @module
+ */
+import type * as Process from "./Process.ts"
+import * as Known from "./util/knownOptions.ts"
+import { Effect, Result, Stream } from "effect"
+import { SnapshotStore } from "./SnapshotStore.ts"
+import type { Collection, CollectionEntry } from "./Collection.ts"
+import { InvalidInput, SnapshotStoreError } from "./SwormError.ts"
+import type { HostedType } from "./hosted/hosted.ts"
+import { collectionsOf, typesOfSworms } from "./hosted/ownCode.ts"
+import { decodeKey } from "./protocol/rules/collections.ts"
+import { EntryCoder } from "./schemas/entryCoder.ts"
+import { collectionsIn, findRow, scanEntries, scanRows, stateIn } from "./snapshots/storeScan.ts"
+import { reportOptions } from "./util/mistakes.ts"
+
+/** The class of a sworm. */
+export interface SwormClass {
+  readonly key: string
+  readonly receiver: (type: never) => unknown
+}
+
+export interface StatesOptions {
+  /** Only names that begin with this text. Default: all. */
+  readonly prefix?: string | undefined
+}
+
+export interface NamedState<State> {
+  readonly name: string
+  readonly state: State
+}
+
+/** A state, an entry or a whole collection that a program can't read. */
+export interface UnreadableData {
+  readonly name: string
+  readonly collection?: string | undefined
+  readonly key?: string | number | undefined
+  readonly detail: string
+}
+
+export interface CheckResult {
+  /** How many states and entries were looked at. */
+  readonly states: number
+  readonly entries: number
+  readonly failures: number
+  /** The first 1,000 failures. */
+  readonly unreadable: ReadonlyArray<UnreadableData>
+}
+
+const MAX_LISTED = 1000
+
+const typeOf = ({ receiver }: SwormClass, name: string | undefined): HostedType | undefined =>
+  typesOfSworms.get(receiver)?.find((type) => type.name === name)
+
+const unreadable = ({ key }: SwormClass, name: string, why: string): SnapshotStoreError =>
+  new SnapshotStoreError({
+    detail: `"${name}" of "${key}" can't be read: ${why}. States.check lists all such names`,
+    isDamaged: true
+  })
+
+const storeFor = (sworm: SwormClass, { name }: Process.Any): Effect.Effect<SnapshotStore, never, SnapshotStore> =>
+  typeOf(sworm, name) === undefined
+    ? Effect.die(new InvalidInput({ what: "process type", detail: `"${sworm.key}" has no "${name}"` }))
+    : SnapshotStore
+
+/** The stored states of a process type, in the order of their names. Fails at one that can't be read. */
+export const stream = <T extends Process.Any>(
+  sworm: SwormClass,
+  type: T,
+  options: StatesOptions = {}
+): Stream.Stream<NamedState<T["state"]["Type"]>, SnapshotStoreError, SnapshotStore> =>
+  Stream.unwrap(
+    Effect.map(storeFor(sworm, type), (store) =>
+      scanRows(store, sworm.key, reportOptions("States.stream", Known.states, options).prefix).pipe(
+        Stream.filter(({ row }) =>
+          (row?.type ?? type.name) === type.name
+        ),
+        Stream.mapEffect(({ name, row }) =>
+          Effect.fromResult(Result.mapBoth(stateIn(row, typeOf(sworm, type.name)), {
+            onFailure: (why) => unreadable(sworm, name, why),
+            onSuccess: (state) => ({ name, state })
+          }))
+        )
+      ))
+  )
+
+/** The stored entries of one process, in the order of their keys; none if nobody has the name. */
+export const entries = <State, Key, Value>(
+  sworm: SwormClass,
+  collection: Collection<State, Key, Value>,
+  name: string
+): Stream.Stream<CollectionEntry<Key, Value>, SnapshotStoreError, SnapshotStore> =>
+  Stream.unwrap(Effect.gen(function* () {
+    const store = yield* storeFor(sworm, collection.type)
+    const found = yield* findRow(store, sworm.key, name)
+    if (found !== undefined && found.row === undefined) return yield* unreadable(sworm, name, "its snapshot is damaged")
+    const generation = found?.row?.type === collection.type.name
+      ? found.row.head.collections.get(collection.name)
+      : undefined
+    const coder = new EntryCoder(collectionsOf(collection.type).get(collection.name)!)
+    return generation === undefined
+      ? Stream.empty
+      : Stream.mapEffect(scanEntries(store, generation), (entry) =>
+        Effect.try({
+          try: () => coder.entry(entry) as CollectionEntry<Key, Value>,
+          catch: (error) => unreadable(sworm, name, (error as Error).message)
+        }))
+  }))
+
+/** Reads all states and entries of a sworm by this program's schemas and versions, and lists those that it can't read. */
+export const check = (
+  sworm: SwormClass,
+  options: StatesOptions = {}
+): Effect.Effect<CheckResult, SnapshotStoreError, SnapshotStore> =>
+  Effect.gen(function* () {
+    const store = yield* SnapshotStore
+    const result = { states: 0, entries: 0, failures: 0, unreadable: [] as Array<UnreadableData> }
+    const fail = (failure: UnreadableData): void =>
+      void (++result.failures <= MAX_LISTED && result.unreadable.push(failure))
+
+    const checkEntries = (name: string, type: HostedType, [collection, generation]: readonly [string, string]) => {
+      const declared = collectionsOf(type.declared).get(collection)
+      if (declared === undefined) {
+        return Effect.sync(() => fail({ name, collection, detail: "this program doesn't declare it" }))
+      }
+      const coder = new EntryCoder(declared)
+      return Stream.runForEach(scanEntries(store, generation), (entry) => {
+        result.entries++
+        return Effect.ignore(Effect.try({
+          try: () => coder.entry(entry),
+          catch: (error) => fail({ name, collection, key: decodeKey(entry[0]), detail: (error as Error).message })
+        }))
+      })
+    }
+
+    const { prefix } = reportOptions("States.check", Known.states, options)
+    yield* Stream.runForEach(scanRows(store, sworm.key, prefix), ({ name, row }) => {
+      const type = typeOf(sworm, row?.type)
+      const state = stateIn(row, type)
+      result.states++
+      if (Result.isFailure(state)) fail({ name, detail: state.failure })
+      return type === undefined
+        ? Effect.void
+        : Effect.forEach(collectionsIn(row!), (one) => checkEntries(name, type, one))
+    })
+    return result
+  })

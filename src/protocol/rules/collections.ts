@@ -1,0 +1,107 @@
+/**
+ * The entries of a collection are items with the key `entry GENERATION KEY`. The head of a row has the generation of each of its
+ * collections. Clearing one drops its generation, which takes constant time, and leaves its items to the sweeper.
+ *
+ * The writes of turns that are not committed form a list in the image, so undoing a turn undoes them.
+ */
+
+export const MAX_KEY_BYTES = 512
+export const MAX_VALUE_BYTES = 128 * 1024
+export const MAX_PAGE_ENTRIES = 1000
+/** Limits of the writes of one turn. */
+export const MAX_TURN_WRITES = 10_000
+export const MAX_TURN_BYTES = 4 * 1024 * 1024
+
+export type EntryKey = string | number
+
+/** The generation of each collection that has had an entry. */
+export type Generations = ReadonlyMap<string, string>
+
+export const NO_GENERATIONS: Generations = new Map()
+
+// ---- keys
+
+const DIGITS = 16
+
+/** Encodes a key so that the order of UTF-8 is that of the keys. */
+export const encodeKey = (key: EntryKey): string =>
+  typeof key === "string"
+    ? `t${key}`
+    : (key < 0 ? "n" : "p") + String(key < 0 ? key + Number.MAX_SAFE_INTEGER : key).padStart(DIGITS, "0")
+
+export const decodeKey = (key: string): EntryKey =>
+  key[0] === "t" ? key.slice(1) : Number(key.slice(1)) - (key[0] === "n" ? Number.MAX_SAFE_INTEGER : 0)
+
+export const entryPrefix = (generation: string): string => `entry ${generation} `
+
+/** The first text after all that begin with a prefix; `undefined` if there is none. */
+export const endOfPrefix = (prefix: string): string | undefined => {
+  const points = Array.from(prefix, (char) => char.codePointAt(0)!)
+  const last = points.findLastIndex((point) => point < 0x10ffff)
+  // surrogates are no characters
+  return last < 0
+    ? undefined
+    : String.fromCodePoint(...points.slice(0, last), points[last] === 0xd7ff ? 0xe000 : points[last]! + 1)
+}
+
+/** The first text after this one. */
+export const justAfter = (key: string): string => `${key}\0`
+
+// ---- writes that are not committed
+
+export interface PendingWrite {
+  /** The key of the item; `undefined` if the write clears a collection. */
+  readonly key: string | undefined
+  readonly value: Uint8Array | undefined
+  /** As they are after this write. */
+  readonly generations: Generations
+  /** Totals of this write and all before it. */
+  readonly count: number
+  readonly bytes: number
+  /** `"committed"` once this write is, which frees the earlier ones. */
+  before: PendingWrite | "committed" | undefined
+}
+
+export const isPending = (write: PendingWrite | undefined): boolean =>
+  write !== undefined && write.before !== "committed"
+
+export const withWrite = (
+  before: PendingWrite | undefined,
+  generations: Generations,
+  key?: string,
+  value?: Uint8Array
+): PendingWrite => ({
+  key,
+  value,
+  generations,
+  count: (before?.count ?? 0) + 1,
+  bytes: (before?.bytes ?? 0) + (key?.length ?? 0) + (value?.length ?? 0),
+  before
+})
+
+/** The latest pending value of each selected item; `undefined` for one that is removed. */
+export const pendingItems = (
+  last: PendingWrite | undefined,
+  isSelected: (key: string) => boolean
+): Map<string, Uint8Array | undefined> => {
+  const items = new Map<string, Uint8Array | undefined>()
+  for (let write = last; write !== undefined && write.before !== "committed"; write = write.before) {
+    if (write.key !== undefined && !items.has(write.key) && isSelected(write.key)) items.set(write.key, write.value)
+  }
+  return items
+}
+
+// ---- collections that expire
+
+const EXPIRING = "\n"
+
+/** The name of a collection of Sworm's own, which is dropped at this time. */
+export const expiringAt = (wallMs: number): string => `${EXPIRING}${wallMs}`
+
+export const isExpiring = (collection: string): boolean => collection.startsWith(EXPIRING)
+
+/** Returns the same map if none has expired. */
+export const withoutExpired = (generations: Generations, wallMs: number): Generations => {
+  const left = [...generations].filter(([name]) => !isExpiring(name) || Number(name.slice(1)) > wallMs)
+  return left.length === generations.size ? generations : new Map(left)
+}

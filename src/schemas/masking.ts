@@ -1,0 +1,158 @@
+/**
+ * Shows a stored value to an operator without its `Redacted` parts, and puts them back into the corrected one. The decoded value
+ * tells where they are, whatever its schema makes of them. Where that can't be followed into the encoded value, all of it is hidden.
+ */
+import { type Exit, Redacted, Result, SchemaAST } from "effect"
+import type { PlainCodec } from "../hosted/hosted.ts"
+import { isLog, type LogValue } from "../protocol/rules/logs.ts"
+import { tagVersion, untagVersion } from "../protocol/wire/versionTag.ts"
+import { describe } from "../util/describe.ts"
+import { showPath } from "./misfits.ts"
+import { collectUnknownFields, withUnknownFields } from "./unknownFields.ts"
+
+const REDACTED = "~redacted"
+const LOG = "~log"
+
+type JsonPath = ReadonlyArray<string | number>
+type JsonFields = Readonly<Record<string, unknown>>
+
+export interface MaskedValue {
+  /** JSON in the latest version, with `{ "~redacted": n }` for `hidden[n]`, and `{ "~log": length }` for a log. */
+  readonly shown: unknown
+  readonly hidden: ReadonlyArray<{ readonly path: JsonPath; readonly value: unknown }>
+  readonly logs: Readonly<Record<string, LogValue>>
+  /** Why the value doesn't decode. Then `shown` has its fields as they are stored. */
+  readonly unreadable?: string | undefined
+}
+
+const isObject = (value: unknown): value is JsonFields => typeof value === "object" && value !== null
+const isStruct = (value: unknown): value is JsonFields => isObject(value) && !Array.isArray(value)
+
+const mapParts = (value: JsonFields, change: (part: unknown, key: string | number) => unknown): unknown =>
+  Array.isArray(value)
+    ? value.map(change)
+    : Object.fromEntries(Object.entries(value).map(([key, part]) => [key, change(part, key)]))
+
+/** Searches all that an object refers to. */
+const reaches = (
+  root: unknown,
+  isFound: (value: JsonFields) => boolean,
+  more: (value: JsonFields) => Iterable<unknown>
+): boolean => {
+  const all = new Set([root])
+  for (const value of all) {
+    if (!isObject(value) || ArrayBuffer.isView(value)) continue
+    if (isFound(value)) return true
+    for (const part of [...Reflect.ownKeys(value).map((key) => value[key as string]), ...more(value)]) {
+      if (isObject(part)) all.add(part)
+    }
+  }
+  return false
+}
+
+const hasSecret = (value: unknown): boolean =>
+  reaches(value, Redacted.isRedacted, (one) => one instanceof Map || one instanceof Set ? one : [])
+
+const mayHaveSecret = (schema: SchemaAST.AST): boolean =>
+  reaches(
+    schema,
+    ({ id }) => id === "effect/schema/Redacted",
+    (one) => SchemaAST.isAST(one) && one._tag === "Suspend" ? [one.thunk()] : []
+  )
+
+const latestOf = (codec: PlainCodec): PlainCodec => codec.versions?.all.at(-1) ?? codec
+
+export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
+  const hidden: Array<MaskedValue["hidden"][number]> = []
+  const hide = (value: unknown, path: JsonPath): unknown => ({ [REDACTED]: hidden.push({ path, value }) - 1 })
+
+  const follow = (encoded: unknown, decoded: unknown, path: JsonPath): unknown => {
+    if (!hasSecret(decoded)) return encoded
+    const parts = decoded instanceof Map || decoded instanceof Set ? [...decoded] : decoded
+    const isAlike = isObject(encoded) && isObject(parts) && !Redacted.isRedacted(parts) &&
+      Array.isArray(encoded) === Array.isArray(parts) && Object.keys(encoded).every((key) => key in parts) &&
+      Object.entries(parts).every(([key, part]) => key in encoded || !hasSecret(part))
+    return isAlike ? mapParts(encoded, (part, key) => follow(part, parts[key], [...path, key])) : hide(encoded, path)
+  }
+
+  /** Without a decoded value, only the schema can tell that a field is no secret. */
+  const bySchema = (value: unknown, schema: SchemaAST.AST | undefined, path: JsonPath): unknown => {
+    if (
+      schema?._tag === "Objects" && schema.encoding === undefined && schema.indexSignatures.length === 0 &&
+      isStruct(value)
+    ) {
+      return mapParts(
+        value,
+        (part, key) => bySchema(part, schema.propertySignatures.find(({ name }) => name === key)?.type, [...path, key])
+      )
+    }
+    return schema === undefined || mayHaveSecret(schema) ? hide(value, path) : value
+  }
+
+  const decoded = codec.decode(data)
+  const encoded = decoded._tag === "Success" ? latestOf(codec).encode(decoded.value) : decoded
+  const [version, stored] = untagVersion(data)
+  const isRead = decoded._tag === "Success" && encoded._tag === "Success"
+  const whole = isRead ? encoded.value : stored
+  const masked = isRead
+    ? follow(whole, decoded.value, [])
+    : bySchema(whole, (codec.versions?.all ?? [codec])[version - 1]?.schema, [])
+  const logs = Object.entries(isStruct(whole) ? whole : {}).filter((field): field is [string, LogValue] =>
+    isLog(field[1])
+  )
+  const lengths = Object.fromEntries(logs.map(([field, { sealed, tail }]) => [field, { [LOG]: sealed + tail.length }]))
+  return {
+    shown: logs.length === 0 || hidden[0]?.path.length === 0 ? masked : { ...masked as JsonFields, ...lengths },
+    hidden,
+    logs: Object.fromEntries(logs),
+    unreadable: isRead ? undefined : describe(encoded)
+  }
+}
+
+/** A path without the indexes of arrays, whose elements an operator may reorder. */
+const fieldsOf = (path: JsonPath): string => JSON.stringify(path.map((key) => typeof key === "number" ? 0 : key))
+
+/** The path of a field of `given` that `kept` lacks. */
+const droppedField = (given: unknown, kept: unknown, path: JsonPath): JsonPath | undefined => {
+  if (!isObject(given) || !isObject(kept) || REDACTED in given || LOG in given) return undefined
+  for (const [key, part] of Object.entries(given)) {
+    const isKept = key in kept || Array.isArray(given) || (isObject(part) && (REDACTED in part || LOG in part))
+    const dropped = isKept ? droppedField(part, kept[key], [...path, key]) : [...path, key]
+    if (dropped !== undefined) return dropped
+  }
+  return undefined
+}
+
+/** Returns the data to store for a corrected value: with the secrets, the logs and the undeclared fields of the stored `data`. */
+export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Result.Result<unknown, string> => {
+  const { hidden, logs, unreadable } = mask(codec, data)
+  const used: Array<readonly [now: JsonPath, before: JsonPath]> = []
+  const fill = (value: unknown, path: JsonPath): unknown => {
+    const part = isStruct(value) && typeof value[REDACTED] === "number" ? hidden[value[REDACTED]] : undefined
+    if (part === undefined) return isObject(value) ? mapParts(value, (one, key) => fill(one, [...path, key])) : value
+    used.push([path, part.path])
+    return part.value
+  }
+  const filled = fill(corrected, [])
+  const moved = (path: JsonPath) => Result.fail(`a hidden value can't move to another field${showPath(path)}`)
+  const stray = used.find(([now, before]) => fieldsOf(now) !== fieldsOf(before))
+  if (stray !== undefined) return moved(stray[0])
+  const latest = latestOf(codec)
+  const decoded = latest.decode(isStruct(filled) ? { ...filled, ...logs } : filled)
+  const unfit = (exit: Exit.Exit<unknown, unknown>) => Result.fail(`it doesn't fit the schema: ${describe(exit)}`)
+  if (decoded._tag === "Failure") return unfit(decoded)
+  const [encoded, kept] = [codec.encode(decoded.value), latest.encode(decoded.value)]
+  if (encoded._tag === "Failure") return unfit(encoded)
+  const after = mask(codec, encoded.value)
+  const isHidden = (path: JsonPath): boolean =>
+    after.hidden.some((one) => one.path.every((key, at) => at >= path.length || key === path[at]))
+  // another member of a union may have a plain field in the same place
+  const bared = unreadable === undefined ? used.find(([now]) => !isHidden(now)) : undefined
+  if (bared !== undefined) return moved(bared[0])
+  const dropped = kept._tag === "Success" ? droppedField(corrected, kept.value, []) : undefined
+  if (dropped !== undefined) return Result.fail(`the schema has no such field${showPath(dropped)}`)
+  const [[version, value], [storedVersion, stored]] = [untagVersion(encoded.value), untagVersion(data)]
+  const schema = SchemaAST.toEncoded(codec.schema)
+  const unknown = version === storedVersion ? collectUnknownFields(schema, stored) : undefined
+  return Result.succeed(tagVersion(version, unknown === undefined ? value : withUnknownFields(schema, value, unknown)))
+}

@@ -1,0 +1,83 @@
+/** Reads the rows of a sworm and their entries from a store, page by page. It needs no node, and changes nothing. */
+import { Effect, Option, Result, Stream } from "effect"
+import type { SnapshotStore } from "../SnapshotStore.ts"
+import { SnapshotStoreError } from "../SwormError.ts"
+import type { HostedType } from "../hosted/hosted.ts"
+import { unpackState } from "../image/packedState.ts"
+import { endOfPrefix, entryPrefix, isExpiring, justAfter } from "../protocol/rules/collections.ts"
+import { isEndedRow, type ProcessRow } from "../protocol/rules/rows.ts"
+import { decodeRow } from "../protocol/wire/rows.ts"
+import { ITEMS, type RangeEntry, transactionsOf } from "../rows/transactions.ts"
+import { describe } from "../util/describe.ts"
+
+const ROWS = 100
+const ENTRIES = 500
+const NO_LISTING =
+  "this store can't list its states. Use a store of @sworm/sworm/sql or the one in memory, and don't wrap it"
+
+export interface ScannedRow {
+  readonly name: string
+  /** `undefined` if it is damaged. */
+  readonly row: ProcessRow | undefined
+}
+
+const scan = (
+  store: SnapshotStore,
+  sworm: string,
+  prefix: string,
+  limit: number
+): Stream.Stream<RangeEntry, SnapshotStoreError> => {
+  const transactions = transactionsOf(store)
+  if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
+  return Stream.paginate(prefix, (from) =>
+    Effect.map(
+      transactions.range({ sworm, from, to: endOfPrefix(prefix), limit }),
+      (page) => [page, page.length < limit ? Option.none() : Option.some(justAfter(page.at(-1)![0]))] as const
+    ))
+}
+
+const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({
+  name,
+  row: Option.getOrUndefined(Option.liftThrowable(decodeRow)(bytes))
+})
+
+const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEndedRow(row)
+
+export const scanRows = (
+  store: SnapshotStore,
+  sworm: string,
+  prefix = ""
+): Stream.Stream<ScannedRow, SnapshotStoreError> =>
+  scan(store, sworm, prefix, ROWS).pipe(Stream.map(scanned), Stream.filter(isLiving))
+
+export const findRow = (
+  store: SnapshotStore,
+  sworm: string,
+  name: string
+): Effect.Effect<ScannedRow | undefined, SnapshotStoreError> =>
+  Effect.map(store.get(sworm, name), (bytes) => bytes && [scanned([name, bytes])].find(isLiving))
+
+/** The entries of a generation, with their encoded keys. */
+export const scanEntries = (
+  store: SnapshotStore,
+  generation: string
+): Stream.Stream<RangeEntry, SnapshotStoreError> => {
+  const prefix = entryPrefix(generation)
+  return Stream.map(scan(store, ITEMS, prefix, ENTRIES), ([key, value]) => [key.slice(prefix.length), value] as const)
+}
+
+/** The collections that programs have declared, with their generations. */
+export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<readonly [name: string, generation: string]> =>
+  [...head.collections].filter(([name]) => !isExpiring(name))
+
+/** Decodes the state of a row, or says why that fails. */
+export const stateIn = (row: ProcessRow | undefined, type: HostedType | undefined): Result.Result<unknown, string> => {
+  if (row === undefined) return Result.fail("its snapshot is damaged")
+  if (type === undefined) return Result.fail(`it is a "${row.type}", which this program doesn't declare`)
+  try {
+    const decoded = type.state.decode(unpackState(row.state))
+    return decoded._tag === "Success" ? Result.succeed(decoded.value) : Result.fail(describe(decoded))
+  } catch {
+    return Result.fail("its snapshot is damaged")
+  }
+}

@@ -1,0 +1,38 @@
+/** The statement of an account: a collection with the entries of its state, which must agree with that in each turn. */
+import { Effect, Ref, Schema } from "effect"
+import { Collection, type Process } from "@sworm/sworm"
+import type { Books } from "./entries.ts"
+
+type Owner = Collection.CollectionOwner<Books>
+
+/** The whole statement is written anew after so many entries. */
+const REWRITE_EVERY = 7
+
+export const statementOf = (type: Process.Any) => {
+  const statement = Collection.of(type, "statement", Schema.String, {
+    keys: "integer"
+  }) as unknown as Collection.Collection<Books, number, string>
+
+  /** Records the last entry of the state. It also moves a bookmark behind it, so that entries are removed. */
+  const record = Effect.fnUntraced(function* (self: Owner) {
+    const books = yield* Ref.get(self.state)
+    const isAnew = books.length % REWRITE_EVERY === 0
+    yield* isAnew ? statement.clear(self) : statement.remove(self, 1 - books.length)
+    for (const [at, entry] of books.entries()) {
+      if (isAnew || at === books.length - 1) yield* statement.set(self, at, entry)
+    }
+    yield* statement.set(self, -books.length, "bookmark")
+  })
+
+  const compare = Effect.fnUntraced(function* (self: Owner, mismatches: Array<string>) {
+    const books = yield* Ref.get(self.state)
+    const { entries } = yield* statement.list(self, { limit: 1000 })
+    const [found, expected] = [
+      entries.map(({ value }) => value).join(""),
+      books.length === 0 ? "" : `bookmark${books.join("")}`
+    ]
+    if (found !== expected) mismatches.push(`statement: that of ${self.name} is ${found}, and not ${expected}`)
+  })
+
+  return { record, compare }
+}
