@@ -31,7 +31,7 @@ const idOfRow = ({ snapshots }: Tables): string =>
 /** Limits the wait for a locked row in a statement that commits by itself. */
 const BRIEFLY = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
 
-/** PostgreSQL compares the version again after it has waited for a row's lock. */
+/** PostgreSQL compares the version again after it has waited for a row's lock. A repeated commit takes that lock, too. */
 const upsertRows = (
   tables: Tables,
   dialect: Dialect,
@@ -53,7 +53,9 @@ const upsertRows = (
       SELECT v.column1, v.column2, v.column3, v.column4, v.column5
       FROM ${valuesOf([bytes, bytes, bytes, "BIGINT", bytes, bytes, ...hasRecords ? ["BIGINT"] : []], rows.length)}
       WHERE (v.column6 IS NULL OR ${idOfRow(tables)} IN (v.column6, v.column5))
-        ${hasRecords ? `AND (v.column7 IS NULL OR v.column7 = ${revision})` : ""} ${isAlone ? `AND ${BRIEFLY}` : ""}
+        ${hasRecords ? `AND (v.column7 IS NULL OR v.column7 = ${revision} OR ${idOfRow(tables)} = v.column5)` : ""} ${
+      isAlone ? `AND ${BRIEFLY}` : ""
+    }
       ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
       WHERE ${IS_LATER}
       RETURNING ${PLACE[dialect]}`,

@@ -95,10 +95,9 @@ export const makeSnapshots = (
     removeRange: (range) => {
       const { from, params } = within(snapshots, dialect, range)
       // PostgreSQL would read the whole table for a subquery
-      const those = dialect === "sqlite"
-        ? `rowid IN (SELECT rowid FROM ${from})`
-        : `ctid = ANY(ARRAY(SELECT ctid FROM ${from}))`
-      const removed = database.write([{ sql: `DELETE FROM ${snapshots} WHERE ${those} RETURNING 1`, params }])
+      const those = dialect === "sqlite" ? `IN (SELECT name FROM ${from})` : `= ANY(ARRAY(SELECT name FROM ${from}))`
+      const sql = `DELETE FROM ${snapshots} WHERE sworm = ? AND name ${those} RETURNING 1`
+      const removed = database.write([{ sql, params: [toBytes(range.sworm), ...params] }])
       return Effect.map(removed, ([rows]) => rows!.length)
     },
     removeRow: (sworm, name, id) => Effect.asVoid(queue.write(removing, [{ ...at(sworm, name), id }]))

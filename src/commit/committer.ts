@@ -109,8 +109,10 @@ export class Committer implements StorageOwner<LocalProcess> {
     return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)
   }
 
-  commitEnd(process: LocalProcess): Effect.Effect<CommitOutcome> | undefined {
-    return this.storesOrders(process) && this.#parts.sharing.isCached(process) ? this.#row!.end(process) : undefined
+  commitEnd(process: LocalProcess, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined {
+    return this.storesOrders(process) && this.#parts.sharing.isCached(process)
+      ? this.#row!.end(process, isDue)
+      : undefined
   }
 
   itemsOf(process: LocalProcess): ItemAccess | undefined {
@@ -119,7 +121,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     if (rows === undefined || transactions === undefined || !sharing.canCache(process.type)) return undefined
     const { name, sworm } = process
     return {
-      isShared: sharing.isShared(sworm),
+      isShared: sharing.isCached(process),
       newId: () => rows.newId(),
       read: (query) => rows.requests.run(`read entries of "${name}"`, () => transactions.items(sworm, name, query))
     }

@@ -19,9 +19,12 @@ import {
   claimAfter,
   type ClaimDetails,
   detailsOf,
+  fenceAgainst,
   isAmendment,
   isAmong,
+  isEndedRow,
   isOfRegistration,
+  NO_HEAD,
   preconditionAfter,
   type ProcessRow,
   type RowVerdict,
@@ -106,6 +109,7 @@ export class RowWriter {
     return Effect.map(rows.commit(process, base, change), (committed) => {
       cursor.answered()
       if (committed === undefined) return false
+      cursor.fence = 0
       cursor.settle(orders)
       // a copy that has gone back meanwhile lacks this row
       if (!isAmong(cursor.included, head)) return true
@@ -143,8 +147,8 @@ export class RowWriter {
     return isSame ? details : detailsOf(claim, replica.versionOf(replica.own, nameKey(sworm, name)))
   }
 
-  /** Commits an end that this copy has decided from its image. */
-  end(process: LocalProcess): Effect.Effect<CommitOutcome> {
+  /** Commits an end that this copy has decided from its image, as long as it `isDue`. */
+  end(process: LocalProcess, isDue: () => boolean = () => true): Effect.Effect<CommitOutcome> {
     const { core, rows } = this.#parts
     const snapshots = process.snapshots!
     const cursor = snapshots.row
@@ -152,7 +156,7 @@ export class RowWriter {
       const { otherChangedMs } = cursor
       for (let refusals = 0; refusals < MAX_REFUSALS && cursor.otherChangedMs === otherChangedMs; refusals++) {
         const claim = core.names.claimOf(process)
-        if (claim === undefined) return FAILED
+        if (claim === undefined || !isDue()) return FAILED
         const base = this.#baseFor(process, claim)
         const after = base && (yield* commitEnd(core, rows, process, base, claim))
         if (after !== undefined) cursor.base = after
@@ -176,7 +180,9 @@ export class RowWriter {
     const { core, merger, outdated, rows, sharing } = this.#parts
     const cursor = process.snapshots!.row
     const before = cursor.base
-    const row = yield* orMissing(rows.read(process, before?.over))
+    const over = cursor.fence > 0 ? aboveEpoch(before?.over ?? preconditionAfter(NO_HEAD), cursor.fence) : before?.over
+    const row = yield* orMissing(rows.read(process, over))
+    if (row !== undefined && before !== undefined && cursor.base === before) this.#noteSetback(process, before, row)
     const isUnchanged = before?.over.id === (row?.head.id ?? "")
     if (taken !== undefined && !isUnchanged) yield* withdrawBlocks(rows, process, taken, row)
     const verdict = row === undefined ? "replace" : yield* this.#verdictOn(process, row)
@@ -184,8 +190,12 @@ export class RowWriter {
     if (verdict === undefined || claim === undefined || cursor.base !== before || taken?.isVoid() === true) {
       return FAILED
     }
+    // an outdated copy yields only to a row of this one, and a busy one would win every race
+    const isRace = row !== undefined && !isUnchanged && !isEndedRow(row) && row.epoch < claim.epoch &&
+      !isAmong(cursor.included, row.head)
+    cursor.fence = isRace && row.holder !== core.parts.node.section ? fenceAgainst(row) : 0
     if (row === undefined || verdict === "replace") {
-      const base = rows.baseOf(process, row, before?.over)
+      const base = rows.baseOf(process, row, over)
       const isNews = row !== undefined && !isUnchanged && (isAmendment(row.head) || !isAmong(cursor.included, row.head))
       if (isNews && sharing.isCached(process)) this.#adopt(process, claim, row)
       return void cursor.advance(isUnchanged ? { ...before, over: base.over } : base)
@@ -204,6 +214,16 @@ export class RowWriter {
     if (verdict !== "end" && cursor.orders.length > 0) yield* this.#amend(process, claim, row)
     return SUPERSEDED
   })
+
+  /** A store that has lost commits gets the image again. Their entries are gone, so a process with collections goes back, too. */
+  #noteSetback({ name, snapshots, sworm }: LocalProcess, { head }: RowBase, row: ProcessRow): void {
+    if (row.head.version === 0 || row.head.version >= head.version || !isOfRegistration(row, head.registrations)) return
+    const text =
+      `The snapshot store has lost writes of "${name}" of "${sworm}" that it had confirmed, as after a restore or ` +
+      "the failover to a replica that lags. Stop all nodes before a restore, and replicate the database synchronously"
+    this.#parts.core.reports.warn(text, "lost writes")
+    if (head.collections.size > 0) snapshots!.row.voidCommits()
+  }
 
   /** Returns `undefined` if that can't be decided now. */
   readonly #verdictOn = Effect.fnUntraced({ self: this }, function* (

@@ -50,6 +50,8 @@ export class RowCursor {
   #collections: Generations | undefined
   /** When it last took a change of another copy from the row, which may have renewed its lease. */
   otherChangedMs = -Infinity
+  /** The fence for its next refusal, if an outdated copy has won the last race; otherwise 0. */
+  fence = 0
   #writer: string | undefined
   #lastSeq = 0
   #answered = 0

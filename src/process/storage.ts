@@ -63,7 +63,7 @@ export interface StorageOwner<P> {
   /** Whether its row has its metadata, groups, aliases and renewals. */
   storesOrders(process: P): boolean
   /** Commits an end that this copy has decided; `undefined` if no other copy can have changes that it lacks. */
-  commitEnd(process: P): Effect.Effect<CommitOutcome> | undefined
+  commitEnd(process: P, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined
   /** `undefined` unless its turns are committed by transactions. */
   itemsOf(process: P): ItemAccess | undefined
   /** Waits until the record of a durable name has its claim. */

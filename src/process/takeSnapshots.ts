@@ -380,8 +380,11 @@ export class ProcessSnapshots {
     this.row.orders = withOrder(this.row.orders, order)
     this.expire()
     const { status, type } = this.#process
-    if (status !== "running" && status !== "passive") return Effect.void
-    return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(this.confirm)), ORDER_MS))
+    if (status === "closed") return Effect.void
+    const commit: Effect.Effect<unknown> = status === "running" || status === "passive"
+      ? this.confirm
+      : this.#commitLast
+    return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_MS))
   }
 
   /** Commits an end that the process has decided, and returns whether it holds; `undefined` if it needs no commit. */

@@ -201,7 +201,9 @@ export class Ends {
     const { operations, parts: { nowMs, processes } } = this.#core
     const process = processes.get(sworm, name)
     const end = () => Effect.asVoid(this.#endClosed(sworm, name, () => this.#end(sworm, name, "LeaseExpired")))
-    const committed = process?.snapshots?.storage.commitEnd(process)
+    // the process goes on serving, and a turn may get its commit in first
+    const isDue = (): boolean => lease.isExpired() && this.#settleSends(sworm, name) === undefined
+    const committed = process?.snapshots?.storage.commitEnd(process, isDue)
     if (committed === undefined) return end()
     if (nowMs() - process!.snapshots!.row.otherChangedMs < lease.leaseMs) return Effect.void
     const ended = () =>

@@ -26,7 +26,10 @@ const sweepEntries = (generation: string): ItemWrite => [sweepKey(0, generation)
 /** The directory is a copy of the generations in a head, with the lineage of the state. */
 export const directoryKey = ({ name, sworm }: NamedProcess): string => `collections ${keyOf(sworm, name)}`
 
-export const withDirectory = (row: ProcessRow, directory: Uint8Array | undefined): ProcessRow => {
+export const withDirectory = <Row extends Pick<ProcessRow, "continuity" | "head">>(
+  row: Row,
+  directory: Uint8Array | undefined
+): Row => {
   const [continuity, generations] = directory === undefined ? [] : asArray(msgpack.decode(directory))
   return continuity === row.continuity
     ? { ...row, head: { ...row.head, collections: decodeGenerations(generations) } }

@@ -138,7 +138,7 @@ export class Recall {
 
   #isCached(sworm: string, spec: Spec, held?: ReadonlyArray<Held>): boolean {
     const type = this.#typeOf(sworm, spec.type)
-    return type !== undefined && this.#sharing.canCache(type) && this.#sharing.isShared(sworm, held)
+    return type !== undefined && this.#sharing.caches(sworm, type, held)
   }
 
   #typeOf(sworm: string, type: string): HostedType | undefined {
@@ -184,7 +184,7 @@ export class Recall {
       this.parked.fetch(slot),
       (parked) => Effect.map(snapshots, (gathered) => ({ ...gathered, found: [...gathered.found, ...parked] }))
     )
-    return Effect.map(all, (gathered): Recovery => {
+    const recovered = Effect.map(all, (gathered): Recovery => {
       const { failure, stored: row } = gathered
       // the replicas of a cached process only stand in for a row that is missing or damaged
       const hasAll = isCached && row?.isComplete === true && row.head.version > 0
@@ -197,6 +197,19 @@ export class Recall {
       if (failure === undefined || plan === undefined) return recovery
       if (failure.isDamaged === true) return { ...recovery, found: found ?? { undecodable: failure.detail } }
       return found === undefined || plan.everyMs === 0 ? { ...recovery, found: { unread: failure.detail } } : recovery
+    })
+    return Effect.flatMap(recovered, (recovery) => this.#withCollections(slot, recovery))
+  }
+
+  /** The state of a replica that stands in for a row gets the collections of that row. */
+  #withCollections(slot: Slot, recovery: Recovery): Effect.Effect<Recovery> {
+    const { base, found, row } = recovery
+    if (row !== undefined || base === undefined || found === undefined || !("continuity" in found)) {
+      return Exit.succeed(recovery)
+    }
+    return Effect.match(this.#rows!.withCollections(slot, { ...base, continuity: found.continuity }), {
+      onFailure: ({ detail }) => ({ ...recovery, found: { unread: detail } }),
+      onSuccess: (restored) => ({ ...recovery, base: restored })
     })
   }
 

@@ -5,7 +5,7 @@ import type { RowBase } from "../process/rowCursor.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { type Claim, union } from "../protocol/rules/claims.ts"
 import { partKeysOf } from "../protocol/rules/logs.ts"
-import { commitId, endedRow, isErasedBy, type RowEnd } from "../protocol/rules/rows.ts"
+import { aboveEpoch, commitId, endedRow, fenceAgainst, isErasedBy, type RowEnd } from "../protocol/rules/rows.ts"
 import { decodeRow } from "../protocol/wire/rows.ts"
 import type { RowStore } from "./rowStore.ts"
 import { orMissing, type Unstored } from "./storeRequests.ts"
@@ -74,12 +74,14 @@ export const erase = (
   known?: RowBase
 ): Effect.Effect<RowBase | undefined, Unstored> =>
   Effect.gen(function* () {
-    for (let base = known, epoch = end.epoch, reads = 0; reads < MAX_READS; reads++) {
+    for (let base = known, epoch = end.epoch, fence = 0, reads = 0; reads < MAX_READS; reads++) {
       const after = base && (yield* commitEnd(core, rows, process, base, { ...end, epoch }))
       if (after !== undefined) return after
-      const row = yield* orMissing(rows.read(process, base?.over))
+      const over = base && aboveEpoch(base.over, fence)
+      const row = yield* orMissing(rows.read(process, over))
       if (!isErasedBy(row, end)) return undefined
-      base = rows.baseOf(process, row, base?.over)
+      fence = row === undefined || row.head.id === over?.id ? 0 : fenceAgainst(row)
+      base = rows.baseOf(process, row, over)
       epoch = Math.max(epoch, row?.epoch ?? 0)
     }
     return yield* Effect.fail({ detail: `another copy keeps writing "${process.name}"` })

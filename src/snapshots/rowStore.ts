@@ -31,7 +31,6 @@ import { ITEMS, type ItemWrite, type Transactions, transactionsOf } from "../row
 import { keyOf } from "../util/keyOf.ts"
 import { orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
 import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
-import { collectionsOf } from "../hosted/ownCode.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 
 /** How often a row is read, if others replace it meanwhile. */
@@ -116,15 +115,17 @@ export class RowStore {
       (bytes) =>
         Effect.flatMapEager(
           requests.decoded(`a snapshot of "${name}"`, () => bytes && decodeRow(bytes)),
-          (row) => row?.head.version === 0 ? this.#withCollections({ sworm, name }, row) : Exit.succeed(row)
+          (row) => row?.head.version === 0 ? this.withCollections({ sworm, name }, row) : Exit.succeed(row)
         )
     )
   }
 
-  /** Restores the collections of a row whose head an earlier release has dropped. */
-  #withCollections(process: NamedProcess, row: ProcessRow): Effect.Effect<ProcessRow, Unstored> {
-    const type = this.#core.parts.processes.hosted(process.sworm)?.types.get(row.type)
-    if (type === undefined || collectionsOf(type.declared).size === 0) return Exit.succeed(row)
+  /** Restores the collections of a row whose head is lost: it was damaged, or an earlier release has dropped it. */
+  withCollections<Row extends Pick<ProcessRow, "continuity" | "head">>(
+    process: NamedProcess,
+    row: Row
+  ): Effect.Effect<Row, Unstored> {
+    if (this.transactions === undefined) return Exit.succeed(row)
     return Effect.flatMap(
       this.item(directoryKey(process)),
       (item) => this.requests.decoded(`the collections of "${process.name}"`, () => withDirectory(row, item))

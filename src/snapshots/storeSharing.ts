@@ -1,54 +1,51 @@
 /**
- * Finds out whether all hosts of a sworm commit to one snapshot store. The first node that uses a store writes an id into it, and
- * each node announces the id that it has read.
+ * Finds out whether all hosts of a sworm commit to one snapshot store. Each node draws a ticket from its store and announces it
+ * (`storeLog.ts`), and the others look for that ticket in theirs.
  *
  * Only then is an `"eachCall"` process *cached*: its row has all that it has acknowledged, so it takes the row instead of merging
  * states, and needs no replicas.
  */
-import { Effect } from "effect"
+import { Effect, Schedule } from "effect"
 import type { HostedType } from "../hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Held } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { ROW_STORE_KEY } from "../protocol/wire/entries.ts"
-import { ITEMS } from "../rows/transactions.ts"
 import type { RowStore } from "./rowStore.ts"
+import { collectionsOf } from "../hosted/ownCode.ts"
+import { contradicts, drawTicket, formatStoreLog, parseStoreLog, readStoreLog, type StoreLog } from "./storeLog.ts"
 
-const ID_KEY = "store id"
 const RETRY_MS = 5000
 
 export class StoreSharing {
   readonly #core: Core
   readonly #rows: RowStore | undefined
-  #id: string | undefined
+  #log: StoreLog | undefined
+  /** The number of the newest ticket that was announced before the log was last read. */
+  #expected = 0
+  #isReading = false
   #isAsked = false
   /** Sworms that have had a host with another store. This store may lack its changes, also after it has left. */
   readonly #divided = new Set<string>()
   /** Lists of hosts that are known to share the store. */
-  readonly #sharing = new WeakSet<object>()
+  #sharing = new WeakSet<object>()
 
   constructor(core: Core, rows: RowStore | undefined) {
     this.#core = core
     this.#rows = rows?.isFenced === true ? rows : undefined
   }
 
-  /** Announces the store's id; while the store is away, that goes on in the background. */
+  /** Announces a ticket; while the store is away, that goes on in the background. */
   readonly announce: Effect.Effect<void> = Effect.suspend(() => {
     const rows = this.#rows
     if (rows === undefined || this.#isAsked) return Effect.void
     this.#isAsked = true
     const { fork, sections } = this.#core.parts
-    const own = rows.newId()
-    const read = rows.requests.run("read its id", (store) => store.get(ITEMS, ID_KEY))
-    const create = rows.requests.run(
-      "write its id",
-      (store) => store.fenced!.put(ITEMS, ID_KEY, new TextEncoder().encode(own), { epoch: 1, copy: own })
-    )
-    const attempt = read.pipe(
-      Effect.flatMap((found) => found === undefined ? Effect.andThen(create, read) : Effect.succeed(found)),
-      Effect.map((found) => void (found && sections.write(ROW_STORE_KEY, this.#id = new TextDecoder().decode(found))))
-    )
+    const attempt = Effect.map(drawTicket(rows, rows.newId()), (log) => {
+      this.#log = log
+      sections.write(ROW_STORE_KEY, formatStoreLog({ ...log, tickets: log.tickets.slice(0, 1) }))
+    })
     return Effect.catch(attempt, () => Effect.sync(() => fork(Effect.eventually(Effect.delay(attempt, RETRY_MS)))))
   })
 
@@ -57,9 +54,13 @@ export class StoreSharing {
     for (const { id } of this.#core.parts.processes.sworms()) this.isShared(id)
   }
 
-  /** `held`: the claims of a name, whose nodes count although they may be dead. Earlier releases announce no id. */
+  /** `held`: the claims of a name, whose nodes count although they may be dead. Earlier releases announce no ticket. */
   isShared(sworm: string, held: ReadonlyArray<Held> = []): boolean {
-    if (this.#id === undefined || this.#divided.has(sworm)) return false
+    return !this.#divided.has(sworm) && this.#isSharedNow(sworm, held)
+  }
+
+  #isSharedNow(sworm: string, held: ReadonlyArray<Held>): boolean {
+    if (this.#log === undefined) return false
     const hosts = this.#core.hosts.of(sworm)
     if (!this.#sharing.has(hosts) && !this.#areSharing(sworm, hosts)) return false
     this.#sharing.add(hosts)
@@ -67,8 +68,16 @@ export class StoreSharing {
   }
 
   #areSharing(sworm: string, nodes: ReadonlyArray<{ readonly section: SectionId }>): boolean {
-    const ids = nodes.map(({ section }) => this.#core.parts.sections.replica.get(section, ROW_STORE_KEY))
-    const other = nodes.find((_, at) => ids[at] !== undefined && ids[at] !== this.#id)
+    const log = this.#log!
+    const announced = nodes.flatMap(({ section }) => {
+      const text = this.#core.parts.sections.replica.get(section, ROW_STORE_KEY)
+      return typeof text === "string" ? { section, ...parseStoreLog(text) } : []
+    })
+    const other = announced.find((one) =>
+      contradicts(log, one) || (log.count < one.count && one.count <= this.#expected)
+    )
+    const newest = Math.max(...announced.map(({ count, id }) => id === log.id ? count : 0))
+    if (newest > Math.max(log.count, this.#expected)) this.#readUpTo(newest)
     if (other !== undefined) {
       this.#divided.add(sworm)
       const text =
@@ -76,7 +85,21 @@ export class StoreSharing {
         "replicas, and may go back when all nodes restart. Give all nodes the same store"
       this.#core.reports.warn(text, `snapshot store of ${sworm}`)
     }
-    return ids.every((id) => id === this.#id)
+    return other === undefined && announced.length === nodes.length
+  }
+
+  /** A new ticket counts as valid during this read, so that a node that joins doesn't hold up writes. */
+  #readUpTo(count: number): void {
+    if (this.#isReading) return
+    this.#isReading = true
+    const read = Effect.retry(readStoreLog(this.#rows!), Schedule.spaced(RETRY_MS))
+    this.#core.parts.fork(Effect.map(Effect.orDie(read), (log) => {
+      if (log?.id === this.#log!.id) this.#log = log
+      this.#expected = count
+      this.#isReading = false
+      this.#sharing = new WeakSet()
+      this.look()
+    }))
   }
 
   /** Whether the processes of a type are cached once the store is shared. */
@@ -84,7 +107,13 @@ export class StoreSharing {
     return this.#rows !== undefined && options.snapshot?.everyMs === 0 && implementation?.resolveConflict === undefined
   }
 
+  /** No replica has the entries of collections, so their process relies on its row as soon as the present hosts share the store. */
+  caches(sworm: string, type: HostedType, held: ReadonlyArray<Held> = []): boolean {
+    return this.canCache(type) &&
+      (this.isShared(sworm, held) || (collectionsOf(type.declared).size > 0 && this.#isSharedNow(sworm, [])))
+  }
+
   isCached({ snapshots, sworm, type }: LocalProcess): boolean {
-    return snapshots !== undefined && this.canCache(type) && this.isShared(sworm)
+    return snapshots !== undefined && this.caches(sworm, type)
   }
 }

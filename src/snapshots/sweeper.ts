@@ -8,9 +8,10 @@ import { endOfPrefix, entryPrefix } from "../protocol/rules/collections.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { asTexts } from "../protocol/wire/reading.ts"
 import { ITEMS, type RangeEntry, type Transactions } from "../rows/transactions.ts"
-import { sweepKey } from "./housekeeping.ts"
+import { sweepKey, sweepRow } from "./housekeeping.ts"
 import type { RowStore } from "./rowStore.ts"
 import { orMissing, type Unstored } from "./storeRequests.ts"
+import type { NamedProcess } from "./storedAnswers.ts"
 
 const LOOK_MS = 60 * 60_000
 const RETRY_MS = 10_000
@@ -58,17 +59,32 @@ export class Sweeper {
     return Effect.repeat(done, { while: ({ length }) => length === TASKS })
   }
 
-  #do({ removeRange, removeRow }: Transactions, [key, task]: RangeEntry): Effect.Effect<void, Unstored> {
+  /** A kill may have kept the end out of the name's record. The row then stays until the name wakes, and ends by it. */
+  #removeRow({ names, removeRow }: Transactions, process: NamedProcess, id: string): Effect.Effect<void, Unstored> {
+    const [rows, { name, sworm }] = [this.#rows, process]
+    return Effect.gen({ self: this }, function* () {
+      const [record] = names === undefined
+        ? []
+        : yield* rows.requests.run("read a name", () => names.read(sworm, [name]))
+      const isNeeded = record !== undefined && record.endedMs === undefined &&
+        (yield* orMissing(rows.read(process)))?.head.id === id
+      yield* isNeeded
+        ? rows.writeItems([sweepRow(process, id, this.#core.parts.wallMs())])
+        : rows.requests.run("delete an ended row", () => removeRow(sworm, name, id))
+    })
+  }
+
+  #do(transactions: Transactions, [key, task]: RangeEntry): Effect.Effect<void, Unstored> {
     const { requests } = this.#rows
     return Effect.gen({ self: this }, function* () {
       const fields = yield* orMissing(requests.decoded("a task of the sweeper", () => asTexts(msgpack.decode(task))))
       const [kind, id = "", sworm = "", name = ""] = fields ?? []
-      if (kind === "row") yield* requests.run("delete an ended row", () => removeRow(sworm, name, id))
+      if (kind === "row") yield* this.#removeRow(transactions, { sworm, name }, id)
       if (kind === "entries") {
         const from = entryPrefix(id)
         const some = requests.run(
           "delete entries",
-          () => removeRange({ sworm: ITEMS, from, to: endOfPrefix(from), limit: ENTRIES })
+          () => transactions.removeRange({ sworm: ITEMS, from, to: endOfPrefix(from), limit: ENTRIES })
         )
         yield* Effect.repeat(this.#oneRange.withPermit(some), { while: (count) => count > 0 })
       }

@@ -97,6 +97,9 @@ export const preconditionAfter = ({ id, version }: Pick<RowHead, "id" | "version
 export const aboveEpoch = (over: Precondition, epoch: number): Precondition =>
   over.version > epoch ? over : { ...over, version: epoch + 1, fence: "due" }
 
+/** The height of a fence that keeps the busy writer of a row out for a few round trips, until it has guessed that height. */
+export const fenceAgainst = ({ head }: ProcessRow): number => head.version === 0 ? 0 : head.version + 2 ** 16
+
 /**
  * Returns the condition for replacing a row that has just been read. `before` is that of a refused commit, or the one whose fence
  * has read the row.
