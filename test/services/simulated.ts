@@ -46,6 +46,8 @@ export interface TownOptions {
   readonly store?: SnapshotStore.SnapshotStore | undefined
   /** Where a node stores names, of sworms with durable ones. */
   readonly names?: NameStore.NameStore | ((id: string) => NameStore.NameStore | undefined)
+  /** Whether nodes use the stores of the world, with transactions, in place of `store` and `names`. */
+  readonly transactions?: boolean
 }
 
 const STEP_MS = 10
@@ -85,14 +87,14 @@ export class Town<Self, Client = ThingsClient> {
         Layer.provideMerge(
           backend.pipe(
             Layer.provide([VirtualNetwork.layerTransportOn(id), Discovery.layer(discovery(id)), store, memory(id)]),
-            Layer.provide([namesOf(id), cooling]),
+            Layer.provide([namesOf(id), cooling, options.transactions === true ? stores.layer : Layer.empty]),
             Layer.provideMerge(Node.layer({ ...knownOf(Known.node, settings), id: options.idOn?.(id) ?? id }))
           )
         )
       )
     }
-    const { seed = 1, silenceTimeoutMs, weather } = options
-    this.world = new Simulation.World({ seed, node, weather, silenceTimeoutMs, promises: false })
+    const { seed = 1, silenceTimeoutMs, transactions, weather } = options
+    this.world = new Simulation.World({ seed, node, weather, silenceTimeoutMs, transactions, promises: false })
   }
 
   // ---- time
