@@ -51,7 +51,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
   ],
   long: [
     ...within("", "conformance/etcd", "conformance/gossip-lossy", "conformance/coldNames"),
-    ...["model/", "linearizability/", "services/load/"],
+    ...["model/", "linearizability/", "services/load/", "services/costs/"],
     ...within("", "architecture", "etcd/histories", "examples/auctionSale", "web/virtual/connections"),
     ...within("protocol/", "coldNames", "keyedAnswers", "largeMap", "packedEntries"),
     ...within("services/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
