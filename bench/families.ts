@@ -41,7 +41,7 @@ const loadOn = (kind: Kind, load: () => Promise<(kind: Kind) => Figures>) => asy
 
 const storedCalls = (kind: Kind): Family => ({
   name: `stored.${kind}`,
-  ids: ["call", "call.100", "first", "wake", "send"].map((name) => `stored.${kind}.${name}`),
+  ids: ["call", "call.100", "hot", "first", "wake", "send"].map((name) => `stored.${kind}.${name}`),
   limitSeconds: 300,
   isLong: true,
   load: loadOn(kind, async () => (await import("./stored/calls.ts")).storedCallFigures)
@@ -63,12 +63,24 @@ const workflows = (kind: Kind): Family => ({
   load: loadOn(kind, async () => (await import("./stored/workflows.ts")).workflowFigures)
 })
 
+const behindHttp = ["", ".100", ".hot", ".append", ".latest", ".latest.100"].map((suffix) => `stored.http${suffix}`)
+
 export const families: ReadonlyArray<Family> = [
+  {
+    name: "deployed",
+    ids: ["deployed"],
+    limitSeconds: 300,
+    isLong: true,
+    load: loadOn("postgres", async () => {
+      const { deployedFigures } = await import("./stored/deployed.ts")
+      return () => deployedFigures
+    })
+  },
   storedCalls("sqlite"),
   storedCalls("postgres"),
   {
     name: "stored.http",
-    ids: ["stored.http", "stored.http.100"],
+    ids: behindHttp,
     limitSeconds: 300,
     isLong: true,
     load: async () => (await import("./stored/http.ts")).storedHttpFigures
@@ -143,10 +155,12 @@ export const families: ReadonlyArray<Family> = [
   ...cluster("rest", "restFigures", ["rest", "rest.50"], 1200)
 ]
 
-/** The figures of a run without `--all`, which has to end within ten minutes on two cores, for all runtimes together. */
+/** The figures of a run without `--all`, which has to end within five minutes on two cores, for each runtime. */
 export const headlines: ReadonlyArray<string> = [
+  "deployed",
   ...storedCalls("sqlite").ids,
   ...storedCalls("postgres").ids,
-  ...["stored.http", "stored.http.100", "web.websocket", "web.http"],
+  ...behindHttp,
+  ...["web.websocket", "web.http"],
   ...["call.local", "call.remote.100", "failover.1k", "memory.million"]
 ]

@@ -1,6 +1,6 @@
 /**
  * The figures of one family, on the runtime that runs this file: `--family NAME`, `--only ID[,ID]`, `--quick`,
- * `--round-ms MS`.
+ * `--round-ms MS`, `--rounds N`.
  */
 import process from "node:process"
 import { parseArgs } from "node:util"
@@ -12,6 +12,7 @@ const { values: flags } = parseArgs({
     family: { type: "string", default: "local" },
     only: { type: "string" },
     "round-ms": { type: "string" },
+    rounds: { type: "string" },
     quick: { type: "boolean", default: false }
   }
 })
@@ -25,11 +26,12 @@ if (family === undefined) {
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(130))
 
 const roundMs = flags["round-ms"] === undefined ? undefined : Number(flags["round-ms"])
+const rounds = flags.rounds === undefined ? undefined : Number(flags.rounds)
 const only = flags.only?.split(",")
 await eachWanted(() => true, {
   [family.name]: async () => {
     const figures = await family.load()
-    await figures((id) => only === undefined || only.includes(id), { quick: flags.quick, roundMs })
+    await figures((id) => only === undefined || only.includes(id), { quick: flags.quick, roundMs, rounds })
   }
 })
 process.exit()

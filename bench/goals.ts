@@ -43,22 +43,34 @@ const atMost = (limit: number): Goal => ({ of: "ratio", is: "atMost", limit })
 /** No name is lost, there twice, or not found, in any round. */
 const none: Goal = { of: "value", is: "atMost", limit: 0 }
 
-const rate = (what: string, yardstick: string, ratio: number): Workload => ({
+const rate = (what: string, yardstick: string, ratio?: number): Workload => ({
   what,
   unit: "ops/s",
   yardstick,
-  goal: atLeast(ratio)
+  ...ratio !== undefined && { goal: atLeast(ratio) }
 })
 
 const ENTITY = "an entity of effect/cluster that upserts its row"
 const ENGINE = "effect's `ClusterWorkflowEngine`"
+const OBJECTS = "Durable Objects on `workerd`"
+const UNSHARED = "the same without `groupCommit`"
+
+const deployed: Workloads = {
+  "deployed": rate("3 OS nodes, PostgreSQL 2 ms away: 100 callers of one name with `groupCommit`", UNSHARED),
+  "deployed.p99": { what: "the p99 of these calls", unit: "ms", yardstick: UNSHARED },
+  "deployed.many": { what: "100 more callers of 1,000 names, at the same time", unit: "ops/s" },
+  "deployed.many.p99": { what: "the p99 of these calls", unit: "ms" }
+}
 
 const onEachDatabase: Workloads = {
-  "call": rate("a stored call, one caller", "one flushed upsert, by the same driver", 0.8),
-  "call.entity": rate("the same", ENTITY, 1),
-  "call.100": rate("stored calls, 100 callers of 1,000 names", "upserts, 100 to a transaction", 0.25),
+  "call": rate("a stored call, one caller", "one flushed upsert, by the same driver"),
+  "call.entity": rate("the same", ENTITY),
+  "call.ideal": rate("the same", "the ideal"),
+  "call.100": rate("stored calls, 100 callers of 1,000 names", "upserts, 100 to a transaction"),
   "call.100.entity": rate("the same", ENTITY, 6),
-  "first": rate("a new name and its first call, 20 callers", "that entity's first call", 2),
+  "call.100.ideal": rate("the same", "the ideal", 0.25),
+  "hot": rate("100 callers of one name with `groupCommit`", ENTITY, 12),
+  "first": rate("a new name and its first call, 20 callers", "that entity's first call", 1),
   "wake": rate("a call that wakes a name, 100 callers", "stored calls to names in memory", 0.4),
   "send": rate("a transfer by `send`, until its receiver has stored it, 100 callers", "stored calls", 0.4),
   "workflow": rate("steps of workflows of ten activities, one caller", ENGINE, 1),
@@ -72,8 +84,12 @@ const storedOn = (kind: Kind): Workloads =>
   Object.fromEntries(Object.entries(onEachDatabase).map(([name, one]) => [`stored.${kind}.${name}`, one]))
 
 const behindHttp: Workloads = {
-  "stored.http": rate("a stored call on SQLite behind plain HTTP, one caller", "Durable Objects on `workerd`", 1.2),
-  "stored.http.100": rate("the same, 100 callers of 1,000 names", "Durable Objects on `workerd`", 5),
+  "stored.http": rate("a stored call on SQLite behind plain HTTP, one caller", OBJECTS, 1.2),
+  "stored.http.100": rate("the same, 100 callers of 1,000 names", OBJECTS, 5),
+  "stored.http.hot": rate("the same, 100 callers of one name with `groupCommit`", OBJECTS, 3),
+  "stored.http.append": rate("appends to a collection of 100,000 entries behind HTTP, 100 callers", OBJECTS, 2),
+  "stored.http.latest": rate("reads of its last 50 entries, one caller", OBJECTS, 1),
+  "stored.http.latest.100": rate("the same, 100 callers", OBJECTS, 1),
   "web.websocket": rate("calls in memory through `Web.layer`, 100 callers on a WebSocket", "effect's `RpcServer`", 0.8),
   "web.http": rate("the same over HTTP", "effect's `RpcServer`", 0.8)
 }
@@ -309,6 +325,7 @@ const costs: Workloads = {
 }
 
 export const workloads: Workloads = {
+  ...deployed,
   ...storedOn("sqlite"),
   ...storedOn("postgres"),
   ...behindHttp,

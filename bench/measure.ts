@@ -29,6 +29,7 @@ export interface Options {
   readonly quick: boolean
   /** The length of rounds that end by time, in place of their default. */
   readonly roundMs?: number | undefined
+  readonly rounds?: number | undefined
 }
 
 /** Measures those of a family's figures that are wanted, and prints a line each. */
@@ -54,7 +55,7 @@ export interface Figure {
   readonly seen?: () => Params
 }
 
-export const roundsOf = ({ quick }: Options): number => quick ? 3 : 7
+export const roundsOf = ({ quick, rounds }: Options): number => rounds ?? (quick ? 3 : 7)
 
 /** The length of rounds that end by time. */
 export const roundMsOf = ({ quick, roundMs }: Options): number => roundMs ?? (quick ? 100 : 200)

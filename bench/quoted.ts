@@ -23,6 +23,8 @@ const TITLES: Readonly<Record<Kind, string>> = { sqlite: "SQLite", postgres: "Po
 const KINDS = Object.keys(TITLES) as ReadonlyArray<Kind>
 
 const ENTITY = "effect/cluster with an upsert"
+const IDEAL = "a handler and batched writes alone"
+const UNSHARED = "Sworm without `groupCommit`"
 const OBJECTS = "Durable Objects on `workerd`"
 const ENGINE = "`ClusterWorkflowEngine`"
 const RPC = "effect's `RpcServer` alone"
@@ -30,11 +32,15 @@ const RPC = "effect's `RpcServer` alone"
 const storedOn = (kind: Kind): Array<Row> => {
   const [id, on] = [`stored.${kind}`, TITLES[kind]]
   return [
-    ...rows(`${id}.call`, `${on}: stored calls, one caller`, ["", "a bare upsert"], ["entity", ENTITY]),
+    ...rows(`${id}.call`, `${on}: stored calls, one caller`, ["", "a bare upsert"], ["entity", ENTITY], [
+      "ideal",
+      IDEAL
+    ]),
     ...rows(`${id}.call.100`, `${on}: stored calls, 100 callers`, ["", "bare upserts, 100 to a transaction"], [
       "entity",
       ENTITY
-    ]),
+    ], ["ideal", IDEAL]),
+    ...rows(`${id}.hot`, `${on}: a hot name, 100 callers`, ["", ENTITY]),
     ...rows(`${id}.first`, `${on}: new names with a first call`, ["", ENTITY]),
     ...rows(`${id}.wake`, `${on}: calls that wake a name`, ["", "Sworm's stored calls"]),
     ...rows(`${id}.send`, `${on}: transfers by \`send\``, ["", "Sworm's stored calls"])
@@ -42,9 +48,17 @@ const storedOn = (kind: Kind): Array<Row> => {
 }
 
 export const referenceRows: ReadonlyArray<Row> = [
+  ...rows("deployed", "three nodes, PostgreSQL 2 ms away: a hot name, 100 callers", ["", UNSHARED]),
+  ...rows("deployed.p99", "… p99 of its calls", ["", UNSHARED]),
+  ...rows("deployed.many", "… 1,000 other names meanwhile, 100 callers"),
+  ...rows("deployed.many.p99", "… p99 of their calls"),
   ...KINDS.flatMap(storedOn),
   ...rows("stored.http", "SQLite behind HTTP, one caller", ["", OBJECTS]),
   ...rows("stored.http.100", "SQLite behind HTTP, 100 callers", ["", OBJECTS]),
+  ...rows("stored.http.hot", "SQLite behind HTTP, a hot name, 100 callers", ["", OBJECTS]),
+  ...rows("stored.http.append", "SQLite behind HTTP, 100,000 entries: appends, 100 callers", ["", OBJECTS]),
+  ...rows("stored.http.latest", "… reads of the last 50, one caller", ["", OBJECTS]),
+  ...rows("stored.http.latest.100", "… reads of the last 50, 100 callers", ["", OBJECTS]),
   ...rows("web.websocket", "`Web.layer` on a WebSocket, 100 callers", ["", RPC]),
   ...rows("web.http", "`Web.layer` over HTTP, 100 callers", ["", RPC]),
   ...rows(
@@ -67,12 +81,12 @@ export const referenceRows: ReadonlyArray<Row> = [
 
 /** The README has at most six rows, and a peer is ahead in one of them. */
 export const readmeRows: ReadonlyArray<Row> = [
+  "deployed",
+  "deployed.p99",
+  "deployed.many",
   "stored.postgres.call.entity",
-  "stored.postgres.call.100.entity",
   "stored.http.100",
-  "call.remote.100.effect-cluster",
-  "failover.1k",
-  "memory.million"
+  "failover.1k"
 ].map((id) => referenceRows.find((row) => row.id === id)!)
 
 export const workflowRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [

@@ -24,6 +24,7 @@ const { values: flags } = parseArgs({
     quick: { type: "boolean", default: false },
     only: { type: "string" },
     "round-ms": { type: "string" },
+    rounds: { type: "string" },
     runtime: { type: "string" },
     compare: { type: "string" },
     save: { type: "string" }
@@ -45,10 +46,11 @@ if (flags.runtime !== undefined && !runtimeNames.some((name) => name === flags.r
   refuse(`There is no runtime "${flags.runtime}": ${runtimeNames.join(", ")}`)
 }
 
-const roundMs = flags["round-ms"]
-if (roundMs !== undefined && !/^[1-9]\d*$/.test(roundMs)) {
-  refuse(`--round-ms needs a whole number above 0: "${roundMs}"`)
-}
+const roundArgs = (["round-ms", "rounds"] as const).flatMap((flag) => {
+  const given = flags[flag]
+  if (given === undefined) return []
+  return /^[1-9]\d*$/.test(given) ? [`--${flag}`, given] : refuse(`--${flag} needs a whole number above 0: "${given}"`)
+})
 
 if (flags.save !== undefined && !isRunName(flags.save)) {
   refuse(`There is no stored run "${flags.save}": ${RUN_NAMES.join(", ")}`)
@@ -92,7 +94,7 @@ const measured = (family: Family, runtime: Runtime, limitMs: number): Promise<vo
       ...["--family", family.name],
       ...flags.quick ? ["--quick"] : [],
       ...only === undefined ? [] : ["--only", only.join(",")],
-      ...roundMs === undefined ? [] : ["--round-ms", roundMs]
+      ...roundArgs
     ]
     // children of this program end when their stdin closes, so killing it ends them as well
     const child = spawn(runtime.command, runtime.argsFor(script, args), { stdio: ["ignore", "pipe", "inherit"] })
@@ -172,7 +174,9 @@ const planOf = (runtimes: ReadonlyArray<Runtime>, isQuick: boolean): Array<reado
 const save = (name: RunName, runtimes: ReadonlyArray<Runtime>, minutes: number): void => {
   const given = [
     ...flags.all ? ["--all"] : [],
-    ...(["only", "runtime", "round-ms"] as const).flatMap((flag) => flags[flag] ? [`--${flag}`, flags[flag]] : [])
+    ...(["only", "runtime", "round-ms", "rounds"] as const).flatMap((flag) =>
+      flags[flag] ? [`--${flag}`, flags[flag]] : []
+    )
   ]
   saveRun(name, { ...aboutRun(given, runtimes, minutes), lines })
   try {

@@ -184,6 +184,7 @@ describe("rounds that end by time", () => {
     expect([counts.size, most]).toEqual([NAMES, CALLERS])
     step = 2
     await expect(load.one(10)).rejects.toThrow("name-0 has answered 4, not 3")
+    await expect(load.hot(10)).rejects.toThrow("hot has answered 2, not 1")
   })
 })
 
@@ -232,8 +233,8 @@ describe("the comparison with a stored run", () => {
   it("uses a further yardstick if the figure has a goal for it", () => {
     const both = (
       ratio: number
-    ) => [line({ id: "stored.sqlite.call" }), line({ id: "stored.sqlite.call.entity", ratio })]
-    expect(compare(both(2), both(1))).toMatchObject({ compared: 2, worse: [{ id: "stored.sqlite.call.entity" }] })
+    ) => [line({ id: "stored.sqlite.call.100" }), line({ id: "stored.sqlite.call.100.ideal", ratio })]
+    expect(compare(both(2), both(1))).toMatchObject({ compared: 2, worse: [{ id: "stored.sqlite.call.100.ideal" }] })
   })
 
   it("finds the first lost name", () => {
@@ -356,8 +357,8 @@ describe("the goals of the benchmarks", () => {
   })
 
   it("apply to the ratio, and not without a yardstick", () => {
-    expect(verdictOf(line({ id: "stored.sqlite.call", value: 1, ratio: 0.8 }))).toBe("met")
-    expect(verdictOf(line({ id: "stored.sqlite.call", value: 1e9, ratio: 0.79 }))).toBe("missed")
+    expect(verdictOf(line({ id: "web.http", value: 1, ratio: 0.8 }))).toBe("met")
+    expect(verdictOf(line({ id: "web.http", value: 1e9, ratio: 0.79 }))).toBe("missed")
     expect(verdictOf(line({ id: "call.remote", unit: "us", value: 1, ratio: 1.3 }))).toBe("missed")
     expect(verdictOf(line({ id: "call.remote", unit: "us", value: 900, ratio: 1.2 }))).toBe("met")
     expect(verdictOf(lineOf({ id: "stored.http", unit: "ops/s", params: {} }, [1000]))).toBeUndefined()

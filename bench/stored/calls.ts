@@ -14,6 +14,7 @@ import {
   roundsOf,
   type Yardstick
 } from "../measure.ts"
+import { startIdeal } from "../yardsticks/ideal.ts"
 import { startStoredEntities } from "../yardsticks/storedEntities.ts"
 import { startUpserts } from "../yardsticks/upserts.ts"
 import { type Database, type Kind, openDatabases } from "./databases.ts"
@@ -81,7 +82,9 @@ export const storedCallFigures = (kind: Kind): Figures => async (wanted, options
   const program = await startStored(storedLayer(database.stores, transfers))
   const load = await new Load(program.increment).prepare()
   const upserts = await startUpserts(newDatabase())
-  const entities = ["call", "call.100", "first"].map(id).some(wanted)
+  const hot = new Load(program.incrementHot)
+  const least = await startIdeal(newDatabase())
+  const entities = ["call", "call.100", "hot", "first"].map(id).some(wanted)
     ? await startStoredEntities(newDatabase())
     : undefined
 
@@ -89,6 +92,11 @@ export const storedCallFigures = (kind: Kind): Figures => async (wanted, options
     entities === undefined
       ? []
       : [{ name: "an entity of effect/cluster", suffix: "entity", round: () => rate(round(entities)) }]
+  const ideal = (round: () => Promise<Round>): Yardstick => ({
+    name: "the ideal",
+    suffix: "ideal",
+    round: () => rate(round())
+  })
   const storedCall: Yardstick = { name: "a stored call", round: () => rate(load.many(ms)) }
   const figure = (name: string, rest: Omit<StoredFigure, "id">): Promise<void> =>
     measureOn(database, { id: id(name), ...rest }, options)
@@ -107,14 +115,25 @@ export const storedCallFigures = (kind: Kind): Figures => async (wanted, options
         round: () => load.many(ms),
         yardsticks: [
           { name: "upserts, 100 to a transaction", round: () => upserts.inBatches(ms) },
-          ...entity((peer) => peer.many(ms))
+          ...entity((peer) => peer.many(ms)),
+          ideal(() => least.many(ms))
         ]
       }),
     [id("call")]: async () =>
       await figure("call", {
         params: { callers: 1, ...await roundTripsOf(newDatabase()) },
         round: () => load.one(ms),
-        yardsticks: [{ name: "one upsert", round: () => upserts.singly(ms) }, ...entity((peer) => peer.one(ms))]
+        yardsticks: [
+          { name: "one upsert", round: () => upserts.singly(ms) },
+          ...entity((peer) => peer.one(ms)),
+          ideal(() => least.one(ms))
+        ]
+      }),
+    [id("hot")]: () =>
+      figure("hot", {
+        params: { callers: CALLERS, names: 1 },
+        round: () => hot.hot(ms),
+        yardsticks: entity((peer) => peer.hot(ms))
       }),
     [id("send")]: async () => {
       await transfers.prepare(program)

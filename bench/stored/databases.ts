@@ -28,6 +28,7 @@ export interface Database {
   readonly version: string
   /** The address of the server, if there is one. */
   readonly url?: string
+  readonly file?: string
   readonly prefix: string
   /** Sworm's stores. */
   readonly stores: Stores
@@ -90,6 +91,7 @@ const sqliteDatabase = (file: string, version: string): Database => {
   return {
     kind: "sqlite",
     version,
+    file,
     prefix: "sworm_",
     stores: sqliteStores(file),
     client: () => load<SqliteClientPackage>(clientPackage)?.SqliteClient.layer({ filename: file }),

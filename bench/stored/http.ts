@@ -1,38 +1,88 @@
-/** Stored calls behind HTTP, beside Durable Objects. Each server is a program of its own, on SQLite. */
+/** Stored calls and a collection behind HTTP, beside Durable Objects. Each server is a program of its own, on SQLite. */
 import { join } from "node:path"
 import { Callees } from "../callees.ts"
-import { eachWanted, type Figures, measure, roundMsOf } from "../measure.ts"
+import { eachWanted, type Figures, measure, type Params, roundMsOf } from "../measure.ts"
 import { startWorkerd } from "../yardsticks/workerd.ts"
 import { endAtExit, folderOnDisk } from "./disk.ts"
 import { HttpCounters } from "./httpClient.ts"
-import { CALLERS, FIRST_CALLERS, Load, NAMES, rate } from "./load.ts"
+import {
+  CALLERS,
+  ENTRY_BYTES,
+  expectAnswer,
+  expectEachOnce,
+  FIRST_CALLERS,
+  LATEST,
+  Load,
+  NAMES,
+  rate,
+  timedRound
+} from "./load.ts"
 
-/** Returns a function that makes a round of one caller, or of `CALLERS`. */
-const loadOn = async (port: number, ms: number): Promise<(callers: number) => Promise<number>> => {
-  const counters = new HttpCounters(port)
-  const load = new Load(counters.increment)
-  await counters.connected(FIRST_CALLERS, () => load.prepare())
-  return (callers) => counters.connected(callers, () => rate(callers === 1 ? load.one(ms) : load.many(ms)))
+/** Entries that one call appends while the history is filled. */
+const FILLED_EACH = 500
+
+/** Prepares a server, and returns its rounds by their number of callers. */
+const roundsOn = async (port: number, ms: number, entries: number) => {
+  const client = new HttpCounters(port)
+  const number = async (path: string): Promise<number> => Number(await client.post(path))
+  const load = new Load((name) => number(`count/${name}`))
+  const hot = new Load((name) => number(`hot/${name}`))
+  let length = 0
+  await client.connected(FIRST_CALLERS, () => load.prepare())
+  await client.connected(1, async () => {
+    while (length < entries) expectAnswer("the history", await number(`append/${FILLED_EACH}`), length += FILLED_EACH)
+  })
+  const rounds = {
+    count: (callers: number) => callers === 1 ? load.one(ms) : load.many(ms),
+    hot: () => hot.hot(ms),
+    append: async (callers: number) => {
+      const answers: Array<number> = []
+      const round = await timedRound(callers, ms, async () => answers.push(await number("append/1")))
+      length = expectEachOnce("the history", answers, length)
+      return round
+    },
+    latest: (callers: number) =>
+      timedRound(callers, ms, async () => {
+        const texts = JSON.parse(await client.post("latest")) as ReadonlyArray<string>
+        expectAnswer("the history", Number(texts[LATEST - 1]), length - LATEST + 1)
+      })
+  }
+  return (what: keyof typeof rounds, callers: number) => client.connected(callers, () => rate(rounds[what](callers)))
 }
 
 export const storedHttpFigures: Figures = async (wanted, options) => {
   const folder = folderOnDisk()
   const roundMs = roundMsOf(options)
+  const hasHistory = ["append", "latest", "latest.100"].some((name) => wanted(`stored.http.${name}`))
+  const entries = !hasHistory ? 0 : options.quick ? 10_000 : 100_000
   const callees = new Callees()
   endAtExit(() => callees.end())
-  const ours = await loadOn(Number(await callees.start("stored", ["--file", join(folder, "sworm.db")])), roundMs)
+  const ours = await roundsOn(
+    Number(await callees.start("stored", ["--file", join(folder, "sworm.db")])),
+    roundMs,
+    entries
+  )
   const workerd = await startWorkerd(folder)
-  const theirs = workerd === undefined ? undefined : await loadOn(workerd, roundMs)
-  const figure = (id: string, callers: number) => (): Promise<void> =>
-    measure({
-      id,
-      unit: "ops/s",
-      params: { callers, names: callers === 1 ? 1 : NAMES, roundMs },
-      round: () => ours(callers),
-      yardsticks: theirs === undefined ? [] : [{ name: "Durable Objects on workerd", round: () => theirs(callers) }]
-    }, options)
+  const theirs = workerd === undefined ? undefined : await roundsOn(workerd, roundMs, entries)
+  const figure = (id: string, what: Parameters<typeof ours>[0], callers: number, params: Params) => ({
+    [id]: () =>
+      measure({
+        id,
+        unit: "ops/s",
+        params: { callers, ...params, roundMs },
+        round: () => ours(what, callers),
+        yardsticks: theirs === undefined
+          ? []
+          : [{ name: "Durable Objects on workerd", round: () => theirs(what, callers) }]
+      }, options)
+  })
+  const history = { entries, bytes: ENTRY_BYTES }
   await eachWanted(wanted, {
-    "stored.http.100": figure("stored.http.100", CALLERS),
-    "stored.http": figure("stored.http", 1)
+    ...figure("stored.http.100", "count", CALLERS, { names: NAMES }),
+    ...figure("stored.http", "count", 1, { names: 1 }),
+    ...figure("stored.http.hot", "hot", CALLERS, { names: 1 }),
+    ...figure("stored.http.latest.100", "latest", CALLERS, history),
+    ...figure("stored.http.latest", "latest", 1, history),
+    ...figure("stored.http.append", "append", CALLERS, history)
   })
 }

@@ -1,12 +1,14 @@
 /** A minimal HTTP client. It shares the cores with the server, and a runtime's own client would take more than the server. */
 import { once } from "node:events"
 import { connect } from "node:net"
-import type { Increment } from "./load.ts"
 
 const HOST = "127.0.0.1"
 
+/** Returns the body of the response. */
+type PostTo = (path: string) => Promise<string>
+
 interface Connection {
-  readonly post: Increment
+  readonly post: PostTo
   readonly close: () => void
 }
 
@@ -14,7 +16,7 @@ const open = async (port: number): Promise<Connection> => {
   const socket = connect({ host: HOST, port, noDelay: true }).setEncoding("latin1")
   await once(socket, "connect")
   let received = ""
-  let waiting: { readonly resolve: (count: number) => void; readonly reject: (error: Error) => void } | undefined
+  let waiting: { readonly resolve: (body: string) => void; readonly reject: (error: Error) => void } | undefined
   socket.on("error", (error) => waiting?.reject(error))
   socket.on("close", () => waiting?.reject(new Error("the server has closed the connection")))
   socket.on("data", (text: string) => {
@@ -22,16 +24,16 @@ const open = async (port: number): Promise<Connection> => {
     const bodyAt = received.indexOf("\r\n\r\n") + 4
     const length = Number(/content-length: *(\d+)/i.exec(received)?.[1])
     if (bodyAt < 4 || received.length < bodyAt + length) return
-    if (received.startsWith("HTTP/1.1 200") && length > 0) waiting?.resolve(Number(received.slice(bodyAt)))
+    if (received.startsWith("HTTP/1.1 200") && length > 0) waiting?.resolve(received.slice(bodyAt))
     else waiting?.reject(new Error(`the server has answered: ${received}`))
     received = ""
   })
   return {
-    post: (name) =>
+    post: (path) =>
       new Promise((resolve, reject) => {
         if (socket.destroyed) return reject(new Error("the connection is closed"))
         waiting = { resolve, reject }
-        socket.write(`POST /${name} HTTP/1.1\r\nhost: ${HOST}\r\ncontent-length: 0\r\n\r\n`)
+        socket.write(`POST /${path} HTTP/1.1\r\nhost: ${HOST}\r\ncontent-length: 0\r\n\r\n`)
       }),
     close: () => void socket.destroy()
   }
@@ -46,11 +48,11 @@ export class HttpCounters {
   }
 
   /** Works only during `connected`. */
-  readonly increment: Increment = async (name) => {
+  readonly post: PostTo = async (path) => {
     const connection = this.#idle.pop()!
-    const count = await connection.post(name)
+    const body = await connection.post(path)
     this.#idle.push(connection)
-    return count
+    return body
   }
 
   /** Opens a connection for each caller before `use`, and closes them after it, since servers close idle ones at any time. */

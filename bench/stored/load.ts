@@ -7,6 +7,10 @@ export const CALLERS = 100
 export const NAMES = 1000
 /** Callers of names that are new. */
 export const FIRST_CALLERS = 20
+/** An entry of a history is its number, padded to this length. */
+export const ENTRY_BYTES = 100
+/** Entries that a read of a history returns. */
+export const LATEST = 50
 
 export interface Round {
   readonly calls: number
@@ -36,6 +40,12 @@ export const timedRound = async (
 
 export const expectAnswer = (name: string, answer: unknown, expected: number): void => {
   if (answer !== expected) throw new Error(`${name} has answered ${answer}, not ${expected}`)
+}
+
+/** Checks that the answers are the counts after `before`, in any order. Returns the highest. */
+export const expectEachOnce = (name: string, answers: ReadonlyArray<number>, before: number): number => {
+  answers.toSorted((a, b) => a - b).forEach((answer, at) => expectAnswer(name, answer, before + at + 1))
+  return before + answers.length
 }
 
 /** Gives each caller its own share of `NAMES` in turn, so that the order of a name's answers is known. */
@@ -76,6 +86,14 @@ export class Load {
   /** `CALLERS` callers of `NAMES` names. */
   many(ms: number): Promise<Round> {
     return timedRound(CALLERS, ms, (caller) => this.#call(`name-${this.#next(caller)}`))
+  }
+
+  /** `CALLERS` callers of one name. */
+  async hot(ms: number): Promise<Round> {
+    const answers: Array<number> = []
+    const round = await timedRound(CALLERS, ms, async () => answers.push(await this.#increment("hot")))
+    this.#counts.set("hot", expectEachOnce("hot", answers, this.#counts.get("hot") ?? 0))
+    return round
   }
 
   /** `FIRST_CALLERS` callers of names that don't exist yet. */

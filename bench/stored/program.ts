@@ -1,17 +1,35 @@
-/** The sworm of the stored figures, on one node: durable names, and each call stored before it is answered. */
+/** The sworm of the stored figures: durable names, and each call stored before it is answered. */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Memory, Process, Sends, Sworm } from "@sworm/sworm"
+import { Collection, Memory, Process, Sends, Sworm } from "@sworm/sworm"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import { type Program, start } from "../counters.ts"
 import type { Stores } from "./databases.ts"
-import type { Increment } from "./load.ts"
+import { ENTRY_BYTES, type Increment, LATEST } from "./load.ts"
 
 export const Counter = Process.make("Counter", {
   state: Schema.Int,
   snapshot: "eachCall",
   protocol: [Rpc.make("Increment", { success: Schema.Int }), Rpc.make("SetTimer"), Rpc.make("Ring")]
 })
+
+export const HotCounter = Process.make("HotCounter", {
+  state: Schema.Int,
+  snapshot: { every: "call", groupCommit: true },
+  protocol: [Rpc.make("Increment", { success: Schema.Int })]
+})
+
+/** Its state is the number of its entries. */
+export const History = Process.make("History", {
+  state: Schema.Int,
+  snapshot: { every: "call", groupCommit: true },
+  protocol: [
+    Rpc.make("Append", { payload: { count: Schema.Int }, success: Schema.Int }),
+    Rpc.make("Latest", { success: Schema.Array(Schema.String) }).annotate(Process.Reads, true)
+  ]
+})
+
+const texts = Collection.of(History, "texts", Schema.String, { keys: "integer" })
 
 const Transfers = Schema.Struct({ sent: Schema.Int, received: Schema.Int })
 
@@ -25,7 +43,8 @@ export const Account = Process.make("Account", {
   ]
 })
 
-export class Stored extends Sworm.Service<Stored>()("Stored", { processes: [Counter, Account], names: "durable" }) {}
+export class Stored
+  extends Sworm.Service<Stored>()("Stored", { processes: [Counter, HotCounter, History, Account], names: "durable" }) {}
 
 /** The same as `Memory.layer`, which warns if a program builds it several times. */
 export const alone = Memory.layerNode({ id: "memory", formDelay: 0, redialInterval: "1 day" }).pipe(
@@ -40,7 +59,25 @@ export interface Listeners {
   readonly onCredit?: (name: string) => void
 }
 
-export const storedLayer = (stores: Stores, { onCredit, onRing }: Listeners = {}): Layer.Layer<Stored, unknown> => {
+const hotCounter = Stored.toLayer(HotCounter, {
+  init: () => Effect.succeed(0),
+  handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
+})
+
+const history = Stored.toLayer(History, {
+  init: () => Effect.succeed(0),
+  handlers: {
+    Append: Effect.fnUntraced(function* ({ count }, self) {
+      const last = yield* Ref.updateAndGet(self.state, (n) => n + count)
+      for (let n = last - count + 1; n <= last; n++) yield* texts.set(self, n, `${n}`.padEnd(ENTRY_BYTES))
+      return last
+    }),
+    Latest: (_, self) =>
+      Effect.map(texts.list(self, { reverse: true, limit: LATEST }), ({ entries }) => entries.map(({ value }) => value))
+  }
+})
+
+export const hostingStored = ({ onCredit, onRing }: Listeners = {}) => {
   const counter = Stored.toLayer(Counter, {
     init: () => Effect.succeed(0),
     handlers: {
@@ -66,16 +103,26 @@ export const storedLayer = (stores: Stores, { onCredit, onRing }: Listeners = {}
     },
     returned: ({ detail }) => Effect.logError(`A transfer has come back: ${detail}`)
   })
-  return Stored.layer.pipe(Layer.provide([counter, account]), Layer.provide(alone), Layer.provide(stores))
+  return Layer.provide(Stored.layer, [counter, hotCounter, history, account])
 }
+
+/** The sworm on one node. */
+export const storedLayer = (stores: Stores, listeners?: Listeners): Layer.Layer<Stored, unknown> =>
+  hostingStored(listeners).pipe(Layer.provide(alone), Layer.provide(stores))
 
 export interface StoredProgram extends Program<Stored> {
   readonly sworm: typeof Stored.Service
   readonly increment: Increment
+  readonly incrementHot: Increment
 }
 
 export const startStored = async (layer: Layer.Layer<Stored, unknown>): Promise<StoredProgram> => {
   const program = await start(layer)
   const sworm = Context.get(program.context, Stored)
-  return { ...program, sworm, increment: (name) => program.run(sworm.ensure(Counter, name, {}).Increment()) }
+  return {
+    ...program,
+    sworm,
+    increment: (name) => program.run(sworm.ensure(Counter, name, {}).Increment()),
+    incrementHot: (name) => program.run(sworm.ensure(HotCounter, name, {}).Increment())
+  }
 }

@@ -1,5 +1,5 @@
 /**
- * The counter as a Durable Object on `workerd`, with a SQLite file for each on the local disk. An answer waits for the flush
+ * The counter and the history as Durable Objects on `workerd`, with a SQLite file for each on the local disk. An answer waits for the flush
  * of its write. Cloudflare's own service stores differently: it replicates each write to other machines.
  */
 import { spawn } from "node:child_process"
@@ -8,6 +8,7 @@ import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { createInterface } from "node:readline"
 import { endAtExit } from "../stored/disk.ts"
+import { ENTRY_BYTES, LATEST } from "../stored/load.ts"
 import { load } from "./packages.ts"
 
 const worker = `
@@ -19,8 +20,26 @@ export class Counter extends DurableObject {
     return count
   }
 }
+export class History extends DurableObject {
+  sql = this.ctx.storage.sql
+  length = this.sql.exec(
+    "CREATE TABLE IF NOT EXISTS texts (n INTEGER PRIMARY KEY, text TEXT); SELECT max(n) AS n FROM texts"
+  ).one().n ?? 0
+  append(count) {
+    while (count-- > 0) this.sql.exec("INSERT INTO texts VALUES (?, ?)", ++this.length, String(this.length).padEnd(${ENTRY_BYTES}))
+    return this.length
+  }
+  latest() {
+    return this.sql.exec("SELECT text FROM texts ORDER BY n DESC LIMIT ${LATEST}").toArray().map(({ text }) => text)
+  }
+}
 export default {
-  fetch: async ({ url }, { COUNTERS }) => Response.json(await COUNTERS.getByName(new URL(url).pathname).increment())
+  async fetch({ url }, { COUNTERS, HISTORIES }) {
+    const [, route, given] = new URL(url).pathname.split("/")
+    if (route === "append") return Response.json(await HISTORIES.getByName("history").append(Number(given)))
+    if (route === "latest") return Response.json(await HISTORIES.getByName("history").latest())
+    return Response.json(await COUNTERS.getByName(given).increment())
+  }
 }`
 
 /** Objects stay in memory, as Sworm's processes do. The worker can reach no network. */
@@ -32,10 +51,11 @@ const config :Workerd.Config = (
       compatibilityDate = "2026-01-01",
       modules = [(name = "worker.js", esModule = embed "worker.js")],
       durableObjectNamespaces = [
-        (className = "Counter", uniqueKey = "counters", enableSql = true, preventEviction = true)
+        (className = "Counter", uniqueKey = "counters", enableSql = true, preventEviction = true),
+        (className = "History", uniqueKey = "histories", enableSql = true, preventEviction = true)
       ],
       durableObjectStorage = (localDisk = "disk"),
-      bindings = [(name = "COUNTERS", durableObjectNamespace = "Counter")]
+      bindings = [(name = "COUNTERS", durableObjectNamespace = "Counter"), (name = "HISTORIES", durableObjectNamespace = "History")]
     )),
     (name = "disk", disk = (path = "objects", writable = true)),
     (name = "internet", network = (allow = []))
