@@ -87,6 +87,11 @@ export class TurnCommits {
     return last && Deferred.await(last.stored ??= Deferred.makeUnsafe())
   }
 
+  /** Notes a change from outside the waiting turns, which is made again if they are undone. */
+  keep(what: string, change: () => void): void {
+    for (const { envelope } of this.#turns) envelope.turn?.keep(what, change)
+  }
+
   /** Commits a turn that has ended with `exit`, and calls `goOn` with the reply to send. Returns whether others can follow it. */
   add(envelope: Envelope, ended: HandlerExit, goOn: (reply: HandlerExit) => void): boolean {
     const hasDied = Exit.isFailure(ended) && Cause.hasDies(ended.cause)

@@ -89,7 +89,10 @@ export abstract class Mailbox implements WaitingProcess {
   /** Services for the process's code; `undefined` unless it is resident. */
   protected abstract readonly context: Context.Context<never> | undefined
   abstract readonly isResident: boolean
-  abstract readonly snapshots: { readonly earlierTurns: Effect.Effect<boolean> | undefined } | undefined
+  abstract readonly snapshots: {
+    readonly earlierTurns: Effect.Effect<boolean> | undefined
+    keep(what: string, change: () => void): void
+  } | undefined
   /** Whether the process's code has called `stop`: it ends after the current message. */
   protected stopsAfter = false
   #current: Envelope | undefined
@@ -572,6 +575,7 @@ export abstract class Mailbox implements WaitingProcess {
     if (own?.isVoid === true) return
     const turns = this.isFree ? [] : this.turns
     if (own === undefined || !turns.includes(own)) { for (const turn of turns) turn.keep(what, change) }
+    if (own === undefined) this.snapshots?.keep(what, change)
     change()
   }
 

@@ -14,7 +14,9 @@ export const outputGate = <E>(
   late: (detail: string) => E
 ): Effect.Effect<void, E> | undefined => {
   const turn = process?.snapshots === undefined ? undefined : fiber.getRef(CurrentTurn)
-  if (turn?.isVoid === true && process!.options.snapshot?.groupCommit === true) return Effect.interrupt
+  const isShared = (): boolean =>
+    process!.options.snapshot?.groupCommit === true || process!.atHand?.message.isOfSends === true
+  if (turn?.isVoid === true && isShared()) return Effect.interrupt
   const earlier = turn === undefined ? undefined : process!.heldTurns
   if (earlier === undefined) return undefined
   const detail = `it was not begun, since earlier changes of "${process!.name}" were not stored within ${timeoutMs} ms`

@@ -111,7 +111,7 @@ export class RowCursor {
     this.base = base
     // a row that has gone missing is written again
     if (base.head.id !== "" || this.#collections === undefined) this.#collections = base.head.collections
-    this.#origin = [commitOf(base.head)]
+    this.#origin = base.head.id === "" ? NONE : [commitOf(base.head)]
     this.#hasMovedHere = false
     this.#hasDetails = base.head.details !== undefined
   }

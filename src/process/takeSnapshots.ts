@@ -152,6 +152,10 @@ export class ProcessSnapshots {
     return this.#commits?.earlier
   }
 
+  keep(what: string, change: () => void): void {
+    this.#commits?.keep(what, change)
+  }
+
   /** The time that the snapshot store took for the last snapshot. */
   get storeMs(): number {
     return this.#storeMs

@@ -2,7 +2,7 @@
  * Changes of registrations: metadata, groups, aliases, links and leases (PROTOCOL H28). They are sent to the
  * holder of the name, the only node that writes its claim.
  */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, type Fiber } from "effect"
 import type { Location } from "../calls/locator.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
@@ -24,16 +24,27 @@ import { isOrder, type Order } from "../protocol/rules/rows.ts"
 import { CurrentProcess } from "../process/currentProcess.ts"
 import { outputGate } from "../process/outputGate.ts"
 
-const gated = (operation: string): Effect.Effect<void, Unavailable> =>
-  Effect.withFiber((fiber) =>
-    outputGate(
-      fiber,
-      fiber.getRef(CurrentProcess),
-      CHANGE_TIMEOUT_MS,
-      (detail) => new Unavailable({ operation, detail })
-    ) ??
-      Exit.void
-  )
+/** The output gate for a change of the registry; `undefined` if the code on that fiber need not wait. */
+export const gateOf = (
+  fiber: Fiber.Fiber<unknown, unknown> | undefined,
+  operation: string
+): Effect.Effect<void, Unavailable> | undefined =>
+  fiber &&
+  outputGate(fiber, fiber.getRef(CurrentProcess), CHANGE_TIMEOUT_MS, (detail) => new Unavailable({ operation, detail }))
+
+export const gated = (operation: string): Effect.Effect<void, Unavailable> =>
+  Effect.withFiber((fiber) => gateOf(fiber, operation) ?? Exit.void)
+
+/** Runs a batch behind the output gate. If that stays shut, each of its items fails. */
+export const gatedAll = <A, E>(
+  operation: string,
+  items: ReadonlyArray<unknown>,
+  batch: () => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
+): Effect.Effect<ReadonlyArray<Exit.Exit<A, E | Unavailable>>> =>
+  Effect.matchEffect(gated(operation), {
+    onSuccess: batch,
+    onFailure: (error) => Exit.succeed(items.map(() => Exit.fail(error)))
+  })
 
 export class Changes {
   readonly #core: Core

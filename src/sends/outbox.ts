@@ -98,7 +98,9 @@ export class Outbox {
 
   /** Makes a fenced write that begins after this moment; `true` proves that this is the latest copy. */
   readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
-    const { snapshots, type } = this.process
+    const { isServing, snapshots, type } = this.process
+    // a process that restarts still has the state that its dead handler has left
+    if (!isServing) return Exit.succeed(false)
     const pending = snapshots!.lastImage?.ledger?.pending.length ?? 0
     if (pending < MANY_SENDS) return snapshots!.confirm
     // the clock of a test may stand still

@@ -11,6 +11,7 @@ import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { entryOf } from "../registry/nameEntries.ts"
 import { askAsleep } from "../inspection/sleepingNames.ts"
+import { gated, gatedAll } from "../registration/changes.ts"
 
 export const registryOf = (engine: Engine): Registry => {
   const { changes, core, ends, lookups } = engine
@@ -30,8 +31,8 @@ export const registryOf = (engine: Engine): Registry => {
     entry: (sworm, name) => warming.known(() => Option.fromUndefinedOr(directory.entry(sworm, name))),
     count: (sworm, node) => warming.known(() => directory.count(sworm, node)),
     adopt: (sworm, name, adoption, answering) => adopt(engine, sworm, name, adoption ?? {}, answering),
-    unregister: (sworm, name) => ends.unregister(sworm, name),
-    unregisterAll: (sworm, names) => ends.unregisterAll(sworm, names),
+    unregister: (sworm, name) => Effect.andThen(gated("unregister"), ends.unregister(sworm, name)),
+    unregisterAll: (sworm, names) => gatedAll("unregister", names, () => ends.unregisterAll(sworm, names)),
     alias: (sworm, alias, name) => giveAlias(engine, sworm, alias, name),
     setMetadata: (sworm, name, metadata) => {
       const invalid = checkMetadata(name, metadata, options.deltaBytes)

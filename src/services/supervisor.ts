@@ -19,6 +19,7 @@ import * as Known from "../util/knownOptions.ts"
 import { reportOptions } from "../util/mistakes.ts"
 import { takesSnapshots } from "./durability.ts"
 import { whyCollectionsAreRefused } from "../sends/requirements.ts"
+import { gated, gatedAll, gateOf } from "../registration/changes.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
   const { changes, core, ends, givenUps, registering, resetting, witnesses } = engine
@@ -30,10 +31,10 @@ export const supervisorOf = (engine: Engine): Supervisor => {
       Effect.suspend(() => {
         const [first] = requests
         if (first === undefined) return Effect.succeed([])
-        const registered = registering.registerAll(requests.map(registrationOf))
+        const registered = gatedAll("register", requests, () => registering.registerAll(requests.map(registrationOf)))
         return asking("registerAll", { sworm: first.sworm, names: requests.length }, registered)
       }),
-    terminate: (sworm, name) => ends.unregister(sworm, name),
+    terminate: (sworm, name) => Effect.andThen(gated("unregister"), ends.unregister(sworm, name)),
     which: (sworm, node) =>
       Effect.flatMap(warming.known(() => which(core, sworm, node)), (children) => witnesses.correct(sworm, children)),
     countChildren: (sworm) =>
@@ -89,8 +90,9 @@ const unhost = ({ core: { parts }, names, redistribution }: Engine, sworm: strin
 
 const start = (registering: Registering, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {
   const registration = registrationOf(request)
-  return isTraced(Fiber.getCurrent())
-    ? asking("register", request, registering.register(registration))
+  const gate = gateOf(Fiber.getCurrent(), "register")
+  return gate !== undefined || isTraced(Fiber.getCurrent())
+    ? Effect.andThen(gate ?? Effect.void, () => asking("register", request, registering.register(registration)))
     : registering.registerNow(registration)
 }
 

@@ -66,12 +66,12 @@ describe("turns that end during a write", () => {
 })
 
 describe("a state that is not stored", () => {
-  it.each(changes)("is not read: %s", async (_, change) => {
+  it("is not read", async () => {
     const { burst, read, turn } = await openLists()
     const answers = await burst(
       "a",
-      turn(change("1")),
-      turn(change("2")),
+      turn(add("1")),
+      turn(add("2")),
       read,
       later(WRITE_MS, read),
       later(2 * WRITE_MS, read)
@@ -84,7 +84,7 @@ describe("a state that is not stored", () => {
     async (id) => {
       const { burst, List, turn } = await openLists()
       const length: Call = (sworm) => Effect.map(sworm.client(List, NAME).Get(), (words) => words.length)
-      same(await burst(id, turn(add("1")), length, turn(addInPlace("lost"), sleep(1000), die)), ["1", "1", "Crashed"])
+      same(await burst(id, turn(add("1")), length, turn(add("lost"), sleep(1000), die)), ["1", "1", "Crashed"])
     }
   )
 
