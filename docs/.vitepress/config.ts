@@ -37,6 +37,8 @@ const using: Array<Item> = [
       page("Call it", "/calls"),
       page("Names and groups", "/names"),
       page("Keep its state", "/state"),
+      page("Keep data that grows", "/collections"),
+      page("Look at stored data", "/inspect"),
       page("Change two processes", "/sends"),
       page("Run workflows", "/workflows"),
       page("Supervision", "/supervision"),

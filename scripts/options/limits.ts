@@ -52,7 +52,7 @@ const ofNames = (): ReadonlyArray<Limit> => [
 
 const ofCalls = (): ReadonlyArray<Limit> => [
   [
-    "answers to keyed messages that a process remembers",
+    "answers to keyed messages that a process keeps in memory",
     `${count("src/protocol/rules/keyedAnswers.ts", "MAX_ANSWERS")}, and ` +
     `${bytes("src/supervision/processOwner.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
   ],
@@ -108,7 +108,18 @@ const ofSends = (): ReadonlyArray<Limit> => [
   ]
 ]
 
+const COLLECTIONS = "src/protocol/rules/collections.ts"
+
 const ofStores = (): ReadonlyArray<Limit> => [
+  [
+    "a key of a collection; a value",
+    `${bytes(COLLECTIONS, "MAX_KEY_BYTES")}; ${bytes(COLLECTIONS, "MAX_VALUE_BYTES")}`
+  ],
+  ["entries that one `list` or `getAll` returns", count(COLLECTIONS, "MAX_PAGE_ENTRIES")],
+  [
+    "writes of one turn to collections",
+    `${count(COLLECTIONS, "MAX_TURN_WRITES")}, of ${bytes(COLLECTIONS, "MAX_TURN_BYTES")} together`
+  ],
   ["a request to the snapshot store", time("src/snapshots/storeRequests.ts", "TIMEOUT_MS")],
   ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
   ["the end of a durable name is remembered", time("src/protocol/rules/durableNames.ts", "KEEP_ENDS_MS")],

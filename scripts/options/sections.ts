@@ -32,6 +32,14 @@ export const sections = (): ReadonlyArray<string> => [
   "A view (`View.of`) takes:",
   tableOf("src/View.ts", ["ViewOptions"]),
 
+  "## Collections",
+  "[`Collection.of`](./collections.md) takes:",
+  tableOf("src/Collection.ts", ["CollectionOptions"]),
+  "Its `list` takes:",
+  tableOf("src/Collection.ts", ["ListOptions"]),
+  "[`States.stream` and `States.check`](./inspect.md) take:",
+  tableOf("src/States.ts", ["StatesOptions"]),
+
   "## Sworm.Service",
   "`Sworm.Service<Self>()(id, options)` declares a sworm. It also takes the options of [`Process.make`](#processmake) from\n" +
   "`restart` to `snapshot`, as defaults for all its process types.",
