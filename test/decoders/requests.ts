@@ -12,6 +12,8 @@ const alias = [...name, null, null, null, "other"]
 const image = [encodeClaim(claim(7, ["1/5/a"])), true, { count: 1 }, [[], [], [["5/a", 3]]]]
 const attachments = new Uint8Array(3)
 const offer = [...name, 8, ...image]
+const orders = [encodeChange({ _tag: "Join", group: "g" }), encodeChange({ _tag: "Renew" })]
+const cursors = [[[["w", 1, 2]], orders, false, [["orders", "1"]]], [null, [], true, null]]
 const cast = ["5/a", null, "T", "Do", [1], 9, [1, 2, 1, true], { authorization: "Bearer ada" }]
 const commit = [...name, 8, 0, true, [["5/a", 4, "T", "Get", null, 9, null], cast]]
 const copy = [...name, "5/a", ...image, null]
@@ -41,13 +43,13 @@ export const onTheWire: Readonly<Record<keyof typeof Method, readonly [number: n
   offer: [8, [offer, [true, 9, 8]], [[...offer, ["b"]], [false, "full", "Refused"]], [
     [...offer, [], null, attachments],
     [true, 9, 8]
-  ]],
+  ], ...cursors.map((cursor): Example => [[...offer, [], null, null, cursor], [true, 9, 8]])],
   commit: [9, [commit, true]],
   settle: [10, [copy, [true, 3]], [copy, [true, 3, null, true]], [[...name, "5/a", ...image, [1, 2], attachments], [
     false,
     0,
     "why"
-  ]]],
+  ]], [[...copy, null, orders], [true, 3]]],
   move: [11, [[...name, "b"], [true, 5]], [[...name, "b"], [false, "later", "Busy"]]],
   home: [12, [[...name, "T", "a"], [true, "b"]], [[...name, "T", "a", "b", "c"], [false, null]]],
   ended: [13, [["name", "5/a", 3], true]],
@@ -111,5 +113,6 @@ export const onTheWire: Readonly<Record<keyof typeof Method, readonly [number: n
   wanted: [40, [["S", "one", "two"], null]],
   reset: [41, [[...name, true], "restarts"]],
   asleep: [43, [name, ["name", "Type", ["alias"], ["group"], 1, [["t", "Tick", 5, 10]]]], [name, null]],
+  correct: [45, [[...name, "w.2", { count: 1 }], null], [[...name, "w.2", null], "why"]],
   marked: [42, ["S", [2, "name"]], ["S", [0, null]], ["S", "why"]]
 }

@@ -1,0 +1,181 @@
+// The rules of rows, their stored form, and a model of commits that the rules drive.
+import { assert, describe, it } from "@effect/vitest"
+import { Buffer } from "node:buffer"
+import * as Rows from "../../src/protocol/rules/rows.ts"
+import { encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
+import { msgpack } from "../../src/protocol/wire/codec.ts"
+import { asArray, asCount, asText } from "../../src/protocol/wire/reading.ts"
+import { decodeRow, encodeRow } from "../../src/protocol/wire/rows.ts"
+import { explore, rowOf, type Rules } from "./rowModel.ts"
+import { claim } from "./support.ts"
+
+type Found = Rows.ProcessRow | undefined
+
+const details = { metadata: "stored", groups: ["g"], aliases: ["x"], claimVersion: 6 }
+const live = rowOf({ version: 8, id: "w.2", registrations: ["r"], ended: ["q"], details })
+const ended = rowOf({ version: 9, id: "e.0", ended: ["q"] }, { type: "" })
+const earlier = rowOf({ id: "9/3/5/a.1" })
+
+describe("the condition of a commit", () => {
+  const over = (id: string, version: number, fence: Rows.Precondition["fence"] = "none", misses = 0) => ({
+    id,
+    version,
+    fence,
+    misses
+  })
+  it.each<[string, Found, Rows.Precondition | undefined, Rows.Precondition]>([
+    ["no row", undefined, undefined, over("", 1)],
+    ["a row", live, undefined, over("w.2", 9)],
+    ["another row than before", live, over("w.1", 8, "set", 2), over("w.2", 9)],
+    ["a row of an earlier release", earlier, undefined, over(earlier.head.id, 4, "due")],
+    ["a row that a fence has read", earlier, over("other.1", 4, "due"), over(earlier.head.id, 4, "set")],
+    ["a row that has reached the fence", live, over("w.1", 8, "due"), over("w.2", 9)],
+    ["a refusal by an unknown fence", live, over("w.2", 9), over("w.2", 25, "due", 1)],
+    ["a second such refusal", live, over("w.2", 25, "set", 1), over("w.2", 5000, "due", 2)],
+    ["many such refusals", live, over("w.2", 1, "set", 20), over("w.2", 1 + 2 ** 32, "due", 21)]
+  ])(
+    "after %s",
+    (_, row, before, expected) => assert.deepStrictEqual(Rows.preconditionOf(row, before, 5000.5), expected)
+  )
+})
+
+describe("the verdict", () => {
+  const copy: Rows.CopyFacts = {
+    epoch: 4,
+    holder: "5/b",
+    type: "T",
+    registrations: ["r"],
+    included: [],
+    resolution: "take"
+  }
+  it.each<[string, Rows.RowVerdict, Found, Partial<Rows.CopyFacts>]>([
+    ["no row", "replace", undefined, {}],
+    ["an unknown commit", "take", live, { included: [["w", 1, 1], ["w", 3, 4], ["v", 2, 2]] }],
+    ["an unknown commit, for a type that merges", "merge", live, { resolution: "merge" }],
+    ["an included commit of any epoch", "replace", live, { epoch: 1, included: [["w", 2, 2]] }],
+    ["a higher epoch", "yield", live, { epoch: 2 }],
+    ["the same epoch of another node", "yield", live, { epoch: 3 }],
+    ["the same epoch of its own node", "take", live, { epoch: 3, holder: "5/a" }],
+    ["another type", "replace", live, { type: "U" }],
+    ["its own end", "end", ended, { registrations: ["q"] }],
+    ["the registration after its end", "end", live, { registrations: ["q"], included: [["w", 2, 2]] }],
+    ["the end of one of its registrations", "replace", ended, { epoch: 1, registrations: ["q", "r"] }],
+    ["an end by an earlier release at a higher epoch", "yield", { ...earlier, type: "" }, { epoch: 2 }]
+  ])("on %s is %s", (_, verdict, row, facts) => assert.strictEqual(Rows.verdictOn(row, { ...copy, ...facts }), verdict))
+})
+
+describe("an end", () => {
+  it.each<[string, boolean, Found, Array<string>, number]>([
+    ["a missing row", true, undefined, ["r"], 1],
+    ["its registration's row of a higher epoch", true, live, ["r"], 1],
+    ["the row that its registration has continued", true, live, ["s"], 3],
+    ["a later registration's row", false, live, ["s"], 2],
+    ["a row that lists it", false, live, ["q"], 9],
+    ["a row by its epoch alone", true, live, [], 3],
+    ["the row of another end", true, ended, ["r"], 1],
+    ["its own row", false, ended, ["q"], 9],
+    ["its own row while items are left", true, { ...ended, head: { ...ended.head, garbage: ["k"] } }, ["q"], 1]
+  ])(
+    "replaces %s: %s",
+    (_, is, row, registrations, epoch) => assert.strictEqual(Rows.isErasedBy(row, { registrations, epoch }), is)
+  )
+
+  it("leaves no data, and the last eight registrations", () => {
+    const before = { ...live.head, ended: [..."abcdefgh"], setAside: ["k"] }
+    const row = Rows.endedRow(before, { registrations: ["s"], epoch: 3 }, { holder: "5/a", id: "e.0", wallMs: 1.5 })
+    assert.deepStrictEqual(row.head, { ...Rows.NO_HEAD, id: "e.0", ended: [..."cdefghsr"] })
+    assert.isTrue(Rows.isEndedRow(decodeRow(encodeRow(row, row.head))))
+  })
+})
+
+describe("orders", () => {
+  const [join, leave] = [{ _tag: "Join", group: "g" }, { _tag: "Leave", group: "g" }] as const
+
+  it("replace earlier ones of the same subject", () => {
+    const alias = { _tag: "Alias", alias: "g" } as const
+    assert.deepStrictEqual(Rows.withOrder([join, alias], leave), [alias, leave])
+  })
+
+  it.each([["r", ["r"], []], ["s", ["s", "r"], ["own"]]])(
+    "apply to the row that a copy of %s takes",
+    (own, registrations, groups) => {
+      const after = Rows.claimAfter(live, claim(1, [own], { metadata: "own", groups: ["own"] }), [leave])
+      assert.deepStrictEqual([after.registrations, Rows.detailsOf(after, 6)], [registrations, { ...details, groups }])
+    }
+  )
+
+  it("amend a row under a new id, which still names the commit of its image", () => {
+    const row = Rows.amended(Rows.amended(live, claim(1, ["r"]), [leave], "u"), claim(1, ["r"]), [], "v")
+    assert.deepStrictEqual(
+      row,
+      rowOf({ ...live.head, id: "w.2+v", details: { ...details, groups: [], claimVersion: 0 } })
+    )
+    assert.deepStrictEqual(Rows.commitOf(row.head), ["w", 2, 2])
+    assert.deepStrictEqual([row.head, live.head].map(Rows.isAmendment), [true, false])
+  })
+})
+
+describe("the stored form", () => {
+  const head = { ...live.head, setAside: ["s"], garbage: ["k"], collections: new Map([["c", "1"]]) }
+  const full = rowOf(head, { handled: [[["5/b", 1, 900, [0, 2]]], [], [["5/b", 1]]] })
+  const bytes = encodeRow(full, head)
+  const packed = (fields: unknown) => new Uint8Array(msgpack.encode(fields))
+
+  it("decodes to what was encoded", () => {
+    const others = [undefined, null].map((metadata) => rowOf({ version: 2 ** 52, details: { ...details, metadata } }))
+    for (const row of [full, ended, ...others]) assert.deepStrictEqual(decodeRow(encodeRow(row, row.head)), row)
+  })
+
+  it("never changes", () => {
+    assert.strictEqual(
+      Buffer.from(bytes).toString("base64"),
+      "mgMBozUvYZAJBMOhVMQBB5OSlKUwL3JvdwMAkgCYCKN3LjKRoXKRoXGUBpGhZ5GheKZzdG9yZWSRoXORoWuRkqFjoTGUozUvYgHNA4SSAAKQkZKjNS9iAQ=="
+    )
+  })
+
+  it("has the ten fields that 9e2a6c6 demands, with the head as a call that has expired", () => {
+    const fields = asArray(msgpack.decode(bytes), 10)
+    assert.deepStrictEqual(fields.slice(0, -1), [3, 1, "5/a", [], 9, 4, true, "T", Uint8Array.of(7)])
+    const calls = asArray(asArray(fields[9], 3)[0]).map((call) => asArray(call, 4))
+    const read = calls.map(([caller, seq, remainingMs]) => [asText(caller), asCount(seq), asCount(remainingMs)])
+    assert.deepStrictEqual(read, [["0/row", 3, 0], ["5/b", 1, 900]])
+  })
+
+  it("has version 0 if an earlier release has written it, even with a head that was passed on", () => {
+    assert.deepStrictEqual(decodeRow(packed(encodeSnapshot(earlier))), earlier)
+    const passedOn = decodeRow(packed(asArray(msgpack.decode(bytes)).with(0, 4)))
+    assert.deepStrictEqual(passedOn, { ...full, epoch: 4, head: { ...Rows.NO_HEAD, id: "9/4/5/a.1" } })
+  })
+})
+
+describe("in all histories of two copies", () => {
+  const setup = { hasTransactions: false, hasEarlier: false, changes: 3, faults: 1 }
+
+  it.each([[false, false], [true, false], [false, true], [true, true]])(
+    "nothing is lost or revived (transactions: %s, earlier release: %s)",
+    (hasTransactions, hasEarlier) => {
+      // a transaction accepts only what a conditional write accepts, so shorter histories do
+      const { fault, states } = explore({ ...setup, hasTransactions, hasEarlier, changes: hasTransactions ? 2 : 3 })
+      assert.isUndefined(fault, fault)
+      assert.isAbove(states, 500)
+    }
+  )
+
+  it.each<[string, string, Partial<Rules>, boolean?]>([
+    ["a refused copy keeps its image", "lost", {
+      verdictOn: (row, copy) => Rows.verdictOn(row, { ...copy, resolution: "replace" })
+    }],
+    ["an end replaces any row", "lost", { isErasedBy: () => true }],
+    ["an end lists no registration", "back after its end", {
+      endedRow: (...all) => ({ ...Rows.endedRow(...all), head: ended.head })
+    }],
+    [
+      "no fence is set",
+      "lost",
+      { preconditionOf: (...all) => ({ ...Rows.preconditionOf(...all), fence: "none" }) },
+      true
+    ]
+  ])("a fault shows if %s", (_, fault, broken, hasEarlier = false) => {
+    assert.include(explore({ ...setup, hasEarlier, faults: 0 }, { ...Rows, ...broken }).fault ?? "none", fault)
+  })
+})
