@@ -61,6 +61,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
     ...within("services/sends/", "operating"),
     ...within("services/durable/", "outdatedCopies"),
+    ...within("services/commit/", "erasure", "orders", "stores"),
     ...within("simulation/load/", "simulate"),
     ...within("", "sql/lockedWrites"),
     ...within("workflow/", "costs", "operating"),

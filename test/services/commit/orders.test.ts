@@ -1,0 +1,102 @@
+// Renewals, metadata, groups and aliases hold whichever copy gets them, and while the store is away.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { eitherWay, NAME, type Opened } from "./wallets.ts"
+
+const LEASE_MS = 10_000
+
+const label = ({ on }: Opened, at: string, text: string) =>
+  on(at, (all) => Effect.all([all.setMetadata(NAME, text), all.join(text, NAME), all.alias(text, NAME)]))
+
+const relabel = async (wallet: Opened, at: string) => {
+  await label(wallet, at, "new")
+  await wallet.on(at, (all) => Effect.all([all.leave("old", NAME), all.unregister("old")]))
+}
+
+const assertRelabelled = async ({ coins, entry }: Opened, expected: Array<number>, at = "a") => {
+  assert.deepStrictEqual(await coins(at), expected)
+  const { groups, metadata, names } = (await entry(at))!
+  assert.deepStrictEqual([metadata, groups, names], ["new", ["new"], [NAME, "new"]])
+}
+
+const renewForThreeLeases = ({ on }: Opened, at: string) =>
+  on(at, (all) => Effect.replicateEffect(Effect.andThen(all.renew(NAME), Effect.sleep(LEASE_MS / 5)), 15))
+
+eitherWay((start) => {
+  describe.each(["holder", "other"] as const)("on the %s's side of a split", (side) => {
+    it.each([["durable", "heal"], ["memory", "heal"], ["durable", "restart"]] as const)(
+      "orders to a %s name outlast a later turn and a %s",
+      async (names, then) => {
+        const wallet = await start({ names })
+        await wallet.add("a", 1)
+        await label(wallet, "a", "old")
+        await wallet.split()
+        await wallet.add(wallet.other, 2)
+        await relabel(wallet, wallet[side])
+        await wallet.add(wallet.other, 3)
+        await wallet[then]()
+        await assertRelabelled(wallet, [1, 2, 3])
+      }
+    )
+
+    it("renewals void the expiry of the other copy, also without a record", async () => {
+      const wallet = await start({ names: "memory" }, LEASE_MS)
+      await wallet.add("a", 1)
+      await wallet.split()
+      await wallet.add(wallet.other, 2)
+      await renewForThreeLeases(wallet, wallet[side])
+      wallet.world.network.heal()
+      await renewForThreeLeases(wallet, wallet[side])
+      assert.deepStrictEqual(await wallet.coins("a"), [1, 2])
+      await wallet.until(async () => (await wallet.traces()).length === 0, 30)
+    })
+
+    it("unregister ends both copies", async () => {
+      const wallet = await start()
+      await wallet.add("a", 1)
+      await wallet.split()
+      await wallet.add(wallet.other, 2)
+      await wallet.on(wallet[side], (all) => all.unregister(NAME))
+      await wallet.until(async () => (await wallet.entry("a") ?? await wallet.entry("b")) === undefined)
+      assert.isEmpty(await wallet.traces())
+    })
+  })
+
+  it.each(["refusing", "silent"] as const)(
+    "Orders succeed while the store is %s, and are committed later",
+    async (away) => {
+      const wallet = await start()
+      await wallet.add("a", 1)
+      await label(wallet, "a", "old")
+      wallet.world.stores.change({ away }, { store: "snapshots" })
+      await relabel(wallet, wallet.other)
+      wallet.world.stores.heal()
+      await wallet.until(async () => (await wallet.row()).head.details?.aliases.join() === "new")
+      await wallet.restart()
+      await assertRelabelled(wallet, [1])
+    }
+  )
+
+  it("Orders that the row lacks survive a failover", async () => {
+    const wallet = await start()
+    await wallet.add("a", 1)
+    await label(wallet, "a", "old")
+    wallet.world.stores.change({ away: "refusing" }, { node: wallet.holder, store: "snapshots" })
+    await relabel(wallet, wallet.other)
+    wallet.world.crash(wallet.holder)
+    await wallet.until(() => wallet.coins(wallet.other))
+    await assertRelabelled(wallet, [1], wallet.other)
+  })
+
+  it("While both stores are away, orders succeed and no lease expires", async () => {
+    const wallet = await start({}, LEASE_MS)
+    await wallet.add("a", 1)
+    wallet.world.stores.change({ away: "refusing" })
+    await wallet.on("a", (all) => Effect.all([all.setMetadata(NAME, "new"), all.join("new", NAME)]))
+    await renewForThreeLeases(wallet, wallet.other)
+    await wallet.pass(2 * LEASE_MS)
+    assert.deepInclude(await wallet.entry("a"), { metadata: "new", groups: ["new"] })
+    wallet.world.stores.heal()
+    await wallet.until(async () => (await wallet.traces()).length === 0, 30)
+  })
+})
