@@ -3,6 +3,7 @@ import { auditMutants } from "./audit.ts"
 import { callMutants } from "./calls.ts"
 import { castMutants } from "./casts.ts"
 import { claimMutants } from "./claims.ts"
+import { commitMutants } from "./commits.ts"
 import { databaseMutants } from "./databases.ts"
 import { etcdMutants } from "./etcd.ts"
 import { extraMutants } from "./extras.ts"
@@ -41,6 +42,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...auditMutants,
   ...rivalMutants,
   ...storedMutants,
+  ...commitMutants,
   ...extraMutants,
   ...pacingMutants,
   ...listingMutants,

@@ -13,13 +13,6 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     test: [bothRegister, "if the other record arrives"]
   },
   {
-    id: "snapshot-before-record",
-    what: "a registration writes its first snapshot before the record is its own",
-    rule: "rule 5",
-    edits: edit("src/supervision/processOwner.ts", "durable.mayHaveRival(process.sworm, claimOf(process))", "false"),
-    test: [bothRegister, "is called meanwhile"]
-  },
-  {
     id: "blank-survivor-wins",
     what: "a surviving copy that has stored nothing drops the other's state",
     rule: "rule 5",
@@ -37,7 +30,7 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     id: "fence-climbed-by-ones",
     what: "a copy needs days to get past a fence",
     rule: "rule 5",
-    edits: edit("src/snapshots/replication.ts", "refusals < NEAR_FENCES", "refusals >= 0"),
+    edits: edit("src/protocol/rules/rows.ts", "version: guess,", "version: version + 1,"),
     test: [secondCluster, "gets past the fence"]
   }
 ]

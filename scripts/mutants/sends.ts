@@ -142,14 +142,22 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-half-handled",
     what: "a send that comes back keeps its changes",
     rule: "sends: return",
-    edits: edit(steps, "this.#turn.undo(() => this.#restore(before))", ""),
+    edits: edit(
+      steps,
+      "this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))",
+      ""
+    ),
     test: [sends, "leaves no change in place"]
   },
   {
     id: "send-changed-in-place",
     what: "a send that comes back keeps its changes in place",
     rule: "sends: return",
-    edits: edit(steps, "this.#turn.undo(() => this.#restore(before))", "this.#turn.undo()"),
+    edits: edit(
+      steps,
+      "this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))",
+      "this.#turn.undo()"
+    ),
     test: [sends, "leaves no change in place"]
   },
   {
@@ -212,7 +220,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-before-mark",
     what: "a send is stored before its name is marked",
     rule: "sends: marks",
-    edits: edit("src/sends/marks.ts", "const outcome = yield* process.keepClaim()", 'const outcome = "kept"'),
+    edits: edit("src/commit/recordWriter.ts", " || isInUse(taken.image.ledger)", ""),
     test: [repeated, "before its name is marked"]
   },
   {
@@ -289,7 +297,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-overload-answered",
     what: "a keyed call whose turn had no room is remembered as answered",
     rule: "sends: bounds",
-    edits: edit("src/process/keyedCalls.ts", " || envelope.turn?.isOverloaded === true", ""),
+    edits: edit("src/process/keyedCalls.ts", " || turn?.isOverloaded === true", ""),
     test: [bounds, "leaves no answer of a keyed call"]
   },
   {

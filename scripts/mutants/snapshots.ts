@@ -52,7 +52,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "kept-by-whom-it-was",
     what: "the choice of replicas ignores members that have changed while a state was being sent",
     rule: "H23",
-    edits: edit(where, "          this.#compare(process, wanted)\n", ""),
+    edits: edit("src/snapshots/replication.ts", "    this.#compare(process, nodes)\n", ""),
     test: ["test/services/snapshots/promises.test.ts", "has one copy with its state after the sides have met"]
   },
   {
@@ -91,7 +91,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit(
       "src/handoff/source.ts",
-      "    if (packed.withState) this.#snapshots.retain(process, section, epoch, packed.state)\n",
+      "    if (packed.withState) this.#replication.retain(process, section, epoch, packed.state)\n",
       ""
     ),
     test: ["test/services/handoff/lossAtEachStep.test.ts", "its target"]
@@ -124,25 +124,21 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "outdated-copy-overwrites",
     what: "a copy whose epoch has risen overwrites the stored changes of another copy",
     rule: "H23",
-    edits: edit(
-      "src/snapshots/catchUp.ts",
-      "!isLacked",
-      "stored !== null"
-    ),
+    edits: edit("src/protocol/rules/rows.ts", 'row.type === copy.type ? copy.resolution : "replace"', '"replace"'),
     test: [catchUp, "when restarts have raised its epoch"]
   },
   {
     id: "moved-copy-not-checked",
     what: "the target of a move trusts that its source was not outdated",
     rule: "H23",
-    edits: edit("src/process/ancestry.ts", "    this.#checkedEpoch = undefined\n", ""),
+    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || cursor.hasMovedHere"),
     test: [catchUp, "when moves have raised it"]
   },
   {
     id: "moved-on-before-stored",
     what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
     rule: "H23",
-    edits: edit("src/snapshots/catchUp.ts", "isFirstDue === true", "isFirstDue === undefined"),
+    edits: edit("src/handoff/packing.ts", "process.snapshots.isFirstDue", "false"),
     test: [catchUp, "however quickly it moves on"]
   },
   {

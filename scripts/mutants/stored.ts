@@ -20,8 +20,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "marker-not-inherited",
     what: "the end of a second registration lets a copy of the first one write again",
     rule: "rule 1",
-    edits: edit("src/snapshots/rowStore.ts", "wallMs(), this.strangersIn(last))", "wallMs())"),
-    test: [secondCluster, "registered and ended once more"]
+    edits: edit("src/protocol/rules/rows.ts", "union(before.ended, registrations,", "union(registrations,"),
+    test: ["test/protocol/rows.test.ts", "the last eight registrations"]
   },
   {
     id: "late-end-removes",
@@ -55,8 +55,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "ended-copy-overwrites",
     what: "a copy of an ended registration overwrites the state of the next one",
     rule: "rule 1",
-    edits: edit("src/snapshots/catchUp.ts", "stored !== undefined && stored.continuity !== claim.continuity", "false"),
-    test: [registeredAgain, "if a copy of its earlier registration crashes"]
+    edits: edit("src/protocol/rules/rows.ts", 'row.head.ended)) return "end"', 'row.head.ended)) return "replace"'),
+    test: ["test/protocol/rows.test.ts", "nothing is lost or revived"]
   },
   {
     id: "repeated-register-unstored",
@@ -85,9 +85,9 @@ export const storedMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "replica-overwrites-store",
-    what: "a copy that has started from a replica writes without reading the store",
+    what: "a copy that has started from a replica replaces a newer row",
     rule: "rule 1",
-    edits: edit("src/snapshots/recall.ts", "{ ...found, isStoreUnread: true }", "found"),
+    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || !cursor.hasOrigin"),
     test: [unreadStore, "takes a newer stored state in"]
   },
   {
@@ -96,20 +96,6 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit("src/registration/start.ts", "process?.snapshots?.ancestry.comesAfter(recalled.after, true)", "void 0"),
     test: [unreadStore, "from which the last holder was registered"]
-  },
-  {
-    id: "moves-with-store-unread",
-    what: "a copy moves before it has read the store",
-    rule: "rule 1",
-    edits: edit("src/handoff/packing.ts", "process.snapshots?.ancestry.isStoreUnread === true", "false"),
-    test: [unreadStore, "although its node leaves first"]
-  },
-  {
-    id: "merge-without-store",
-    what: "a merge without the store's answer counts as complete",
-    rule: "rule 1",
-    edits: edit("src/snapshots/snapshotMerger.ts", "snapshots.ancestry.noteStoreUnread(true)", "void 0"),
-    test: [unreadStore, "merges its stored state later"]
   },
   {
     id: "unsent-state-dropped",
@@ -127,9 +113,9 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a write that is under way brings the state of an ended name back",
     rule: "R2",
     edits: edit(
-      "src/snapshots/removals.ts",
-      "const isInDoubt = process !== undefined &&",
-      "const isInDoubt = process === null &&"
+      "src/commit/erasure.ts",
+      "if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true)",
+      "if (false)"
     ),
     test: [ended, "does not bring the state back"]
   },
@@ -137,7 +123,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "end-without-marker",
     what: "the removal of a state lets a copy behind a partition write",
     rule: "R2",
-    edits: edit("src/snapshots/rowStore.ts", "mayRun || isInDoubt", "isInDoubt"),
+    edits: edit("src/commit/erasure.ts", "if (mayRun && ", "if (false && "),
     test: [ended, "acknowledges nothing after the end"]
   },
   {
@@ -145,8 +131,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a name is registered again while its state is being removed",
     rule: "R2",
     edits: edit(
-      "src/snapshots/removals.ts",
-      "this.#core.closings.hold(sworm, name, ",
+      "src/commit/erasure.ts",
+      "this.#core.closings.hold(pending.sworm, pending.name, ",
       "this.#core.parts.fork("
     ),
     test: [ended, "takes nothing from the next registration"]
@@ -155,18 +141,14 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "removal-not-retried",
     what: "a state stays if the store is away when its name ends",
     rule: "R2",
-    edits: edit(
-      "src/snapshots/removals.ts",
-      "onFailure: () => this.#later(known, pauseMs)",
-      "onFailure: () => undefined"
-    ),
+    edits: edit("src/commit/erasure.ts", "if (!isErased) this.#later(next, pauseMs)", ""),
     test: [ended, "is removed when the store is back"]
   },
   {
     id: "ended-state-inherited",
     what: "a registration leaves the state of the one before in the store",
     rule: "R2",
-    edits: edit("src/snapshots/recall.ts", "this.#stored.markEnded({ sworm, name }, found)", "Effect.void"),
+    edits: edit("src/snapshots/recall.ts", "(yield* erase(this.#core, rows, process, end, afresh.base)) ?? ", ""),
     test: [ended, "does not return to the next registration"]
   },
   {

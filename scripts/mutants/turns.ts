@@ -2,7 +2,6 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const process = "src/process/localProcess.ts"
-const snapshots = "src/process/takeSnapshots.ts"
 const commits = "src/process/commits.ts"
 const listsOtherClaim = edit(
   "src/supervision/outdatedCopies.ts",
@@ -17,25 +16,21 @@ const atomic = "test/services/turns/atomic.test.ts"
 const outdated = "test/services/turns/outdated.test.ts"
 const timers = "test/services/turns/timers.test.ts"
 
-const withoutUndo = edit(commits, "if (isLost && this.#process.hasStore) this.#undo(envelope)", "")
+const withoutUndo = edit(commits, "isUndone: storage.hasStore", "isUndone: false")
 
 export const turnMutants: ReadonlyArray<Mutant> = [
   {
     id: "starts-without-store",
     what: "a process starts from its args while the store is away",
     rule: "rule 1",
-    edits: edit(
-      recall,
-      "if (failure === undefined || plan === undefined) return found",
-      "if (plan !== null) return found"
-    ),
+    edits: edit(recall, "failure === undefined || plan === undefined", "plan !== null"),
     test: [orders, "waits for the store however long"]
   },
   {
     id: "damaged-as-missing",
     what: "a stored snapshot that nobody can decode counts as missing",
     rule: "rule 1",
-    edits: edit(recall, "return found ?? { undecodable: failure.detail }", "return found"),
+    edits: edit(recall, "found ?? { undecodable: failure.detail }", "found"),
     test: [orders, "waits if that is damaged"]
   },
   {
@@ -49,21 +44,25 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "given-up-erased",
     what: "the stored state of a process that is given up is removed",
     rule: "rule 1",
-    edits: edit("src/services/listeners.ts", 'if (reason !== "GivenUp") stored.remove', "stored.remove"),
+    edits: edit("src/services/listeners.ts", 'hasRow && reason !== "GivenUp"', "hasRow"),
     test: [orders, "continues from its stored state when it is registered again"]
   },
   {
     id: "stop-before-accepted",
     what: "a stop is confirmed before the external store has accepted it",
     rule: "rule 2",
-    edits: edit("src/supervision/processOwner.ts", "if (accepted !== undefined) acceptedEnds.set(process, accepted)", ""),
+    edits: edit(
+      "src/supervision/processOwner.ts",
+      "if (accepted !== undefined) acceptedEnds.set(process, accepted)",
+      ""
+    ),
     test: ["test/etcd/finalEnds.test.ts", "does not confirm a stop that is not stored"]
   },
   {
     id: "interrupted-kept",
     what: "an interrupted turn keeps its changes",
     rule: "rule 2",
-    edits: edit(process, "    if (isCut) this.#undo(envelope, turn)\n", ""),
+    edits: edit("src/process/turnBounds.ts", "  if (isCut) undo(process, envelope, turn)\n", ""),
     test: [atomic, "with a key is undone"]
   },
   {
@@ -91,18 +90,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "refused-kept",
     what: "a change that the store has refused stays in the copy",
     rule: "rule 3",
-    edits: edit(
-      commits,
-      "if ((process.atHand ?? envelope) !== envelope) return",
-      "if (envelope !== undefined) return"
-    ),
+    edits: edit(commits, "isUndone: true", "isUndone: false"),
     test: [atomic, "undoes a change that the store refuses"]
   },
   {
     id: "lost-rival-blocks",
     what: "a copy is refused for ever by the snapshot of a rival that is lost",
     rule: "rule 5",
-    edits: edit("src/snapshots/rowStore.ts", "this.#onRefusal?.(process, stored)", ""),
+    edits: edit("src/commit/rowWriter.ts", "outdated.refusedByRow(process, row)", ""),
     test: ["test/services/turns/outdated.test.ts", "goes on from the rival's stored state"]
   },
   {
@@ -123,7 +118,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "record-too-late",
     what: "an image with a timer is stored before the name's record is due for it",
     rule: "rule 4",
-    edits: edit(snapshots, "this.#process.keepDue(dueMs),", 'Effect.succeed("kept" as const),'),
+    edits: edit("src/commit/recordWriter.ts", "const dueMs = noteDue(process, taken)", "const dueMs = Infinity"),
     test: [atomic, "is whole or absent"]
   },
   {
@@ -173,7 +168,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "state-ends-before-name",
     what: "the state of a durable name is removed before its end is stored",
     rule: "rule 1",
-    edits: edit("src/snapshots/removals.ts", "removal.isFinal ? removed(removal)", "true ? removed(removal)"),
+    edits: edit("src/commit/erasure.ts", "return isFinal ?", "return true ?"),
     test: ["test/services/turns/halfEnded.test.ts", "the store of names is away"]
   },
   {
@@ -198,14 +193,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "sleeper-not-merged",
     what: "an outdated copy with `resolveConflict` overwrites the state of one that has left memory",
     rule: "rule 5",
-    edits: [
-      ...edit(
-        "src/snapshots/catchUp.ts",
-        "catchesUp(core, process) || mergesStored(core, process)",
-        "catchesUp(core, process)"
-      ),
-      ...edit("src/supervision/outdatedCopies.ts", "noteStoreUnread(true)", "noteStoreUnread(false)")
-    ],
+    edits: edit("src/commit/resolution.ts", "isOrphan && !isAccounted", "isOrphan && !isMerging && !isAccounted"),
     test: [outdated, "takes in what that has stored"]
   },
   {
@@ -230,13 +218,6 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: ["test/services/turns/ordered.test.ts", "loses no deposit"]
   },
   {
-    id: "start-without-fence",
-    what: "a node that knows of no split reads a stored state without fencing it",
-    rule: "rule 5",
-    edits: edit("src/snapshots/recall.ts", "asked, plan?.everyMs === 0)", "asked)"),
-    test: [outdated, "overwrites nothing"]
-  },
-  {
     id: "merged-is-ancestor",
     what: "the target of a move takes the copies that its source lists as merged for ancestors",
     rule: "rule 5",
@@ -252,13 +233,6 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 5",
     edits: listsOtherClaim,
     test: ["test/services/turns/secondCluster.test.ts", "goes on after its snapshot was merged"]
-  },
-  {
-    id: "raised-without-state",
-    what: "an outdated copy that could not merge the stored state overwrites it",
-    rule: "rule 5",
-    edits: edit("src/supervision/outdatedCopies.ts", "noteStoreUnread(true)", "noteStoreUnread(false)"),
-    test: [outdated, "also without durable names"]
   },
   {
     id: "dropped-turn-keeps-timer",
@@ -288,7 +262,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "node-snapshot-as-own",
     what: "a copy takes a later snapshot of its node for its own",
     rule: "rule 5",
-    edits: edit(ancestry, "snapshot.epoch <= this.#writtenEpoch", "true"),
+    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || row.holder === node.section"),
     test: [outdated, "has left memory"]
   },
   {

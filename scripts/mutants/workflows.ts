@@ -8,16 +8,20 @@ const engine = "test/workflow/engine.test.ts"
 export const workflowMutants: ReadonlyArray<Mutant> = [
   {
     id: "part-of-unstored-log",
-    what: "a part of a log gets entries of a turn that may be undone",
+    what: "a part of a log gets entries of a turn whose commit is refused",
     rule: "logs",
-    edits: edit("src/Log.ts", "before === logIn(storedState) ?", "storedState !== undefined ?"),
-    test: [ownTurns, "stores no part with an entry of a turn that is undone"]
+    edits: edit(
+      "src/snapshots/rowStore.ts",
+      "this.writeItems(change.items)",
+      "this.writeItems([...change.items, ...change.parts])"
+    ),
+    test: ["test/services/commit/rules.test.ts", "writes no part of a log"]
   },
   {
     id: "unstored-part-sealed",
     what: "entries leave the state although their part is not stored",
     rule: "logs",
-    edits: edit("src/Log.ts", "onFailure: () => log,", "onFailure: () => withParts(log, parts),"),
+    edits: edit("src/snapshots/rowStore.ts", "hasParts: isDone", "hasParts: true"),
     test: [ownTurns, "keeps its entries in the state while parts"]
   },
   {
