@@ -96,7 +96,7 @@ export const makeSnapshots = (
       const { from, params } = within(snapshots, dialect, range)
       // PostgreSQL would read the whole table for a subquery
       const those = dialect === "sqlite" ? `IN (SELECT name FROM ${from})` : `= ANY(ARRAY(SELECT name FROM ${from}))`
-      const sql = `DELETE FROM ${snapshots} WHERE sworm = ? AND name ${those} RETURNING 1`
+      const sql = `DELETE FROM ${snapshots} WHERE sworm = CAST(? AS ${BYTES[dialect]}) AND name ${those} RETURNING 1`
       const removed = database.write([{ sql, params: [toBytes(range.sworm), ...params] }])
       return Effect.map(removed, ([rows]) => rows!.length)
     },
