@@ -13,6 +13,7 @@ import { runtimeNames } from "./runtimes.ts"
 import { allPlan, ciPlan, filesPlan, leftOutBy, quickPlan, SHARES, type Stage } from "./test/plans.ts"
 import type { Result } from "./test/result.ts"
 import { runStage } from "./test/stages.ts"
+import { changedPaths, MAX_TOUCHED, touchedBy } from "./test/touched.ts"
 
 const stop = (message: string): never => {
   console.error(`test: ${message}`)
@@ -30,7 +31,16 @@ for (const path of paths) if (!files.some((file) => matches(file, path))) stop(`
 const planOfCommit = (): ReadonlyArray<Stage> => {
   const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" })
   const number = parseInt(commit.slice(0, 7), 16)
-  return ciPlan(files, "SWORM_SHARE" in process.env ? currentShare() : { index: number % SHARES, of: SHARES }, number)
+  const share = "SWORM_SHARE" in process.env ? currentShare() : { index: number % SHARES, of: SHARES }
+  const touched = touchedBy(changedPaths(), files, number)
+  if (touched.length > MAX_TOUCHED) {
+    console.log(
+      `The change concerns more tests than fit into this run. Also run: npm test -- ${
+        touched.slice(MAX_TOUCHED).join(" ")
+      }`
+    )
+  }
+  return ciPlan(files, share, number, touched.slice(0, MAX_TOUCHED))
 }
 
 const planOf = (): ReadonlyArray<Stage> => {

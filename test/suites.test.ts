@@ -5,6 +5,7 @@ import { runtimeNames } from "../scripts/runtimes.ts"
 import { allPlan, ciPlan, leftOutBy, quickPlan, SHARES, type Stage } from "../scripts/test/plans.ts"
 import { isInShare, parseShare } from "./share.ts"
 import { dependsOnRuntime, isInMemory, listedPaths, suiteOf, testFiles } from "./suites.ts"
+import { touchedBy } from "../scripts/test/touched.ts"
 
 const files = testFiles()
 const textOf = (file: string): string => readFileSync(new URL(`../${file}`, import.meta.url), "utf8")
@@ -73,5 +74,24 @@ describe("a share", () => {
   it("is written like 3/8", () => {
     expect(parseShare("3/8")).toEqual({ index: 2, of: 8 })
     for (const text of ["0/8", "9/8", "3", "", "a/b"]) expect(() => parseShare(text)).toThrow("like 3/8")
+  })
+})
+
+describe("a change", () => {
+  const some = ["sql/backup", "sql/copy", "sql/rights", "sql/groupCommit", "observe/cli", "web/calls"].map((name) =>
+    `test/${name}.test.ts`
+  )
+
+  it.each([
+    ["docs/state.md", []],
+    ["adapters/sql/rights.ts", ["sql/rights", "sql/copy", "sql/backup"]],
+    ["adapters/cli/main.ts", ["observe/cli"]],
+    ["test/sql/copy.test.ts", ["sql/copy"]],
+    ["test/web/support.ts", ["web/calls"]]
+  ])("of %s selects the tests in real time that concern it", (path, names) => {
+    const touched = touchedBy([path], some, 1)
+    assert.deepStrictEqual(touched, names.map((name) => `test/${name}.test.ts`))
+    const plan = ciPlan(some, { index: 31, of: 32 }, 1, touched)
+    assert.includeMembers(plan.flatMap((stage) => "files" in stage ? stage.files : []), [...touched])
   })
 })

@@ -52,8 +52,8 @@ export const quickPlan = (files: Files): ReadonlyArray<Stage> => [
   { title: "quick tests", runtime: "node", files: of(files, "quick") }
 ]
 
-/** The stages of `.ci/run` after `npm test`. `firstSeed` and `share` change with the commit. */
-export const ciPlan = (files: Files, share: Share, firstSeed: number): ReadonlyArray<Stage> => {
+/** The stages of `.ci/run` after `npm test`. `firstSeed` and `share` change with the commit; `touched` files replace Node's share. */
+export const ciPlan = (files: Files, share: Share, firstSeed: number, touched: Files = []): ReadonlyArray<Stage> => {
   const on = (runtime: RuntimeName): Files => runtime === "node" ? files : files.filter(dependsOnRuntime)
   const inMemory = runtimeNames.map((runtime): Stage => ({
     title: "in memory",
@@ -65,12 +65,13 @@ export const ciPlan = (files: Files, share: Share, firstSeed: number): ReadonlyA
     const own = { ...share, index: (share.index + at * Math.floor(share.of / runtimeNames.length)) % share.of }
     const isShared = (file: string): boolean =>
       suiteOf(file) === "shared" || (runtime !== "node" && suiteOf(file) === "quick" && !isInMemory(file))
+    const drawn = on(runtime).filter(isShared).filter((_, n) => isInShare(own, n))
     return {
       title: `in real time, with share ${formatShare(own)}`,
       runtime,
       files: [
         ...of(on(runtime), "always", "cases"),
-        ...on(runtime).filter(isShared).filter((_, n) => isInShare(own, n))
+        ...runtime === "node" ? new Set([...touched, ...drawn.slice(touched.length)]) : drawn
       ],
       isAlone: true,
       share: own
