@@ -58,10 +58,11 @@ const apart: Readonly<Record<string, ReadonlyArray<string>>> = {
 }
 
 /** Rooms that contracts may import: those below all of them, and for single files those that implement them. */
-const underContracts = ["protocol", "util", "hosted", "schemas"]
+const underContracts = ["protocol", "util", "rows", "hosted", "schemas"]
 const entrances: Readonly<Record<string, ReadonlyArray<string>>> = {
   "src/Sworm.ts": ["calls", "following", "process"],
   "src/Daemons.ts": ["process"],
+  "src/States.ts": ["snapshots"],
   "src/VirtualNetwork.ts": ["transport"]
 }
 
@@ -76,6 +77,7 @@ const underAdapters: Readonly<Record<string, ReadonlyArray<string>>> = {
   cli: ["inspection"],
   remote: ["schemas"],
   setup: ["calls"],
+  sql: ["rows"],
   web: ["calls", "hosted", "process", "schemas"],
   websocket: ["transport"]
 }

@@ -33,7 +33,7 @@
  */
 import { Effect, Option, type Schema } from "effect"
 import { type CallError, InvalidInput } from "./SwormError.ts"
-import { type CollectingSelf, collectionsOf, type DeclaredCollection, type EntryAccess } from "./hosted/ownCode.ts"
+import { type CollectingSelf, collectionsOf, type DeclaredCollection, type EntryAccess } from "./hosted/collections.ts"
 import type { EntryKey } from "./protocol/rules/collections.ts"
 import { EntryCoder, UnfitEntry } from "./schemas/entryCoder.ts"
 import { versionedCodec } from "./schemas/versionedCodec.ts"

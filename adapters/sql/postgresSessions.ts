@@ -59,7 +59,8 @@ export const sendToPostgres = (
   )
 
 /**
- * Unless `isConditional`, `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed, and a transaction that is
+ * Unless `isConditional`, `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed,
+ * and a transaction that is
  * given up can't arrive after the next one, and overwrite it.
  */
 export const writeInPostgres = (

@@ -9,7 +9,7 @@
 import { Effect, Semaphore } from "effect"
 import type { DurableParts } from "../durable/parts.ts"
 import type { Core } from "../node/core.ts"
-import type { RowBase } from "../process/rowCursor.ts"
+import type { RowBase } from "../rows/rowCursor.ts"
 import { union } from "../protocol/rules/claims.ts"
 import { areEnded, endedIn } from "../protocol/rules/durableNames.ts"
 import { sectionOfClaim } from "../protocol/rules/ids.ts"

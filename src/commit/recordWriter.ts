@@ -8,12 +8,12 @@ import type { LentRecord } from "../durable/nameWriter.ts"
 import type { DurableParts } from "../durable/parts.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../process/storage.ts"
+import { type CommitOutcome, dueMsOf, END_MS, FAILED, STORED, SUPERSEDED, type Taken } from "../process/storage.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { dueAt, isUnstored, LOST } from "../protocol/rules/durableNames.ts"
 import { isInUse } from "../protocol/rules/sends.ts"
-import { areSameTimers, earliestMs, type TimerList } from "../protocol/rules/timers.ts"
+import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import type { SupervisionParts } from "../supervision/parts.ts"
 
@@ -27,9 +27,9 @@ const stored = Exit.succeed(STORED)
 
 const timersOf = (claim: Claim, { image }: Taken): TimerList => image.agenda?.timers ?? extrasOf(claim).timers
 
-/** Returns the time of the first timer of an image that has changed its timers, and records that the store may have it. */
-const noteDue = ({ snapshots }: LocalProcess, { image: { agenda } }: Taken): number => {
-  const dueMs = agenda === undefined || agenda === snapshots!.lastAgenda ? Infinity : earliestMs(agenda.timers)
+/** Returns when an image with a changed agenda has to run, for a timer or for its end, and records that the store may have it. */
+const noteDue = ({ snapshots }: LocalProcess, { image: { agenda }, takenMs }: Taken): number => {
+  const dueMs = agenda === snapshots!.lastAgenda ? Infinity : dueMsOf(agenda, takenMs)
   snapshots!.mayBeDue(dueMs)
   return dueMs
 }
@@ -48,6 +48,7 @@ export class RecordWriter {
     if (!durable.isIn(rows?.transactions?.names) || !durable.keeps(sworm) || !snapshots!.isEachCall) return false
     const claim = core.names.claimOf(process)
     if (claim === undefined || snapshots!.row.base?.over.fence !== "none") return false
+    if (taken.image.agenda?.isStopping === true) return false
     const isChanged = isUnstored(claim) || !areSameTimers(timersOf(claim, taken), extrasOf(claim).timers)
     return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0
   }
@@ -79,6 +80,14 @@ export class RecordWriter {
     if (dueMs < Infinity && dueMs < (dueAt(claim, core.parts.wallMs()) ?? Infinity)) durable.claimed(sworm, name, claim)
     const isNeeded = dueMs < Infinity || isInUse(taken.image.ledger) || durable.mayHaveRival(sworm, claim)
     return isNeeded ? this.settled(process) : stored
+  }
+
+  /** Makes the record due before the row gets an end, so that another node finishes that end after a crash. */
+  writeBeforeEnd(process: LocalProcess): Effect.Effect<unknown> {
+    const claim = this.#parts.core.names.claimOf(process)
+    if (claim === undefined || extrasOf(claim).leaseMs !== undefined) return Exit.void
+    process.snapshots!.mayBeDue(process.wallMs() + END_MS)
+    return this.confirm(process)
   }
 
   /** Waits until the record has the claim. */

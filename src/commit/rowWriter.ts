@@ -8,7 +8,7 @@ import type { LentRecord } from "../durable/nameWriter.ts"
 import type { DurableParts } from "../durable/parts.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { RowBase } from "../process/rowCursor.ts"
+import type { RowBase } from "../rows/rowCursor.ts"
 import { type CommitOutcome, FAILED, RETRY_MS, STORED, SUPERSEDED, type Taken } from "../process/storage.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
@@ -154,6 +154,7 @@ export class RowWriter {
     const cursor = snapshots.row
     return Effect.gen({ self: this }, function* () {
       const { otherChangedMs } = cursor
+      yield* this.#parts.records.writeBeforeEnd(process)
       for (let refusals = 0; refusals < MAX_REFUSALS && cursor.otherChangedMs === otherChangedMs; refusals++) {
         const claim = core.names.claimOf(process)
         if (claim === undefined || !isDue()) return FAILED

@@ -29,7 +29,7 @@ import type { NoAnswer, NoAnswerReason } from "../requests/requests.ts"
 import { failed, goesAtOnce, type Packed, Packer } from "./packing.ts"
 import { Refusals } from "./refusals.ts"
 import { type MoveOffer, type Released, TargetRequests } from "./targetRequests.ts"
-import type { Replication } from "../snapshots/replication.ts"
+import type { SnapshotReplication } from "../snapshots/replication.ts"
 
 const failures: Readonly<Record<NoAnswerReason, HandoffFailure>> = {
   Unreachable: "Unreachable",
@@ -65,14 +65,14 @@ class MoveInProgress {
 
 export class Mover {
   readonly #core: Core
-  readonly #replication: Replication
+  readonly #replication: SnapshotReplication
   readonly #confirmedFloors: ConfirmedFloors
   readonly #packer: Packer
   readonly #requests: TargetRequests
   /** Rejected offers, by process and target. */
   readonly refusals: Refusals
 
-  constructor(core: Core, replication: Replication) {
+  constructor(core: Core, replication: SnapshotReplication) {
     this.#replication = replication
     this.#core = core
     this.#confirmedFloors = new ConfirmedFloors(core.parts.dispatch)

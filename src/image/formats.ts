@@ -131,3 +131,14 @@ export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): 
     return Exit.fail(error)
   }
 }
+
+/** Decodes answers that were stored one by one; `undefined` if there are none. */
+export const decodeSpilled = (
+  stored: ReadonlyArray<Uint8Array>,
+  now: Moment,
+  rememberMs: number
+): KeyedAnswers | undefined =>
+  stored.map((bytes) => KeyedAnswers.decode(bytes, now, rememberMs)).reduce<KeyedAnswers | undefined>(
+    KeyedAnswers.merge,
+    undefined
+  )

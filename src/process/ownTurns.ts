@@ -28,7 +28,7 @@ export const OwnTurn: Message = {
   untimed: Infinity
 }
 
-interface Committer {
+interface TurnTaker {
   readonly name: string
   readonly status: ProcessStatus
   readonly queued: ReadonlyArray<Envelope>
@@ -47,7 +47,7 @@ export const forward = (): never => {
   throw new Error("a commit can't be forwarded")
 }
 
-const attempt = (process: Committer, change: () => Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> =>
+const attempt = (process: TurnTaker, change: () => Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> =>
   Effect.suspend(() => {
     const { hasRun, isServing, status } = process
     // a move waits for the end of `run`, whose finalizers may commit
@@ -73,7 +73,7 @@ const attempt = (process: Committer, change: () => Effect.Effect<unknown, unknow
   })
 
 export const commitOwnTurn = <A, E, R>(
-  process: Committer,
+  process: TurnTaker,
   change: Effect.Effect<A, E, R>,
   deadlines: Alarms | undefined,
   timeoutMs: number
@@ -98,7 +98,7 @@ export const commitOwnTurn = <A, E, R>(
   })
 
 /** Removes the commits from the mailbox of a process that ceases to serve. They are tried again if it goes on. */
-export const recallOwnTurns = (process: Committer): void => {
+export const recallOwnTurns = (process: TurnTaker): void => {
   for (const envelope of process.queued.filter(({ message }) => message === OwnTurn)) {
     if (process.cancel(envelope)) envelope.answer(Exit.succeed(RECALLED))
   }

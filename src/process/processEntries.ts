@@ -4,7 +4,7 @@
  */
 import { Effect, Exit } from "effect"
 import { CallError, StoreUnavailable } from "../SwormError.ts"
-import type { EntryAccess } from "../hosted/ownCode.ts"
+import type { EntryAccess } from "../hosted/collections.ts"
 import { lastWriteOf, setLastWrite } from "../image/image.ts"
 import {
   entryPrefix,

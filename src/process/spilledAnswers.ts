@@ -5,11 +5,12 @@
 import { Effect } from "effect"
 import type { HostedType } from "../hosted/hosted.ts"
 import { expiringAt, isExpiring } from "../protocol/rules/collections.ts"
-import { KeyedAnswers, scopedId } from "../protocol/rules/keyedAnswers.ts"
+import { scopedId } from "../protocol/rules/keyedAnswers.ts"
 import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
 import type { Envelope } from "./envelope.ts"
 import { idOfKeyed, momentOf, type SpilledAnswers } from "./keyedCalls.ts"
 import { type CollectingProcess, ProcessEntries } from "./processEntries.ts"
+import { decodeSpilled } from "../image/formats.ts"
 
 /** Limit of the queued messages whose keys a read includes. */
 const READ_AHEAD = 128
@@ -39,7 +40,6 @@ export const spilledAnswersOf = (process: SpillingProcess): SpilledAnswers | und
   if (access === undefined) return undefined
   const entries = new ProcessEntries(process)
   const { rememberKeysMs } = process.type.options
-  const decode = (bytes: Uint8Array): KeyedAnswers => KeyedAnswers.decode(bytes, momentOf(process), rememberKeysMs)
   return {
     hasRoom: access.isShared && entries.generations !== undefined,
     find: (id, caller) => {
@@ -52,10 +52,7 @@ export const spilledAnswersOf = (process: SpillingProcess): SpilledAnswers | und
       const keys = [...own, ...next.flatMap((one) => entryKeysOf(one, caller))]
       return Effect.map(entries.getExpiring(keys), (found) => {
         absences.set(process, { epoch, keys: new Set(keys.filter((_, at) => found[at]!.length === 0)) })
-        return found.slice(0, own.length).flat().map(decode).reduce<KeyedAnswers | undefined>(
-          KeyedAnswers.merge,
-          undefined
-        )
+        return decodeSpilled(found.slice(0, own.length).flat(), momentOf(process), rememberKeysMs)
       })
     },
     add: (id, caller, answer) => {

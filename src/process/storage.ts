@@ -1,11 +1,12 @@
 /** The interface between the snapshots of a process and its node, which commits them (`src/commit`). */
 import type { Effect } from "effect"
 import type { LogParts } from "../hosted/ownCode.ts"
-import type { Image } from "../image/image.ts"
+import type { Agenda, Image } from "../image/image.ts"
 import type { PackedState } from "../image/packedState.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { SnapshotId } from "../protocol/rules/snapshots.ts"
 import type { FoundItems, ItemQuery } from "../rows/transactions.ts"
+import { earliestMs } from "../protocol/rules/timers.ts"
 
 export type CommitOutcome =
   | { readonly _tag: "Stored" }
@@ -71,3 +72,10 @@ export interface StorageOwner<P> {
   /** Whether the record of a durable name is that of another copy. */
   isOutdated(process: P): Effect.Effect<boolean>
 }
+
+/** How long after a stored `stop` the name's record wakes the process, unless it has ended by then. */
+export const END_MS = 10_000
+
+/** When a process with this agenda, stored at `atMs`, has to run. */
+export const dueMsOf = (agenda: Agenda | undefined, atMs: number): number =>
+  agenda === undefined ? Infinity : Math.min(earliestMs(agenda.timers), agenda.isStopping ? atMs + END_MS : Infinity)

@@ -21,7 +21,6 @@ import type { SnapshotPlan } from "../hosted/hosted.ts"
 import { warn } from "../util/log.ts"
 import { decodeImage, unpackImage } from "../image/formats.ts"
 import { type Agenda, agendaOf, capture, type Image, install, setAgenda } from "../image/image.ts"
-import { earliestMs } from "../protocol/rules/timers.ts"
 import { Ancestry } from "./ancestry.ts"
 import { type CommittingProcess, TurnCommits } from "./commits.ts"
 import { momentOf } from "./keyedCalls.ts"
@@ -29,10 +28,11 @@ import type { BeforeAnswer } from "./envelope.ts"
 import { bytesOf, equal, type PackedState, unpackState } from "../image/packedState.ts"
 import { checkFields } from "./codeMistakes.ts"
 import { type Order, withOrder } from "../protocol/rules/rows.ts"
-import { RowCursor } from "./rowCursor.ts"
+import { RowCursor } from "../rows/rowCursor.ts"
 import {
   type Captured,
   type CommitOutcome,
+  dueMsOf,
   FAILED,
   type ItemAccess,
   RETRY_MS,
@@ -290,9 +290,9 @@ export class ProcessSnapshots {
     return this.#lastImage?.agenda
   }
 
-  /** When the earliest timer of any image that the store may have is due. */
+  /** When the earliest timer or `stop` of any image that the store may have is due. */
   get dueMs(): number {
-    return Math.min(this.#unsureDueMs, earliestMs(this.lastAgenda?.timers ?? []))
+    return Math.min(this.#unsureDueMs, dueMsOf(this.lastAgenda, this.#lastMs))
   }
 
   /** Records that the store may have an image with a timer at this time. */

@@ -1,6 +1,6 @@
 /** Checks and encodes the keys and values of one collection. */
 import { Exit } from "effect"
-import type { DeclaredCollection, EntryAccess } from "../hosted/ownCode.ts"
+import type { DeclaredCollection, EntryAccess } from "../hosted/collections.ts"
 import {
   decodeKey,
   encodeKey,
@@ -19,7 +19,7 @@ import { describe } from "../util/describe.ts"
 /** A key, a value or a range that doesn't fit its collection. */
 export class UnfitEntry extends Error {}
 
-interface KeyRange {
+interface EntryRange {
   readonly prefix?: string | undefined
   readonly after?: EntryKey | undefined
   readonly before?: EntryKey | undefined
@@ -57,7 +57,7 @@ export class EntryCoder {
     return keys.map((key) => this.key(key))
   }
 
-  range({ after, before, limit = 100, prefix, reverse }: KeyRange): Parameters<EntryAccess["list"]>[1] {
+  range({ after, before, limit = 100, prefix, reverse }: EntryRange): Parameters<EntryAccess["list"]>[1] {
     if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_ENTRIES) {
       throw new UnfitEntry(`the limit of a page is from 1 to ${MAX_PAGE_ENTRIES}, not ${limit}`)
     }

@@ -9,6 +9,7 @@ import { tagVersion, untagVersion } from "../protocol/wire/versionTag.ts"
 import { describe } from "../util/describe.ts"
 import { showPath } from "./misfits.ts"
 import { collectUnknownFields, withUnknownFields } from "./unknownFields.ts"
+import { REDACTED_SCHEMA_ID } from "../util/effectInternals.ts"
 
 const REDACTED = "~redacted"
 const LOG = "~log"
@@ -56,7 +57,7 @@ const hasSecret = (value: unknown): boolean =>
 const mayHaveSecret = (schema: SchemaAST.AST): boolean =>
   reaches(
     schema,
-    ({ id }) => id === "effect/schema/Redacted",
+    ({ id }) => id === REDACTED_SCHEMA_ID,
     (one) => SchemaAST.isAST(one) && one._tag === "Suspend" ? [one.thunk()] : []
   )
 

@@ -3,7 +3,8 @@
  * collections have the same ones.
  */
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
-import { collectionsOf, typesWithLogs } from "../hosted/ownCode.ts"
+import { collectionsOf } from "../hosted/collections.ts"
+import { typesWithLogs } from "../hosted/ownCode.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 
 const NOT_FENCED = "this node has no snapshot store with conditional writes. Provide one to the backend, such as " +

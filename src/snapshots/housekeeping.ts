@@ -1,5 +1,5 @@
 /** The items by which commits queue work for the sweeper, and by which collections outlast a node of an earlier release. */
-import type { RowBase } from "../process/rowCursor.ts"
+import type { RowBase } from "../rows/rowCursor.ts"
 import { KEEP_ENDS_MS } from "../protocol/rules/durableNames.ts"
 import type { ProcessRow, RowHead } from "../protocol/rules/rows.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"

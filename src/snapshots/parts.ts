@@ -5,7 +5,7 @@ import { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { Gathering } from "./gathering.ts"
 import { SnapshotKeeper } from "./keptForOthers.ts"
 import { Recall } from "./recall.ts"
-import { Replication } from "./replication.ts"
+import { SnapshotReplication } from "./replication.ts"
 import { RowStore } from "./rowStore.ts"
 import { SnapshotMerger } from "./snapshotMerger.ts"
 import { StoreSharing } from "./storeSharing.ts"
@@ -19,7 +19,7 @@ export interface SnapshotParts {
   readonly recall: Recall
   readonly merger: SnapshotMerger
   readonly keeper: SnapshotKeeper
-  readonly replication: Replication
+  readonly replication: SnapshotReplication
 }
 
 export const makeSnapshots = (core: Core, store: SnapshotStore | undefined): SnapshotParts => {
@@ -35,6 +35,6 @@ export const makeSnapshots = (core: Core, store: SnapshotStore | undefined): Sna
     recall: new Recall(core, gathering, sharing, rows),
     merger,
     keeper: new SnapshotKeeper(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),
-    replication: new Replication(core, sharing, table)
+    replication: new SnapshotReplication(core, sharing, table)
   }
 }

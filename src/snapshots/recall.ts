@@ -27,7 +27,7 @@ import {
 import { parkedBy, ParkedStates } from "./parkedStates.ts"
 import { applyHandled, decodeHandled } from "../image/handled.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { RowBase } from "../process/rowCursor.ts"
+import type { RowBase } from "../rows/rowCursor.ts"
 import {
   type ClaimDetails,
   isEndedRow,

@@ -39,7 +39,7 @@ interface Avoided {
   readonly isFull: boolean
 }
 
-export class Replication {
+export class SnapshotReplication {
   readonly #core: Core
   readonly #sharing: StoreSharing
   /** Snapshots that this node keeps for others. */

@@ -1,7 +1,7 @@
 /** Replaces the row of a name that has ended by a small one without data, and removes its items. */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
-import type { RowBase } from "../process/rowCursor.ts"
+import type { RowBase } from "../rows/rowCursor.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { type Claim, union } from "../protocol/rules/claims.ts"
 import { partKeysOf } from "../protocol/rules/logs.ts"

@@ -13,7 +13,7 @@ import type { Held } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { ROW_STORE_KEY } from "../protocol/wire/entries.ts"
 import type { RowStore } from "./rowStore.ts"
-import { collectionsOf } from "../hosted/ownCode.ts"
+import { collectionsOf } from "../hosted/collections.ts"
 import { contradicts, drawTicket, formatStoreLog, parseStoreLog, readStoreLog, type StoreLog } from "./storeLog.ts"
 
 const RETRY_MS = 5000

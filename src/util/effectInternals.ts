@@ -216,3 +216,6 @@ export const clientMiddlewareOf = (
 
 /** The key of effect's `WebCrypto`, whose module the oldest supported effect lacks. */
 export const WebCrypto: Context.Service<unknown, unknown> = Context.Service<unknown>("effect/crypto/WebCrypto")
+
+/** The id in the annotations of `Schema.Redacted`, which no public function recognizes. */
+export const REDACTED_SCHEMA_ID = "effect/schema/Redacted"

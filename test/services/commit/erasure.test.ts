@@ -27,6 +27,11 @@ eitherWay((start, transactions) => {
       assert.isTrue(isKilled || writes > 2)
       await wallet.restart()
       await wallet.pass(120_000)
+      // the first write of an end that the process decides only makes its record due
+      if (writes === 1 && end !== unregister && lease === undefined) {
+        assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [COINS, COINS])
+        continue
+      }
       left.push(...(await wallet.traces()).map((kind) => `${kind} after write ${writes}`))
       await expect(wallet.coins("a"), `write ${writes}`).rejects.toThrow()
       await wallet.until(async () => (await wallet.traces()).length === 0)
@@ -50,7 +55,8 @@ eitherWay((start, transactions) => {
       await wallet.pass(60_000)
       left.push(...(await wallet.traces()).map((kind) => `${kind} after write ${writes}`))
     }
-    assert.isEmpty(left, `left after the end: ${left}`)
+    // without transactions, no row lists a block of answers until the write after it
+    assert.isEmpty(left.filter((one) => transactions || !one.startsWith("answers")), `left after the end: ${left}`)
   })
 
   it("A reset with dropState erases the log and the answers", async () => {

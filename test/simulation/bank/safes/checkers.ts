@@ -25,6 +25,10 @@ const isVoid = ({ puts }: SafeRecord, stop: Stop, life: string): boolean =>
   (stop.life !== life && stop.life !== "") ||
   puts.some((put) => put.life === life && put.count > stop.count && put.doneMs < stop.atMs)
 
+/** The end of a name that isn't durable succeeds without the store, which alone could tell a copy behind a split. */
+const isUntold = ({ name, troubledEndsMs }: SafeRecord, doneMs: number): boolean =>
+  isVolatile(name) && troubledEndsMs?.includes(doneMs) === true
+
 const stopsBefore = ({ stops }: SafeRecord, { atMs }: Audit) => stops.filter((stop) => stop.atMs < atMs)
 
 /** An order without an acknowledgement can take effect at any later time. */
@@ -32,7 +36,9 @@ const mayHaveEnded = (safe: SafeRecord, { life, sentMs }: Put, audit: Audit): bo
   audit.content?.life !== life && (
     safe.name === LEASED ||
     safe.ends.some(({ by, doneMs }) =>
-      doneMs >= sentMs && (by !== "reset" || audit.content !== undefined || stopsBefore(safe, audit).length > 0)
+      (doneMs >= sentMs ||
+        (isUntold(safe, doneMs) && safe.puts.some((put) => put.life === life && put.doneMs < doneMs))) &&
+      (by !== "reset" || audit.content !== undefined || stopsBefore(safe, audit).length > 0)
     ) ||
     stopsBefore(safe, audit).some((stop) => !isVoid(safe, stop, life))
   )
@@ -118,10 +124,8 @@ const ends: Checker = {
     const firstMs = Math.min(...safe.ends.map(({ sentMs }) => sentMs), ...safe.stops.map(({ atMs }) => atMs))
     const life = safe.puts.find(({ doneMs }) => doneMs < firstMs)?.life
     return safe.ends.filter(({ doneMs }) => life !== undefined && doneMs < Infinity).flatMap(({ by, doneMs }) => {
-      // such an end succeeds without the store, which alone could tell a copy behind a split
-      const isUntold = isVolatile(safe.name) && safe.troubledEndsMs?.includes(doneMs) === true
       const seen = [
-        ...safe.puts.filter((put) => !isUntold && put.life === life && put.sentMs > doneMs).map((put) =>
+        ...safe.puts.filter((put) => !isUntold(safe, doneMs) && put.life === life && put.sentMs > doneMs).map((put) =>
           at(put.doneMs)
         ),
         ...contentsOf(safe).filter((audit) => audit.life === life && audit.atMs > doneMs).map(({ when }) => when)
