@@ -1,6 +1,6 @@
 // The arrangement of the tests: every test is reachable by a command, and those that claim virtual time have it.
 import { readFileSync } from "node:fs"
-import { describe, expect, it } from "vitest"
+import { assert, describe, expect, it } from "vitest"
 import { runtimeNames } from "../scripts/runtimes.ts"
 import { allPlan, ciPlan, leftOutBy, quickPlan, SHARES, type Stage } from "../scripts/test/plans.ts"
 import { isInShare, parseShare } from "./share.ts"

@@ -23,6 +23,7 @@ import type { SupervisionParts } from "../supervision/parts.ts"
 import { RecordWriter } from "./recordWriter.ts"
 import { logPartsIn } from "./rowItems.ts"
 import { RowWriter } from "./rowWriter.ts"
+import { PageCache } from "../rows/pageCache.ts"
 
 const NOTHING = new Uint8Array()
 
@@ -37,6 +38,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   readonly logParts: LogParts | undefined
   readonly #parts: CommitterParts
   readonly #records: RecordWriter
+  readonly #pages = new PageCache()
   readonly #row: RowWriter | undefined
 
   constructor(parts: CommitterParts) {
@@ -123,7 +125,12 @@ export class Committer implements StorageOwner<LocalProcess> {
     return {
       isShared: sharing.isCached(process),
       newId: () => rows.newId(),
-      read: (query) => rows.requests.run(`read entries of "${name}"`, () => transactions.items(sworm, name, query))
+      read: (query) => {
+        const page = this.#pages.get(process.snapshots!.row.base?.head.id, query)
+        if (page !== undefined) return Effect.succeed(page)
+        const read = rows.requests.run(`read entries of "${name}"`, () => transactions.items(sworm, name, query))
+        return Effect.tap(read, (found) => Effect.sync(() => this.#pages.put(query, found)))
+      }
     }
   }
 

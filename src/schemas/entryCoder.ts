@@ -82,7 +82,8 @@ export class EntryCoder {
   decode(key: EntryKey, bytes: Uint8Array): unknown {
     let decoded: Exit.Exit<unknown, unknown>
     try {
-      decoded = this.#declared.codec.decode(msgpack.decode(bytes))
+      // copied, since binary fields are views of these bytes, which later reads may share
+      decoded = this.#declared.codec.decode(msgpack.decode(new Uint8Array(bytes)))
     } catch (error) {
       decoded = Exit.fail(error)
     }
