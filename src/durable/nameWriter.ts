@@ -80,7 +80,7 @@ export interface NameWriterParts {
 export class NameWriter {
   readonly #parts: NameWriterParts
   readonly #waiting = new Map<string, UnwrittenName>()
-  #writing: ReadonlyMap<string, UnwrittenName> = new Map()
+  #writing: Map<string, UnwrittenName> = new Map()
   /** Waiting names whose write has failed, until the pause is over. */
   readonly #paused = new Set<string>()
   /** Names whose records are lent, with the writes that were waiting then. Later ones wait for the outcome. */
@@ -182,7 +182,7 @@ export class NameWriter {
     step: () => {}
   })
 
-  #take(): ReadonlyMap<string, UnwrittenName> {
+  #take(): Map<string, UnwrittenName> {
     const some = new Map<string, UnwrittenName>()
     for (const [key, pending] of this.#waiting) {
       if (this.#paused.has(key) || this.#lent.has(key)) continue
@@ -228,7 +228,7 @@ export class NameWriter {
   /** Writes what it can, and returns the names whose records have to be read: another node may have replaced them. */
   #attempt(replacements: ReadonlyArray<Replacement>): Effect.Effect<ReadonlyArray<UnwrittenName>, string> {
     const { access, endedByForce, hasRow, keptMark, recent, refused } = this.#parts
-    return Effect.gen(function* () {
+    return Effect.gen({ self: this }, function* () {
       const unsure = new Set<UnwrittenName>()
       const decided = replacements.flatMap(({ isRead, pending, stored }) => {
         const known = stored === undefined ? undefined : access.decode(stored)
@@ -265,6 +265,8 @@ export class NameWriter {
       }
       for (const { after, outcome, pending } of decided) {
         if (unsure.has(pending)) continue
+        // its caller goes on at once, and may borrow the record
+        if (outcome === "written") this.#writing.delete(keyOf(pending.sworm, pending.name))
         settle(pending, outcome)
         if (outcome !== "written") refused(pending.sworm, pending.name, outcome, after)
         else if (hasKeptMark(after, pending.write)) keptMark?.(pending.sworm, pending.name)

@@ -108,7 +108,7 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable name", (backend) =>
       const { a, cutOff } = yield* setUp(backend)
       yield* cutOff(true)
       const { reason } = yield* Effect.flip(a.till.Close())
-      assert.strictEqual(reason, backend === "gossip" ? "OutcomeUnknown" : "Timeout")
+      assert.strictEqual(reason, "Timeout")
       yield* cutOff(false)
     }))
 

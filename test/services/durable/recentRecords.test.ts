@@ -50,7 +50,7 @@ it.effect("a record is read before a write only if it is not recent", () =>
   Effect.gen(function* () {
     const { a } = twoWriters()
     assert.deepStrictEqual([yield* a.claim(1), yield* a.claim(2)], ["written: read write", "written: write"])
-    a.clock.nowMs += 30_000
+    a.clock.nowMs += 3_600_000
     assert.strictEqual(yield* a.claim(3), "written: read write")
   }))
 

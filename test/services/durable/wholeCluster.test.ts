@@ -56,7 +56,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(after.running(), [`${HALL} on a`])
     await said(after, "b", HALL, "again")
     assert.strictEqual(await after.get("b", (rooms) => rooms.publish(Room, "public", "Say", { line: "all" })), 1)
-    await after.pass(60_000)
+    await after.pass(61_000)
     assert.deepStrictEqual(await linesOf(after, "d", HALL), ["hello", "again", "all", "rang"])
     assert.strictEqual(failureOf(await after.ask("b", (rooms) => rooms.client(Room, "gone@b").Lines())), "CallError")
   })

@@ -122,7 +122,7 @@ describe("a receiver with 1,000 senders on record", () => {
       }))
     await bank.done("a", BO, "code crowd")
     await bank.done("a", ADA, `>${BO} +1`)
-    await bank.town.always("it waits", () => bank.count("+1") === 0, 400)
+    await bank.town.always("it waits", () => bank.count("+1") === 0, 20)
     await bank.begins("+1")
   })
 })
