@@ -484,10 +484,10 @@ export interface Implementation<
    */
   readonly run?: ((self: Self<State, Rpcs, Args, Held>) => Effect.Effect<unknown, ER, RR>) | undefined
   /**
-   * Called before a move. Default: `resume` with the state, or `restart` if the type has none or `handoff` is off. A
-   * passive process holds nothing: if its type has an `acquire`, it is not asked, and takes its state along.
-   * While `run` is active it is asked first, so that `ignore` interrupts nothing, and may be asked again after `run` has
-   * ended. Like a move that fails, that needs a function which can be called more than once.
+   * Called before a move. Default: `resume` with the state, or `restart` if the type has none or `handoff` is off.
+   * Sworm may call it several times for one move, so it must be safe to repeat. For example, Sworm calls it while `run` is
+   * active, so that `ignore` interrupts nothing, and may call it again after `run` has ended. Sworm doesn't call it for a
+   * passive process whose type has an `acquire`, because the resource is closed. Such a process moves with its state.
    */
   readonly beginHandoff?: ((self: Self<State, Rpcs, Args, Held>) => Effect.Effect<HandoffAnswer<State>>) | undefined
   /**

@@ -18,7 +18,8 @@ const commentsOf = (source: string): ReadonlyArray<string> =>
   source.split("\n").flatMap((line) => /^\s*\/?\*.*|(?:^|\s)\/\/ .*/.exec(line) ?? [])
 
 /** The page without its one table that names commits. */
-const withoutBuilds = (page: string): string => page.replace(/(^## What earlier builds lack\n[^]*?)(?:^\|.*\n)+/m, "$1")
+const withoutBuilds = (page: string): string =>
+  page.replace(/(^### What earlier builds lack\n[^]*?)(?:^\|.*\n)+/m, "$1")
 
 describe("dates and commit hashes", () => {
   it("are found in prose and in comments, and not in numbers, words or code", () => {
@@ -28,7 +29,7 @@ describe("dates and commit hashes", () => {
 
   it("are in no page, except in the table of earlier builds", () => {
     const found = [...readPages()].flatMap(([path, page]) =>
-      historyIn(path, (path === "docs/upgrading.md" ? withoutBuilds(page) : page).split("\n"))
+      historyIn(path, (path === "docs/earlier-releases.md" ? withoutBuilds(page) : page).split("\n"))
     )
     expect(found).toEqual([])
   })

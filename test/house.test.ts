@@ -37,7 +37,18 @@ describe("CONTRIBUTING", () => {
 describe("the page about the code", () => {
   it("leads from each of the words to files that are there", () => {
     const files = tableOf(code, "| word | file |")
-    const words = files.flatMap(([of]) => of!.split(", "))
+    const onlyInManual = [
+      "client",
+      "conditional write",
+      "copy",
+      "dashboard",
+      "host",
+      "name store",
+      "sleeping",
+      "snapshot store",
+      "strict backend"
+    ]
+    const words = [...files.flatMap(([of]) => of!.split(", ")), ...onlyInManual]
     const terms = tableOf(read("docs/concepts.md"), "| term | also called | meaning |")
     expect(terms.length).toBeGreaterThan(20)
     const isFiled = (names: string): boolean => names.split(", ").every((name) => words.includes(name))

@@ -67,7 +67,8 @@ const using: Array<Item> = [
       page("Guarantees", "/guarantees"),
       page("Options and limits", "/options"),
       page("Performance", "/performance"),
-      page("Coming from others", "/coming-from")
+      page("Coming from others", "/coming-from"),
+      page("Earlier releases", "/earlier-releases")
     ]
   }
 ]
@@ -98,7 +99,7 @@ const workingPaths = ["/project/contributing", "/project/bench", "/internals/"]
  * the browser as text, so it uses nothing from here.
  */
 const boostDocument = (id: string): number =>
-  /^\/(internals|coming-from|project\/(contributing|bench))\b/.test(id)
+  /^\/(internals|coming-from|earlier-releases|project\/(contributing|bench))\b/.test(id)
     ? 0.05
     : id.startsWith("/project/")
     ? 0.2

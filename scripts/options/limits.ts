@@ -98,7 +98,7 @@ const ofSends = (): ReadonlyArray<Limit> => [
     `${count("src/sends/lane.ts", "MAX_TRIES")}; then it comes back`
   ],
   [
-    "full outboxes that wait for each other in a row",
+    "a chain of processes that have no room for more sends, where A waits for B, B for C, and so on",
     `${count("src/protocol/rules/sends.ts", "MAX_WAITING_OUTBOXES")}; then the send comes back`
   ],
   ["the pause between two deliveries of a send", `up to ${time("src/sends/post.ts", "MAX_PAUSE_MS")}`],
@@ -145,11 +145,11 @@ const ofViews = (): ReadonlyArray<Limit> => [
   ],
   ["calls of one connection at a time", count("adapters/web/connections.ts", "MAX_RUNNING")],
   [
-    "silence on a page's connection",
+    "silence on a web client's connection",
     `${time("adapters/remote/frames.ts", "HEARTBEAT_MS", valueIn("adapters/remote/webSocket.ts", "SILENT_TICKS"))}; ` +
     `a heartbeat comes every ${time("adapters/remote/frames.ts", "HEARTBEAT_MS")}`
   ],
-  ["a part of a large message to a page", `${count("adapters/web/heartbeats.ts", "PART_LENGTH")} characters`],
+  ["a part of a large message to a web client", `${count("adapters/web/heartbeats.ts", "PART_LENGTH")} characters`],
   ["`allow`", `${time("adapters/web/allowing.ts", "ALLOW_TIMEOUT_MS")}; then \`MailboxFull\``],
   [
     "names in one page of `list`",
@@ -176,12 +176,12 @@ const ofNodes = (): ReadonlyArray<Limit> => [
     time("src/handoff/leaving.ts", "TARGET_MS")
   ],
   [
-    "what a node records for its page",
+    "what a node records for its dashboard",
     `${count("src/process/recordedCalls.ts", "RECORDED_MINUTES")} min, a point every ` +
     time("src/inspection/recorder.ts", "POINT_MS")
   ],
   [
-    "events that a node keeps for its page",
+    "events that a node keeps for its dashboard",
     `the last ${count("src/node/eventLog.ts", "MAX_ENTRIES")}, and as many important ones for a day`
   ],
   [

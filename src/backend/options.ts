@@ -54,13 +54,13 @@ export interface EngineOptions {
    */
   readonly settleTimeout?: Duration.Input | undefined
   /**
-   * How many ended names the cluster remembers for dead nodes, so that the names don't come back with them: about 800 bytes
-   * for each on every node. Beyond that, the node that has been dead the longest is forgotten before `forgetAfter`. Should
-   * be the same on all nodes. Default 100,000.
+   * How many ended names the cluster remembers while a node is dead, so that the node can't bring them back when it returns.
+   * Each takes about 800 bytes on every node. Should be the same on all nodes. Default 100,000.
    *
-   * It is forgotten after twice `tombAge`, or sooner the more names there are, but not within `tombAge`, and only if at least
-   * half of the nodes are there. Each node counts the names that ended there against its share: with four nodes, a quarter of
-   * this number. The event `Forgotten` reports it. When such a node returns it does what `onReturn` says.
+   * Each node has an equal share: one of four nodes exceeds the limit when a quarter of this number have ended on it. The cluster
+   * then forgets the node that has been dead the longest, without waiting for `forgetAfter`. It still waits between one and two
+   * times `tombAge`, less the more names there are, and at least half of the nodes must be alive. The event `Forgotten` reports
+   * it. If the forgotten node returns, it does what `onReturn` says.
    */
   readonly maxTombs?: number | undefined
   /**
