@@ -327,7 +327,7 @@ export class Recall {
   ): Recalled | UndecodableSnapshot | undefined {
     const { directory, wallMs } = this.#core.parts
     const { endedEpoch, endReason } = directory.view(sworm, name)
-    // only an order deletes a stored state: neither a restart limit, nor a late end of an earlier registration
+    // only an explicit command deletes a stored state: neither a restart limit, nor a late end of an earlier registration
     const isLiving = (one: Snapshot): boolean => held.some(({ claim }) => claim.continuity === one.continuity)
     const isValid = (one: Snapshot): boolean =>
       one.epoch > endedEpoch || (one === stored && (endReason === "GivenUp" || isLiving(one)))

@@ -1,4 +1,4 @@
-// Only an order deletes a stored state: no fault, timeout or limit does.
+// Only an explicit command deletes a stored state: no fault, timeout or limit does.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { SwormError } from "@sworm/sworm"
