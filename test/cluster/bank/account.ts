@@ -1,7 +1,7 @@
 /** The accounts of the bank: durable names whose state lists each turn, so that a loss or a repetition can be seen. */
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sends, Supervisor, Sworm } from "@sworm/sworm"
+import { Collection, Process, Sends, Supervisor, Sworm } from "@sworm/sworm"
 import { type Books, runOf, subjects } from "../../simulation/bank/entries.ts"
 import { Credit, type Payment, Till, TILLS, transferOrder } from "../../simulation/bank/payments.ts"
 import { Clerk } from "./clerk.ts"
@@ -20,7 +20,6 @@ const amount = { id: Schema.Int, cents: Schema.Int }
 
 export const Account = Process.make("Account", {
   state: State,
-  snapshot: "eachCall",
   idleTimeout: "2 seconds",
   // longer than a run, since clients repeat deposits of any age
   rememberKeys: "24 hours",
@@ -35,11 +34,19 @@ export const Account = Process.make("Account", {
     Rpc.make("Transfer", { payload: transferOrder, success: Schema.Int, primaryKey: ({ id }) => `${id}` }),
     Credit,
     Rpc.make("Read", { success: State }).annotate(Process.Reads, true),
+    Rpc.make("Check"),
     Rpc.make("Close")
   ]
 })
 
-export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Till], names: "durable" }) {}
+/** The cents of each entry and of each line of the books, in their order. */
+const statement = Collection.of(Account, "statement", Schema.Int, { keys: "integer" })
+
+const optionsOf = (groupCommit: boolean) =>
+  ({ processes: [Account, Till], names: "durable", snapshot: { every: "call", groupCommit } }) as const
+
+export class Bank extends Sworm.Service<Bank>()("Bank", optionsOf(false)) {}
+const GroupingBank = Sworm.Service<Bank>()("Bank", optionsOf(true))
 
 const Sender = Sends.from(Account, [Account, Till])
 
@@ -48,9 +55,29 @@ type Self = Process.Self<Statement, typeof Account["protocol"][number]> & Sends.
 /** Every tenth turn waits after its change, so that faults also hit handlers that run. */
 const SLOW_EVERY = 10
 const SLOW = "100 millis"
+/** Every seventh deposit checks the statement, as each audit does. */
+const CHECK_EVERY = 7
+
+const lengthOf = ({ books, entries }: Statement): number => books.length + entries.length
+
+const addToStatement = (self: Self, cents: number): Effect.Effect<void> =>
+  Effect.flatMap(Ref.get(self.state), (state) => statement.set(self, lengthOf(state), cents))
+
+/** Records a fact if the statement doesn't add up to the balance. */
+const checkStatement = Effect.fnUntraced(function* ({ record }: Witness, self: Self) {
+  const state = yield* Ref.get(self.state)
+  let page = yield* statement.list(self, { limit: 1000 })
+  const all = [...page.entries]
+  while (page.next !== undefined) all.push(...(page = yield* statement.list(self, page.next)).entries)
+  const sum = all.reduce((sum, { value }) => sum + value, 0)
+  const [found, expected] = [`${sum} in ${all.length} lines`, `${state.balance} in ${lengthOf(state)} lines`]
+  if (found !== expected) record({ is: "misstated", name: self.name, detail: `${found} instead of ${expected}` })
+})
 
 /** Adds an entry, and returns its position. */
-const book = Effect.fnUntraced(function* ({ epoch, name, state }: Self, entry: Entry, cents: number) {
+const book = Effect.fnUntraced(function* (self: Self, entry: Entry, cents: number) {
+  const { epoch, name, state } = self
+  yield* addToStatement(self, cents)
   const position = yield* Ref.modify(
     state,
     ({ balance, books, entries }) => [entries.length, { balance: balance + cents, books, entries: [...entries, entry] }]
@@ -61,8 +88,11 @@ const book = Effect.fnUntraced(function* ({ epoch, name, state }: Self, entry: E
 })
 
 /** Adds an entry of a transfer to the books. */
-const post = ({ state }: Self, entry: string, cents: number): Effect.Effect<void> =>
-  Ref.update(state, ({ balance, books, entries }) => ({ balance: balance + cents, books: [...books, entry], entries }))
+const post = (self: Self, entry: string, cents: number): Effect.Effect<void> =>
+  Effect.andThen(
+    addToStatement(self, cents),
+    Ref.update(self.state, (state) => ({ ...state, balance: state.balance + cents, books: [...state.books, entry] }))
+  )
 
 const pay = Effect.fnUntraced(function* (clerk: Clerk, self: Self, payment: Payment) {
   const entry = clerk.debit(self.name, payment)
@@ -74,7 +104,7 @@ const pay = Effect.fnUntraced(function* (clerk: Clerk, self: Self, payment: Paym
 })
 
 /** The accounts have no `resolveConflict`: a merge could hide an entry that both copies have. */
-const accountsOf = (clerk: Clerk) =>
+const accountsOf = (clerk: Clerk, witness: Witness) =>
   Bank.toLayer(Sender, {
     init: ({ epoch, handoff, name }) =>
       Effect.as(
@@ -82,7 +112,11 @@ const accountsOf = (clerk: Clerk) =>
         { balance: 0, entries: [], books: [] }
       ),
     handlers: {
-      Deposit: ({ cents, id }, self) => book(self, ["deposit", id], cents),
+      Deposit: ({ cents, id }, self) =>
+        Effect.tap(
+          book(self, ["deposit", id], cents),
+          id % CHECK_EVERY === 0 ? checkStatement(witness, self) : Effect.void
+        ),
       Arm: ({ afterMs, cents, id }, self) =>
         Effect.andThen(self.timers.after("Fire", afterMs, { id, cents }, { id: `${id}` }), book(self, ["arm", id], 0)),
       Fire: ({ cents, id }, self) => Effect.asVoid(book(self, ["fire", id, Date.now()], cents)),
@@ -101,6 +135,7 @@ const accountsOf = (clerk: Clerk) =>
         yield* clerk.endCredit(transfer, payment)
       }),
       Read: (_, { state }) => Ref.get(state),
+      Check: (_, self) => checkStatement(witness, self),
       Close: (_, { stop }) => stop
     },
     returned: Effect.fnUntraced(function* (send, self) {
@@ -134,7 +169,11 @@ const recordDrops = Effect.fnUntraced(function* ({ record }: Witness) {
     })))
 })
 
-export const bankLayer = (witness: Witness) => {
+export const bankLayer = (witness: Witness, groupCommit: boolean) => {
   const clerk = new Clerk(witness)
-  return Layer.provide(Bank.layer, [accountsOf(clerk), tillsOf(clerk), Layer.effectDiscard(recordDrops(witness))])
+  return Layer.provide((groupCommit ? GroupingBank : Bank).layer, [
+    accountsOf(clerk, witness),
+    tillsOf(clerk),
+    Layer.effectDiscard(recordDrops(witness))
+  ])
 }

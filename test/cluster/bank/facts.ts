@@ -19,6 +19,8 @@ export type Fact =
   | { readonly is: "stored"; readonly name: string; readonly books: Books; readonly atMs: number }
   /** A node begins to remove the state of a name. */
   | { readonly is: "ended"; readonly name: string; readonly atMs: number }
+  /** A turn has found that the collection of an account doesn't add up to its balance. */
+  | { readonly is: "misstated"; readonly name: string; readonly detail: string }
   /** A node has reported `SendsDropped`. */
   | { readonly is: "dropped"; readonly name: string }
 

@@ -67,6 +67,7 @@ const cases: ReadonlyArray<readonly [title: string, run: Run, kind?: Kind]> = [
     runOf([...deposited, at(2 * AUDIT_MS, other, ok(1))], has(100, DEPOSIT), has(120, DEPOSIT, OTHER))
   ],
 
+  ["a collection with another sum", { ...right, facts: [{ is: "misstated", name: account, detail: "" }] }, "balance"],
   ["a missing deposit", runOf(deposited, has(0)), "lost"],
   ["a deposit that only the second audit misses", runOf(deposited, has(100, DEPOSIT), has(0)), "lost"],
   ["a missing timer", runOf(armed, has(0)), "lost"],

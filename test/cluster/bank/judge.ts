@@ -12,7 +12,7 @@ export type Kind =
   | "doubled"
   /** An entry that no client has ordered, or the turn of a timer that was never set. */
   | "stray"
-  /** The balance is not the sum of the amounts in the entries and the books. */
+  /** The balance is not the sum of the amounts in the entries and the books, or of those in the collection. */
   | "balance"
   | "unfired"
   /** A timer has fired only after an audit had woken its account. */
@@ -154,6 +154,9 @@ export const judge = (run: Run, least: Partial<Counts>): Verdict => {
     for (const [kind, detail] of judgeAccount(account, attempts, audits, ledger)) add(kind, `${account}: ${detail}`)
   }
   for (const [kind, detail] of judgeTransfers(ledger)) add(kind, detail)
+  for (const fact of run.facts) {
+    if (fact.is === "misstated") add("balance", `${fact.name}: its collection has ${fact.detail}`)
+  }
   for (const crash of crashes) add("crashed", crash)
   if (audits.length === 0) add("idle", "no audit")
   for (const [kind, times] of Object.entries(faults)) if (times === 0) add("idle", `no fault ${kind}`)

@@ -108,7 +108,10 @@ const main = Effect.gen(function* () {
     const command = JSON.parse(line) as Command
     const { id } = command
     const work: Effect.Effect<unknown, unknown, Stores> = command.do === "read"
-      ? bank.client(Account, command.takes.account).Read()
+      ? Effect.andThen(
+        bank.call(Account, command.takes.account, "Check"),
+        bank.call(Account, command.takes.account, "Read")
+      )
       : command.do === "remains"
       ? remainsIn("Bank", command.takes.names)
       : execute(bank, command.takes)
@@ -121,7 +124,11 @@ const main = Effect.gen(function* () {
   yield* Effect.never
 })
 
-const App = bankLayer(witness).pipe(Layer.provideMerge([backend, stores]), Layer.provideMerge(ToFile))
+// every other start of a node uses group commit, so accounts also move between the two modes
+const App = bankLayer(witness, Number(flags.start) % 2 === 1).pipe(
+  Layer.provideMerge([backend, stores]),
+  Layer.provideMerge(ToFile)
+)
 const fiber = Effect.runFork(Effect.provide(main, App))
 const leave = (): void => fiber.interruptUnsafe()
 process.on("SIGTERM", leave)

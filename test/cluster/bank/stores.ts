@@ -1,6 +1,7 @@
 /** Watches the stores of a bank's node: records what they get of transfers, and finds what they still have of sends. */
 import { Effect, Layer } from "effect"
 import { NameStore } from "../../../src/NameStore.ts"
+import { transactionsOf, withTransactions } from "../../../src/rows/transactions.ts"
 import { SnapshotStore } from "../../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../../src/SwormError.ts"
 import { entriesIn } from "../../simulation/bank/entries.ts"
@@ -19,27 +20,30 @@ const watched = (store: SnapshotStore, { nextNumber, record }: Witness): Snapsho
   }
   // only a read shows the outcome of a write whose node was killed
   const noteRead = (name: string) => (bytes: Uint8Array | undefined) => Effect.sync(() => noteBooks(name, bytes))
-  return {
+  const noteWrite = Effect.fnUntraced(
+    function* (name: string, bytes: Uint8Array, apply: Effect.Effect<boolean, SnapshotStoreError>) {
+      const write = nextNumber()
+      const debits = entriesIn(bytes).filter((entry) => entry.startsWith("<sent") && !storedDebits.has(entry))
+      if (debits.length > 0) record({ is: "writing", write, debits, atMs: Date.now() })
+      if (mayEnd(name) && contentOf(bytes) === undefined) noteEnd(name)
+      const isAccepted = yield* apply
+      if (debits.length > 0) record({ is: "written", write, isAccepted, atMs: Date.now() })
+      if (!isAccepted) return false
+      for (const debit of debits) storedDebits.add(debit)
+      noteBooks(name, bytes)
+      return true
+    }
+  )
+  const transactions = transactionsOf(store)!
+  return withTransactions<SnapshotStore>({
     ...store,
     get: (sworm, name) => Effect.tap(store.get(sworm, name), noteRead(name)),
     remove: (sworm, name) => Effect.andThen(Effect.sync(() => noteEnd(name)), store.remove(sworm, name)),
     fenced: {
-      ...fenced,
       fence: (sworm, name, epoch) => Effect.tap(fenced.fence(sworm, name, epoch), noteRead(name)),
-      put: Effect.fnUntraced(function* (sworm, name, bytes, writer) {
-        const write = nextNumber()
-        const debits = entriesIn(bytes).filter((entry) => entry.startsWith("<sent") && !storedDebits.has(entry))
-        if (debits.length > 0) record({ is: "writing", write, debits, atMs: Date.now() })
-        if (mayEnd(name) && contentOf(bytes) === undefined) noteEnd(name)
-        const isAccepted = yield* fenced.put(sworm, name, bytes, writer)
-        if (debits.length > 0) record({ is: "written", write, isAccepted, atMs: Date.now() })
-        if (!isAccepted) return false
-        for (const debit of debits) storedDebits.add(debit)
-        noteBooks(name, bytes)
-        return true
-      })
+      put: (sworm, name, bytes, writer) => noteWrite(name, bytes, fenced.put(sworm, name, bytes, writer))
     }
-  }
+  }, { ...transactions, commit: (change) => noteWrite(change.name, change.data, transactions.commit(change)) })
 }
 
 export const layerWatched = (witness: Witness): Layer.Layer<SnapshotStore, never, SnapshotStore> =>
