@@ -1,0 +1,38 @@
+import { assert } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import process from "node:process"
+import v8 from "node:v8"
+import vm from "node:vm"
+import * as Setup from "@sworm/sworm/setup"
+import { needing, onNode } from "../needs.ts"
+import { GROUPED, itemKeys, plainProgram, upTo } from "../services/data/shelves.ts"
+import { newFile } from "../setup/support.ts"
+
+const usedBytes = (): number => {
+  v8.setFlagsFromString("--expose-gc")
+  vm.runInNewContext("gc(); gc()")
+  const { arrayBuffers, heapUsed } = process.memoryUsage()
+  return heapUsed + arrayBuffers
+}
+
+// without expiry, so that the speed of the machine doesn't matter
+needing(onNode).live("30,000 spilled answers take no memory", () => {
+  const { client, layer } = plainProgram(GROUPED)
+  const test = Effect.gen(function* () {
+    const shelf = yield* client()
+    const count = (length: number, from: number) =>
+      Effect.forEach(upTo(length, from), (n) => shelf.Count({ key: `${n}`.padEnd(100) }), {
+        concurrency: 100,
+        discard: true
+      })
+    yield* count(20_000, 0)
+    const before = usedBytes()
+    yield* count(30_000, 20_000)
+    assert.isBelow(usedBytes() - before, 2_000_000)
+    assert.isAtLeast((yield* itemKeys("entry")).length, 40_000)
+  })
+  return Effect.flatMap(
+    newFile,
+    (database) => Effect.provide(test, Layer.provideMerge(layer, Setup.layer({ database })))
+  )
+})
