@@ -35,6 +35,12 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
     "  the copy: 3000 cents, done, there are 3610",
     "6 deposits were acknowledged, 3610 cents; stored are 3610."
   ],
+  chat: [
+    "The first of 200 messages, edited: It doesn't print.",
+    "The bot: Have you restarted it?",
+    "The report: acme/17/printer, with Ada, has 202 messages.",
+    "After the erasure: 0 conversations."
+  ],
   workflow: [
     ...Array.from({ length: 3 }, () => "kill -9, and a new start"),
     "The orders have ended: shipped, shipped, no courier."
