@@ -125,7 +125,11 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   const checked = <A>(self: object, use: (entries: EntryAccess) => Effect.Effect<A, CallError>): Effect.Effect<A> => {
     const { entries } = self as CollectingSelf
     const used = Effect.catchDefect(
-      Effect.suspend(() => use(entries)),
+      Effect.suspend(() =>
+        entries.declared.get(name) === declared
+          ? use(entries)
+          : entries.refuse(`"${name}" was declared for another process type`)
+      ),
       (error) => error instanceof UnfitEntry ? entries.refuse(`in "${name}", ${error.message}`) : Effect.die(error)
     )
     return used as Effect.Effect<A>

@@ -43,6 +43,7 @@ export const main = (args: ReadonlyArray<string>, version = "0.1.3"): Effect.Eff
     Effect.map((exit) => {
       if (Exit.isSuccess(exit)) return 0
       const error = Cause.squash(exit.cause)
+      if (Cause.hasDies(exit.cause)) stderr.line(bad(String(error)))
       if (!(error instanceof CommandError)) return Code.usage
       if (error.message !== "") stderr.line(bad(error.message))
       return error.code

@@ -98,12 +98,17 @@ const written = (text: string): Effect.Effect<void, CommandError> =>
     )
   )
 
+const parseLine = Option.liftThrowable(JSON.parse)
+
 const exportAll = Effect.fnUntraced(function* (sworm: string, prefix: string | undefined) {
   const counts = { states: 0, entries: 0, unreadable: 0 }
   let end: { readonly error?: string } | undefined
   const progress = Effect.sync(() => process.stderr.write(`${counts.states} states, ${counts.entries} entries\n`))
   const isData = (text: string): boolean => {
-    const line = JSON.parse(text) as ExportLine | NonNullable<typeof end>
+    const line: ExportLine | NonNullable<typeof end> = Option.getOrElse(
+      parseLine(text),
+      () => ({ error: "it ends within a line" })
+    )
     if (!("name" in line)) end = line
     else {
       counts["collection" in line || "log" in line ? "entries" : "states"]++

@@ -20,6 +20,7 @@ import * as Postgres from "../postgres/mod.ts"
 import * as Sql from "../sql/mod.ts"
 import * as WebSocketTransport from "../websocket/mod.ts"
 import { type Choice, choose, config, isOnThisMachine, type SetupOptions } from "./options.ts"
+import { MustExist } from "../sql/tables.ts"
 
 /** The services of a node: those of its backend, and its identity. */
 export type SetupServices = Memory.Services
@@ -125,7 +126,7 @@ export const layerConfig: Layer.Layer<SetupServices | SnapshotStore.SnapshotStor
     Effect.map(config, layer)
   )
 
-/** The store of `layer` without a node, for `States`. Fails with `InvalidInput` for a file that doesn't exist. */
+/** The store of `layer` without a node, for `States`. Fails if the database has no store. */
 export const layerStore = (
   options: Pick<SetupOptions, "database" | "schema">
 ): Layer.Layer<SnapshotStore.SnapshotStore, SetupError> =>
@@ -143,4 +144,4 @@ export const layerStore = (
         detail: "there is no such file, and so nothing to read"
       })
     })
-  )
+  ).pipe(Layer.provide(Layer.succeed(MustExist)(true)))

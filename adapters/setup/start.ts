@@ -12,6 +12,7 @@ import { type AbortOptions, type CallPromise, iterableOf, type PromiseOf, promis
 import { layer, type SetupServices } from "./layers.ts"
 import type { SetupStartOptions } from "./options.ts"
 import type { PromisedSworm } from "./promised.ts"
+import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 
 /** A running node. `Provided` are the services of the program's layer. */
 export interface SetupNode<in Provided> {
@@ -21,7 +22,7 @@ export interface SetupNode<in Provided> {
   ) => PromisedSworm<P, Key, Metadata>
   /** Runs an effect with the node's services. Its scope is that of the node. */
   readonly run: <A, E>(
-    effect: Effect.Effect<A, E, Provided | SetupServices | Scope.Scope>,
+    effect: Effect.Effect<A, E, Provided | SetupServices | SnapshotStore | Scope.Scope>,
     options?: AbortOptions
   ) => CallPromise<A, E>
   /** Waits up to 5 seconds for this node's calls, hands its processes over, and leaves the cluster. Later calls fail. */
@@ -33,7 +34,7 @@ const SIGNALS = ["SIGTERM", "SIGINT"] as const
 
 /** Starts a node with the program's layer. Rejects with the error of the setup, or of that layer. */
 export const start = async <Provided, E>(
-  program: Layer.Layer<Provided, E, SetupServices>,
+  program: Layer.Layer<Provided, E, SetupServices | SnapshotStore>,
   options: SetupStartOptions
 ): Promise<SetupNode<Provided>> => {
   const refusal = refusalOf(mistakesIn("Setup", Known.start, options))

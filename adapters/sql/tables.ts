@@ -2,7 +2,7 @@
  * The tables of a store, and their version. Nodes of several releases may use them at the same time: a later release adds
  * to them, and raises `neededVersion` only if earlier releases can't work with the result.
  */
-import { Effect } from "effect"
+import { Context, Effect } from "effect"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { warn } from "../../src/util/log.ts"
 import { BYTES, type Database, type Dialect, type SqlRows, type Statement } from "./database.ts"
@@ -88,6 +88,12 @@ export const prepareTables = (database: Database, tables: Tables): Effect.Effect
     if (found._tag === "Failure" && isDenied(found.failure)) {
       return yield* explained(found.failure, (yield* missingRights(database, tables)) ?? NEEDS_USAGE)
     }
+    if (yield* MustExist) {
+      if (found._tag === "Failure" && !isTableMissing(found.failure)) return yield* found.failure
+      return yield* new SnapshotStoreError({
+        detail: `there is no table ${about}, and so nothing to read: check the database and the schema`
+      })
+    }
     const created = database.write([
       ...lock,
       ...creation(tables, dialect).map(plain),
@@ -103,6 +109,11 @@ export const prepareTables = (database: Database, tables: Tables): Effect.Effect
     if (failed._tag === "Success") return yield* new SnapshotStoreError({ detail: `${about} is empty` })
     return yield* isDenied(failed.failure) ? explained(failed.failure, NEEDS_CREATE) : failed.failure
   })
+
+/** Set by readers of a store, who must not take a new and empty one for it. */
+export const MustExist: Context.Reference<boolean> = Context.Reference<boolean>("sworm/sql/MustExist", {
+  defaultValue: () => false
+})
 
 const explained = ({ detail }: SnapshotStoreError, why: string): SnapshotStoreError =>
   new SnapshotStoreError({ detail: `${detail}: ${why}` })

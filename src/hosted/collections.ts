@@ -13,6 +13,8 @@ export interface EntryAccess {
   ): Effect.Effect<ReadonlyArray<RangeEntry>, CallError>
   /** Removes the entry without a value, and all without a key. */
   write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void, CallError>
+  /** The collections of the process's type. */
+  readonly declared: ReadonlyMap<string, DeclaredCollection>
   refuse(detail: string): Effect.Effect<never, CallError>
 }
 

@@ -23,6 +23,7 @@ const SEQ_STEP = 2 ** 32
 const MAX_READS = 4
 
 const CHANGED = "it has changed since it was read: get it again, and repeat your correction"
+const IN_DOUBT = "It may be stored: get it again"
 const BUSY = "it is busy, starting or moving just now: try again in a moment"
 
 export type Correction = BodyOf<typeof Method.correct>
@@ -44,7 +45,7 @@ const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, cor
     base = rows.baseOf(correction, found, base?.over)
     const committed = yield* Effect.mapError(
       rows.commit(correction, base, change),
-      ({ detail }) => `${detail}. It may be stored: get it again`
+      ({ detail }) => `${detail}. ${IN_DOUBT}`
     )
     if (committed !== undefined) return
   }
@@ -79,7 +80,13 @@ export const makeCorrect = ({ core, merger, rows, takeovers }: InspectedParts): 
       process === undefined || process.isPaused
         ? Effect.andThen(commit(core, rows, correction), process === undefined ? Effect.void : release(process))
         : whileFrozen(process, correction)
-    yield* operations.run(sworm, name, correct) ?? Effect.fail(BUSY)
+    // only the row can tell which state the process has now
+    const afterDoubt = Effect.andThen(
+      warn(`An operator may have replaced the state of "${name}" of "${sworm}": the store has not answered`),
+      () => process === undefined ? Effect.void : release(process)
+    )
+    const settled = () => Effect.tapError(correct(), (why) => why.endsWith(IN_DOUBT) ? afterDoubt : Effect.void)
+    yield* operations.run(sworm, name, settled) ?? Effect.fail(BUSY)
     yield* warn(
       `An operator has replaced the state of "${name}" of "${sworm}", which had the revision ${correction.revision}`
     )

@@ -56,7 +56,7 @@ export const plainStateOf = (
   })
 }
 
-export const NO_STATE = "the store has no state of this name"
+export const NO_STATE = "the store has no state of this name in this sworm"
 
 const entryLines = (
   store: SnapshotStore,

@@ -4,7 +4,7 @@
  */
 import { Effect, Exit } from "effect"
 import { CallError, StoreUnavailable } from "../SwormError.ts"
-import type { EntryAccess } from "../hosted/collections.ts"
+import { collectionsOf, type EntryAccess } from "../hosted/collections.ts"
 import { lastWriteOf, setLastWrite } from "../image/image.ts"
 import {
   entryPrefix,
@@ -23,11 +23,13 @@ import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { ItemAccess } from "./storage.ts"
 import type { ProcessSnapshots } from "./takeSnapshots.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
+import type { HostedType } from "../hosted/hosted.ts"
 
 export interface CollectingProcess {
   readonly sworm: string
   readonly name: string
   readonly snapshots: ProcessSnapshots | undefined
+  readonly type: HostedType
   isInTurn(turn: Turn): boolean
   warn(text: string, kind: string): void
 }
@@ -143,6 +145,10 @@ export class ProcessEntries implements EntryAccess {
     setLastWrite(this.#process, withWrite(lastWriteOf(this.#process), generations, item, value))
   }
 
+  get declared(): EntryAccess["declared"] {
+    return collectionsOf(this.#process.type.declared)
+  }
+
   refuse(detail: string): Effect.Effect<never, CallError> {
     const { name, sworm } = this.#process
     // a cast or a timer has no caller that would get the error
@@ -174,7 +180,7 @@ export class ProcessEntries implements EntryAccess {
       const { snapshots } = this.#process
       const access = snapshots?.items
       if (access === undefined) {
-        return this.refuse("it was declared for another process type, or after the layer of its sworm was built")
+        return this.refuse("it was declared after the layer of its sworm was built")
       }
       const current = fiber.getRef(CurrentTurn)
       if (current?.isVoid === true) return Effect.interrupt

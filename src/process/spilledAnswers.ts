@@ -3,7 +3,6 @@
  * expire: one for each period of `rememberKeys`. While there are any, a new key costs a read, which the queued messages share.
  */
 import { Effect } from "effect"
-import type { HostedType } from "../hosted/hosted.ts"
 import { expiringAt, isExpiring } from "../protocol/rules/collections.ts"
 import { scopedId } from "../protocol/rules/keyedAnswers.ts"
 import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
@@ -18,7 +17,6 @@ const MAX_KEY_LENGTH = 200
 
 interface SpillingProcess extends CollectingProcess {
   readonly epoch: number
-  readonly type: HostedType
   readonly queued: ReadonlyArray<Envelope>
   nowMs(): number
   wallMs(): number

@@ -54,12 +54,29 @@ const reaches = (
 const hasSecret = (value: unknown): boolean =>
   reaches(value, Redacted.isRedacted, (one) => one instanceof Map || one instanceof Set ? one : [])
 
+const resumed = (one: unknown): ReadonlyArray<unknown> =>
+  SchemaAST.isAST(one) && one._tag === "Suspend" ? [one.thunk()] : []
+
 const mayHaveSecret = (schema: SchemaAST.AST): boolean =>
-  reaches(
-    schema,
-    ({ id }) => id === REDACTED_SCHEMA_ID,
-    (one) => SchemaAST.isAST(one) && one._tag === "Suspend" ? [one.thunk()] : []
-  )
+  reaches(schema, ({ id }) => id === REDACTED_SCHEMA_ID, resumed)
+
+/** A transformation of the user's may put a secret anywhere. Those of classes and containers keep the places of their parts. */
+const mayMoveSecret = (node: unknown): boolean =>
+  SchemaAST.isAST(node) && node.encoding !== undefined &&
+  (node._tag !== "Declaration" || node.typeParameters.length === 0) && mayHaveSecret(node)
+
+const opaque = new WeakMap<SchemaAST.AST, boolean>()
+
+const isOpaque = (schema: SchemaAST.AST): boolean => {
+  if (!opaque.has(schema)) opaque.set(schema, reaches(schema, mayMoveSecret, resumed))
+  return opaque.get(schema)!
+}
+
+const isPlainStruct = (schema: SchemaAST.AST | undefined): schema is SchemaAST.Objects =>
+  schema?._tag === "Objects" && schema.encoding === undefined && schema.indexSignatures.length === 0
+
+const fieldOf = ({ propertySignatures }: SchemaAST.Objects, key: string | number): SchemaAST.AST | undefined =>
+  propertySignatures.find(({ name }) => name === key)?.type
 
 const latestOf = (codec: PlainCodec): PlainCodec => codec.versions?.all.at(-1) ?? codec
 
@@ -76,18 +93,23 @@ export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
     return isAlike ? mapParts(encoded, (part, key) => follow(part, parts[key], [...path, key])) : hide(encoded, path)
   }
 
-  /** Without a decoded value, only the schema can tell that a field is no secret. */
-  const bySchema = (value: unknown, schema: SchemaAST.AST | undefined, path: JsonPath): unknown => {
-    if (
-      schema?._tag === "Objects" && schema.encoding === undefined && schema.indexSignatures.length === 0 &&
-      isStruct(value)
-    ) {
-      return mapParts(
-        value,
-        (part, key) => bySchema(part, schema.propertySignatures.find(({ name }) => name === key)?.type, [...path, key])
-      )
+  const byValue = (encoded: unknown, decoded: unknown, schema: SchemaAST.AST | undefined, path: JsonPath): unknown => {
+    if (schema === undefined || !isOpaque(schema)) return follow(encoded, decoded, path)
+    return isPlainStruct(schema) && isStruct(encoded) && isStruct(decoded)
+      ? mapParts(encoded, (part, key) => byValue(part, decoded[key], fieldOf(schema, key), [...path, key]))
+      : hide(encoded, path)
+  }
+
+  /** Without a decoded value, only the schemas of its version and of the later ones can tell that a field is no secret. */
+  const bySchema = (value: unknown, schemas: ReadonlyArray<SchemaAST.AST | undefined>, path: JsonPath): unknown => {
+    const known = schemas.filter((schema) => schema !== undefined)
+    if (schemas[0] === undefined) return hide(value, path)
+    if (isPlainStruct(schemas[0]) && isStruct(value)) {
+      const within = (key: string | number) =>
+        known.map((schema) => isPlainStruct(schema) ? fieldOf(schema, key) : schema)
+      return mapParts(value, (part, key) => bySchema(part, within(key), [...path, key]))
     }
-    return schema === undefined || mayHaveSecret(schema) ? hide(value, path) : value
+    return known.some(mayHaveSecret) ? hide(value, path) : value
   }
 
   const decoded = codec.decode(data)
@@ -96,8 +118,8 @@ export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
   const isRead = decoded._tag === "Success" && encoded._tag === "Success"
   const whole = isRead ? encoded.value : stored
   const masked = isRead
-    ? follow(whole, decoded.value, [])
-    : bySchema(whole, (codec.versions?.all ?? [codec])[version - 1]?.schema, [])
+    ? byValue(whole, decoded.value, latestOf(codec).schema, [])
+    : bySchema(whole, (codec.versions?.all ?? [codec]).slice(version - 1).map(({ schema }) => schema), [])
   const logs = Object.entries(isStruct(whole) ? whole : {}).filter((field): field is [string, LogValue] =>
     isLog(field[1])
   )

@@ -9,6 +9,7 @@ import { isEndedRow, type ProcessRow } from "../protocol/rules/rows.ts"
 import { decodeRow } from "../protocol/wire/rows.ts"
 import { ITEMS, type RangeEntry, transactionsOf } from "../rows/transactions.ts"
 import { describe } from "../util/describe.ts"
+import { directoryKey, withDirectory } from "./housekeeping.ts"
 
 const ROWS = 100
 const ENTRIES = 500
@@ -43,19 +44,34 @@ const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({
 
 const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEndedRow(row)
 
+/** Restores the collections of a row that an earlier release has written. */
+const completed =
+  (store: SnapshotStore, sworm: string) => ({ name, row }: ScannedRow): Effect.Effect<ScannedRow, SnapshotStoreError> =>
+    row?.head.version !== 0 ? Effect.succeed({ name, row }) : Effect.map(
+      store.get(ITEMS, directoryKey({ sworm, name })),
+      (directory) => ({ name, row: Option.getOrUndefined(Option.liftThrowable(withDirectory)(row, directory)) })
+    )
+
 export const scanRows = (
   store: SnapshotStore,
   sworm: string,
   prefix = ""
 ): Stream.Stream<ScannedRow, SnapshotStoreError> =>
-  scan(store, sworm, prefix, ROWS).pipe(Stream.map(scanned), Stream.filter(isLiving))
+  scan(store, sworm, prefix, ROWS).pipe(
+    Stream.map(scanned),
+    Stream.filter(isLiving),
+    Stream.mapArrayEffect((page) => Effect.forEach(page, completed(store, sworm), { concurrency: ROWS }))
+  )
 
 export const findRow = (
   store: SnapshotStore,
   sworm: string,
   name: string
 ): Effect.Effect<ScannedRow | undefined, SnapshotStoreError> =>
-  Effect.map(store.get(sworm, name), (bytes) => bytes && [scanned([name, bytes])].find(isLiving))
+  Effect.flatMap(store.get(sworm, name), (bytes) => {
+    const found = bytes && scanned([name, bytes])
+    return found !== undefined && isLiving(found) ? completed(store, sworm)(found) : Effect.undefined
+  })
 
 /** The entries of a generation, with their encoded keys. */
 export const scanEntries = (

@@ -81,6 +81,8 @@ export class Shop {
       const all = await cluster.get(node, Effect.orElseSucceed(listed, () => []))
       statuses = all.map(({ status }) => status).sort().join()
     }
+    // the list has an end one commit before the execution has it
+    await cluster.pass(1000)
     const found = statuses === wanted ? [] : [`the list has ${statuses}, not ${wanted}`]
     for (const [order, { fate }] of this.#orders) {
       const end = await cluster.get(node, pollEnd(order))
