@@ -92,12 +92,21 @@ export const readmeRows: ReadonlyArray<Row> = [
 export const workflowRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
   ...rows(`stored.${kind}.workflow`, `${TITLES[kind]}: steps, one caller`, ["", ENGINE]),
   ...rows(`stored.${kind}.workflow.100`, `${TITLES[kind]}: steps, 100 callers`, ["", ENGINE]),
-  ...rows(`stored.${kind}.workflow.long`, `${TITLES[kind]}: steps of an execution that has 1,000 steps of 1 KB`, ["", ENGINE])
+  ...rows(`stored.${kind}.workflow.long`, `${TITLES[kind]}: steps of an execution that has 1,000 steps of 1 KB`, [
+    "",
+    ENGINE
+  ])
 ])
 
 export const crowdRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
-  ...rows(`stored.${kind}.timers`, `${TITLES[kind]}: 100,000 due timers of sleeping names`, ["", "the same with 10,000"]),
-  ...rows(`stored.${kind}.group`, `${TITLES[kind]}: a message to 100,000 sleeping members`, ["", "the same with 10,000"])
+  ...rows(`stored.${kind}.timers`, `${TITLES[kind]}: 100,000 due timers of sleeping names`, [
+    "",
+    "the same with 10,000"
+  ]),
+  ...rows(`stored.${kind}.group`, `${TITLES[kind]}: a message to 100,000 sleeping members`, [
+    "",
+    "the same with 10,000"
+  ])
 ])
 
 export const otherRows: ReadonlyArray<Row> = [

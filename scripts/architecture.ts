@@ -34,12 +34,12 @@ export const rooms: ReadonlyArray<string> = [
   "calls",
   "requests",
   "backend",
-  "store",
+  "strict",
   "registry",
   "placement",
   "node",
   "snapshots",
-  "durable",
+  "durableNames",
   "registration",
   "sends",
   "handoff",
@@ -53,7 +53,7 @@ export const rooms: ReadonlyArray<string> = [
 const apart: Readonly<Record<string, ReadonlyArray<string>>> = {
   requests: ["calls"],
   backend: ["requests"],
-  store: ["calls", "requests"],
+  strict: ["calls", "requests"],
   handoff: ["registration"]
 }
 
@@ -69,9 +69,9 @@ const entrances: Readonly<Record<string, ReadonlyArray<string>>> = {
 /** Rooms that adapters may import. */
 const underAdapters: Readonly<Record<string, ReadonlyArray<string>>> = {
   gossip: ["backend", "services", "transport"],
-  etcd: ["store", "services"],
-  postgres: ["store", "services"],
-  backend: ["backend", "store", "services"],
+  etcd: ["strict", "services"],
+  postgres: ["strict", "services"],
+  backend: ["backend", "strict", "services"],
   memory: ["calls", "services"],
   observe: ["calls", "hosted", "inspection", "schemas"],
   cli: ["inspection"],
@@ -88,16 +88,16 @@ const workflows = "adapters/workflow/"
 /** Adapters that may import others. */
 const compositions: Readonly<Record<string, ReadonlyArray<string>>> = {
   memory: ["gossip"],
-  etcd: ["http"],
+  etcd: ["internal/httpClient"],
   postgres: ["sql"],
-  discovery: ["websocket", "etcd", "http"],
-  server: ["websocket"],
-  observe: ["server", "websocket", "http", "workflow"],
-  web: ["remote", "server", "websocket"],
+  discovery: ["websocket", "etcd", "internal/httpClient"],
+  "internal/httpServer": ["websocket"],
+  observe: ["internal/httpServer", "websocket", "internal/httpClient", "workflow"],
+  web: ["remote", "internal/httpServer", "websocket"],
   setup: ["gossip", "memory", "observe", "postgres", "remote", "sql", "websocket"],
   react: ["remote"],
   preact: ["remote"],
-  cli: ["observe", "http", "postgres", "sql", "websocket"]
+  cli: ["observe", "internal/httpClient", "postgres", "sql", "websocket"]
 }
 
 /** Pure code: it gets time and randomness as arguments, and returns effects. */
@@ -328,7 +328,7 @@ const zoneOf = (path: string): Zone | undefined => {
     const files = (target: string) => target === "mod.ts" || target.startsWith(workflows)
     return { name: "adapters/workflow", files, packages: anyOf("effect") }
   }
-  const adapter = /^adapters\/([^/]+)\//.exec(path)?.[1]
+  const adapter = /^adapters\/((?:internal\/)?[^/]+)\//.exec(path)?.[1]
   if (adapter !== undefined) {
     const folders = anyWithin(...[adapter, ...compositions[adapter] ?? []].map((name) => `adapters/${name}/`))
     const under = ["protocol", "util", ...underAdapters[adapter] ?? []]
@@ -370,7 +370,7 @@ const ownership = ({ path, imports, listeners, open, text }: Source): Array<stri
     .filter((target) => target in drivers && drivers[target] !== path)
   return [
     ...driven.map((target) => `${path}: only ${drivers[target]} may import ${target}`),
-    ...(writesNames.test(text) && path !== "src/node/names.ts" && !path.startsWith("src/store/")
+    ...(writesNames.test(text) && path !== "src/node/names.ts" && !path.startsWith("src/strict/")
       ? [`${path}: only src/node/names.ts writes what this node says of a name`]
       : []),
     ...(assemblesImages.test(text) && !anyWithin("src/image/", "src/protocol/", "src/schemas/")(path)

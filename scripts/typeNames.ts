@@ -3,7 +3,7 @@
  * Users tell such types apart by their entry or namespace (`Discovery.Self`, `Process.Self`).
  */
 
-const etcdAndStore = ["adapters/etcd/types.ts", "src/store/sharedStore.ts"]
+const etcdAndStore = ["adapters/etcd/types.ts", "src/strict/sharedStore.ts"]
 
 /** Public types that share a name, with the files that declare them. */
 const publicTypes: Readonly<Record<string, ReadonlyArray<string>>> = {
@@ -18,7 +18,7 @@ const publicTypes: Readonly<Record<string, ReadonlyArray<string>>> = {
   Self: ["src/Discovery.ts", "src/Process.ts"],
   Services: ["adapters/memory/mod.ts", "adapters/websocket/mod.ts", "src/services/services.ts"],
   Status: ["adapters/etcd/types.ts", "src/protocol/rules/members.ts"],
-  Step: ["src/store/sharedStore.ts", "src/testing/simulation/Script.ts"],
+  Step: ["src/strict/sharedStore.ts", "src/testing/simulation/Script.ts"],
   Transaction: etcdAndStore,
   TransactionResult: etcdAndStore,
   WatchBatch: etcdAndStore,

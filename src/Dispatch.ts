@@ -1,7 +1,7 @@
 /** Routes messages to processes: directly on this node, by frame to others, and with a wait while the process moves. */
 import { type Context, Duration, type Effect, type Stream } from "effect"
 import type { Headers } from "effect/http"
-import { ofBackend } from "./util/advising.ts"
+import { ofBackend } from "./util/serviceKeys.ts"
 import type { Message } from "./hosted/hosted.ts"
 import type { CallError } from "./SwormError.ts"
 import type { AnyView } from "./View.ts"

@@ -22,7 +22,7 @@
  * @module
  */
 import { Context, type Duration, type Effect, type Stream } from "effect"
-import { ofBackend } from "./util/advising.ts"
+import { ofBackend } from "./util/serviceKeys.ts"
 import type { HandoffError, NotRegistered, ProcessRef, Unavailable } from "./SwormError.ts"
 
 /** Returned by `beginHandoff` when a process is about to move. */

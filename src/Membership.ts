@@ -22,7 +22,7 @@
  */
 import { Context, Effect, type Stream } from "effect"
 import type { Status } from "./protocol/rules/members.ts"
-import { ofBackend } from "./util/advising.ts"
+import { ofBackend } from "./util/serviceKeys.ts"
 import { differencesOf } from "./util/differencesOf.ts"
 import type { InvalidInput, Unavailable } from "./SwormError.ts"
 

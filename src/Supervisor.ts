@@ -39,7 +39,7 @@ import { Context, type Duration, type Effect, type Exit, type Option, type Scope
 import type { Link, SpecOptions } from "./protocol/rules/claims.ts"
 import type { Placement } from "./Placement.ts"
 import type { Restart } from "./Process.ts"
-import { ofBackend } from "./util/advising.ts"
+import { ofBackend } from "./util/serviceKeys.ts"
 import type { Hosted } from "./hosted/hosted.ts"
 import type { InvalidInput, NotRegistered, ProcessRef, RegisterError, Unavailable } from "./SwormError.ts"
 

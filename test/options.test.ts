@@ -63,8 +63,8 @@ describe("docs/options.md", () => {
   })
 
   it("takes limits from constants, and refuses one that has gone", () => {
-    assert.strictEqual(valueIn("src/process/timers.ts", "MAX_TIMER_BYTES"), 32_768)
-    assert.throws(() => valueIn("src/process/timers.ts", "MAX_NOTHING"), "MAX_NOTHING")
+    assert.strictEqual(valueIn("src/process/timers/api.ts", "MAX_TIMER_BYTES"), 32_768)
+    assert.throws(() => valueIn("src/process/timers/api.ts", "MAX_NOTHING"), "MAX_NOTHING")
   })
 })
 

@@ -1,7 +1,7 @@
 /** Waits until a node that `sworm run` has started is ready. */
 import { Effect, Schedule } from "effect"
 import { connect } from "node:net"
-import { fetchPastProxies } from "../http/fetch.ts"
+import { fetchPastProxies } from "../internal/httpClient/fetch.ts"
 
 export interface Addresses {
   /** `SWORM_LISTEN`: the address for other nodes. */

@@ -2,8 +2,8 @@
 import { Context, Data, Effect, Schedule, Stream } from "effect"
 import { isIPv6 } from "node:net"
 import { asLine } from "../../src/protocol/wire/text.ts"
-import { fetchPastProxies } from "../http/fetch.ts"
-import { isShowable } from "../http/token.ts"
+import { fetchPastProxies } from "../internal/httpClient/fetch.ts"
+import { isShowable } from "../internal/httpClient/token.ts"
 
 /** A command has failed; `code` is its exit code. */
 export class CommandError extends Data.TaggedError("Failed")<{ readonly message: string; readonly code: number }> {}

@@ -1,6 +1,6 @@
 /** Discovery by Consul: the registered instances of a service. */
 import { Effect, type Redacted, Schema, Stream } from "effect"
-import { tokenOf } from "../http/token.ts"
+import { tokenOf } from "../internal/httpClient/token.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
 import { checkedPort } from "./port.ts"

@@ -4,8 +4,8 @@
  */
 import { Clock, Effect, Random, type Scope, Stream } from "effect"
 import { steadyMs } from "../../src/util/clocks.ts"
-import { fetchPastProxies, makeFetch } from "../http/fetch.ts"
-import { describe, linesOf, textOf } from "../http/reading.ts"
+import { fetchPastProxies, makeFetch } from "../internal/httpClient/fetch.ts"
+import { describe, linesOf, textOf } from "../internal/httpClient/reading.ts"
 import { SourceError } from "./Source.ts"
 
 export interface GetRequest {

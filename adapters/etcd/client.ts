@@ -7,7 +7,7 @@
 import { Clock, Context, Duration, Effect, Layer, Redacted, type Scope } from "effect"
 import { FetchHttpClient, HttpClient } from "effect/http"
 import { always, atLeast, interval, type Rules, time, unlessNaN, usable } from "../../src/util/numericOptions.ts"
-import { fetchPastProxies, makeFetch, type TlsOptions } from "../http/fetch.ts"
+import { fetchPastProxies, makeFetch, type TlsOptions } from "../internal/httpClient/fetch.ts"
 import { Endpoints } from "./endpoints.ts"
 import { EtcdClient } from "./EtcdClient.ts"
 import { EtcdError } from "./EtcdError.ts"

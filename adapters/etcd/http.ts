@@ -7,7 +7,7 @@ import {
   HttpClientRequest,
   type HttpClientResponse
 } from "effect/http"
-import { describe, isRecord, linesOf, textOf } from "../http/reading.ts"
+import { describe, isRecord, linesOf, textOf } from "../internal/httpClient/reading.ts"
 import type { EtcdReason } from "./EtcdError.ts"
 import { NO_CODE } from "./failures.ts"
 import type { Call, Gateway, GatewayFailure } from "./gateway.ts"

@@ -6,7 +6,7 @@
  */
 import { Effect, Layer } from "effect"
 import type { Node } from "../../src/Node.ts"
-import { storeRules } from "../../src/store/options.ts"
+import { storeRules } from "../../src/strict/options.ts"
 import * as Engine from "../../src/services/layers.ts"
 import type { Services } from "../../src/services/services.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
@@ -27,7 +27,7 @@ export { EtcdClient } from "./EtcdClient.ts"
 export { EtcdError, type EtcdReason } from "./EtcdError.ts"
 export * as EtcdMemory from "./memory.ts"
 export type { BackendOptions, EtcdBackendOptions } from "./Options.ts"
-export type { TlsOptions } from "../http/fetch.ts"
+export type { TlsOptions } from "../internal/httpClient/fetch.ts"
 export type * from "./types.ts"
 export type { Services } from "../../src/services/services.ts"
 

@@ -11,7 +11,7 @@ import type { Peer, Transport } from "../../src/Transport.ts"
 import type { After } from "../../src/util/alarms.ts"
 import { packSync } from "./deltaFrames.ts"
 import type { SyncMessage } from "./frames.ts"
-import { deltasFor } from "./lacking.ts"
+import { deltasFor } from "./missingDeltas.ts"
 import type { PeerState, ReplicationView } from "./peerKnowledge.ts"
 import type { ReplicationWaits } from "./waits.ts"
 

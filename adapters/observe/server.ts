@@ -7,8 +7,8 @@ import type { IncomingMessage } from "node:http"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
-import { isShowable, tokenOf } from "../http/token.ts"
-import { IDLE_MS, openServer } from "../server/server.ts"
+import { isShowable, tokenOf } from "../internal/httpClient/token.ts"
+import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { formatAddress, isLoopback, parseAddress } from "../websocket/address.ts"
 
 export interface ServeOptions {

@@ -1,10 +1,10 @@
 /** Opens the store: checks the options, and starts what runs in the background. */
 import { Effect, type Scope } from "effect"
-import { storeRules } from "../../src/store/options.ts"
+import { storeRules } from "../../src/strict/options.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { interval, type Rules, usable } from "../../src/util/numericOptions.ts"
 import type { NeededRights } from "../sql/rights.ts"
-import { attend } from "./attending.ts"
+import { attend } from "./maintenance.ts"
 import { checkServer } from "./checks.ts"
 import type { ServerConnections } from "./connections.ts"
 import { type ClientBackendOptions, pollMsOf, requestMsOf } from "./Options.ts"

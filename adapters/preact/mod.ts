@@ -4,7 +4,7 @@
  * @module preact
  */
 import { useEffect, useState } from "preact/hooks"
-import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/snapshot.ts"
+import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/viewState.ts"
 
 /**
  * Follows a view while the component is mounted, and renders it again after each change. Without a store, and on a server

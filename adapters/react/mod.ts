@@ -4,7 +4,7 @@
  * @module react
  */
 import { useSyncExternalStore } from "react"
-import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/snapshot.ts"
+import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/viewState.ts"
 
 const connecting = (): ViewSnapshot<never, never> => CONNECTING
 const subscribeToNothing = () => (): void => {}

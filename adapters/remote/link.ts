@@ -3,7 +3,7 @@ import { type Context, Deferred, Duration, Effect, Fiber, type Scope } from "eff
 import type { Headers } from "effect/http"
 import { makeHttpTransport } from "./http.ts"
 import { noAnswer, type RemoteTransport } from "./requests.ts"
-import { CallTurns } from "./turns.ts"
+import { CallTurns } from "./callOrder.ts"
 import { makeWebSocketTransport, type WebSocketLike } from "./webSocket.ts"
 import { warnOfOptions } from "./mistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"

@@ -42,5 +42,5 @@ export {
   type PromiseCreating,
   type PromiseListing
 } from "./promises.ts"
-export type { ViewSnapshot, ViewStore } from "./snapshot.ts"
+export type { ViewSnapshot, ViewStore } from "./viewState.ts"
 export type { AbortOptions, CallPromise, CallResult } from "./promising.ts"

@@ -10,7 +10,7 @@ import type { AnyExposed, CreateSchema, Exposed, ListQuery, NamePage, RemoteClie
 import { type ConnectOptions, makeLink } from "./link.ts"
 import { warnOfOptions } from "./mistakes.ts"
 import { type AbortOptions, type CallPromise, iterableOf, promising } from "./promising.ts"
-import type { ViewStore } from "./snapshot.ts"
+import type { ViewStore } from "./viewState.ts"
 import { ViewStores } from "./store.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 

@@ -13,7 +13,7 @@ import { type AnyExposed, errorsOf, hasKey, isRepeatable, streamOf } from "./exp
 import { type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./frames.ts"
 import type { ClientLink } from "./link.ts"
 import type { RemoteRequest } from "./requests.ts"
-import type { CallTurn } from "./turns.ts"
+import type { CallTurn } from "./callOrder.ts"
 
 /** Sends a message to a name. Returns its reply, or ends with its stream, whose elements go to `onElements`. */
 export type SendMessage = (

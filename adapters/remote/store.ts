@@ -1,7 +1,7 @@
 /** Views as stores, for `useSyncExternalStore`, Svelte, and pages without a framework. */
 import { Cause, Effect, type Fiber } from "effect"
 import type { ViewSource } from "./clients.ts"
-import { CONNECTING, type ViewSnapshot, type ViewStore } from "./snapshot.ts"
+import { CONNECTING, type ViewSnapshot, type ViewStore } from "./viewState.ts"
 import { shared } from "../../src/schemas/structuralSharing.ts"
 
 type AnySnapshot = ViewSnapshot<unknown, unknown>

@@ -7,7 +7,7 @@ import type { FileHandle } from "node:fs/promises"
 import { join } from "node:path"
 import process from "node:process"
 import { decodeFile, encodeFile, keyOf } from "./format.ts"
-import { Turns } from "./turns.ts"
+import { Turns } from "./writeQueue.ts"
 
 /** The used functions of `node:fs/promises`. */
 export interface Files {

@@ -21,7 +21,7 @@ import {
   streamOf
 } from "../remote/exposed.ts"
 import { callError, CREATE, KEY_REUSED_PREFIX } from "../remote/frames.ts"
-import type { CallTurn, CallTurns } from "../remote/turns.ts"
+import type { CallTurn, CallTurns } from "../remote/callOrder.ts"
 import { reportingAdmission } from "./admissions.ts"
 import { type Allow, isAllowed, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
 import { type Create, createProcess, type CreatingSworm } from "./creating.ts"

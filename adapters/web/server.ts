@@ -8,7 +8,7 @@
 import { Context, Duration, Effect, Layer } from "effect"
 import { HttpServer, HttpServerResponse } from "effect/http"
 import { TransportError } from "../../src/SwormError.ts"
-import { IDLE_MS, openServer } from "../server/server.ts"
+import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { type Address, parseAddress } from "../websocket/address.ts"
 import { EXPOSED, type HttpRequest, type HttpResponse, NOT_BEGUN, refuse } from "./access.ts"
 import { CurrentFilters, type RequestFilter } from "./guard.ts"

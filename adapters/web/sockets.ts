@@ -5,7 +5,7 @@ import type { Socket as NetSocket } from "node:net"
 import { nextTick } from "node:process"
 import type { Duplex } from "node:stream"
 import { type WebSocket, WebSocketServer } from "ws"
-import type { UpgradeRequest, WebSocketAcceptor } from "../server/upgrades.ts"
+import type { UpgradeRequest, WebSocketAcceptor } from "../internal/httpServer/upgrades.ts"
 
 /** A client must answer a ping, or send something else, within this time. */
 const HEARTBEAT_MS = 30_000

@@ -3,7 +3,7 @@ import { Context, Effect, Option, Stream } from "effect"
 import type { Workflow } from "effect/workflow"
 import { SwormError } from "../../mod.ts"
 import { Execution, type ExecutionStatus, statuses } from "./execution.ts"
-import { orAbsent } from "./insisting.ts"
+import { orAbsent } from "./retry.ts"
 import type { Clients } from "./sworms.ts"
 
 /** An execution in a list. Times are in ms since 1970. */

@@ -6,7 +6,7 @@ import { Clock, Effect, Ref, Semaphore } from "effect"
 import { Process, type SwormError } from "../../mod.ts"
 import { decodeEntry } from "./entries.ts"
 import { Entries, type ExecutionState } from "./execution.ts"
-import type { Insisting } from "./insisting.ts"
+import type { Insisting } from "./retry.ts"
 import { append, change, type ExecutionSelf, keysInTurn, KnownEntries } from "./turns.ts"
 
 /** How long a stored write counts as proof that no other copy has taken over. */

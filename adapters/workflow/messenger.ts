@@ -12,7 +12,7 @@ import {
   type Parent
 } from "./execution.ts"
 import { AWAIT_MS } from "./handlers.ts"
-import { type Insisting, orAbsent, refuse, type Trouble } from "./insisting.ts"
+import { type Insisting, orAbsent, refuse, type Trouble } from "./retry.ts"
 import type { Clients, WorkflowClient } from "./sworms.ts"
 import { codecsOf } from "./values.ts"
 import { SwormError } from "../../mod.ts"

@@ -8,7 +8,7 @@ import { Cause, Context, Deferred, Effect, Fiber, Latch, Ref, type Semaphore, Tr
 import { Workflow, WorkflowEngine } from "effect/workflow"
 import { deferredOf, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import type { ExecutionOutcome, Parent } from "./execution.ts"
-import { type CallingPass, CurrentPass } from "./insisting.ts"
+import { type CallingPass, CurrentPass } from "./retry.ts"
 import type { Journal } from "./journal.ts"
 import type { RunningActivities } from "./leaving.ts"
 import { change, type ExecutionSelf } from "./turns.ts"

@@ -5,7 +5,7 @@
 import { Clock, Effect, Latch, type Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "../../mod.ts"
-import type { Insisting } from "./insisting.ts"
+import type { Insisting } from "./retry.ts"
 import type { Messenger } from "./messenger.ts"
 import { DURABLE_QUEUE, executionOf } from "./runningJobs.ts"
 import { warn } from "./warn.ts"

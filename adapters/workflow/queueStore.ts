@@ -6,7 +6,7 @@ import { Cause, Clock, Duration, Effect, type Exit, Latch, Option, Random, type 
 import { PersistedQueue } from "effect/persistence"
 import { type Registry, SwormError } from "../../mod.ts"
 import { holdingSuspension } from "./holding.ts"
-import { type Insisting, orAbsent, type Trouble } from "./insisting.ts"
+import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
 import { BACKLOG_ADVICE, Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
 import { messageOf, stringify } from "./values.ts"
 import { begunKey, deferredKey } from "./entries.ts"

@@ -6,7 +6,7 @@ import { Clock, Deferred, Effect, Exit, Fiber, Option, Ref, Scope } from "effect
 import { Process } from "../../mod.ts"
 import { childKey, stepOf } from "./entries.ts"
 import { CHECK, Entries, Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
-import { type Insisting, orAbsent, type Trouble } from "./insisting.ts"
+import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
 import { Journal } from "./journal.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
 import type { Clients } from "./sworms.ts"

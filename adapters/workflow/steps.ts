@@ -4,7 +4,7 @@ import { type Activity, type DurableClock, type DurableDeferred, Workflow, Workf
 import { markOf, NEXT_CLOCKS } from "./clocks.ts"
 import { activityKey, begunKey, CLOCK, deferredKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
 import { holdingSuspension } from "./holding.ts"
-import { CurrentPass } from "./insisting.ts"
+import { CurrentPass } from "./retry.ts"
 import { type Instance, Pass, whySuspended } from "./pass.ts"
 import { append, hasRoom } from "./turns.ts"
 import { activityExits, type AnyExit, type AnyResult, decoding, deferredExits, type JsonCodec } from "./values.ts"

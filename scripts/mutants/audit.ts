@@ -1,7 +1,7 @@
 /** Faults in the audit of idle copies. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const audit = "src/durable/audit.ts"
+const audit = "src/durableNames/audit.ts"
 const lostSide = "test/services/sends/lostSide.test.ts"
 
 export const auditMutants: ReadonlyArray<Mutant> = [

@@ -315,7 +315,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "asleep-before-burial",
     what: "a durable name leaves memory while a member has an older claim of it in a dead section",
     rule: "R9",
-    edits: edit("src/durable/leavingMemory.ts", "sinceMs <= latestMs && ", ""),
+    edits: edit("src/durableNames/leavingMemory.ts", "sinceMs <= latestMs && ", ""),
     test: ["test/services/durable/replacedNodes.test.ts", "stays in memory until every member has dropped"]
   },
   {

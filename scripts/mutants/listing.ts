@@ -1,7 +1,7 @@
 /** Mutants of the list of durable names. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const listing = "src/durable/listing.ts"
+const listing = "src/durableNames/listing.ts"
 const merged = "test/services/durable/listing.test.ts"
 
 export const listingMutants: ReadonlyArray<Mutant> = [

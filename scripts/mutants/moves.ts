@@ -323,7 +323,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a copy counts as behind another one, though it has acknowledged changes of its own",
     rule: "R7",
     edits: edit(
-      "src/process/takeSnapshots.ts",
+      "src/process/processSnapshots.ts",
       "if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId",
       ""
     ),

@@ -31,14 +31,18 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "due-name-skipped",
     what: "a due name that can't be woken is not tried again",
     rule: "pacing",
-    edits: edit("src/durable/dueNames.ts", 'outcome._tag !== "Failed" || directory.isClaimed(sworm, name)', "true"),
+    edits: edit(
+      "src/durableNames/dueNames.ts",
+      'outcome._tag !== "Failed" || directory.isClaimed(sworm, name)',
+      "true"
+    ),
     test: ["test/services/durable/dueNames.test.ts", "are tried again if a node can't reach the store"]
   },
   {
     id: "hanging-wake-holds-up",
     what: "names whose waking hangs keep their places",
     rule: "pacing",
-    edits: edit("src/durable/pacedWaking.ts", "const STALL_MS = 1000", "const STALL_MS = 60_000"),
+    edits: edit("src/durableNames/pacedWaking.ts", "const STALL_MS = 1000", "const STALL_MS = 60_000"),
     test: ["test/services/durable/dueNames.test.ts", "wait for those whose records can't be read in time"]
   },
   {
@@ -52,7 +56,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "publish-wakes-all",
     what: "a publish wakes all members at once",
     rule: "pacing",
-    edits: edit("src/durable/pacedWaking.ts", "const PLACES = 256", "const PLACES = Infinity"),
+    edits: edit("src/durableNames/pacedWaking.ts", "const PLACES = 256", "const PLACES = Infinity"),
     test: ["test/services/durable/groups.test.ts", "reaches all members, however long waking them takes"]
   },
   {
@@ -61,11 +65,11 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     rule: "groups",
     edits: [
       ...edit(
-        "src/durable/listing.ts",
+        "src/durableNames/listing.ts",
         "this.#laterGroups(sworm, name)?.includes(group) !== false",
         "this.#laterGroups(sworm, name) === undefined"
       ),
-      ...edit("src/durable/listing.ts", "directory.claimedIn(sworm, group)", "[]")
+      ...edit("src/durableNames/listing.ts", "directory.claimedIn(sworm, group)", "[]")
     ],
     test: ["test/services/durable/groups.test.ts", "reaches a member that wakes while the store is listed"]
   },
@@ -106,7 +110,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "an alias whose record does not decode counts as not registered",
     rule: "durable names",
     edits: edit(
-      "src/durable/waking.ts",
+      "src/durableNames/waking.ts",
       "return stored === undefined ? undefined",
       'return stored === undefined || access.decode(stored) === "undecodable" ? undefined'
     ),
@@ -116,14 +120,14 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "recent-record-trusted",
     what: "a claim that equals the recent record counts as written",
     rule: "durable names",
-    edits: edit("src/durable/nameWriter.ts", "!isChanged && !isRead", "false"),
+    edits: edit("src/durableNames/nameWriter.ts", "!isChanged && !isRead", "false"),
     test: ["test/services/durable/recentRecords.test.ts", "is still compared with the store's"]
   },
   {
     id: "recent-record-ended",
     what: "an ended record is replaced by its revision, which may have been used again",
     rule: "durable names",
-    edits: edit("src/durable/recentRecords.ts", "stored.endedMs !== undefined || ", ""),
+    edits: edit("src/durableNames/recentRecords.ts", "stored.endedMs !== undefined || ", ""),
     test: ["test/services/durable/recentRecords.test.ts", "with the same revision"]
   }
 ]

@@ -62,7 +62,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "stored-state-called-lost",
     what: "a state that has a snapshot is reported as lost",
     rule: "reports",
-    edits: edit("src/handoff/entrusting.ts", "isLost(core, process)", "true"),
+    edits: edit("src/handoff/unreadableStates.ts", "isLost(core, process)", "true"),
     test: ["test/services/handoff/unfitStates.test.ts", "its last snapshot continues when its node leaves"]
   },
   {

@@ -241,7 +241,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-mark-lingers",
     what: "a record keeps the mark that its claim has lost",
     rule: "sends: marks",
-    edits: edit("src/durable/nameWriter.ts", "hasKeptMark(after, pending.write)", "false"),
+    edits: edit("src/durableNames/nameWriter.ts", "hasKeptMark(after, pending.write)", "false"),
     test: [ends, "removes the mark from its record"]
   },
   {
@@ -255,7 +255,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-forced-unreported",
     what: "an end by force is not reported",
     rule: "sends: ends",
-    edits: edit("src/durable/nameWriter.ts", "isForced && pending.isReported !== true", "false"),
+    edits: edit("src/durableNames/nameWriter.ts", "isForced && pending.isReported !== true", "false"),
     test: [repeated, "is reported once if it is ended by force"]
   },
   {

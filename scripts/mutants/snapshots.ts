@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const table = "src/protocol/rules/snapshots.ts"
-const when = "src/process/takeSnapshots.ts"
+const when = "src/process/processSnapshots.ts"
 const where = "src/snapshots/replication.ts"
 const recall = "src/snapshots/recall.ts"
 const catchUp = "test/services/snapshots/catchUp.test.ts"

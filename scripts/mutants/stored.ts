@@ -27,14 +27,14 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "late-end-removes",
     what: "the late end of a registration removes the state of the next one",
     rule: "rule 1",
-    edits: edit("src/durable/storedEnds.ts", "return record?.claim === undefined ?", "return true ?"),
+    edits: edit("src/durableNames/storedEnds.ts", "return record?.claim === undefined ?", "return true ?"),
     test: [registeredAgain, "fails its earlier registration over"]
   },
   {
     id: "outdated-end-leaves-state",
     what: "the state stays if an outdated copy ends the name",
     rule: "rule 1",
-    edits: edit("src/durable/storedEnds.ts", "Math.max(epoch, record?.epoch ?? 0)", "epoch"),
+    edits: edit("src/durableNames/storedEnds.ts", "Math.max(epoch, record?.epoch ?? 0)", "epoch"),
     test: [secondCluster, "leaves no state"]
   },
   {

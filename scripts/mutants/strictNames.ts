@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const tests = "test/services/durable/onStrictBackend.test.ts"
-const beside = "src/durable/besideAuthority.ts"
+const beside = "src/durableNames/besideAuthority.ts"
 
 export const strictNameMutants: ReadonlyArray<Mutant> = [
   {
@@ -16,7 +16,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "erasures-share-version",
     what: "the erasures of one transaction have one version, and the mark of one takes a later entry along",
     rule: "sleep",
-    edits: edit("src/store/mirror.ts", "return [key, version, undefined]", "return [key, to, undefined]"),
+    edits: edit("src/strict/mirror.ts", "return [key, version, undefined]", "return [key, to, undefined]"),
     test: ["test/store/mirror.test.ts", "erased together with others"]
   },
   {
@@ -48,7 +48,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "stale-claim-started",
     what: "a strict backend starts a name from a claim that is older than its record",
     rule: "sleep",
-    edits: edit("src/durable/staleClaims.ts", "record === undefined || claims.length === 0", "true"),
+    edits: edit("src/durableNames/staleClaims.ts", "record === undefined || claims.length === 0", "true"),
     test: [tests, "starts no claim that is older than its record"]
   }
 ]

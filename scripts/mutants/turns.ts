@@ -9,7 +9,7 @@ const listsOtherClaim = edit(
   "merged: [...claim.merged, `${epoch}/${holder}`]"
 )
 const ancestry = "src/process/ancestry.ts"
-const timed = "src/process/timed.ts"
+const timed = "src/process/timers/state.ts"
 const recall = "src/snapshots/recall.ts"
 const orders = "test/services/turns/orders.test.ts"
 const atomic = "test/services/turns/atomic.test.ts"
@@ -176,7 +176,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a merge stores the changes of a handler that is still running",
     rule: "rule 2",
     edits: edit(
-      "src/process/takeSnapshots.ts",
+      "src/process/processSnapshots.ts",
       "this.#process.isFree ? this.commitPresent : this.#commitLast",
       "this.commitPresent"
     ),
@@ -253,7 +253,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/timed.ts", "this.snapshots?.row.hasMovedHere === true ? undefined : ", ""),
+      ...edit("src/process/timers/state.ts", "this.snapshots?.row.hasMovedHere === true ? undefined : ", ""),
       ...withoutUndo
     ],
     test: [outdated, "if it moves first"]

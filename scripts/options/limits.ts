@@ -36,8 +36,8 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ],
   [
     "timers of a process",
-    `${count("src/process/timers.ts", "MAX_TIMERS")}, with ${
-      bytes("src/process/timers.ts", "MAX_TIMER_BYTES")
+    `${count("src/process/timers/api.ts", "MAX_TIMERS")}, with ${
+      bytes("src/process/timers/api.ts", "MAX_TIMER_BYTES")
     } of payloads`
   ],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],
@@ -127,8 +127,8 @@ const ofStores = (): ReadonlyArray<Limit> => [
     "failovers per node that read the snapshot store",
     `${count("src/supervision/takeoverLine.ts", "PLACES")} at a time, and as many more that callers wait for`
   ],
-  ["names that a node wakes for timers and groups", `${count("src/durable/pacedWaking.ts", "PLACES")} at a time`],
-  ["names that `stored` reads", `${count("src/durable/listing.ts", "MAX_PAGE")} at a time`],
+  ["names that a node wakes for timers and groups", `${count("src/durableNames/pacedWaking.ts", "PLACES")} at a time`],
+  ["names that `stored` reads", `${count("src/durableNames/listing.ts", "MAX_PAGE")} at a time`],
   ["a wait for a lock in PostgreSQL", `${count("adapters/postgres/tables.ts", /lock_timeout = '(\d+)s'/)} s`]
 ]
 

@@ -84,7 +84,7 @@ export const sections = (): ReadonlyArray<string> => [
   "## Strict backends",
   'PostgreSQL and etcd take the options of [every backend](#every-backend), and these. "The store" is the backend\'s\n' +
   "database here.",
-  tableOf("src/store/options.ts", ["StoreOptions"]),
+  tableOf("src/strict/options.ts", ["StoreOptions"]),
 
   "## PostgreSQL",
   "`Postgres.layer` takes the options of the [strict backends](#strict-backends), and these. `layerClient` takes neither `url`\n" +
@@ -102,7 +102,7 @@ export const sections = (): ReadonlyArray<string> => [
   "The client, also by itself as `Etcd.layerEtcdClient`:",
   tableOf("adapters/etcd/client.ts", ["EtcdOptions", "EtcdLimits"]),
   "`tls` has these fields:",
-  tableOf("adapters/http/fetch.ts", ["TlsOptions"]),
+  tableOf("adapters/internal/httpClient/fetch.ts", ["TlsOptions"]),
 
   "## WebSockets",
   "`WebSocketTransport.layer` makes a node. These options say who it is:",

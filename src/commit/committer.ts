@@ -1,6 +1,6 @@
 /** The order of a commit: what is written where, before a snapshot of a process counts as stored. */
 import { Effect } from "effect"
-import type { DurableParts } from "../durable/parts.ts"
+import type { DurableParts } from "../durableNames/parts.ts"
 import type { LogParts } from "../hosted/ownCode.ts"
 import { encodeHandled } from "../image/handled.ts"
 import type { Core } from "../node/core.ts"

@@ -7,7 +7,7 @@
  * - A write of the last copy arrives late: the ended row refuses it. Without conditional writes a second erasure removes it.
  */
 import { Effect, Semaphore } from "effect"
-import type { DurableParts } from "../durable/parts.ts"
+import type { DurableParts } from "../durableNames/parts.ts"
 import type { Core } from "../node/core.ts"
 import type { RowBase } from "../rows/rowCursor.ts"
 import { union } from "../protocol/rules/claims.ts"

@@ -4,8 +4,8 @@
  * before the row is written, and follows the claim afterwards.
  */
 import { Effect, Exit } from "effect"
-import type { LentRecord } from "../durable/nameWriter.ts"
-import type { DurableParts } from "../durable/parts.ts"
+import type { LentRecord } from "../durableNames/nameWriter.ts"
+import type { DurableParts } from "../durableNames/parts.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { type CommitOutcome, dueMsOf, END_MS, FAILED, STORED, SUPERSEDED, type Taken } from "../process/storage.ts"

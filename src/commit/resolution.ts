@@ -2,7 +2,7 @@
 import { type PackedState, unpackState } from "../image/packedState.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { ProcessSnapshots } from "../process/takeSnapshots.ts"
+import type { ProcessSnapshots } from "../process/processSnapshots.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { areEnded } from "../protocol/rules/durableNames.ts"
 import { type CopyFacts, isOfRegistration, type ProcessRow } from "../protocol/rules/rows.ts"

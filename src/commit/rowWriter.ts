@@ -4,8 +4,8 @@
  */
 import { Effect, Equal, Exit } from "effect"
 import type { WrittenName } from "../NameStore.ts"
-import type { LentRecord } from "../durable/nameWriter.ts"
-import type { DurableParts } from "../durable/parts.ts"
+import type { LentRecord } from "../durableNames/nameWriter.ts"
+import type { DurableParts } from "../durableNames/parts.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { RowBase } from "../rows/rowCursor.ts"

@@ -1,10 +1,10 @@
 /** Call times as nodes send them to each other and as they are shown: the JSON of `/times` and `/nodes`. */
 import { PARTS } from "../process/recordedCalls.ts"
-import type { Parts, Recent, Sum } from "../process/timings.ts"
+import type { Parts, Recent, Sum } from "../process/callLatency.ts"
 import type { SentTimes } from "../requests/messages/reports.ts"
 
 export { noParts, PARTS } from "../process/recordedCalls.ts"
-export type { Parts } from "../process/timings.ts"
+export type { Parts } from "../process/callLatency.ts"
 
 /** The calls of one message, or to one process. Times are averages in ms. */
 export interface CallTimes {

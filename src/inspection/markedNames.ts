@@ -3,7 +3,7 @@
  * The store of names has the others among its due records, since a marked name is due from the moment of its write.
  */
 import { Duration, Effect } from "effect"
-import type { DurableNames } from "../durable/durableNames.ts"
+import type { DurableNames } from "../durableNames/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import { takesSends } from "../placement/earlierHosts.ts"
 import { Method, type ReplyOf } from "../requests/table.ts"

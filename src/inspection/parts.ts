@@ -1,14 +1,14 @@
 /** The parts of other rooms that inspection reads. */
-import type { DurableNames } from "../durable/durableNames.ts"
-import type { NamesInStore } from "../durable/namesInStore.ts"
+import type { DurableNames } from "../durableNames/durableNames.ts"
+import type { NamesInStore } from "../durableNames/namesInStore.ts"
 import type { Redistribution } from "../handoff/redistribution.ts"
 import type { Core } from "../node/core.ts"
 import type { StoredSends } from "../sends/storedSends.ts"
 import type { Takeovers } from "../supervision/takeover.ts"
 import type { Recorder } from "./recorder.ts"
 import type { Witnesses } from "./witnesses.ts"
-import type { Waking } from "../durable/waking.ts"
-import type { LeavingMemory } from "../durable/leavingMemory.ts"
+import type { Waking } from "../durableNames/waking.ts"
+import type { LeavingMemory } from "../durableNames/leavingMemory.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 

@@ -1,5 +1,5 @@
 /** What is wrong on one node and needs an operator, for `sworm doctor` and `sworm status` on any node. */
-import { keptTimersOf } from "../process/timerRetries.ts"
+import { keptTimersOf } from "../process/timers/retries.ts"
 import { storeTrouble } from "../supervision/unreadable.ts"
 import { lastWarnings, type Warning } from "../util/log.ts"
 import { MAX_WARNINGS } from "../requests/messages/reports.ts"

@@ -3,7 +3,7 @@
  * that were kept fire again.
  */
 import { Effect, Exit } from "effect"
-import { keptTimersOf } from "../process/timerRetries.ts"
+import { keptTimersOf } from "../process/timers/retries.ts"
 import { Method } from "../requests/table.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
 import type { InspectedParts } from "./parts.ts"

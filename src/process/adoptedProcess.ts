@@ -64,7 +64,7 @@ const ownerOf = ({ maxAnswerBytes, node, nowMs, remembers, timings, wallMs, work
   warn: nothing,
   serves: nothing,
   moveOn: () => false,
-  used: nothing,
+  used: nothing
 })
 
 export class AdoptedProcess extends LocalProcess {

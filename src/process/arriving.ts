@@ -8,7 +8,7 @@ import { CastLog } from "../protocol/rules/casts.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { StartFailed } from "../SwormError.ts"
 import type { GivenState } from "./processCode.ts"
-import { TimedProcess } from "./timed.ts"
+import { TimedProcess } from "./timers/state.ts"
 
 /** Time to wait for the next part of a commit, while the copy already serves because the source has released its claim. */
 const COMMIT_MS = 2000

@@ -6,7 +6,7 @@ import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { Timer } from "../protocol/rules/claims.ts"
 import type { Forwarded, Numbered } from "../protocol/wire/callFrames.ts"
 import type { CallError } from "../SwormError.ts"
-import type { Timing } from "./timings.ts"
+import type { Timing } from "./callLatency.ts"
 import type { Turn } from "./turn.ts"
 import { failedCall } from "./untaken.ts"
 

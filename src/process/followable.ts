@@ -12,7 +12,7 @@ import { openStream } from "../util/openStream.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { protectView } from "./middleware.ts"
 import { Resident } from "./processCode.ts"
-import type { ProcessSnapshots } from "./takeSnapshots.ts"
+import type { ProcessSnapshots } from "./processSnapshots.ts"
 
 export abstract class Followable extends Resident {
   abstract override readonly snapshots: ProcessSnapshots | undefined

@@ -21,7 +21,7 @@ import { isAmong } from "../protocol/rules/rows.ts"
 import type { ItemQuery, RangeEntry } from "../rows/transactions.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { ItemAccess } from "./storage.ts"
-import type { ProcessSnapshots } from "./takeSnapshots.ts"
+import type { ProcessSnapshots } from "./processSnapshots.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
 import type { HostedType } from "../hosted/hosted.ts"
 

@@ -2,7 +2,7 @@
 import { Clock, Effect, type Scope, Semaphore } from "effect"
 import { afterInScope, type Alarm, Alarms } from "../util/alarms.ts"
 import { steadyMs } from "../util/clocks.ts"
-import type { ProcessSnapshots } from "./takeSnapshots.ts"
+import type { ProcessSnapshots } from "./processSnapshots.ts"
 
 /** Maximum number of scheduled snapshots that are taken concurrently. */
 const CONCURRENCY = 1024

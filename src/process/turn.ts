@@ -4,7 +4,7 @@
  *
  * | the handler | the turn |
  * | --- | --- |
- * | reaches its end, by success or an error | commits, even if its caller has left; `takeSnapshots.ts` stores the image |
+ * | reaches its end, by success or an error | commits, even if its caller has left; `processSnapshots.ts` stores the image |
  * | is interrupted, also by a middleware | is undone, and the process goes on |
  * | has no room for a send | is undone, and its caller gets `Overloaded` |
  * | dies | commits nothing: the process restarts from its last snapshot |

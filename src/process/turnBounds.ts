@@ -6,7 +6,7 @@ import { nestingOf } from "../protocol/wire/nesting.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import type { SendsOwner } from "./owner.ts"
 import type { ProcessStatus } from "./status.ts"
-import type { ProcessSnapshots } from "./takeSnapshots.ts"
+import type { ProcessSnapshots } from "./processSnapshots.ts"
 import { Turn, type TurnOwner } from "./turn.ts"
 
 type HandlerReply = Exit.Exit<unknown, unknown>

@@ -13,7 +13,7 @@ import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import { registrarOf } from "./registrarOf.ts"
 import type { View } from "../backend/backend.ts"
 import { Method } from "../requests/table.ts"
-import type { Waking } from "../durable/waking.ts"
+import type { Waking } from "../durableNames/waking.ts"
 
 export class Lookups {
   readonly #core: Core

@@ -1,5 +1,5 @@
 /** Builds the parts that register, find, change and end names. */
-import type { DurableParts } from "../durable/parts.ts"
+import type { DurableParts } from "../durableNames/parts.ts"
 import type { Core } from "../node/core.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { Changes } from "./changes.ts"

@@ -38,7 +38,7 @@ import type { AttemptOutcome, Registered, RegisterRequest } from "../requests/me
 import { Targets } from "./pickNode.ts"
 import type { StartAttempt, StartCommand, Starter } from "./start.ts"
 import { UnansweredStarts } from "./unansweredStarts.ts"
-import type { Waking } from "../durable/waking.ts"
+import type { Waking } from "../durableNames/waking.ts"
 
 type RegistrationOutcome = Exit.Exit<Registered, RegisterError>
 

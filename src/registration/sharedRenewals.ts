@@ -4,7 +4,7 @@
  * record: while a member is away, renewals go there, and a copy reads that before it expires.
  */
 import { Effect } from "effect"
-import type { DurableNames } from "../durable/durableNames.ts"
+import type { DurableNames } from "../durableNames/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import { later } from "../util/alarms.ts"
 

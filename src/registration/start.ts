@@ -16,8 +16,8 @@ import { isAboutToEnd, known } from "./knownOutcome.ts"
 import { applyRecalled, type Recall, type StoredState } from "../snapshots/recall.ts"
 import type { Registered, Registration } from "../requests/messages/registration.ts"
 import { Method } from "../requests/table.ts"
-import type { DurableNames } from "../durable/durableNames.ts"
-import type { Waking } from "../durable/waking.ts"
+import type { DurableNames } from "../durableNames/durableNames.ts"
+import type { Waking } from "../durableNames/waking.ts"
 import type { RowEnd } from "../protocol/rules/rows.ts"
 
 /** A registrar's request to start a process, or to claim an adopted name. */

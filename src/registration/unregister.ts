@@ -26,7 +26,7 @@ import { beginEachAsked, type Grouping, type Responded, type Single } from "../r
 import type { NoAnswer } from "../requests/requests.ts"
 import { Method } from "../requests/table.ts"
 import type { HolderAnswer, ToEnd } from "../requests/messages/registration.ts"
-import type { EndedName, StoredEnds } from "../durable/storedEnds.ts"
+import type { EndedName, StoredEnds } from "../durableNames/storedEnds.ts"
 import { isDone } from "../util/done.ts"
 import { countProcess } from "../util/effectInternals.ts"
 import { STORED } from "../process/storage.ts"

@@ -10,7 +10,7 @@
  */
 import { Effect, Exit } from "effect"
 import { sectionOf } from "../backend/views.ts"
-import type { DurableNames } from "../durable/durableNames.ts"
+import type { DurableNames } from "../durableNames/durableNames.ts"
 import { ledgerOf } from "../image/image.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"

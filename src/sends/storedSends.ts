@@ -14,7 +14,7 @@
  */
 import { Effect, Exit, Option, Tracer } from "effect"
 import { Deliver, type DoneQuery, IsDone, type Pin, PinAlias, type Return } from "../calls/sendMessages.ts"
-import type { DurableNames } from "../durable/durableNames.ts"
+import type { DurableNames } from "../durableNames/durableNames.ts"
 import type { Hosted } from "../hosted/hosted.ts"
 import { agendaOf, changeLedger, ledgerOf } from "../image/image.ts"
 import type { Envelope } from "../process/envelope.ts"

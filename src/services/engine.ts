@@ -25,8 +25,8 @@
  */
 import { Effect, Option, Scope } from "effect"
 import type { EngineOptions } from "../backend/options.ts"
-import { NamesInStore } from "../durable/namesInStore.ts"
-import { makeDurable } from "../durable/parts.ts"
+import { NamesInStore } from "../durableNames/namesInStore.ts"
+import { makeDurable } from "../durableNames/parts.ts"
 import { makeHandoff } from "../handoff/parts.ts"
 import { Recorder } from "../inspection/recorder.ts"
 import { makeWitnesses, type Witnesses } from "../inspection/witnesses.ts"
@@ -42,14 +42,14 @@ import { SnapshotStore } from "../SnapshotStore.ts"
 import { makeSupervision } from "../supervision/parts.ts"
 import { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
-import { Comparing } from "./comparing.ts"
+import { Comparing } from "./settingsCheck.ts"
 import { listenersOf, onClusterChange, type RoomParts } from "./listeners.ts"
 import { Readiness } from "./readiness.ts"
 import { IsOneProgram, IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
 import { watchMistakes } from "../util/mistakes.ts"
 import { Committer } from "../commit/committer.ts"
 import { Erasure } from "../commit/erasure.ts"
-import type { EraseRow } from "../durable/dueNames.ts"
+import type { EraseRow } from "../durableNames/dueNames.ts"
 
 /** The parts that the services use. */
 export interface Engine extends RoomParts {

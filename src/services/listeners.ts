@@ -2,8 +2,8 @@
  * What the upper rooms do when the backend, the directory, the calls or the core report something. What a process reports is
  * in `supervision/processOwner.ts`. The order within a listener decides the order of a node's messages, and so the trace hashes.
  */
-import type { NamesInStore } from "../durable/namesInStore.ts"
-import type { DurableParts } from "../durable/parts.ts"
+import type { NamesInStore } from "../durableNames/namesInStore.ts"
+import type { DurableParts } from "../durableNames/parts.ts"
 import { sectionOf } from "../backend/views.ts"
 import type { HandoffParts } from "../handoff/parts.ts"
 import { makeCool } from "../node/cooling.ts"
@@ -22,7 +22,7 @@ import type { SupervisionParts } from "../supervision/parts.ts"
 import { comeBack, type ReturnMode } from "../supervision/returning.ts"
 import { storeTrouble } from "../supervision/unreadable.ts"
 import { keyOf } from "../util/keyOf.ts"
-import type { Comparing } from "./comparing.ts"
+import type { Comparing } from "./settingsCheck.ts"
 import type { UnmetOptions } from "./unmetOptions.ts"
 import type { Committer } from "../commit/committer.ts"
 import type { Erasure } from "../commit/erasure.ts"

@@ -17,7 +17,7 @@ import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { Method } from "../requests/table.ts"
-import { whileAnswered } from "../store/whileAnswered.ts"
+import { whileAnswered } from "../strict/whileAnswered.ts"
 import { keyOf } from "../util/keyOf.ts"
 
 /** A former holder that answers nothing for this long is taken for dead, and is not asked again for a while. */

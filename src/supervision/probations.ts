@@ -1,6 +1,6 @@
 /** Watches the processes that this node has taken over, by the rules of `protocol/rules/suspicion.ts`. */
 import { Effect } from "effect"
-import type { DurableNames } from "../durable/durableNames.ts"
+import type { DurableNames } from "../durableNames/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import type { Attempt, Probation } from "../process/attempts.ts"
 import type { LocalProcess } from "../process/localProcess.ts"

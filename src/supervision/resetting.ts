@@ -1,6 +1,6 @@
 /** `reset`: starts a process that has crashed too often, or whose state no node can read. */
 import { Effect, Exit } from "effect"
-import type { Waking } from "../durable/waking.ts"
+import type { Waking } from "../durableNames/waking.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Changes } from "../registration/changes.ts"

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { make } from "../../adapters/etcd/client.ts"
-import type { TlsOptions } from "../../adapters/http/fetch.ts"
+import type { TlsOptions } from "../../adapters/internal/httpClient/fetch.ts"
 import { certificates, withOpenssl } from "../certificates.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { needing } from "../needs.ts"

@@ -10,7 +10,7 @@ import * as Snapshots from "@sworm/sworm/snapshots"
 import * as Sql from "@sworm/sworm/sql"
 import type { Files } from "../../adapters/snapshots/SnapshotDirectory.ts"
 import { makeFileSystem } from "../../adapters/snapshots/store.ts"
-import { Turns } from "../../adapters/snapshots/turns.ts"
+import { Turns } from "../../adapters/snapshots/writeQueue.ts"
 
 type Store = SnapshotStore.SnapshotStore
 

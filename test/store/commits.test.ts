@@ -4,7 +4,7 @@ import { Effect, type Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import type { EtcdClient } from "../../adapters/etcd/EtcdClient.ts"
 import { EtcdError } from "../../adapters/etcd/EtcdError.ts"
-import { Commits, type MemberKey, type StoreChange } from "../../src/store/commits.ts"
+import { Commits, type MemberKey, type StoreChange } from "../../src/strict/commits.ts"
 import {
   decodeName,
   decodeVersion,
@@ -13,12 +13,12 @@ import {
   encodeVersion,
   Layout,
   type NameRecord
-} from "../../src/store/layout.ts"
-import { Mirror } from "../../src/store/mirror.ts"
-import { EPOCHS_PER_REVISION, type NameRequest } from "../../src/store/nameRules.ts"
+} from "../../src/strict/layout.ts"
+import { Mirror } from "../../src/strict/mirror.ts"
+import { EPOCHS_PER_REVISION, type NameRequest } from "../../src/strict/nameRules.ts"
 import * as Memory from "../../adapters/etcd/memory.ts"
 import { storeOf } from "../../adapters/etcd/store.ts"
-import type { Step, StoreError } from "../../src/store/sharedStore.ts"
+import type { Step, StoreError } from "../../src/strict/sharedStore.ts"
 import { hash32 } from "../../src/protocol/rules/hash.ts"
 import { sectionId } from "../../src/protocol/rules/ids.ts"
 import { Replica } from "../../src/protocol/rules/replica.ts"

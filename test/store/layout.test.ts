@@ -11,7 +11,7 @@ import {
   encodeVersion,
   Layout,
   type NameRecord
-} from "../../src/store/layout.ts"
+} from "../../src/strict/layout.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { nameKey, swormKey } from "../../src/protocol/wire/entries.ts"
 import { hash32 } from "../../src/protocol/rules/hash.ts"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { LeaseClock } from "../../src/store/leaseClock.ts"
+import { LeaseClock } from "../../src/strict/leaseClock.ts"
 import { randomOf } from "../model/explore.ts"
 
 const TTL_SECONDS = 5

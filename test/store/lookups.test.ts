@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Exit, Fiber, Scope } from "effect"
 import type { EtcdClient } from "../../adapters/etcd/EtcdClient.ts"
 import { storeOf } from "../../adapters/etcd/store.ts"
-import { KeyLookups } from "../../src/store/lookups.ts"
+import { KeyLookups } from "../../src/strict/lookups.ts"
 import * as Memory from "../../adapters/etcd/memory.ts"
 
 /** Transactions wait for `gate`, if there is one. */

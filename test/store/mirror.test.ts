@@ -1,9 +1,9 @@
 import { assert, it } from "@effect/vitest"
 import { Replica } from "../../src/protocol/rules/replica.ts"
 import { closingKey } from "../../src/protocol/wire/wire.ts"
-import { encodeEntry, encodeVersion, Layout } from "../../src/store/layout.ts"
-import { Mirror } from "../../src/store/mirror.ts"
-import type { WatchBatch } from "../../src/store/sharedStore.ts"
+import { encodeEntry, encodeVersion, Layout } from "../../src/strict/layout.ts"
+import { Mirror } from "../../src/strict/mirror.ts"
+import type { WatchBatch } from "../../src/strict/sharedStore.ts"
 
 const OTHER = "1/b"
 

@@ -2,8 +2,8 @@
  * A model of a store with revisions and atomic transactions, and of nodes that get its updates late: for tests of the
  * rules.
  */
-import { decodeName, Layout, type NameRecord } from "../../src/store/layout.ts"
-import { type KnownName, type NamePlan, type NameRequest, planFor } from "../../src/store/nameRules.ts"
+import { decodeName, Layout, type NameRecord } from "../../src/strict/layout.ts"
+import { type KnownName, type NamePlan, type NameRequest, planFor } from "../../src/strict/nameRules.ts"
 import type { Compare, Operation } from "../../adapters/etcd/types.ts"
 
 interface Stored {

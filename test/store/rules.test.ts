@@ -1,13 +1,13 @@
 // The rules for acquiring names in etcd: every change with every record, and random histories of nodes with late updates.
 import { assert, describe, it } from "@effect/vitest"
-import { Layout, type NameRecord } from "../../src/store/layout.ts"
+import { Layout, type NameRecord } from "../../src/strict/layout.ts"
 import {
   EPOCHS_PER_REVISION,
   type KnownName,
   type NamePlan,
   type NameRequest,
   planFor
-} from "../../src/store/nameRules.ts"
+} from "../../src/strict/nameRules.ts"
 import { randomOf } from "../model/explore.ts"
 import { Etcd, type ModelNode, type Started } from "./rules-model.ts"
 

@@ -1,7 +1,7 @@
 // The rules of names in etcd, one by one.
 import { assert, describe, it } from "@effect/vitest"
-import { Layout } from "../../src/store/layout.ts"
-import { type KnownName, type NamePlan, type NameRequest, planFor } from "../../src/store/nameRules.ts"
+import { Layout } from "../../src/strict/layout.ts"
+import { type KnownName, type NamePlan, type NameRequest, planFor } from "../../src/strict/nameRules.ts"
 
 const layout = new Layout("test/")
 const EPOCH = 7_000_000

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { Commits } from "../../src/store/commits.ts"
+import { Commits } from "../../src/strict/commits.ts"
 import {
   encodeEntry,
   encodeMember,
@@ -10,13 +10,13 @@ import {
   encodeVersion,
   Layout,
   type NameRecord
-} from "../../src/store/layout.ts"
-import { KeyLookups } from "../../src/store/lookups.ts"
-import { Mirror } from "../../src/store/mirror.ts"
-import { StoreAuthority } from "../../src/store/authority.ts"
-import { StoreSections } from "../../src/store/sections.ts"
-import { LeaseClock } from "../../src/store/leaseClock.ts"
-import type { SharedStore } from "../../src/store/sharedStore.ts"
+} from "../../src/strict/layout.ts"
+import { KeyLookups } from "../../src/strict/lookups.ts"
+import { Mirror } from "../../src/strict/mirror.ts"
+import { StoreAuthority } from "../../src/strict/authority.ts"
+import { StoreSections } from "../../src/strict/sections.ts"
+import { LeaseClock } from "../../src/strict/leaseClock.ts"
+import type { SharedStore } from "../../src/strict/sharedStore.ts"
 import type { KeyValue, WatchEvent } from "../../adapters/etcd/types.ts"
 import { type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
 import { decide } from "../../src/protocol/rules/decide.ts"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
-import { whileAnswered } from "../../src/store/whileAnswered.ts"
+import { whileAnswered } from "../../src/strict/whileAnswered.ts"
 
 const limitMs = 5000
 

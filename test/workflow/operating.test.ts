@@ -6,7 +6,7 @@ import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow } from 
 import { Registry, type Sworm } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as Workflows from "@sworm/sworm/workflow"
-import { Insisting } from "../../adapters/workflow/insisting.ts"
+import { Insisting } from "../../adapters/workflow/retry.ts"
 import { Messenger } from "../../adapters/workflow/messenger.ts"
 import { layerItems, Queues } from "../../adapters/workflow/queueItem.ts"
 import { makeQueueStore } from "../../adapters/workflow/queueStore.ts"

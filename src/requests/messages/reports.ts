@@ -1,7 +1,7 @@
 /** The data of requests for the page and the command. Its fields are explained at the types that these show. */
 import { decodeAccounts, encodeAccounts } from "../../protocol/rules/history.ts"
 import { asArray, asMillis } from "../../protocol/wire/reading.ts"
-import type { Parts } from "../../process/timings.ts"
+import type { Parts } from "../../process/callLatency.ts"
 import type { Child } from "../../Supervisor.ts"
 import {
   count,

@@ -2,7 +2,7 @@
 import { Context, Effect, Layer, Stream } from "effect"
 import * as NameStore from "../../NameStore.ts"
 import * as SnapshotStore from "../../SnapshotStore.ts"
-import type { SharedStore, StoreError } from "../../store/sharedStore.ts"
+import type { SharedStore, StoreError } from "../../strict/sharedStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import type { Machine } from "./Machine.ts"
 import { type StoreArrival, type StoreCondition, type StoreKind, StoreLinks, type StoreScope } from "./StoreLinks.ts"

@@ -13,7 +13,7 @@ import type {
   TransactionResult,
   WatchBatch,
   WatchEvent
-} from "../../store/sharedStore.ts"
+} from "../../strict/sharedStore.ts"
 import type { Timeline } from "./Timeline.ts"
 
 const encoder = new TextEncoder()

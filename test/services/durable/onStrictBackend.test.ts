@@ -1,7 +1,7 @@
 // Durable names beside a strict backend: they sleep with the option `sleepingNames`, and come along when the backend changes.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Stream } from "effect"
-import type { StoreOptions } from "../../../src/store/options.ts"
+import type { StoreOptions } from "../../../src/strict/options.ts"
 import { failureOf } from "../simulated.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { Room, Sleeper, Stores, townOn } from "./rooms.ts"

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import { type Suspect, SuspectLine } from "../../../src/supervision/suspectLine.ts"
 import { Backlog } from "../../../src/util/backlog.ts"
-import { Places } from "../../../src/util/places.ts"
+import { Places } from "../../../src/util/stallSemaphore.ts"
 import { itVirtual } from "../../virtualTime.ts"
 
 it.each([

@@ -9,7 +9,7 @@ import { compileType } from "../../../src/process/compile.ts"
 import { LocalProcess, type ProcessOwner } from "../../../src/process/localProcess.ts"
 import { NO_CHAIN } from "../../../src/process/envelope.ts"
 import { mayBecome, type ProcessStatus } from "../../../src/process/status.ts"
-import { Timings } from "../../../src/process/timings.ts"
+import { Timings } from "../../../src/process/callLatency.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { idleWorkload } from "../idleWorkload.ts"
 

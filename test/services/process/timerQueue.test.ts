@@ -4,7 +4,7 @@ import { Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import type { Timer } from "../../../src/protocol/rules/claims.ts"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
-import * as TimerQueues from "../../../src/process/timerQueue.ts"
+import * as TimerQueues from "../../../src/process/timers/queue.ts"
 import { makeSetClock } from "../setClock.ts"
 
 /** As much of a process as timers know. */

@@ -6,7 +6,7 @@
 import { Effect, type Scope } from "effect"
 import * as http from "node:http"
 import * as https from "node:https"
-import { mayBeSet } from "../../src/util/environment.ts"
+import { mayBeSet } from "../../../src/util/environment.ts"
 
 export interface TlsOptions {
   /**

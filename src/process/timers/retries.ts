@@ -1,6 +1,6 @@
 /** Pauses of timers whose messages were not handled: a timer stays due until it is consumed. */
-import type { Timer } from "../protocol/rules/claims.ts"
-import { ownId } from "../protocol/rules/timers.ts"
+import type { Timer } from "../../protocol/rules/claims.ts"
+import { ownId } from "../../protocol/rules/timers.ts"
 
 /** How often a timer whose handler dies is tried again. The pauses double from `FIRST_RETRY_MS`, to a minute in all. */
 export const MAX_RETRIES = 6

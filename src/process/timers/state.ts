@@ -8,17 +8,17 @@
  * message is not forwarded by a move, and not kept over a restart: the timer fires again.
  */
 import { Cause, type Exit } from "effect"
-import { CallError } from "../SwormError.ts"
-import { callerOfTimer } from "../protocol/wire/callFrames.ts"
-import type { Change } from "../protocol/rules/claimExtras.ts"
-import type { Timer } from "../protocol/rules/claims.ts"
-import * as List from "../protocol/rules/timers.ts"
-import { agendaOf, setAgenda } from "../image/image.ts"
-import { describe } from "../util/describe.ts"
-import { type Envelope, NO_CHAIN } from "./envelope.ts"
-import { Followable } from "./followable.ts"
-import * as Retries from "./timerRetries.ts"
-import { ProcessTimers } from "./timers.ts"
+import { CallError } from "../../SwormError.ts"
+import { callerOfTimer } from "../../protocol/wire/callFrames.ts"
+import type { Change } from "../../protocol/rules/claimExtras.ts"
+import type { Timer } from "../../protocol/rules/claims.ts"
+import * as List from "../../protocol/rules/timers.ts"
+import { agendaOf, setAgenda } from "../../image/image.ts"
+import { describe } from "../../util/describe.ts"
+import { type Envelope, NO_CHAIN } from "../envelope.ts"
+import { Followable } from "../followable.ts"
+import * as Retries from "./retries.ts"
+import { ProcessTimers } from "./api.ts"
 
 const NONE: ReadonlyArray<Change> = []
 

@@ -1,11 +1,11 @@
 /** Fires the timers of this node's processes. Claims store the timers, so that they survive moves and restarts. */
 import { Clock, Effect, Equal, type Scope } from "effect"
-import type { Timer } from "../protocol/rules/claims.ts"
-import { nextAt } from "../protocol/rules/claimExtras.ts"
-import { afterInScope, type Alarm, Alarms } from "../util/alarms.ts"
-import { isTestClock, wallMs } from "../util/clocks.ts"
-import type { LocalProcess } from "./localProcess.ts"
-import { type Pacer, unpaced } from "../util/pacer.ts"
+import type { Timer } from "../../protocol/rules/claims.ts"
+import { nextAt } from "../../protocol/rules/claimExtras.ts"
+import { afterInScope, type Alarm, Alarms } from "../../util/alarms.ts"
+import { isTestClock, wallMs } from "../../util/clocks.ts"
+import type { LocalProcess } from "../localProcess.ts"
+import { type Pacer, unpaced } from "../../util/pacer.ts"
 
 interface Armed extends Alarm {
   readonly process: LocalProcess
