@@ -15,7 +15,7 @@ import { leave } from "./cluster/leaving.ts"
 import { hoard } from "./cluster/memory.ts"
 import { threeAtRest } from "./cluster/rest.ts"
 import { callSleeping, callSleepingOnPostgres } from "./cluster/sleeping.ts"
-import { type Rates, Town } from "./cluster/town.ts"
+import { type Rates, Town } from "./cluster/simulatedCluster.ts"
 import { callsWhileJoining, spreadOverThree } from "./cluster/wide.ts"
 
 const { values: flags } = parseArgs({

@@ -7,11 +7,11 @@
 //   --search N     number of seeds that are tried for a mutant that is not caught (default 100)
 import process from "node:process"
 import { parseArgs } from "node:util"
-import { isInShare, parseShare } from "../test/share.ts"
-import { mutants as all } from "./mutants/all.ts"
-import { removeCopies } from "./mutants/copy.ts"
-import { endChildren, Judge, type Verdict } from "./mutants/judge.ts"
-import type { Mutant } from "./mutants/mutant.ts"
+import { isInShare, parseShare } from "../test/support/share.ts"
+import { mutants as all } from "../test/mutants/all.ts"
+import { removeCopies } from "../test/mutants/copy.ts"
+import { endChildren, Judge, type Verdict } from "../test/mutants/judge.ts"
+import type { Mutant } from "../test/mutants/mutant.ts"
 
 const { values } = parseArgs({
   options: {

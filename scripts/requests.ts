@@ -1,5 +1,5 @@
 // Generates the table of requests in the page about the protocol from src/requests/table.ts: `node scripts/requests.ts`.
-// test/house.test.ts fails if it is out of date.
+// test/repository/house.test.ts fails if it is out of date.
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"

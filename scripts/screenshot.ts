@@ -5,7 +5,7 @@ import process from "node:process"
 import { createInterface } from "node:readline"
 import { setTimeout as sleep } from "node:timers/promises"
 import type { OverviewResponse } from "../adapters/observe/responses.ts"
-import { Browser } from "../test/browser.ts"
+import { Browser } from "../test/support/browser.ts"
 import { root, toolRuntime } from "./run.ts"
 
 const runtime = toolRuntime()

@@ -6,7 +6,7 @@
 //   node, deno, bun   every test file on that runtime
 import { execFileSync } from "node:child_process"
 import process from "node:process"
-import { currentShare } from "../test/share.ts"
+import { currentShare } from "../test/support/share.ts"
 import { testFiles } from "../test/suites.ts"
 import { root } from "./run.ts"
 import { runtimeNames } from "./runtimes.ts"

@@ -16,25 +16,14 @@ const within = (folder: string, ...names: ReadonlyArray<string>): ReadonlyArray<
   names.map((name) => `${folder}${name}.test.ts`)
 
 /** The few tests of `npm test` with real sockets and processes. */
-const quickInRealTime = within("", "cluster/cluster", "readme", "websocket/dials")
+const quickInRealTime = within("", "cluster/cluster", "repository/readme", "websocket/dials")
 
 /** Files, and folders with a final `/`, below `test/`. The longest match counts. Files run in this order. */
 const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
   quick: [
-    ...within(
-      "",
-      "acceptance",
-      "addresses",
-      "history",
-      "house",
-      "mutants",
-      "options",
-      "pages",
-      "soak",
-      "suites",
-      "virtualTime"
-    ),
-    ...["protocol/", "gossip/", "decoders/", "store/"],
+    "repository/",
+    "support/virtualTime.test.ts",
+    ...["protocol/", "gossip/", "decoders/"],
     ...within("etcd/", "backDuringTakeover", "doubts", "endedNames", "groups", "handoff", "leaseLost"),
     ...within("etcd/", "finalEnds", "leaseLostTwice", "leaseRenewedLate"),
     ...within("etcd/", "leaseRegained", "listing", "memory", "options", "outage", "ownClient", "renewals"),
@@ -46,23 +35,23 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     "web/virtual/",
     ...within("workflow/", "contract", "races", "engine", "queues", "cluster", "generated/seeds"),
     ...within("web/", "events", "leaving", "origins", "plain"),
-    ...["services/", "simulation/"],
+    ...["engine/", "simulation/"],
     ...quickInRealTime
   ],
   long: [
     ...within("", "conformance/etcd", "conformance/gossip-lossy", "conformance/coldNames"),
-    ...["model/", "linearizability/", "services/load/", "services/costs/"],
-    ...within("", "architecture", "etcd/histories", "examples/auctionSale", "web/virtual/connections"),
+    ...["model/", "linearizability/", "engine/load/", "engine/costs/"],
+    ...within("", "repository/architecture", "etcd/histories", "examples/auctionSale", "web/virtual/connections"),
     ...within("protocol/", "coldNames", "keyedAnswers", "largeMap", "packedEntries"),
-    ...within("services/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
-    ...within("services/handoff/", "constantLoad", "largeStates", "manyMoves"),
-    ...within("services/sends/", "faults", "kills", "otherSworm", "uncertain"),
-    ...within("services/placement/", "scarceRoom", "vouchingForSilence"),
-    ...within("services/", "durable/histories", "registration/tooManyGroups", "supervision/returningHistories"),
-    ...within("services/data/", "collections", "corrections", "costs", "spilledAnswers", "versions"),
-    ...within("services/sends/", "operating"),
-    ...within("services/durable/", "outdatedCopies"),
-    ...within("services/commit/", "erasure", "orders", "stores"),
+    ...within("engine/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
+    ...within("engine/handoff/", "constantLoad", "largeStates", "manyMoves"),
+    ...within("engine/sends/", "faults", "kills", "otherSworm", "uncertain"),
+    ...within("engine/placement/", "scarceRoom", "vouchingForSilence"),
+    ...within("engine/", "durableNames/histories", "registration/tooManyGroups", "supervision/returningHistories"),
+    ...within("engine/data/", "collections", "corrections", "costs", "spilledAnswers", "versions"),
+    ...within("engine/sends/", "operating"),
+    ...within("engine/durableNames/", "outdatedCopies"),
+    ...within("engine/commit/", "erasure", "orders", "stores"),
     ...within("simulation/load/", "simulate"),
     ...within("", "sql/lockedWrites"),
     ...within("workflow/", "costs", "operating"),
@@ -71,12 +60,20 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
   ],
   always: [
     ...["released/latest/", "snapshots/"],
-    ...within("", "docs", "bench", "deploy", "sql/sqlite", "sql/locks", "web/middleware")
+    ...within(
+      "",
+      "repository/docs",
+      "repository/bench",
+      "repository/deploy",
+      "sql/sqlite",
+      "sql/locks",
+      "web/middleware"
+    )
   ],
-  cases: within("", "etcd/conformance", "postgres/conformance", "conformance/websocket", "store/sqlite"),
+  cases: within("", "etcd/conformance", "postgres/conformance", "conformance/websocket", "engine/strict/sqlite"),
   // with all files that are not listed
   shared: ["released/", "cluster/", "etcd/", "postgres/", ""],
-  whole: [...within("", "site", "sql/oldestRuntimes"), "package/"]
+  whole: [...within("", "repository/site", "sql/oldestRuntimes"), "package/"]
 }
 
 /** Tests whose outcome depends on the runtime. CI runs these on Deno and Bun, too; `npm run test:all` runs all. */

@@ -3,7 +3,7 @@ import { cluster } from "./commands.ts"
 import { allKnown, gather } from "./gathering.ts"
 import { type Figures, median, type Params, printLine, repeated, runAlone } from "./lines.ts"
 import { pause } from "./nodes.ts"
-import { type Rates, Town } from "./town.ts"
+import { type Rates, Town } from "./simulatedCluster.ts"
 
 const FEW = 1000
 const SETTLE_MS = 8000

@@ -1,5 +1,5 @@
 /** The stages of each test command. Stages run one after the other, so tests in real time have the machine to themselves. */
-import { formatShare, isInShare, type Share } from "../../test/share.ts"
+import { formatShare, isInShare, type Share } from "../../test/support/share.ts"
 import { dependsOnRuntime, isInMemory, type Suite, suiteOf } from "../../test/suites.ts"
 import { type RuntimeName, runtimeNames } from "../runtimes.ts"
 

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
-import { ALL, formatShare } from "../../test/share.ts"
+import { ALL, formatShare } from "../../test/support/share.ts"
 import { root, run, runScript } from "../run.ts"
 import { findRuntime } from "../runtimes.ts"
 import type { ScriptStage, Stage, TestStage } from "./plans.ts"

@@ -2,7 +2,7 @@
 // nodes. After healing, each name has one copy, and nothing acknowledged is lost.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect, Semaphore } from "effect"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { settle } from "./checkers.ts"
 import { seeEachOther, start, survivors, type TestNode, three, timeout_ms, waitUntil } from "./harness.ts"
 import { History } from "./history.ts"

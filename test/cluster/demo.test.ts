@@ -6,7 +6,7 @@ import { spawn } from "node:child_process"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { childrenOf, type Ended, hasProc, isAlive, note, survivors, timeout_ms, waitUntil } from "./harness.ts"
 
 const script = fileURLToPath(new URL("../../examples/flights/demo.ts", import.meta.url))

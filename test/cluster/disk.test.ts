@@ -2,7 +2,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect, type Scope, Semaphore } from "effect"
 import { closeSync, existsSync, openSync } from "node:fs"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { settle } from "./checkers.ts"
 import {
   launch,

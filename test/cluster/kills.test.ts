@@ -2,7 +2,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { currentRuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { settle } from "./checkers.ts"
 import {
   launch,

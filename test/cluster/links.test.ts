@@ -2,7 +2,7 @@
 // Calls between any two nodes succeed again soon, over a new connection or a relay.
 import { afterAll, assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { seeEachOther, start, survivors, type TestNode, three, waitUntil } from "./harness.ts"
 import { named } from "./load.ts"
 import { makeNetwork } from "./proxy.ts"

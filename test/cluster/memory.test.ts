@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { join } from "node:path"
 import { root, run } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 
 const HEAP = "--max-old-space-size=130"
 const MIB = 2 ** 20

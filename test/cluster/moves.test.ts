@@ -4,7 +4,7 @@ import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Exit, Fiber, type Scope } from "effect"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 import {
   type NeverCame,
   type NodeGone,

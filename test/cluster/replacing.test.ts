@@ -2,7 +2,7 @@
 // for clusters of one, two and three nodes, and for nodes of the last release.
 import { afterAll, assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { survivors, three, timeout_ms } from "./harness.ts"
 import { replace } from "./replacements.ts"
 

@@ -2,7 +2,7 @@
 // the reason where namespaces can't be created.
 import { afterAll, assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { settle } from "./checkers.ts"
 import { seeEachOther, start, survivors, three, timeout_ms, waitUntil } from "./harness.ts"
 import { History } from "./history.ts"

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { root } from "../../scripts/run.ts"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 
 const page = readFileSync(join(root, "docs/start.md"), "utf8")
 const folder = join(root, ".reports/tutorial")

@@ -3,9 +3,9 @@ import { describe } from "@effect/vitest"
 import { Cause, Effect, Layer, Logger, type Scope } from "effect"
 import { Memory } from "@sworm/sworm"
 import { Conformance, VirtualNetwork } from "@sworm/sworm/testing"
-import { type Need, needing } from "../needs.ts"
-import { currentShare, isInShare } from "../share.ts"
-import { inVirtualTime } from "../virtualTime.ts"
+import { type Need, needing } from "../support/needs.ts"
+import { currentShare, isInShare } from "../support/share.ts"
+import { inVirtualTime } from "../support/virtualTime.ts"
 
 /** For a case that hangs: on a busy machine all take many times as long. */
 const caseTimeout_ms = 240_000

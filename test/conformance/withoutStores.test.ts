@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Conformance } from "@sworm/sworm/testing"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 
 const withStores = Conformance.cases.filter(({ needsStores }) => needsStores === true)
 

@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from "node:http"
 import { createServer } from "node:https"
 import type { AddressInfo } from "node:net"
 import { join } from "node:path"
-import { certificates, folder } from "../certificates.ts"
+import { certificates, folder } from "../support/certificates.ts"
 
 type Thing = { readonly metadata: { readonly name: string } & Record<string, unknown> } & Record<string, unknown>
 

@@ -3,9 +3,9 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Fiber, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { kubernetes, type KubernetesOptions, type Source } from "@sworm/sworm/discovery"
-import { withOpenssl } from "../certificates.ts"
+import { withOpenssl } from "../support/certificates.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { type Cluster, pod, startCluster } from "./apiServer.ts"
 
 type Only = { readonly labelSelector: string } | { readonly service: string }

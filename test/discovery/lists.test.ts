@@ -6,7 +6,7 @@ import { join } from "node:path"
 import process from "node:process"
 import { env, file } from "@sworm/sworm/discovery"
 import { parseList } from "../../adapters/discovery/lists.ts"
-import { folder } from "../certificates.ts"
+import { folder } from "../support/certificates.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { logged } from "./logged.ts"
 

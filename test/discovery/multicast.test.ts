@@ -8,7 +8,7 @@ import * as Discover from "@sworm/sworm/discovery"
 import { signing } from "../../adapters/websocket/signing.ts"
 import { seeEachOther, start, survivors, three, timeout_ms, waitUntil } from "../cluster/harness.ts"
 import { makeSwitch } from "../cluster/namespaces.ts"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 
 const GROUP = "239.255.41.1"
 

@@ -3,7 +3,7 @@ import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { folder, withOpenssl } from "../certificates.ts"
+import { folder, withOpenssl } from "../support/certificates.ts"
 import {
   type NodeOptions,
   seeEachOther,
@@ -16,7 +16,7 @@ import {
 } from "../cluster/harness.ts"
 import { freePort } from "../cluster/proxy.ts"
 import { startServers, withEtcd } from "../etcd/servers.ts"
-import { needing, onLinux } from "../needs.ts"
+import { needing, onLinux } from "../support/needs.ts"
 import { pod, startCluster } from "./apiServer.ts"
 import { type Instance, startAgent } from "./consulAgent.ts"
 import { A, ipv4, startDns } from "./dnsServer.ts"

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { waitUntil } from "../cluster/wait.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { harnessOn } from "./nodes.ts"
 import { startServers, withEtcd } from "./servers.ts"
 

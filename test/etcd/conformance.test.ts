@@ -3,7 +3,7 @@ import { afterAll, beforeAll } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { make } from "../../adapters/etcd/client.ts"
 import { conformanceInRealTime } from "../conformance/suite.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { harnessOn } from "./nodes.ts"
 import { type Servers, startServers, withEtcd } from "./servers.ts"
 

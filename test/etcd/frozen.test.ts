@@ -4,7 +4,7 @@ import { afterAll, assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { make } from "../../adapters/etcd/client.ts"
 import { survivors } from "../cluster/harness.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { freezeHolder } from "./frozen.ts"
 import { startServers, withEtcd } from "./servers.ts"
 

@@ -4,7 +4,7 @@ import { Context, Effect, Exit, Layer, Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
 const Bell = Process.make("Bell", { protocol: [Rpc.make("Ring")] })

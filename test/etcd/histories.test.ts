@@ -2,7 +2,7 @@
 // faults occur.
 import { assert, describe } from "@effect/vitest"
 import { Effect, References } from "effect"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { memoryBed } from "./beds.ts"
 import { play } from "./histories.ts"
 

@@ -1,6 +1,6 @@
 // A node that can't renew its lease stops its processes before others can take the names.
 import { describe } from "@effect/vitest"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { memoryBed } from "./beds.ts"
 import { casesOfLostLease } from "./leaseLost.ts"
 

@@ -6,7 +6,7 @@ import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { SETTLE_MS } from "../../src/handoff/stopping.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
 const Bell = Process.make("Bell", { protocol: [Rpc.make("Ring")] })

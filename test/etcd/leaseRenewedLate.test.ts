@@ -5,7 +5,7 @@ import { Clock, Context, Effect, Layer, References, Schedule, type Scope, Stream
 import { Rpc } from "effect/rpc"
 import { Handoff, Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
 const Bell = Process.make("Bell", { protocol: [Rpc.make("Ring")] })

@@ -5,7 +5,7 @@ import { Membership } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { listAll } from "../../src/strict/listing.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
 const KEYS = { from: "a/", to: "a0" }

@@ -7,7 +7,7 @@ import { Membership, Node, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { waitUntil } from "../cluster/wait.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 
 const Counter = Process.make("Counter", {
   state: Schema.Int,

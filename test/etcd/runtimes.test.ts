@@ -2,7 +2,7 @@
 import { it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import * as Etcd from "@sworm/sworm/etcd"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { useNodes } from "./runtimes.ts"
 import { startServers, withEtcd } from "./servers.ts"
 

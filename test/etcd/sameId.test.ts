@@ -6,7 +6,7 @@ import * as Etcd from "@sworm/sworm/etcd"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { lastWarnings } from "../../src/util/log.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 
 /** Starts nodes on hosts of one network, with clocks that are behind. */
 const cluster = Effect.gen(function* () {

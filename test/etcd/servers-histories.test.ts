@@ -2,7 +2,7 @@
 // included.
 import { afterAll, assert, beforeAll, it } from "@effect/vitest"
 import { Effect, Exit, References, Scope } from "effect"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { serverBed } from "./beds.ts"
 import { play } from "./histories.ts"
 import { type Servers, startServers, withEtcd } from "./servers.ts"

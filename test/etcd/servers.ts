@@ -7,8 +7,8 @@ import { join } from "node:path"
 import { make } from "../../adapters/etcd/client.ts"
 import { freePort } from "../cluster/proxy.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import type { Need } from "../needs.ts"
-import { works } from "../programs.ts"
+import type { Need } from "../support/needs.ts"
+import { works } from "../support/programs.ts"
 
 export const hasEtcd: boolean = works("etcd")
 

@@ -5,7 +5,7 @@ import { Membership, Memory, Process, Registry, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { Buffer } from "node:buffer"
 import { CoolAfterMs, CoolFrom } from "../../src/registry/restingNames.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
 const Lot = Process.make("Lot", { protocol: [] })

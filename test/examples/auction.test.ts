@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import process from "node:process"
-import { Browser, type Page, type View, withChromium } from "../browser.ts"
-import { needing, onNode } from "../needs.ts"
+import { Browser, type Page, type View, withChromium } from "../support/browser.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { freePort, Server } from "./server.ts"
 
 const LIMIT = 180_000

@@ -8,7 +8,7 @@ import { AuctionHouse, Lots, Wallets } from "../../examples/auction/auction.ts"
 import { tokenOf } from "../../examples/auction/login.ts"
 import { Payments, Unconfirmed } from "../../examples/auction/payments.ts"
 import { Provider } from "../../examples/auction/provider.ts"
-import { failureOf, Town } from "../services/simulated.ts"
+import { failureOf, Town } from "../engine/testCluster.ts"
 
 const SECONDS = 5
 

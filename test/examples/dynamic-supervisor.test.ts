@@ -4,7 +4,7 @@ import { Effect, Layer, Option } from "effect"
 import { crash, getFoos, hellos, startWorker, whereis } from "../../examples/dynamic-supervisor/example-usage.ts"
 import { MySupervisor, startChild, WorkerLayer } from "../../examples/dynamic-supervisor/supervisor.ts"
 import { until } from "../../examples/workers/nodes.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { play, startNodes } from "./stage.ts"
 
 const App = MySupervisor.layer.pipe(Layer.provide(WorkerLayer))

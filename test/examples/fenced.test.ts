@@ -6,7 +6,7 @@ import { AccountLayer, Accounts } from "../../examples/fenced/account.ts"
 import { deposit, homeOf, open, read } from "../../examples/fenced/bank.ts"
 import { layerSqlite } from "../../examples/fenced/sqlite.ts"
 import { until } from "../../examples/workers/nodes.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { play, startNodes } from "./stage.ts"
 
 const names = ["ada", "ben", "cyd", "dot"]

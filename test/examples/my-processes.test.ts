@@ -5,7 +5,7 @@ import { Gateway, Host } from "../../examples/my-processes/app.ts"
 import { MyProcesses, Notebook, Scratchpad } from "../../examples/my-processes/my-processes.ts"
 import { countKept, countOn, NAMES, startAll } from "../../examples/my-processes/usage.ts"
 import { startNode, until, untilHosts } from "../../examples/workers/nodes.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { play, startNodes } from "./stage.ts"
 
 const start = Effect.gen(function* () {

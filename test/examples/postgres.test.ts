@@ -4,7 +4,7 @@ import { execFile } from "node:child_process"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
 import { same } from "../cluster/harness.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { withPostgres } from "../postgres/servers.ts"
 
 const program = fileURLToPath(new URL("../../examples/postgres/main.ts", import.meta.url))

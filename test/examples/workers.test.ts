@@ -13,7 +13,7 @@ import {
 } from "../../examples/workers/listener.ts"
 import { type RunningNode, until } from "../../examples/workers/nodes.ts"
 import { DELAY, Worker, WorkerLayer, Workers } from "../../examples/workers/worker.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { play, startNodes } from "./stage.ts"
 
 const App = Workers.layer.pipe(Layer.provide(WorkerLayer))

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Roster } from "../../adapters/gossip/swim/roster.ts"
 import type { SwimConfig } from "../../adapters/gossip/swim/swim.ts"
-import { Village } from "./village.ts"
+import { Village } from "./swimCluster.ts"
 
 const config: SwimConfig = {
   probeIntervalMs: 500,

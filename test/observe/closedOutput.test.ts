@@ -10,7 +10,7 @@ import { root } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
 import { isAlive, timeout_ms } from "../cluster/harness.ts"
 import { freePort } from "../cluster/proxy.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { pidsIn } from "./running.ts"
 import { Counter, start } from "./support.ts"
 

@@ -7,8 +7,8 @@ import { messagesOf } from "../../adapters/observe/messageTimes.ts"
 import { chartsOf, endOf } from "../../adapters/observe/overview.ts"
 import { type ClusterRecord, type Point, POINT_MS } from "../../src/inspection/clusterRecord.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
-import { Town } from "../services/simulated.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../services/support.ts"
+import { Town } from "../engine/testCluster.ts"
+import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../engine/support.ts"
 
 const townOf = (...ids: ReadonlyArray<string>) => {
   const town = new Town<Things>(thingsOf(new Stage(), { redistribution: "passive" }))

@@ -6,7 +6,7 @@ import { type ClusterState, diagnose, type Finding } from "../../adapters/observ
 import type { NodeTimes } from "../../src/inspection/callTimes.ts"
 import type { Condition } from "../../src/inspection/conditions.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
-import { cluster, Stage, Thing, thingsOf, TIMEOUT_MS, until } from "../services/support.ts"
+import { cluster, Stage, Thing, thingsOf, TIMEOUT_MS, until } from "../engine/support.ts"
 
 const member = (id: string, more: Partial<Membership.Member> = {}): Membership.Member => ({
   id,

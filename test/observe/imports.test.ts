@@ -6,7 +6,7 @@ import { dirname, join } from "node:path"
 import { afterAll } from "vitest"
 import { importsOf } from "../../adapters/cli/imports.ts"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "sworm-imports-")))
 afterAll(() => rmSync(folder, { recursive: true }))

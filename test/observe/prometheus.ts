@@ -5,8 +5,8 @@ import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { freePort } from "../cluster/proxy.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import type { Need } from "../needs.ts"
-import { works } from "../programs.ts"
+import type { Need } from "../support/needs.ts"
+import { works } from "../support/programs.ts"
 
 export const hasPrometheus: boolean = works("prometheus") && works("promtool")
 

@@ -10,7 +10,7 @@ import type { Runtime } from "../../scripts/runtimes.ts"
 import { decodeSpan, encodeSpan } from "../../src/process/tracing.ts"
 import { three, timeout_ms, waitUntil } from "../cluster/harness.ts"
 import { freeAddress } from "../cluster/proxy.ts"
-import { cluster, Stage, steer, Thing, thingsOf, TIMEOUT_MS, until } from "../services/support.ts"
+import { cluster, Stage, steer, Thing, thingsOf, TIMEOUT_MS, until } from "../engine/support.ts"
 
 interface Span {
   readonly traceId: string

@@ -10,7 +10,7 @@ import { root } from "../../scripts/run.ts"
 import type { RuntimeName } from "../../scripts/runtimes.ts"
 import { timeout_ms, waitUntil } from "../cluster/harness.ts"
 import { freePort, listens } from "../cluster/proxy.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { swormRun } from "./running.ts"
 
 /** Sends a request on a new connection; returns the body, or the code of the connection's error. */

@@ -20,8 +20,8 @@ import process from "node:process"
 import { gzipSync } from "node:zlib"
 import { root } from "../../scripts/run.ts"
 import { findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
-import { Browser, withChromium } from "../browser.ts"
-import { needing } from "../needs.ts"
+import { Browser, withChromium } from "../support/browser.ts"
+import { needing } from "../support/needs.ts"
 
 const timeout_ms = 600_000
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { conformanceInRealTime } from "../conformance/suite.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { harnessOn } from "./nodes.ts"
 import { type Server, startServer, withPostgres } from "./servers.ts"
 

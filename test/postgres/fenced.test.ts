@@ -5,8 +5,8 @@ import { Context, Effect, Exit, Layer, Redacted, Scope } from "effect"
 import { Fenced } from "@sworm/sworm"
 import { layerFencedStore } from "@sworm/sworm/postgres"
 import { connectionsTo } from "../../adapters/postgres/connections.ts"
-import { needing } from "../needs.ts"
-import { fencedStore } from "../services/storage/fencedStores.ts"
+import { needing } from "../support/needs.ts"
+import { fencedStore } from "../engine/services/fenced/fencedStores.ts"
 import { type Server, startServer, withPostgres } from "./servers.ts"
 
 needing(withPostgres).describe("on a server", () => {

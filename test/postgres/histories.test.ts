@@ -3,7 +3,7 @@
 import { afterAll, assert, beforeAll, it } from "@effect/vitest"
 import { Effect, Exit, References, Scope } from "effect"
 import { play } from "../etcd/histories.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { serverBed } from "./beds.ts"
 import { type Server, startServer, withPostgres } from "./servers.ts"
 

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { waitUntil } from "../cluster/wait.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { type Administer, clientAt, fencedOn, logging, onOneServer, sharedOn, storesOn, TOKEN } from "./databases.ts"
 import { withPostgres } from "./servers.ts"
 

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { waitUntil } from "../cluster/wait.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { layerPostgres } from "../sql/postgres.ts"
 import { administrator, clientAt, fencedOn, logging, nodeOn, onOneServer, sharedOn, TOKEN } from "./databases.ts"
 import { startPooler, withPgbouncer } from "./pooler.ts"

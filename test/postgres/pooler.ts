@@ -6,8 +6,8 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { freePort, listens } from "../cluster/proxy.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import type { Need } from "../needs.ts"
-import { works } from "../programs.ts"
+import type { Need } from "../support/needs.ts"
+import { works } from "../support/programs.ts"
 import { type Server, USER, user } from "./servers.ts"
 
 export const hasPgbouncer: boolean = works("pgbouncer")

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect, type Scope, Stream } from "effect"
 import { readFileSync } from "node:fs"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { nameOf } from "../sql/suite.ts"
 import {
   administrator,

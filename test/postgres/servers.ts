@@ -10,7 +10,7 @@ import process from "node:process"
 import { childrenOf, hasProc } from "../cluster/harness.ts"
 import { freePort } from "../cluster/proxy.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import type { Need } from "../needs.ts"
+import type { Need } from "../support/needs.ts"
 
 export const USER = "postgres"
 const DEBIAN = "/usr/lib/postgresql"

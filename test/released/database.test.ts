@@ -2,7 +2,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { seeEachOther, survivors, type TestNode, timeout_ms } from "../cluster/harness.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { withPostgres } from "../postgres/servers.ts"
 import { type Account, ask, becomes, failureOf, makeDatabase, type Setup, startBank, statementOf } from "./banks.ts"
 import { type Release, releasesSince } from "./version.ts"

@@ -5,7 +5,7 @@ import { type Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as today from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { allAre, type App, startNode, TIMEOUT_MS, until } from "../services/support.ts"
+import { allAre, type App, startNode, TIMEOUT_MS, until } from "../engine/support.ts"
 import { importReleased } from "./version.ts"
 
 type Library = typeof today

@@ -3,7 +3,7 @@ import { join } from "node:path"
 import { gzipSync } from "node:zlib"
 import { assert } from "vitest"
 import { root } from "../../scripts/run.ts"
-import { needing, onNode } from "../needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { unpack } from "./version.ts"
 
 const pageOf = (folder: string, ending: string, body: string): string => `

@@ -18,7 +18,7 @@ import {
 } from "../cluster/harness.ts"
 import { named } from "../cluster/load.ts"
 import { startServers, withEtcd } from "../etcd/servers.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { callWithoutFail } from "./calls.ts"
 import type { Commands } from "./teller.ts"
 import { type Release, releasesSince, sourcesOf, unpack } from "./version.ts"

@@ -5,7 +5,7 @@ import { assert, describe, expect, it } from "vitest"
 import { root, run, runTool } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
 import { findSnippets, type Snippet } from "../../scripts/snippets.ts"
-import { compilerTime_ms, itRuns, MISTAKE_OF_RELEASED } from "../snippets.ts"
+import { compilerTime_ms, itRuns, MISTAKE_OF_RELEASED } from "../support/snippets.ts"
 import { type Folders, read, type Release, releases, unpack } from "./version.ts"
 
 const foldersOf = Object.fromEntries(releases.map((release) => [release, unpack({}, release)])) as Record<

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger, Option } from "effect"
 import * as today from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { allAre, type NodeSettings, startNode, TIMEOUT_MS, until } from "../services/support.ts"
+import { allAre, type NodeSettings, startNode, TIMEOUT_MS, until } from "../engine/support.ts"
 import { type Library, payersOf } from "./payers.ts"
 import { importReleased, type Release, releasesBefore, releasesSince } from "./version.ts"
 

@@ -6,7 +6,7 @@ import type * as Postgres from "@sworm/sworm/postgres"
 import type * as WebSocketTransport from "@sworm/sworm/websocket"
 import { type TestNode, timeout_ms } from "../cluster/harness.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { sworm } from "../observe/command.ts"
 import {
   type Account,

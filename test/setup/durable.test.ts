@@ -2,7 +2,7 @@ import { Clock, Effect, Layer, Schema } from "effect"
 import { expect } from "vitest"
 import * as Setup from "../../adapters/setup/mod.ts"
 import { Memory, Process, SnapshotStore, Sworm } from "../../mod.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { Account, Bank, bankNoting, Live } from "./bank.ts"
 
 const database = ":memory:"

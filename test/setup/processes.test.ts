@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url"
 import { expect, onTestFinished } from "vitest"
 import type { SetupOptions } from "../../adapters/setup/mod.ts"
 import { freePort, until } from "../examples/server.ts"
-import { needing, onLinux, onNode } from "../needs.ts"
+import { needing, onLinux, onNode } from "../support/needs.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
 import { newFile } from "./support.ts"
 

@@ -1,7 +1,7 @@
 /** The histories that catch mutants keep all promises without them. */
 import { assert, it } from "@effect/vitest"
-import { mutants } from "../../scripts/mutants/all.ts"
-import { shapeOf } from "../../scripts/mutants/mutant.ts"
+import { mutants } from "../mutants/all.ts"
+import { shapeOf } from "../mutants/mutant.ts"
 import { planOf, simulate } from "./simulate.ts"
 
 const histories = new Map(mutants.flatMap((mutant) => {

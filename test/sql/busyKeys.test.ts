@@ -4,8 +4,8 @@ import process from "node:process"
 import v8 from "node:v8"
 import vm from "node:vm"
 import * as Setup from "@sworm/sworm/setup"
-import { needing, onNode } from "../needs.ts"
-import { GROUPED, itemKeys, plainProgram, upTo } from "../services/data/shelves.ts"
+import { needing, onNode } from "../support/needs.ts"
+import { GROUPED, itemKeys, plainProgram, upTo } from "../engine/data/shelves.ts"
 import { newFile } from "../setup/support.ts"
 
 const usedBytes = (): number => {

@@ -10,7 +10,7 @@ import * as Sql from "@sworm/sworm/sql"
 import { databaseAt, withoutPassword } from "../../adapters/cli/postgres.ts"
 import { type CopyOptions, type CopyProgress, copyStore } from "../../adapters/sql/copy/copy.ts"
 import { openSqlite } from "../../adapters/sql/sqlite.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { sworm } from "../observe/command.ts"
 import { type Server, startServer, withPostgres } from "../postgres/servers.ts"
 

@@ -3,7 +3,7 @@ import { assert } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import { storeError } from "../../adapters/sql/errors.ts"
 import { GroupCommit, type WriteKind } from "../../adapters/sql/GroupCommit.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 
 const put: WriteKind<readonly [key: string, value: number], unknown> = {
   placeOf: ([key]) => key,

@@ -7,7 +7,7 @@ import process from "node:process"
 import { promisify } from "node:util"
 import { assert } from "vitest"
 import { root } from "../../scripts/run.ts"
-import { needing, onLinux, onNode } from "../needs.ts"
+import { needing, onLinux, onNode } from "../support/needs.ts"
 
 const run = promisify(execFile)
 const onX64 = { isMet: process.arch === "x64", otherwise: "needs an x64 processor" }

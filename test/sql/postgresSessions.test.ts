@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { clientAt, logging, onOneServer, storesOn } from "../postgres/databases.ts"
-import { needing } from "../needs.ts"
+import { needing } from "../support/needs.ts"
 import { startPooler, withPgbouncer } from "../postgres/pooler.ts"
 import { withPostgres } from "../postgres/servers.ts"
 import { nameOf } from "./suite.ts"

@@ -7,8 +7,8 @@ import { join } from "node:path"
 import { note } from "../cluster/harness.ts"
 import { freePort, listens } from "../cluster/proxy.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import type { Need } from "../needs.ts"
-import { works } from "../programs.ts"
+import type { Need } from "../support/needs.ts"
+import { works } from "../support/programs.ts"
 
 export type Balancer = "haproxy" | "nginx"
 

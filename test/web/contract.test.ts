@@ -7,7 +7,7 @@ import { createServer } from "node:http"
 import { WebSocket } from "ws"
 import * as Web from "@sworm/sworm/web"
 import { waitUntil } from "../cluster/wait.ts"
-import { onNode } from "../needs.ts"
+import { onNode } from "../support/needs.ts"
 import { contractRoutes } from "./contractRoutes.ts"
 import { converse, head, type Seen, type Step } from "./wire.ts"
 

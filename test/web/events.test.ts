@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Clock, Effect, Fiber, Layer } from "effect"
 import { CurrentLeaving, Leaving } from "../../adapters/web/leaving.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { asking, startFeeds } from "./routes.ts"
 
 const started = Effect.gen(function* () {

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import { Leaving } from "../../adapters/web/leaving.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 
 /** A part that takes `leavesMs` to leave, and whose client stays for `staysMs`. */
 const part = (leaving: Leaving, leavesMs: number, staysMs: number) =>

@@ -4,7 +4,7 @@ import { Effect, Layer } from "effect"
 import { HttpClientRequest, HttpServerRequest } from "effect/http"
 import { CurrentFilters, type RequestFilter } from "../../adapters/web/guard.ts"
 import { parseOrigins, trustOf } from "../../adapters/web/origins.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { asking, startFeeds } from "./routes.ts"
 
 const lookalikes = ["https://chat.example.evil", "https://evilchat.example", "https://chatxexample", "null"]

@@ -3,8 +3,8 @@ import { assert } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { HttpRouter, HttpServer, HttpServerResponse } from "effect/http"
 import * as Web from "@sworm/sworm/web"
-import { Browser, withChromium } from "../browser.ts"
-import { needing, onNode } from "../needs.ts"
+import { Browser, withChromium } from "../support/browser.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { startFeeds } from "./routes.ts"
 
 const originOf = (routes: Layer.Layer<never, never, HttpRouter.HttpRouter>) =>

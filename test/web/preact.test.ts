@@ -4,8 +4,8 @@ import { Effect } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { join } from "node:path"
 import { root } from "../../scripts/run.ts"
-import { Browser, withChromium } from "../browser.ts"
-import { needing, onNode } from "../needs.ts"
+import { Browser, withChromium } from "../support/browser.ts"
+import { needing, onNode } from "../support/needs.ts"
 import { type Middleware, node, Room, serve } from "./rooms.ts"
 
 const source = `

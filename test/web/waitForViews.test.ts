@@ -5,7 +5,7 @@ import { WebSocket } from "ws"
 import * as Remote from "@sworm/sworm/remote"
 import { ViewStores } from "../../adapters/remote/store.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { Latest, node, RoomApi, serve } from "./rooms.ts"
 
 const WAIT = { waitForViews: true }

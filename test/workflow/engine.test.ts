@@ -4,7 +4,7 @@ import { Cause, Effect, Exit, Latch, Layer, Option, Schema, type Scope, Stream, 
 import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow, type WorkflowEngine } from "effect/workflow"
 import { Memory, Registry, SnapshotStore } from "@sworm/sworm"
 import * as Workflows from "@sworm/sworm/workflow"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { type Engine, layerSworm } from "./engines.ts"
 import { KEY, layerInstantHash, Notes, until, untilResult, workflowOf } from "./support.ts"
 

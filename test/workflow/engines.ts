@@ -5,7 +5,7 @@ import { PersistedQueue } from "effect/persistence"
 import { WorkflowEngine } from "effect/workflow"
 import { Memory, SnapshotStore } from "@sworm/sworm"
 import * as Workflows from "@sworm/sworm/workflow"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { layerInstantHash, Notes } from "./support.ts"
 
 export type Engine = WorkflowEngine.WorkflowEngine | PersistedQueue.PersistedQueueFactory

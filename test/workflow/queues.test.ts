@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Clock, Duration, Effect, Fiber, Layer, Option, Schedule, Schema, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
-import { itVirtual } from "../virtualTime.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 import { layerSworm } from "./engines.ts"
 
 type Queue = PersistedQueue.PersistedQueue<string>

@@ -1,7 +1,7 @@
 // The bank of `npm run soak` for some seconds, with each of its faults once.
 import { afterAll, assert } from "@effect/vitest"
 import { Effect } from "effect"
-import { needing, onNode } from "../../needs.ts"
+import { needing, onNode } from "../../support/needs.ts"
 import { survivors, timeout_ms } from "../harness.ts"
 import { runBank } from "./bank.ts"
 import { judge } from "./judge.ts"

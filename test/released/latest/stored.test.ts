@@ -10,7 +10,7 @@ import { run } from "../../../scripts/run.ts"
 import { asOneFile, isAlive, note, same, survivors, timeout_ms } from "../../cluster/harness.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { startServers, withEtcd } from "../../etcd/servers.ts"
-import { needing } from "../../needs.ts"
+import { needing } from "../../support/needs.ts"
 import { type Release, releases, sourcesOf, unpack } from "../version.ts"
 
 const keeper = sourcesOf("keeper.ts")

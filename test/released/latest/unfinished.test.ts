@@ -2,7 +2,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { survivors, timeout_ms } from "../../cluster/harness.ts"
 import { withEtcd } from "../../etcd/servers.ts"
-import { needing } from "../../needs.ts"
+import { needing } from "../../support/needs.ts"
 import { withPostgres } from "../../postgres/servers.ts"
 import { finishesWorkOf } from "../unfinished.ts"
 import { releasesSince } from "../version.ts"

@@ -6,7 +6,7 @@ import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Memory, Process, Sworm } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
-import { itVirtual } from "../../virtualTime.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
 import { asking } from "../routes.ts"
 
 class Auth extends RpcMiddleware.Service<Auth>()("Auth", { error: Schema.String, requiredForClient: true }) {}

@@ -4,7 +4,7 @@ import { Effect, Fiber, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, View } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
-import { itVirtual } from "../../virtualTime.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
 import { Desk, DeskApi, failureOf, Last, office, reading, reasonOf } from "./desks.ts"
 import { protocols, until } from "./wire.ts"
 

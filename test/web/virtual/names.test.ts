@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Memory, NameStore, Process, SnapshotStore, Sworm, View } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
-import { itVirtual } from "../../virtualTime.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
 import { failureOf } from "./desks.ts"
 import { type Protocol, protocols, serverOf, Wire } from "./wire.ts"
 

@@ -1,7 +1,7 @@
 // A call from outside is never executed twice, never falsely "not executed", and keeps its place among those to its name.
 import { assert, describe } from "@effect/vitest"
 import { Effect, Fiber, Stream } from "effect"
-import { itVirtual } from "../../virtualTime.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
 import { failureOf, office } from "./desks.ts"
 import { protocols, until } from "./wire.ts"
 

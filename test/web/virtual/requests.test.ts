@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Option, Scope, Tracer } from "effect"
 import * as Remote from "@sworm/sworm/remote"
 import { CallTurns } from "../../../adapters/remote/callOrder.ts"
-import { itVirtual } from "../../virtualTime.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
 import { DeskApi, office } from "./desks.ts"
 import { protocols, until } from "./wire.ts"
 

@@ -4,7 +4,7 @@ import { Effect, Stream } from "effect"
 import { Headers } from "effect/http"
 import { RpcMiddleware } from "effect/rpc"
 import * as Remote from "@sworm/sworm/remote"
-import { itVirtual } from "../../virtualTime.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
 import { Auth, DeskApi, failureOf, Guarded, Last, office, reading } from "./desks.ts"
 import { protocols, until } from "./wire.ts"
 

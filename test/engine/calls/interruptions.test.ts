@@ -1,0 +1,134 @@
+// Interrupted calls and streams, and lost nodes, leave nothing in the tables of other nodes.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit, Layer, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, Registry, Sworm } from "@sworm/sworm"
+import { Simulation } from "@sworm/sworm/testing"
+import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import { Town } from "../testCluster.ts"
+import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+
+const Box = Process.make("Box", {
+  state: Schema.Int,
+  protocol: [
+    Rpc.make("Work", { payload: { id: Schema.Int, ms: Schema.Int }, success: Schema.String }),
+    /** Streams an element every so often; with 0 it never has one. */
+    Rpc.make("Watch", { payload: { everyMs: Schema.Int }, success: Schema.Int, stream: true })
+  ]
+})
+
+interface Boxes {
+  readonly "~boxes": never
+}
+
+type Client = Sworm.SwormClient<typeof Box>
+
+const names = ["one@a", "two@b", "three@c"]
+const ids = ["a", "b", "c"]
+
+/** Whether states are kept with each call. Then a message that a dead node has handled may be handled again. */
+const isKept = (seed: number): boolean => seed % 3 === 0
+
+/** Starts a cluster that records executed messages. */
+const townOf = async (seed: number, executed: Array<number>): Promise<Town<Boxes, Client>> => {
+  class Service extends Sworm.Service<Boxes>()("Boxes", {
+    processes: [Box],
+    placement: steer,
+    redistribution: "passive",
+    snapshot: isKept(seed) ? "eachCall" : undefined
+  }) {}
+  const implementation = Service.toLayer(Box, {
+    init: () => Effect.succeed(0),
+    handlers: {
+      Work: ({ id, ms }) => {
+        executed.push(id)
+        return Effect.as(ms === 0 ? Effect.void : Effect.sleep(ms), "x".repeat(100))
+      },
+      Watch: ({ everyMs }) => everyMs === 0 ? Stream.never : Stream.tick(everyMs).pipe(Stream.as(1))
+    }
+  })
+  const town = new Town<Boxes, Client>({ service: Service, layer: Layer.provide(Service.layer, implementation) }, {
+    seed,
+    weather: { delay: { minMs: 1, maxMs: 5 } }
+  })
+  await town.form(...ids)
+  for (const name of names) await town.get("a", (boxes) => boxes.register(name, Box, {}))
+  return town
+}
+
+/** Records that each node keeps of calls, casts, streams and requests. */
+const kept = (town: Town<Boxes, Client>): ReadonlyArray<string> =>
+  town.world.ready.map(({ id }) => {
+    const tables = town.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)
+    return `${id}: ${tables?.calls} calls, ${tables?.casts} casts, ${tables?.streams} streams, ${tables?.questions} questions`
+  })
+
+/** Creates a random request of a caller, which may stop waiting for it. */
+const asking = (dice: Simulation.Dice, id: number) => {
+  const name = dice.pick(names)
+  const timeout = dice.pick([20, 100, 400, 5000])
+  const patienceMs = dice.pick([1, 10, 50, 300, 2000])
+  const ms = dice.pick([0, 0, 1, 30, 200])
+  const everyMs = dice.pick([0, 5, 100])
+  const what = dice.pick(["call", "call", "stream", "cast"])
+  return (boxes: Client): Effect.Effect<unknown> => {
+    const client = boxes.client(Box, name, { timeout })
+    const asked: Effect.Effect<unknown, unknown> = what === "call"
+      ? client.Work({ id, ms })
+      : what === "stream"
+      ? Stream.runDrain(client.Watch({ everyMs }))
+      : boxes.cast(Box, name, "Work", { id, ms })
+    return Effect.ignore(Effect.timeoutOption(asked, patienceMs))
+  }
+}
+
+describe("many interrupted and timed-out calls", () => {
+  const seeds = Array.from({ length: 6 }, (_, i) => i + 1)
+  it.each(seeds)("[H21] leave nothing behind, and none is executed twice (seed %i)", async (seed) => {
+    const dice = new Simulation.Dice(seededRandom(seed))
+    const executed: Array<number> = []
+    const town = await townOf(seed, executed)
+    const { network } = town.world
+    for (let round = 0, id = 0; round < 20; round++) {
+      for (let i = 0; i < 40; i++) town.begin(dice.pick(town.world.ready).id, asking(dice, id++))
+      await town.pass(dice.below(200))
+      if (dice.chance(0.5)) town.moving(dice.pick(names), dice.pick(ids), dice.pick(town.world.ready).id)
+      if (seed % 2 === 0) network.change({ loss: dice.pick([0, 0.05, 0.2]), duplication: 0.2, reordering: 0.2 })
+      if (seed % 2 === 1 && round === 10) town.world.crash("c")
+      if (seed % 2 === 1 && round === 12) town.start("c")
+    }
+    network.change({ loss: 0, duplication: 0, reordering: 0 })
+    await town.together()
+    const nothing = ids.map((id) => `${id}: 0 calls, 0 casts, 0 streams, 0 questions`)
+    assert.notDeepEqual(kept(town), nothing)
+    // longer than a copy of the last message can be in flight
+    await town.pass(150_000)
+    assert.deepStrictEqual(kept(town), nothing)
+    if (!isKept(seed)) assert.strictEqual(new Set(executed).size, executed.length, "executed twice")
+  }, TIMEOUT_MS)
+})
+
+it("[H21] a late copy of a call that was given up while it waited isn't executed", async () => {
+  const stage = new Stage()
+  const town = new Town<Things>(thingsOf(stage, { redistribution: "passive" }))
+  const frames = (millis: number, reordering: number): void =>
+    town.world.network.change({ delay: { minMs: millis, maxMs: millis }, reordering })
+  await town.form("a", "b")
+  await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+  await town.until("b knows it", () => town.whereis("b", "one@a") === "a")
+  frames(1, 0)
+  town.begin(
+    "a",
+    (things) => things.client(Thing, "one@a", { timeout: "1 minute" }).Pass({ door: "", then: "nothing" })
+  )
+  await town.until("it is busy", () => stage.count("at ") === 1)
+  const call = town.begin("b", (things) => things.client(Thing, "one@a", { timeout: "800 millis" }).Add({ by: 1 }))
+  await town.pass(400)
+  frames(2000, 1)
+  await town.pass(200) // it is sent again
+  frames(1, 0)
+  assert.isTrue(Exit.isFailure(await town.ended(call)))
+  await town.pass(3000)
+  Effect.runSync(stage.open(""))
+  assert.strictEqual(await town.get("a", (things) => things.client(Thing, "one@a").Get()), 0)
+}, TIMEOUT_MS)

@@ -1,0 +1,159 @@
+// Tests that messages within one node reveal what a cluster would reject or change.
+import { assert, describe } from "@effect/vitest"
+import { Cause, Effect, Layer, Logger, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Memory, Process, Sworm, SwormError } from "@sworm/sworm"
+import { itVirtual } from "../../support/virtualTime.ts"
+import { cluster, steer } from "../support.ts"
+
+class Missing extends Schema.TaggedError<Missing>()("Missing", { at: Schema.Date }) {}
+
+const InShop = Schema.Struct({ id: Schema.Int, shop: Schema.String })
+const Online = Schema.Struct({ id: Schema.Int, web: Schema.String })
+
+const Shelf = Process.make("Shelf", {
+  args: { items: Schema.Array(Schema.String) },
+  state: Schema.Int,
+  protocol: [
+    Rpc.make("Put", { payload: { item: Schema.Unknown }, success: Schema.Unknown }),
+    Rpc.make("Sort", { payload: { items: Schema.Unknown }, success: Schema.Int }),
+    Rpc.make("Mark", { payload: { at: Schema.NullishOr(Schema.Int) }, success: Schema.String }),
+    Rpc.make("Sell", { success: Schema.Union([InShop, Online]) }),
+    Rpc.make("Run", { payload: { task: Schema.Any }, success: Schema.String }),
+    Rpc.make("Clear"),
+    Rpc.make("Reset", { success: Schema.Struct({ done: Schema.Void }) }),
+    Rpc.make("Find", { error: Missing }),
+    Rpc.make("List", { success: Schema.Struct({ item: Schema.Unknown }), stream: true })
+  ]
+})
+
+interface Shelves {
+  readonly "~shelves": never
+}
+
+/** Creates a sworm for each test, because each warning is logged only once per sworm. */
+const shelves = () => {
+  class Service extends Sworm.Service<Shelves>()("Shelves", { placement: steer, processes: [Shelf] }) {}
+  const implementation = Service.toLayer(Shelf, {
+    init: () => Effect.succeed(0),
+    handlers: {
+      Put: ({ item }) => Effect.succeed(item),
+      Sort: ({ items }) => Effect.sync(() => (items as Array<number>).sort()[0] ?? 0),
+      Mark: ({ at }) => Effect.succeed(String(at)),
+      // fits both, and is one of them elsewhere
+      Sell: () => Effect.succeed({ id: 1, shop: "corner", web: "example.org" }),
+      Run: ({ task }) => Effect.sync(() => typeof task === "function" ? String(task()) : "nothing to run"),
+      Clear: (_, { state }) => Ref.set(state, 0),
+      Reset: (_, { state }) => Effect.map(Ref.set(state, 0), (done) => ({ done })),
+      Find: () => Effect.fail(new Missing({ at: new Date(5) })),
+      List: () => Stream.make({ item: 1 }, { item: new Date(0) })
+    }
+  })
+  return { service: Service, layer: Layer.provide(Service.layer, implementation) }
+}
+
+const clientOf = (shelves: Sworm.SwormClient<typeof Shelf>, name: string) => shelves.client(Shelf, name)
+type Client = ReturnType<typeof clientOf>
+
+/** Calls every message of a shelf, and returns the results. */
+const tried = (shelf: Client) =>
+  Effect.gen(function* () {
+    const outcome = <A, E>(call: Effect.Effect<A, E>) =>
+      Effect.map(Effect.exit(call), (exit) => exit._tag === "Success" ? exit.value : String(Cause.squash(exit.cause)))
+    const items = [3, 1, 2]
+    return {
+      plain: yield* outcome(shelf.Put({ item: { a: [-0, "\ud83d"] } })),
+      date: yield* outcome(shelf.Put({ item: new Date(0) })),
+      map: yield* outcome(shelf.Put({ item: new Map([[1, 2]]) })),
+      bigint: yield* outcome(shelf.Put({ item: 5n })),
+      sorted: yield* outcome(shelf.Sort({ items })),
+      items,
+      marked: yield* outcome(shelf.Mark({ at: undefined })),
+      ran: yield* outcome(shelf.Run({ task: () => "done" })),
+      found: yield* outcome(shelf.Find()),
+      isMissing: (yield* Effect.flip(shelf.Find())) instanceof Missing,
+      list: yield* outcome(Stream.runCollect(shelf.List())),
+      first: yield* outcome(Stream.runCollect(Stream.take(shelf.List(), 1)))
+    }
+  })
+
+describe("messages within a node", () => {
+  itVirtual('are changed or refused as between two nodes with "encoded"', () => {
+    const test = Effect.gen(function* () {
+      const starting = cluster(shelves(), ["a", "b"], { b: { localMessages: "encoded" } })
+      const { a, b } = yield* Effect.provide(starting, Logger.layer([]))
+      yield* a.things.register("shelf@b", Shelf, { items: [] })
+      const there = yield* tried(a.things.client(Shelf, "shelf@b"))
+      const here = yield* tried(b.things.client(Shelf, "shelf@b"))
+      assert.deepStrictEqual(here, there)
+      assert.deepStrictEqual(here.items, [3, 1, 2])
+      assert.strictEqual(here.ran, "nothing to run")
+      assert.deepStrictEqual(here.plain, { a: [-0, "\ud83d"] })
+      assert.match(String(here.date), /payload of "Put": Expected JSON value, not an instance of Date/)
+    })
+    return Effect.scoped(test)
+  })
+
+  const alone = <A, E>(backend: Layer.Layer<Memory.Services>, use: (client: Client) => Effect.Effect<A, E>) => {
+    const { layer, service } = shelves()
+    const log: Array<string> = []
+    const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
+    const program = Effect.gen(function* () {
+      const client = yield* service
+      yield* client.register("shelf", Shelf, { items: [] })
+      return { log, used: yield* use(client.client(Shelf, "shelf")) }
+    })
+    return Effect.provide(program, layer.pipe(Layer.provide(backend), Layer.provideMerge(logger)))
+  }
+
+  itVirtual(
+    "are passed on unchanged by default, with one warning for each kind that a cluster would refuse or change",
+    () =>
+      Effect.gen(function* () {
+        const map = new Map([[1, 2]])
+        const { log, used } = yield* alone(Memory.layer, (shelf) =>
+          Effect.gen(function* () {
+            for (let i = 0; i < 10; i++) assert.strictEqual(yield* shelf.Put({ item: map }), map)
+            // fields that the schema doesn't have
+            assert.strictEqual(yield* shelf.Mark({ at: 5, ...{ more: 1 } }), "5")
+            assert.strictEqual(yield* shelf.Mark({ at: undefined }), "undefined")
+            assert.strictEqual(yield* shelf.Mark({ at: undefined }), "undefined")
+            assert.strictEqual(yield* shelf.Sort({ items: [2, 1] }), 1)
+            yield* shelf.Sell()
+            return yield* tried(shelf)
+          }))
+        assert.deepStrictEqual([used.items, used.ran], [[1, 2, 3], "done"])
+        const warned = log.filter((line) => line.includes("On its way to another node"))
+        assert.lengthOf(warned, 4, warned.join("\n"))
+        assert.match(
+          warned[0]!,
+          /"Put" of "Shelf" would be refused: payload of "Put": Expected JSON value, not an instance of Map.*\["item"\]/
+        )
+        assert.match(
+          warned[1]!,
+          /"Mark" of "Shelf" would be changed: in its payload, undefined arrives as null.*\["at"\]/
+        )
+        assert.match(
+          warned[2]!,
+          /"Sell" of "Shelf" would be changed: in its reply, string arrives as undefined.*\["web"\]/
+        )
+        assert.match(
+          warned[3]!,
+          /"Run" of "Shelf" would be changed: in its payload, function arrives as undefined.*\["task"\]/
+        )
+      })
+  )
+
+  itVirtual("cause no warning with whatever stands for `void`", () =>
+    Effect.gen(function* () {
+      const { log } = yield* alone(Memory.layer, (shelf) => Effect.andThen(shelf.Clear(), shelf.Reset()))
+      assert.deepStrictEqual(log.filter((line) => line.includes("On its way to another node")), [])
+    }))
+
+  itVirtual("are refused by Memory.layerTest if a cluster would refuse them", () =>
+    Effect.gen(function* () {
+      const { used } = yield* alone(Memory.layerTest, (shelf) => Effect.flip(shelf.Put({ item: new Map() })))
+      assert.instanceOf(used, SwormError.CallError)
+      assert.strictEqual(used.reason, "Encoding")
+    }))
+})

@@ -1,0 +1,106 @@
+// The duration of a leave: as long as processes move, within limits. States that exist nowhere else go first.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Schema } from "effect"
+import { Process, Sworm } from "@sworm/sworm"
+import { type NodeSettings, Town } from "../testCluster.ts"
+import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
+
+const names = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i}@a`)
+
+/** Starts two nodes. One runs all processes, and needs `stopMs` to close each. */
+const townOf = async (count: number, stopMs: number, settings: NodeSettings = {}) => {
+  const stage = new Stage()
+  const town = new Town(thingsOf(stage, { stop: () => Effect.sleep(stopMs) }), { settings })
+  await town.form("a", "b")
+  await town.get(
+    "a",
+    (things) => Effect.forEach(names(count), (name) => things.register(name, Thing, { start: 0 }), { concurrency: 100 })
+  )
+  await town.get(
+    "a",
+    (things) => Effect.forEach(names(count), (name) => things.client(Thing, name).Add({ by: 7 }), { concurrency: 100 })
+  )
+  return { stage, town }
+}
+
+const statesOn = (town: Awaited<ReturnType<typeof townOf>>["town"], count: number) =>
+  town.get(
+    "b",
+    (things) => Effect.forEach(names(count), (name) => things.client(Thing, name).Get(), { concurrency: 100 })
+  )
+
+const Only = Process.make("Only", { state: Schema.Int, protocol: [] })
+const Saved = Process.make("Saved", { state: Schema.Int, protocol: [], snapshot: { every: "1 second" } })
+const Kept = Process.make("Kept", { state: Schema.Int, protocol: [], snapshot: "eachCall" })
+class Boxes extends Sworm.Service<Boxes>()("Boxes", { placement: steer, processes: [Only, Saved, Kept] }) {}
+const boxesOf = (order: Array<string>) => {
+  const layerOf = (type: typeof Only | typeof Saved | typeof Kept) =>
+    Boxes.toLayer(type, {
+      init: () => Effect.succeed(0),
+      stop: () => Effect.andThen(Effect.sync(() => void order.push(type.name)), Effect.sleep(100)),
+      handlers: {}
+    })
+  return Boxes.layer.pipe(Layer.provide([layerOf(Only), layerOf(Saved), layerOf(Kept)]))
+}
+
+describe("a node that leaves", () => {
+  it("waits while processes are still moving, and loses nothing", { timeout: TIMEOUT_MS }, async () => {
+    const count = 3000
+    const { town } = await townOf(count, 4000, { shutdownTimeout: undefined })
+    const since = town.nowMs
+    await town.leave("a")
+    assert.isAbove(town.nowMs - since, 10_000, "or this shows nothing")
+    assert.isBelow(town.nowMs - since, 25_000)
+    assert.deepStrictEqual(new Set(await statesOn(town, count)), new Set([7]))
+  })
+
+  it("ends before it would be killed, however much is left", { timeout: TIMEOUT_MS }, async () => {
+    const { town } = await townOf(7000, 4000, { shutdownTimeout: undefined })
+    const since = town.nowMs
+    await town.leave("a")
+    assert.isAbove(town.nowMs - since, 20_000, "or this shows nothing")
+    assert.isBelow(town.nowMs - since, 30_000, "which is what Kubernetes gives it")
+  })
+
+  it("doesn't wait for processes that can't move", { timeout: TIMEOUT_MS }, async () => {
+    const stage = new Stage()
+    const town = new Town(thingsOf(stage), { settings: { shutdownTimeout: undefined } })
+    await town.form("a", "b")
+    await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+    town.begin("a", (things) => things.client(Thing, "one@a").Pass({ door: "never", then: "nothing" }))
+    await town.until("it is busy", () => stage.count("at never") === 1)
+    const since = town.nowMs
+    await town.leave("a")
+    assert.isBelow(town.nowMs - since, 20_000)
+  })
+
+  it("ends at once if many changes of another node arrive meanwhile", { timeout: TIMEOUT_MS }, async () => {
+    const town = new Town(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
+    await town.form("a", "b")
+    // too many for one turn: the node that leaves merges them on a timer, and the acknowledgement of its last write follows them
+    const many = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}@b`, args: { start: 0 } }))
+    town.world.hold("a", true)
+    town.begin("b", (things) => things.registerAll(Thing, many))
+    await town.until("b has started its share", () => town.names("b").length > 256)
+    town.world.hold("a", false)
+    const since = town.nowMs
+    await town.leave("a")
+    assert.isBelow(town.nowMs - since, 1000)
+  })
+
+  it("hands over first what exists nowhere else", { timeout: TIMEOUT_MS }, async () => {
+    const order: Array<string> = []
+    const town = new Town({ service: Boxes, layer: boxesOf(order) })
+    await town.form("a", "b")
+    const all = [Kept, Saved, Only].flatMap((type) => names(100).map((name) => [type, `${type.name} ${name}`] as const))
+    await town.get(
+      "a",
+      (boxes) => Effect.forEach(all, ([type, name]) => boxes.register(name, type, {}), { concurrency: 100 })
+    )
+    await town.leave("a")
+    const first = (of: string): number => order.indexOf(of)
+    assert.strictEqual(order.length, 300)
+    assert.isTrue(first("Only") < first("Saved") && first("Saved") < first("Kept"))
+    assert.isBelow(order.lastIndexOf("Only"), first("Kept"))
+  })
+})

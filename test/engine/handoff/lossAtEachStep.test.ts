@@ -1,0 +1,174 @@
+// Moves whose source, target or both are lost at each step: one copy runs afterwards, with everything acknowledged if its
+// type asks for that, and each call is executed at most once and in order.
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Exit, Layer, Option, Ref, Schedule, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
+import { Town } from "../testCluster.ts"
+import { TIMEOUT_MS } from "../support.ts"
+
+const protocol = [
+  Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int }),
+  Rpc.make("Get", { success: Schema.Array(Schema.String) })
+] as const
+const state = Schema.Array(Schema.String)
+
+const Kept = Process.make("Kept", { state, protocol, snapshot: { every: "call", replicas: 2 } })
+const Plain = Process.make("Plain", { state, protocol })
+
+class Journeys extends Sworm.Service<Journeys>()("Journeys", { processes: [Kept, Plain], redistribution: "passive" }) {}
+
+const implementation = {
+  init: () => Effect.succeed([] as ReadonlyArray<string>),
+  handlers: {
+    Add: ({ op }: { readonly op: string }, { state }: { readonly state: Ref.Ref<ReadonlyArray<string>> }) =>
+      Ref.modify(state, (ops) => [ops.length + 1, [...ops, op]]),
+    Get: (_: unknown, { state }: { readonly state: Ref.Ref<ReadonlyArray<string>> }) => Ref.get(state)
+  }
+}
+
+const layer = Journeys.layer.pipe(
+  Layer.provide(Journeys.toLayer(Kept, implementation)),
+  Layer.provide(Journeys.toLayer(Plain, implementation))
+)
+
+type Client = Context.Service.Shape<typeof Journeys>
+type Type = typeof Kept | typeof Plain
+
+const IDS = ["a", "b", "c", "d", "e"]
+
+interface Journey {
+  /** How long the move took, in simulated time; `undefined` when it did not end. */
+  readonly movedMs: number | undefined
+  /** Whether the target served when it was lost. */
+  readonly served: boolean
+  readonly acknowledged: ReadonlyArray<string>
+  readonly ops: ReadonlyArray<string>
+  readonly running: ReadonlyArray<string>
+}
+
+/** Sends numbered calls one after the other. Continues when a call is answered, or when its outcome is unknown. */
+const keepCalling = (town: Town<Journeys, Client>, id: string, type: Type, acknowledged: Array<string>) => {
+  let isDone = false
+  const calls = town.begin(id, (journeys) =>
+    Effect.gen(function* () {
+      for (let n = 0; !isDone; n++) {
+        const op = `${id}${String(n).padStart(4, "0")}`
+        const exit = yield* Effect.exit(journeys.call(type as typeof Kept, "one", "Add", { op }))
+        if (Exit.isSuccess(exit)) acknowledged.push(op)
+        yield* Effect.sleep(1)
+      }
+    }))
+  return Effect.sync(() => {
+    isDone = true
+    return calls
+  })
+}
+
+/** Whether the process runs on this node, as the node reports it. */
+const serves = (town: Town<Journeys, Client>, id: string): boolean => {
+  const explain = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Journeys", "one"))
+  const runs = Effect.map(explain, ({ holder, status }) => status === "running" && holder?.node === id)
+  return town.look(id, runs, false)
+}
+
+/** Moves a process under load, and kills nodes this long after the start of the move. */
+const journey = async (type: Type, lost: ReadonlyArray<"source" | "target">, afterMs: number): Promise<Journey> => {
+  const town = new Town<Journeys, Client>({ service: Journeys, layer }, {
+    seed: 12,
+    weather: { delay: { minMs: 1, maxMs: 3 } }
+  })
+  await town.form(...IDS)
+  await town.get("a", (journeys) => journeys.register("one", type as typeof Kept, {}))
+  const source = town.whereis("a", "one")!
+  const [target, ...others] = IDS.filter((id) => id !== source)
+  await town.until("all know where it is", () => IDS.every((id) => town.whereis(id, "one") === source))
+  const acknowledged: Array<string> = []
+  const callers = others.slice(0, 2).map((id) => keepCalling(town, id, type, acknowledged))
+  await town.pass(20)
+  const began = town.nowMs
+  const move = town.moving("one", target!, source)
+  await town.world.timeline.pass(town.nowMs + afterMs, () => lost.length === 0 && move.exit !== undefined)
+  const movedMs = move.exit === undefined ? undefined : town.nowMs - began
+  const served = serves(town, target!)
+  for (const one of lost) town.world.crash(one === "source" ? source : target!)
+  const asked = others[0]!
+  const gone = lost.map((one) => one === "source" ? source : target!)
+  await town.untilLasting(
+    "one copy runs",
+    () => town.running().length === 1 && town.isAgreed() && !gone.includes(town.whereis(asked, "one") ?? gone[0]!),
+    500
+  )
+  for (const stop of callers) await town.ended(Effect.runSync(stop))
+  const ops = await town.get(asked, (journeys) => journeys.call(type as typeof Kept, "one", "Get", undefined))
+  return { movedMs, served, acknowledged, ops, running: town.running() }
+}
+
+const check = ({ acknowledged, ops, running }: Journey, isComplete: boolean): void => {
+  assert.lengthOf(running, 1)
+  assert.strictEqual(new Set(ops).size, ops.length, "each call was done at most once")
+  for (const caller of new Set(ops.map((op) => op[0]))) {
+    const own = ops.filter((op) => op[0] === caller)
+    assert.deepStrictEqual(own, [...own].sort(), `in the order in which "${caller}" called`)
+  }
+  if (isComplete) assert.deepStrictEqual(acknowledged.filter((op) => !ops.includes(op)), [])
+}
+
+/** A little longer than the move takes; delays differ from one to the next. */
+const STEPS_MS = Array.from({ length: 18 }, (_, at) => 2 * at)
+
+describe("[D6] a move under load", { timeout: TIMEOUT_MS }, () => {
+  it.each([["Kept", Kept], ["Plain", Plain]] as const)("of a %s loses nothing without a fault", async (_, type) => {
+    const journeyed = await journey(type, [], 60_000)
+    check(journeyed, true)
+    assert.isBelow(journeyed.movedMs!, STEPS_MS.at(-1)!, "the steps below cover all of it")
+  })
+})
+
+describe("[D6] a move whose caller gives up", { timeout: TIMEOUT_MS }, () => {
+  it("leaves one copy with the state at each step, and it can move again", async () => {
+    const town = new Town<Journeys, Client>({ service: Journeys, layer }, {
+      weather: { delay: { minMs: 1, maxMs: 3 } }
+    })
+    await town.form("a", "b")
+    await town.get("a", (journeys) => journeys.register("one", Plain, {}))
+    const holder = (): string => town.running().join().replace("one on ", "")
+    const move = (to: string) => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.move("Journeys", "one", to))
+    const ops: Array<string> = []
+    const moved = new Set<boolean>()
+    for (const afterMs of STEPS_MS) {
+      const source = holder()
+      const target = source === "a" ? "b" : "a"
+      moved.add(Option.isSome(await town.get(source, () => Effect.timeoutOption(move(target), afterMs))))
+      ops.push(`after ${afterMs}`)
+      await town.get("a", (journeys) => journeys.call(Plain, "one", "Add", { op: ops.at(-1)! }))
+      await town.until("one copy runs", () => holder().length === 1, 100)
+      const next = holder() === "a" ? "b" : "a"
+      // a copy that was prepared for nothing has to close first
+      await town.get(holder(), () => Effect.retry(move(next), { schedule: Schedule.spaced(10), times: 10 }))
+      await town.until("it has moved", () => holder() === next, 100)
+      assert.deepStrictEqual(await town.get("a", (journeys) => journeys.call(Plain, "one", "Get", undefined)), ops)
+    }
+    assert.strictEqual(moved.size, 2, "the steps cover all of it")
+  })
+})
+
+describe.each(
+  [
+    ["its target", ["target"], true],
+    ["its source", ["source"], false],
+    ["both", ["source", "target"], false]
+  ] as const
+)("[D6] a move with the loss of %s", { timeout: 4 * TIMEOUT_MS }, (_, lost, keepsAll) => {
+  it("loses nothing at any step if each call is stored", async () => {
+    for (const afterMs of STEPS_MS) check(await journey(Kept, lost, afterMs), true)
+  })
+
+  it("leaves one running copy at any step if nothing is stored", async () => {
+    for (const afterMs of STEPS_MS) {
+      const journeyed = await journey(Plain, lost, afterMs)
+      // a target that is lost when it serves took the state with it
+      check(journeyed, keepsAll && journeyed.movedMs === undefined && !journeyed.served)
+    }
+  })
+})

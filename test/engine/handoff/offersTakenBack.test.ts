@@ -1,0 +1,85 @@
+// An offer that was withdrawn, which its target learns late. Meanwhile the process has moved to another node, which is
+// lost before it serves. The state that the source has kept is newer than the offered one (PROTOCOL R6, H7).
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit } from "effect"
+import { Placement, Supervisor } from "@sworm/sworm"
+import { Town } from "../testCluster.ts"
+import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+
+const SOURCE = "a"
+const LATE = "b"
+const TARGET = "c"
+const OTHERS = ["d", "e"]
+
+/** Whether the node has a copy, serving or not, that it has not released. */
+const isAt = (town: Town<Things>, id: string): boolean => {
+  const which = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.which("Things", id))
+  return town.look(id, Effect.map(which, (all) => all.length > 0), false)
+}
+
+const add = (town: Town<Things>, by: number): Promise<number> =>
+  town.get(SOURCE, (things) => things.client(Thing, "one@a").Add({ by }))
+
+/**
+ * Leaves a prepared copy on a node that doesn't learn that its source has resumed. `isHeard`: whether the others learn
+ * it.
+ */
+const takeBack = async (town: Town<Things>, stage: Stage, isHeard: boolean): Promise<void> => {
+  const { network } = town.world
+  const offered = town.moving("one@a", LATE, SOURCE)
+  await town.until("the offer is there", () => stage.count("at init") === 1)
+  for (const id of [SOURCE, TARGET, ...OTHERS]) {
+    network.cut(id, LATE)
+    if (!isHeard) network.cut(LATE, id)
+  }
+  assert.isTrue(Exit.isFailure(await town.ended(offered)))
+  assert.strictEqual(await add(town, 4), 7)
+  Effect.runSync(stage.open("init"))
+  await town.until("it is prepared", () => isAt(town, LATE))
+}
+
+/** Moves the process on to a node that is lost after the source has released the name, and before the target serves. */
+const loseTarget = async (town: Town<Things>): Promise<void> => {
+  town.moving("one@a", TARGET, SOURCE)
+  await town.world.timeline.pass(town.nowMs + 1000, () => !isAt(town, SOURCE))
+  assert.isTrue(isAt(town, TARGET))
+  assert.deepStrictEqual(town.running(), [], "it has been let go of, and doesn't serve yet")
+  town.world.crash(TARGET)
+  await town.until("that is known", () => town.status(SOURCE, TARGET) === "dead")
+}
+
+// with a quorum, a source that has withdrawn an offer doesn't raise its epoch above it
+describe.each([
+  ["placed by name", steer],
+  ["with a quorum", Placement.quorum(3, steer)]
+])("[H7] %s: an offer that was taken back, and the loss of the next target", (_, placement) => {
+  it.each([
+    ["the node that takes over waits for the late copy", true, false],
+    ["the node that takes over learns of the late copy in time", false, false],
+    ["the late copy learns of the running one", false, true]
+  ])("%s: the process continues from the state that its source has kept", async (_, isHeard, isTaken) => {
+    const stage = new Stage()
+    const init = ({ handoff }: { readonly handoff: number | undefined }) =>
+      handoff === undefined ? Effect.void : stage.pass("init")
+    const town = new Town<Things>(thingsOf(stage, { redistribution: "passive", placement, init }), {
+      settings: { handoffTimeout: "300 millis" },
+      weather: { delay: { minMs: 1, maxMs: 3 } }
+    })
+    await town.form(SOURCE, LATE, TARGET, ...OTHERS)
+    await town.get(SOURCE, (things) => things.register("one@a", Thing, { start: 0 }))
+    assert.strictEqual(await add(town, 3), 3)
+    await town.until("all know it", () => [LATE, TARGET, ...OTHERS].every((id) => town.whereis(id, "one@a") === SOURCE))
+    await takeBack(town, stage, isHeard)
+    await town.pass(20)
+    await loseTarget(town)
+    if (isTaken) await town.until("it runs again", () => town.running().join() === "one@a on a")
+    else assert.deepStrictEqual(town.running(), [])
+    assert.notStrictEqual(town.status(LATE, SOURCE), "dead", "it was not cut off for long enough for that")
+    town.world.network.heal()
+    await town.untilLasting("one copy runs", () => town.running().length === 1 && town.isAgreed(), 1000)
+    assert.isFalse(isAt(town, LATE))
+    for (const id of [SOURCE, LATE]) {
+      assert.strictEqual(await town.get(id, (things) => things.client(Thing, "one@a").Get()), 7)
+    }
+  }, TIMEOUT_MS)
+})

@@ -1,0 +1,242 @@
+// [R6] Two versions of a program in one cluster: a state that one node can't read goes to one that can.
+import { assert, describe, it } from "@effect/vitest"
+import { type Context, Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Handoff, Process, Sworm } from "@sworm/sworm"
+import { Town } from "../testCluster.ts"
+import { steer, TIMEOUT_MS } from "../support.ts"
+import { clientOf, type Kind, register, runWhile, state, townOf, type Versions } from "../versions.ts"
+
+interface Sums {
+  readonly "~sums": never
+}
+
+/** A version of a process type that marks its states, and can read those of the given versions. */
+const summing = (own: string, reads: ReadonlyArray<string>) => {
+  const Sum = Process.make("Sum", {
+    protocol: [Rpc.make("Add", { payload: { by: Schema.Int }, success: Schema.Int }), Rpc.make("Crash")],
+    state: Schema.Struct({ sum: Schema.Int, by: Schema.Literals([own, ...reads]) })
+  })
+  class Service extends Sworm.Service<Sums>()("Sums", { processes: [Sum], placement: steer, restart: "permanent" }) {}
+  const implementation = Service.toLayer(Sum, {
+    init: () => Effect.succeed({ sum: 0, by: own }),
+    resolveConflict: (mine, theirs) => ({ sum: mine.sum + theirs.sum, by: own }),
+    handlers: {
+      Add: ({ by }, { state }) =>
+        Effect.map(Ref.updateAndGet(state, (now) => ({ ...now, sum: now.sum + by })), ({ sum }) => sum),
+      Crash: () => Effect.die("boom")
+    }
+  })
+  return { Sum, service: Service, layer: Layer.provide(Service.layer, implementation) }
+}
+const readers = { a: summing("a", []), b: summing("b", []), c: summing("c", ["a"]) }
+const { Sum } = readers.a
+type SumsClient = Context.Service.Shape<typeof readers.a.service>
+
+const kinds: ReadonlyArray<Kind> = ["User", "Member"]
+
+/**
+ * Registers a process on "old1" and visits it twice. Its home is "new1", which joins later and can't read its state.
+ */
+const visited = async (town: Versions, kind: Kind, name = "ada@new1"): Promise<string> => {
+  await register(town, "old1", name, kind)
+  for (const _ of [1, 2]) await town.get("old1", (users) => clientOf(users, name, kind).Visit())
+  return name
+}
+
+describe("[R6] a state that the preferred node can't read", { timeout: TIMEOUT_MS }, () => {
+  it.each(kinds)("goes to another node when its node leaves (%s)", async (kind) => {
+    const town = townOf()
+    await town.form("old1", "old2")
+    const name = await visited(town, kind)
+    await town.form("new1")
+    await town.leave("old1")
+    assert.deepStrictEqual(town.running(), [`${name} on old2`])
+    assert.strictEqual(await state(town, "new1", name, kind), `{"visits":2}`)
+  })
+
+  it("goes to another node when its node is drained", async () => {
+    const town = townOf()
+    await town.form("old1", "old2")
+    const name = await visited(town, "User")
+    await town.form("new1")
+    const drained = await town.get(
+      "new1",
+      () => Effect.flatMap(Handoff.Handoff, (handoff) => Stream.runLast(handoff.drain({ node: "old1" })))
+    )
+    assert.strictEqual(drained._tag === "Some" && drained.value.left, 0, JSON.stringify(drained))
+    assert.deepStrictEqual(town.running(), [`${name} on old2`])
+    assert.strictEqual(await state(town, "new1", name), `{"visits":2}`)
+  })
+
+  it("stays where it is if a drain finds no node that can read it, with the reason", async () => {
+    const town = townOf()
+    await town.form("old1")
+    const name = await visited(town, "User")
+    await town.form("new1", "new2")
+    const drained = await town.get(
+      "new1",
+      () => Effect.flatMap(Handoff.Handoff, (handoff) => Stream.runLast(handoff.drain({ node: "old1" })))
+    )
+    const stays = drained._tag === "Some" ? drained.value.stays : []
+    assert.deepStrictEqual(stays.map((stay) => stay.name), [name])
+    assert.match(stays[0]!.detail, /plan/)
+    assert.strictEqual(await state(town, "new1", name), `{"visits":2}`)
+  })
+})
+
+describe("[R4] a state that its next holder can't read", { timeout: TIMEOUT_MS }, () => {
+  it("continues on another node when its node is lost", async () => {
+    const town = townOf()
+    await town.form("old1", "old2")
+    const name = await visited(town, "Member")
+    await town.form("new1")
+    town.world.crash("old1")
+    await town.until("it runs again", () => town.running().length === 1)
+    assert.deepStrictEqual(town.running(), [`${name} on old2`])
+    assert.strictEqual(await state(town, "new1", name, "Member"), `{"visits":2}`)
+  })
+
+  it("waits for a node that can read it, and callers learn why", async () => {
+    const town = townOf()
+    await town.form("old1", "new1", "new2")
+    const name = await visited(town, "Member", "ada@old1")
+    town.world.crash("old1")
+    await town.until("that is known", () => town.why("new2", name).includes("plan"))
+    const told = await town.ask("new2", (users) => clientOf(users, name, "Member").Get())
+    assert.match(String(told), /Timeout.*plan/s)
+    assert.deepStrictEqual(town.running(), [])
+    town.start("old2")
+    await town.until("it runs again", () => town.running().length === 1)
+    assert.strictEqual(await state(town, "new1", name, "Member"), `{"visits":2}`)
+    await town.until("nobody says so any more", () => !town.why("new2", name).includes("plan"))
+  })
+
+  it.each(kinds)("is kept by other nodes when its node leaves, until one joins that can read it (%s)", async (kind) => {
+    const town = townOf()
+    await town.form("old1")
+    const name = await visited(town, kind, "ada@old1")
+    await town.form("new1", "new2")
+    await town.leave("old1")
+    await town.until("that is known", () => town.why("new1", name).includes("plan"))
+    assert.deepStrictEqual(town.running(), [])
+    town.start("old2")
+    await town.until("it runs again", () => town.running().length === 1)
+    assert.strictEqual(await state(town, "new1", name, kind), `{"visits":2}`)
+    await town.until("it is said that it runs", () => !town.why("new2", name).includes("plan"))
+  })
+
+  it("is kept by other nodes also if that takes a while", async () => {
+    const weather = { delay: { minMs: 100, maxMs: 100 } }
+    const town = townOf({ weather, settings: { shutdownTimeout: "20 seconds" } })
+    await town.form("old1")
+    const name = await visited(town, "User", "ada@old1")
+    const bytes = 8_000_000
+    await town.get("old1", (users) => clientOf(users, name).Note({ bytes }))
+    await town.form("new1")
+    await town.leave("old1")
+    town.start("old2")
+    await town.until("it runs again", () => town.running().length === 1)
+    assert.strictEqual(await state(town, "old2", name), JSON.stringify({ visits: 2, notes: "x".repeat(bytes) }))
+  })
+
+  /** Creates a name without a process: "old1" has left, and no other node can read the state. */
+  const stranded = async (town: Versions, kind: Kind): Promise<string> => {
+    await town.form("old1")
+    const name = await visited(town, kind, "ada@old1")
+    await town.form("new1", "new2")
+    await town.leave("old1")
+    await town.until("that is known", () => ["new1", "new2"].every((id) => town.why(id, name).includes("plan")))
+    return name
+  }
+
+  it.each(kinds)("survives the nodes that keep it when they leave one after the other (%s)", async (kind) => {
+    const town = townOf()
+    const name = await stranded(town, kind)
+    for (const [next, last] of [["new3", "new1"], ["new4", "new2"], ["new5", "new3"]] as const) {
+      await town.form(next)
+      await town.leave(last)
+    }
+    await town.until("that is still known", () => town.why("new5", name).includes("plan"))
+    town.start("old2")
+    await town.until("it runs again", () => town.running().length === 1)
+    assert.strictEqual(await state(town, "new5", name, kind), `{"visits":2}`)
+  })
+
+  it.each(kinds)("is dropped by unregister (%s)", async (kind) => {
+    const town = townOf()
+    const name = await stranded(town, kind)
+    await town.get("new2", (users) => users.unregister(name))
+    await register(town, "new1", name, kind)
+    assert.strictEqual(await state(town, "new2", name, kind), `{"visits":0,"plan":"free"}`)
+  })
+
+  it.each(kinds)("is dropped by reset, which starts the process afresh (%s)", async (kind) => {
+    const town = townOf()
+    const name = await stranded(town, kind)
+    const ref = await town.get("new2", (users) => users.reset(name))
+    assert.strictEqual(ref.name, name)
+    assert.strictEqual(await state(town, "new1", name, kind), `{"visits":0,"plan":"free"}`)
+    await town.get("new1", (users) => clientOf(users, name, kind).Visit())
+    town.start("old2")
+    await town.together()
+    await town.pass(5000)
+    assert.strictEqual(await state(town, "new1", name, kind), `{"visits":1,"plan":"free"}`)
+  })
+
+  it("is dropped by reset also if the node that found the problem no longer runs the program", async () => {
+    const town = townOf()
+    town.start("old1", "bare1")
+    await town.until("they know each other", () => town.syncedOn("old1").length === 2)
+    const name = await visited(town, "Member", "ada@bare1")
+    let isRunning = true
+    runWhile(town, "bare1", () => isRunning)
+    town.start("new2")
+    await town.until("all run it", () => town.candidates("old1").length === 3)
+    town.world.crash("old1")
+    await town.until("that is known", () => town.why("new2", name).includes("plan"))
+    isRunning = false
+    await town.until("one is left", () => town.candidates("new2").length === 1)
+    await town.get("new2", (users) => users.reset(name))
+    assert.strictEqual(await state(town, "new2", name, "Member"), `{"visits":0,"plan":"free"}`)
+  })
+})
+
+describe("[R7] two copies after a split, one of which can't read the other's state", { timeout: TIMEOUT_MS }, () => {
+  it("continue with the state that has existed for longer, on a node that can read it", async () => {
+    const town = townOf()
+    await town.form("old1", "old2")
+    const name = await visited(town, "User", "ada@new1")
+    await town.form("new1")
+    await town.part(["old1", "old2"], ["new1"])
+    await town.until("both sides run it", () => town.running().length === 2)
+    await town.get("new1", (users) => clientOf(users, name).Visit())
+    town.world.network.heal()
+    await town.together()
+    await town.untilLasting("one is left", () => town.running().length === 1)
+    assert.strictEqual(await state(town, "new1", name), `{"visits":2}`)
+  })
+
+  it("merge also if the surviving copy had been renewed above a third one", async () => {
+    const town = new Town((id) => readers[id[0] as keyof typeof readers])
+    const name = "sum@a1"
+    const client = (sums: SumsClient) => sums.client(Sum, name)
+    await town.form("a1", "b1")
+    await town.get("a1", (sums) => sums.register(name, Sum, {}))
+    await town.part(["a1"], ["b1"])
+    await town.until("both sides run it", () => town.running().length === 2)
+    await town.heal()
+    await town.untilLasting("the older one is left", () => town.running().join() === `${name} on a1`)
+    await town.leave("b1")
+    await town.form("c1")
+    await town.part(["a1"], ["c1"])
+    await town.until("both sides run it", () => town.running().length === 2)
+    await town.get("c1", (sums) => client(sums).Add({ by: 1 }))
+    for (const _ of [1, 2]) await town.ask("a1", (sums) => client(sums).Crash())
+    await town.until("it has started again", () => town.epoch("a1", name)! > town.epoch("c1", name)!)
+    await town.get("a1", (sums) => client(sums).Add({ by: 10 }))
+    await town.heal()
+    await town.untilLasting("one is left", () => town.running().length === 1)
+    assert.strictEqual(await town.get("a1", (sums) => client(sums).Add({ by: 0 })), 11)
+  })
+})

@@ -1,0 +1,70 @@
+// The lines in which suspects, calls and registrations wait.
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Effect, Fiber } from "effect"
+import { type Suspect, SuspectLine } from "../../../src/supervision/suspectLine.ts"
+import { Backlog } from "../../../src/util/backlog.ts"
+import { Places } from "../../../src/util/stallSemaphore.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
+
+it.each([
+  [[1, 2], ["2 apart", "1 apart"]],
+  [Array(16).fill(1), Array(8).fill("1 1")],
+  [Array(9).fill(Infinity), Array(9).fill("Infinity apart")]
+])("suspects of the ranks %j run as %j", (ranks, expected) => {
+  const line = new SuspectLine()
+  const running = new Map<Suspect, string>()
+  for (const rank of [Infinity, ...ranks]) {
+    const suspect: Suspect = { begin: (isApart) => void running.set(suspect, `${rank}${isApart ? " apart" : ""}`) }
+    line.join(suspect, rank)
+  }
+  const rounds: Array<string> = []
+  while (running.size > 0) {
+    rounds.push([...running.values()].join(" "))
+    for (const suspect of [...running.keys()]) if (running.delete(suspect)) line.leave(suspect)
+  }
+  assert.deepStrictEqual(rounds.slice(1), expected)
+})
+
+describe("a growing backlog that serves a call in 10 ms", () => {
+  const after = (ms: number): Backlog => {
+    const backlog = new Backlog(0)
+    for (let now = 10; now <= ms; now += 10) backlog.served(1, now, now)
+    return backlog
+  }
+
+  it.each([[300, 600, false], [1100, 600, true], [1100, 400, false]])(
+    "after %i ms, refuses behind %i calls: %s",
+    (ms, size, is) => assert.strictEqual(after(ms).refuses(size, 5000, false, ms), is)
+  )
+
+  it.each([
+    ["a call beyond a quarter of its timeout", 200, 5000, false, 1100, true],
+    ["a call within that", 50, 5000, false, 1100, false],
+    ["a handler's call", 200, 5000, true, 1100, false],
+    ["a patient call", 2000, 30_000, false, 1100, false],
+    ["a much later call", 200, 5000, false, 9000, false]
+  ])("judges %s after a refusal", (_, size, timeoutMs, isNested, nowMs, isRefused) => {
+    const backlog = after(1100)
+    backlog.refuses(600, 5000, false, 1100)
+    assert.strictEqual(backlog.refuses(size, timeoutMs, isNested, nowMs), isRefused)
+  })
+})
+
+itVirtual(
+  "places are given in order, not to those that have left, and again if none is returned",
+  () =>
+    Effect.gen(function* () {
+      const clock = yield* Clock.Clock
+      const sinceMs = clock.currentTimeMillisUnsafe()
+      const nowMs = (): number => clock.currentTimeMillisUnsafe() - sinceMs
+      const places = new Places(1, 1000, { nowMs, fork: Effect.runForkWith(yield* Effect.context<never>()) })
+      const hold = (ms: number) =>
+        Effect.flatMap(places.take, (free) => Effect.as(Effect.delay(Effect.sync(free), ms), nowMs()))
+      const fibers = yield* Effect.forEach(
+        [100, 100, 9000, 100, 100],
+        (ms) => Effect.forkChild(hold(ms), { startImmediately: true })
+      )
+      yield* Fiber.interrupt(fibers.splice(1, 1)[0]!)
+      assert.deepStrictEqual((yield* Fiber.joinAll(fibers)).map((ms) => Math.round(ms / 100)), [0, 1, 11, 12])
+    })
+)

@@ -1,0 +1,242 @@
+// What a program can choose about keys: that they count for each caller, that they demand one payload, and for how long.
+import { assert, beforeEach, describe, it } from "@effect/vitest"
+import { Context, Effect, Exit, Layer, Ref, Schema } from "effect"
+import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
+import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
+import { withoutEffect } from "../../../src/process/annotations.ts"
+import { checkOptions, resolveOptions } from "../../../src/process/options.ts"
+import { lastWarnings } from "../../../src/util/log.ts"
+import { Town, type TownOptions } from "../testCluster.ts"
+import { type App, steer, TIMEOUT_MS } from "../support.ts"
+
+class User extends Context.Service<User, string>()("User") {}
+class Auth extends RpcMiddleware.Service<Auth, { provides: User }>()("Auth") {}
+const AuthLayer = Layer.succeed(Auth)((handler, { headers }) => Effect.provideService(handler, User, headers["user"]!))
+
+const payment = {
+  payload: {
+    id: Schema.String,
+    cents: Schema.Int,
+    notes: Schema.optionalKey(Schema.Record(Schema.String, Schema.Int))
+  },
+  primaryKey: ({ id }: { readonly id: string }) => id,
+  success: Schema.Int
+}
+const state = Schema.Array(Schema.Int)
+const Pay = Rpc.make("Pay", payment).middleware(Auth)
+const others = [
+  Rpc.make("Unnamed", payment).annotate(Process.KeyPerCaller, User),
+  Rpc.make("All", { success: state })
+] as const
+const options = { state, snapshot: "eachCall", idleTimeout: "1 second" } as const
+const Account = Process.make("Account", {
+  ...options,
+  protocol: [Pay.annotate(Process.KeyPerCaller, User).annotate(Process.SamePayload, true), ...others],
+  rememberKeys: "1 hour"
+})
+/** The same type in a program that has chosen nothing. */
+const Earlier = Process.make("Account", { ...options, protocol: [Pay, ...others] })
+
+const serviceOf = (type: typeof Account, names: "memory" | "durable" = "memory") =>
+  Sworm.Service<Books>()("Books", { processes: [type], placement: steer, redistribution: "passive", names })
+class Books extends Sworm.Service<Books>()("Books", { processes: [Account] }) {}
+type Client = Context.Service.Shape<typeof Books>
+
+const pay = ({ cents }: { readonly cents: number }, self: Process.Self<ReadonlyArray<number>>) =>
+  Effect.andThen(
+    cents === 0 ? self.stop : Effect.void,
+    Ref.modify(self.state, (all) => [all.length + 1, [...all, cents]])
+  )
+
+const appOf = (type: typeof Account, names?: "durable"): App<Books, Client> => {
+  const service = serviceOf(type, names)
+  const layer = service.toLayer(type, {
+    init: () => Effect.succeed([]),
+    handlers: { Pay: pay, Unnamed: pay, All: (_, { state }) => Ref.get(state) },
+    resolveConflict: (mine, theirs) => [...new Set([...mine, ...theirs])]
+  })
+  return { service, layer: service.layer.pipe(Layer.provide(Layer.provide(layer, AuthLayer))) }
+}
+
+const ONE = "one@a"
+const MINUTE_MS = 60_000
+
+const form = async (typeOn: (id: string) => typeof Account = () => Account, options: TownOptions = {}) => {
+  const town = new Town<Books, Client>((id) => appOf(typeOn(id), options.names && "durable"), options)
+  await town.form("a", "b")
+  await town.get("b", (books) => books.register(ONE, typeOn("b"), {}))
+  const client = (books: Client, on: string) => books.client(typeOn(on), ONE, { timeout: "20 seconds" })
+  const paying = (on: string, user: string, cents: number, notes = {}) => (books: Client) =>
+    RpcClient.withHeaders(client(books, on).Pay({ id: "key", cents, notes }), { user })
+  return {
+    town,
+    pay: (...call: Parameters<typeof paying>) => town.get(call[0], paying(...call)),
+    refused: (...call: Parameters<typeof paying>) => town.get(call[0], (books) => Effect.flip(paying(...call)(books))),
+    all: (on: string) => town.get(on, (books) => client(books, on).All()),
+    move: async (from: string, to: string) =>
+      assert.isTrue(Exit.isSuccess(await town.ended(town.moving(ONE, to, from))))
+  }
+}
+
+/** The warnings of earlier tests, also of other files in this program. */
+let earlier = new Set(lastWarnings())
+beforeEach(() => void (earlier = new Set(lastWarnings())))
+
+const warnings = (): string => lastWarnings().filter((one) => !earlier.has(one)).map(({ text }) => text).join("\n")
+
+describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
+  it("is executed once for each, also after a move and a takeover", async () => {
+    const { all, move, pay, refused, town } = await form()
+    const check = async (on: string) => {
+      assert.deepStrictEqual([await pay(on, "ada", 10), await pay(on, "bob", 20), await pay(on, "", 30)], [1, 2, 3])
+      assert.instanceOf(await refused(on, "bob", 10), SwormError.KeyReused)
+    }
+    await check("a")
+    await move("a", "b")
+    await check("a")
+    town.world.crash("b")
+    await check("a")
+    assert.deepStrictEqual(await all("a"), [10, 20, 30])
+  })
+
+  it("is refused if nobody names the caller, and the process goes on", async () => {
+    const { all, pay, town } = await form()
+    await pay("a", "ada", 10)
+    for (const on of ["a", "b"]) {
+      // the caller's own services don't count
+      const unnamed = await town.get(
+        on,
+        (books) =>
+          Effect.flip(Effect.provideService(books.client(Account, ONE).Unnamed({ id: "key", cents: 1 }), User, "ada"))
+      )
+      assert.match(
+        unnamed.message,
+        /Crashed.*KeyPerCaller of "Unnamed" names no caller, and the handler has not run.*User/s
+      )
+      const noText = await town.get(on, (books) => Effect.flip(books.client(Account, ONE).Pay({ id: "key", cents: 1 })))
+      assert.match(noText.message, /it gave a value of type undefined/)
+    }
+    assert.deepStrictEqual(await all("b"), [10])
+  })
+
+  it("is not executed twice while a rollout introduces that", async () => {
+    const { all, move, pay } = await form((id) => id === "a" ? Earlier : Account)
+    assert.deepStrictEqual([await pay("a", "ada", 10), await pay("a", "bob", 20)], [1, 1])
+    await move("a", "b")
+    assert.strictEqual(await pay("a", "ada", 10), 1)
+    assert.deepStrictEqual(await all("a"), [10])
+  })
+
+  it("is not executed twice while a rollout takes that back", async () => {
+    const { all, move, pay } = await form((id) => id === "a" ? Account : Earlier)
+    assert.deepStrictEqual([await pay("a", "ada", 10), await pay("a", "bob", 20)], [1, 2])
+    await move("a", "b")
+    assert.strictEqual(await pay("a", "bob", 20), 2)
+    await move("b", "a")
+    assert.deepStrictEqual([await pay("a", "ada", 10), await pay("a", "bob", 20)], [1, 2])
+    assert.deepStrictEqual(await all("a"), [10, 20])
+  })
+})
+
+describe("a key that demands the same payload", { timeout: TIMEOUT_MS }, () => {
+  it("is refused with another, on any node, and keeps its answer", async () => {
+    const { all, pay, refused } = await form()
+    assert.strictEqual(await pay("a", "ada", 10, { x: 1, y: 2 }), 1)
+    for (const on of ["a", "b"]) {
+      for (
+        const error of [await refused(on, "ada", 11, { x: 1, y: 2 }), await refused(on, "ada", 10, { x: 2, y: 1 })]
+      ) {
+        assert.instanceOf(error, SwormError.KeyReused)
+        assert.strictEqual(error.reason, "Encoding")
+        assert.match(
+          error.message,
+          /^Call to "one@a" failed \(KeyReused\): its key was used before with another payload/
+        )
+      }
+      assert.strictEqual(await pay(on, "ada", 10, { y: 2, x: 1 }), 1)
+    }
+    assert.deepStrictEqual(await all("b"), [10])
+    assert.notInclude(warnings(), "can't answer")
+  })
+
+  it("is refused as a cast, and the log says so", async () => {
+    const { all, pay, town } = await form()
+    await pay("a", "ada", 10)
+    await town.get(
+      "b",
+      (books) => RpcClient.withHeaders(books.cast(Account, ONE, "Pay", { id: "key", cents: 11 }), { user: "ada" })
+    )
+    await town.until(
+      "it is logged",
+      () => /The cast .{0,60} was refused: its key was used before/.test(warnings()),
+      1000
+    )
+    assert.deepStrictEqual(await all("b"), [10])
+  })
+})
+
+describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
+  it("keeps answers for its time: in memory, over a move, a merge and a takeover", async () => {
+    const { all, move, pay, town } = await form()
+    await town.part(["a"], ["b"])
+    await town.until("both sides run it", () => town.running().length === 2)
+    await pay("a", "ada", 10)
+    await pay("b", "bob", 20)
+    await town.pass(11 * MINUTE_MS)
+    await town.heal()
+    await town.until("one copy is left", () => town.running().length === 1 && town.isAgreed())
+    const [from, to] = town.whereis("a", ONE) === "a" ? ["a", "b"] as const : ["b", "a"] as const
+    await move(from, to)
+    town.world.crash(to)
+    await pay(from, "ada", 10)
+    await pay(from, "bob", 20)
+    assert.sameMembers([...await all(from)], [10, 20])
+  })
+
+  it("keeps the answers of a name that sleeps in a store, and no longer than its time", async () => {
+    const Brief = { ...Account, options: { ...Account.options, rememberKeys: "20 seconds" } } as const
+    const stores = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
+    const { pay, refused, town } = await form(() => Brief, stores)
+    assert.strictEqual(await pay("b", "ada", 10), 1)
+    await town.until("it has left memory", () => town.running().length === 0 && town.names("b").length === 0)
+    assert.instanceOf(await refused("b", "ada", 11), SwormError.KeyReused)
+    await town.pass(20_000)
+    assert.strictEqual(await pay("b", "ada", 11), 2)
+  })
+
+  it("is a finite time above 0", () => {
+    for (const rememberKeys of [0, -1, NaN, Infinity]) {
+      assert.match(
+        checkOptions("it", { rememberKeys }).warnings.join(),
+        /option rememberKeys of it: .* a finite time above 0/
+      )
+      assert.strictEqual(resolveOptions({ rememberKeys }).rememberKeysMs, 10 * MINUTE_MS)
+    }
+  })
+})
+
+describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
+  it("end with their process: ensure executes a repeated call again", async () => {
+    const { town } = await form()
+    const close = (books: Client) =>
+      RpcClient.withHeaders(books.ensure(Account, ONE, {}).Pay({ id: "close", cents: 0 }), { user: "ada" })
+    await town.get(
+      "a",
+      (books) => RpcClient.withHeaders(books.client(Account, ONE).Pay({ id: "x", cents: 1 }), { user: "ada" })
+    )
+    assert.strictEqual(await town.get("a", close), 2)
+    await town.until("it has ended", () => town.whereis("a", ONE) === undefined)
+    assert.strictEqual(await town.get("a", close), 1)
+  })
+})
+
+describe("annotations of keys", () => {
+  it("are reported where they have no effect", () => {
+    const reads = Rpc.make("Read", payment).annotate(Process.Reads, true)
+    for (const rpc of [Rpc.make("Plain"), reads] as ReadonlyArray<Rpc.Rpc<string, Schema.Top, Schema.Top>>) {
+      const annotated = rpc.annotate(Process.KeyPerCaller, User).annotate(Process.SamePayload, true)
+      assert.match(withoutEffect(annotated).join(), /KeyPerCaller has no effect.*SamePayload has no effect/)
+    }
+    assert.isEmpty(Account.protocol.flatMap((rpc) => withoutEffect(rpc as never)))
+  })
+})

@@ -1,0 +1,231 @@
+// The durations of calls and their parts, as a node reports them: in virtual time.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Membership, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
+import type { Message } from "../../../src/hosted/hosted.ts"
+import { Timings } from "../../../src/process/callLatency.ts"
+import { nodeTimesOf, receivedTimes } from "../../../src/inspection/callTimes.ts"
+import * as Reports from "../../../src/requests/messages/reports.ts"
+import { lookInside } from "../../../src/inspection/inside.ts"
+import { Town } from "../testCluster.ts"
+import { steer, TIMEOUT_MS } from "../support.ts"
+
+const messageOf = (tag: string): Message => ({ type: "Room", tag, untimed: 0, timedEvery: 1 }) as Message
+
+describe("the durations of calls", () => {
+  const make = () => {
+    let now = 0
+    const timings = new Timings(() => now)
+    /** Records successive calls that take this long. */
+    const call = (message: Message, name: string, tookMs: number, times = 1): void => {
+      for (let i = 0; i < times; i++) {
+        if (message.untimed! > 0) {
+          message.untimed!--
+          now += tookMs
+          continue
+        }
+        const timing = timings.begin(message, 0)
+        timing.beganMs = now
+        now += tookMs
+        timing.handledMs = now
+        timings.end(timing, { sworm: "Rooms", type: "Room", name }, message, 0)
+      }
+    }
+    return { call, pass: (ms: number) => void (now += ms), timings }
+  }
+
+  it("are sampled for quick calls, and measured for each slow one", () => {
+    const { call, timings } = make()
+    const [quick, slow] = [messageOf("Get"), messageOf("Post")]
+    call(quick, "one", 0.1, 64 * 50)
+    call(slow, "one", 20, 7)
+    const told = nodeTimesOf(timings.recent).messages
+    assert.deepStrictEqual(told.map(({ message, mostly, ms }) => [message, ms, mostly]), [
+      ["Post", 20, "handler"],
+      ["Get", 0.1, "handler"]
+    ])
+    assert.strictEqual(told[0]!.calls, 7)
+    assert.approximately(told[1]!.calls, 3200, 64)
+  })
+
+  it("cover the last 30 to 60 seconds, and the time since the node's start", () => {
+    const { call, pass, timings } = make()
+    call(messageOf("Post"), "one", 10, 3)
+    pass(31_000)
+    assert.strictEqual(timings.recent.messages[0]?.calls, 3)
+    pass(31_000)
+    assert.deepStrictEqual(timings.recent.messages, [])
+    call(messageOf("Post"), "one", 10, 2)
+    assert.strictEqual(timings.recent.messages[0]?.calls, 2)
+    assert.strictEqual(timings.totals[0]?.calls, 5)
+  })
+
+  it("are separate for the few processes with the slowest calls", () => {
+    const { call, timings } = make()
+    const post = messageOf("Post")
+    for (let i = 0; i < 1000; i++) call(post, `room-${i}`, i === 500 ? 900 : 2)
+    const { processes } = nodeTimesOf(timings.recent)
+    assert.isAtMost(processes.length, 64)
+    assert.deepStrictEqual([processes[0]?.name, processes[0]?.ms], ["room-500", 900])
+  })
+
+  it("are recorded by the minute for an hour, with each call", () => {
+    const { call, pass, timings } = make()
+    const get = messageOf("Get")
+    const calls = (minutes: number): number => {
+      timings.catchUp()
+      return timings.recorded.lately(minutes).reduce((sum, { calls }) => sum + calls, 0)
+    }
+    call(get, "one", 0.1, 10)
+    assert.strictEqual(calls(1), 10)
+    call(get, "one", 0.1, 100)
+    assert.strictEqual(calls(1), 110)
+    pass(5 * 60_000)
+    call(get, "one", 0.1, 1)
+    assert.deepStrictEqual([calls(1), calls(10)], [1, 111])
+    for (let n = 0; n < 200; n++) call(messageOf(`Get${n}`), "one", 0.1)
+    assert.strictEqual(timings.recorded.lately(1).length, 100)
+    pass(61 * 60_000)
+    assert.strictEqual(calls(60), 0)
+  })
+
+  it("are recorded for the messages of timers, which are not among the node's calls", () => {
+    const { pass, timings } = make()
+    const settle = messageOf("Settle")
+    const timing = timings.begin(settle, 0, true)
+    pass(500)
+    timings.end(timing, { sworm: "Rooms", type: "Room", name: "one" }, settle, 0)
+    timings.failed("Rooms", settle, true)
+    assert.deepInclude(timings.recorded.lately(1)[0], { message: "Settle", calls: 1, errors: 1 })
+    assert.deepInclude(timings.recorded.take(), { calls: 0, errors: 0 })
+  })
+
+  it("are unchanged on other nodes", () => {
+    const { call, timings } = make()
+    call(messageOf("Post"), "one", 12.34, 3)
+    const told = nodeTimesOf(timings.recent, 5)
+    assert.deepStrictEqual(
+      receivedTimes(Reports.nodeTimes.decode(JSON.parse(JSON.stringify(Reports.nodeTimes.encode(told))))),
+      told
+    )
+  })
+})
+
+describe("a blocked event loop", () => {
+  /** Times a call whose reply waits for the store, while `wait` lets time pass. */
+  const partsOf = (wait: (loop: { idle: (ms: number) => void; block: (ms: number) => void }) => void) => {
+    let now = 0
+    let timer: { readonly run: () => void; readonly atMs: number } | undefined
+    const timings = new Timings(() => now, (run, ms) => void (timer = { run, atMs: now + ms }))
+    const idle = (ms: number): void => {
+      for (const end = now + ms; now < end; now++) {
+        const due = timer
+        if (due === undefined || due.atMs > now) continue
+        timer = undefined
+        due.run()
+      }
+    }
+    const message = messageOf("Bid")
+    const timing = timings.begin(message, 0)
+    timing.beganMs = timing.handledMs = now
+    timings.awaitsSnapshot(timing)
+    const since = timings.unblockedMs
+    wait({ idle, block: (ms) => void (now += ms) })
+    timings.end(timing, { sworm: "Rooms", type: "Room", name: "one" }, message, timings.unblockedMs - since)
+    idle(20)
+    assert.isUndefined(timer, "an idle node has no timer")
+    return nodeTimesOf(timings.recent).messages[0]!.parts
+  }
+
+  it("is not counted as time of the store", () => {
+    const { busy, replicas, store } = partsOf(({ block, idle }) => {
+      block(300)
+      idle(2)
+      block(300)
+    })
+    assert.approximately(busy, 600, 20)
+    assert.deepStrictEqual([replicas, store], [0, 602 - busy])
+  })
+
+  it("is not blamed for a slow store", () => {
+    const { busy, store } = partsOf(({ idle }) => idle(500))
+    assert.deepStrictEqual([busy, store], [0, 500])
+  })
+
+  it("counts as waiting on nodes that know four parts", () => {
+    const parts = { waiting: 1, handler: 2, replicas: 3, store: 4, busy: 50 }
+    const sent = Reports.parts.encode(parts) as ReadonlyArray<number>
+    assert.deepStrictEqual(Reports.parts.decode(sent), parts)
+    assert.deepStrictEqual(Reports.parts.decode(sent.slice(0, 4)), { ...parts, waiting: 51, busy: 0 })
+  })
+})
+
+it("include the messages of timers", async () => {
+  const Auction = Process.make("Auction", { state: Schema.Int, protocol: [Rpc.make("Settle")] })
+  class Auctions extends Sworm.Service<Auctions>()("Auctions", { processes: [Auction] }) {}
+  const layer = Layer.provide(
+    Auctions.layer,
+    Auctions.toLayer(Auction, {
+      init: ({ timers }) => Effect.as(timers.every("Settle", "1 second"), 0),
+      handlers: { Settle: () => Effect.sleep("500 millis") }
+    })
+  )
+  const town = new Town<Auctions, Sworm.SwormClient<typeof Auction>>({ service: Auctions, layer })
+  await town.form("a")
+  await town.get("a", (auctions) => auctions.register("one", Auction, {}))
+  await town.pass(10_900)
+  const inside = town.look("a", Effect.map(Membership.Membership, lookInside), undefined)!
+  const listed = inside.times().messages.map((
+    { calls, message, mostly, ms }
+  ) => [message, calls, Math.round(ms), mostly])
+  assert.deepStrictEqual(listed, [["Settle", 10, 500, "handler"]])
+}, TIMEOUT_MS)
+
+const Room = Process.make("Room", {
+  state: Schema.Int,
+  protocol: [Rpc.make("Post", { payload: { takesMs: Schema.Int } })],
+  snapshot: "eachCall"
+})
+
+it("are divided into waiting, handler, replicas and store", async () => {
+  const kept = new Map<string, Uint8Array>()
+  const store: SnapshotStore.SnapshotStore = {
+    get: (sworm, name) => Effect.sync(() => kept.get(`${sworm} ${name}`)),
+    put: (sworm, name, bytes) => Effect.delay(Effect.sync(() => void kept.set(`${sworm} ${name}`, bytes)), "70 millis"),
+    remove: (sworm, name) => Effect.sync(() => void kept.delete(`${sworm} ${name}`))
+  }
+  class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], placement: steer }) {}
+  const layer = Layer.provide(
+    Rooms.layer,
+    Rooms.toLayer(Room, {
+      init: () => Effect.succeed(0),
+      handlers: {
+        Post: ({ takesMs }, { state }) => Effect.delay(Ref.update(state, (n) => n + 1), takesMs)
+      }
+    })
+  )
+  const town = new Town<Rooms, Sworm.SwormClient<typeof Room>>({ service: Rooms, layer }, {
+    store,
+    weather: { delay: { minMs: 15, maxMs: 15 } }
+  })
+  await town.form("a", "b")
+  await town.get("a", (rooms) => rooms.register("one@b", Room, {}))
+  const post = () => town.begin("a", (rooms) => rooms.client(Room, "one@b").Post({ takesMs: 100 }))
+  const calls = [post(), post()]
+  await town.until("both are answered", () => calls.every(({ exit }) => exit?._tag === "Success"))
+  const times = town.look("b", Effect.map(Membership.Membership, (membership) => lookInside(membership)!.times()), {
+    forMs: 0,
+    messages: [],
+    processes: []
+  })
+  const [found] = times.messages
+  assert.deepStrictEqual([found?.sworm, found?.message, found?.calls], ["Rooms", "Post", 2])
+  // the second waits for the whole of the first: 100 ms, 30 ms there and back, 70 ms
+  const { handler, replicas, store: stored, waiting } = found!.parts
+  assert.approximately(waiting, 100, 5)
+  assert.approximately(handler, 100, 2)
+  assert.approximately(replicas, 30, 2)
+  assert.approximately(stored, 70, 2)
+  assert.strictEqual(times.processes[0]?.name, "one@b")
+}, TIMEOUT_MS)

@@ -1,0 +1,165 @@
+/** Accounts whose handlers do what their message lists, for the tests of turns, timers and stored states. */
+import { assert } from "@effect/vitest"
+import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
+import { ClusterSchema } from "effect/cluster"
+import { Rpc, RpcMiddleware } from "effect/rpc"
+import { Process, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
+import { Stores, townOptions } from "../../durableNames/rooms.ts"
+import { Town, type TownOptions } from "../../testCluster.ts"
+import { steer } from "../../support.ts"
+
+/** `+x` adds a line; `sleep 100`; `after 100 +x;die` and `every 100 +x` set the timer "t"; `cancel`; `stop`; `fail`; `die`. */
+const steps = { steps: Schema.Array(Schema.String) }
+const Lines = Schema.Array(Schema.String)
+
+export class Login extends RpcMiddleware.Service<Login>()("Login") {}
+
+const protocol = [
+  Rpc.make("Do", { payload: steps, success: Lines, error: Schema.Literal("declined") }),
+  Rpc.make("Pay", { payload: steps, success: Lines, primaryKey: ({ steps }) => steps.join() }),
+  Rpc.make("Insist", { payload: steps, success: Lines }).annotate(ClusterSchema.Uninterruptible, true),
+  Rpc.make("Guarded").middleware(Login),
+  Rpc.make("Keep", { payload: { value: Schema.Unknown } }),
+  Rpc.make("Read", { success: Lines }).annotate(Process.Reads, true)
+] as const
+
+const options = { args: { init: Lines }, state: Lines, protocol }
+export const Account = Process.make("Account", { ...options, snapshot: "eachCall" })
+export const Sleeper = Process.make("Sleeper", { ...options, snapshot: "eachCall", idleTimeout: "1 second" })
+export const Periodic = Process.make("Periodic", {
+  ...options,
+  snapshot: { every: "100 millis" },
+  idleTimeout: "1 second"
+})
+export const Plain = Process.make("Plain", options)
+const processes = [Account, Sleeper, Periodic, Plain] as const
+export type Type = typeof processes[number]
+
+interface Bank {
+  readonly "~bank": never
+}
+type Client = Sworm.SwormClient<typeof Account>
+type Self = Pick<Process.Self<ReadonlyArray<string>, typeof protocol[number]>, "timers"> & {
+  readonly state?: Ref.Ref<ReadonlyArray<string>>
+  readonly stop?: Effect.Effect<void>
+}
+
+export const NAME = "ada@a"
+
+export interface BankOptions {
+  readonly names?: "memory" | "durable"
+  readonly merges?: boolean
+  /** Decides how long the stores take. */
+  readonly seed?: number
+  /** Replaces the store of snapshots, or adds faults to it. */
+  readonly store?: (store: SnapshotStore.SnapshotStore) => SnapshotStore.SnapshotStore | undefined
+  readonly town?: Pick<TownOptions, "memory" | "settings" | "strict">
+}
+
+/** A cluster with one account, which lives on "a" while that is there. */
+export class Books {
+  readonly stores: Stores
+  readonly town: Town<Bank, Client>
+  /** Each step that a handler has begun, also in turns that did not commit. */
+  readonly begun: Array<string> = []
+  readonly events: Array<Supervisor.SupervisorEvent> = []
+  /** Whether the step `flaky` dies. */
+  isFlaky = true
+  #type: Type = Account
+
+  constructor({ merges = false, names = "durable", seed = 1, store = (same) => same, town }: BankOptions = {}) {
+    this.stores = new Stores(seed)
+    class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, names }) {}
+    const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) =>
+      Effect.andThen(this.#run(steps, self), Ref.get(self.state!))
+    const layers = processes.map((type) =>
+      Service.toLayer(type as typeof Account, {
+        init: ({ args, timers }) => Effect.as(this.#run(args.init, { timers }), []),
+        resolveConflict: merges
+          ? (mine, theirs) => [...mine, ...theirs.filter((one) => !mine.includes(one))]
+          : undefined,
+        handlers: {
+          Do: handle,
+          Pay: handle,
+          Insist: handle,
+          Guarded: () => Effect.void,
+          Keep: () => Effect.void,
+          Read: (_, { state }) => Ref.get(state)
+        }
+      })
+    )
+    const login = Layer.succeed(Login)(() => Effect.die("a malformed token"))
+    const noting = Layer.effectDiscard(Effect.flatMap(
+      Supervisor.Supervisor,
+      ({ events }) => Effect.forkScoped(Stream.runForEach(events, (one) => Effect.sync(() => this.events.push(one))))
+    ))
+    const layer = Service.layer.pipe(Layer.provide([noting, ...layers]), Layer.provide(login))
+    const usual = townOptions(this.stores, 1)
+    this.town = new Town({ service: Service, layer } as never, { ...usual, ...town, store: store(usual.store!) })
+  }
+
+  #run(steps: ReadonlyArray<string>, self: Self): Effect.Effect<void> {
+    return Effect.forEach(steps, (step) =>
+      Effect.suspend(() => {
+        this.begun.push(step)
+        const [verb, ms, ...rest] = step.split(" ")
+        if (verb === "after" || verb === "every") {
+          return self.timers[verb]("Do", Number(ms), { steps: rest.join(" ").split(";") }, { id: "t" })
+        }
+        if (verb === "cancel") return self.timers.cancel("t")
+        if (verb === "sleep") return Effect.sleep(Number(ms))
+        // only "Do" declares the error
+        if (verb === "fail") return Effect.fail("declined" as never)
+        if (verb === "stop") return self.stop!
+        if (verb === "die" || verb === "flaky") return verb === "die" || this.isFlaky ? Effect.die("boom") : Effect.void
+        return Ref.update(self.state!, (lines) => [...lines, step.slice(1)])
+      }), { discard: true })
+  }
+
+  /** Starts the nodes, and registers the account. */
+  async open(type: Type = Account, ids: ReadonlyArray<string> = ["a", "b"], init: ReadonlyArray<string> = []) {
+    this.#type = type
+    await this.town.form(...ids)
+    await this.register(ids[0]!, init)
+    return this
+  }
+
+  async register(id: string, init: ReadonlyArray<string> = []): Promise<void> {
+    await this.town.get(id, (bank) => bank.register(NAME, this.#type as typeof Account, { init }))
+  }
+
+  client(bank: Client, timeout = 5000) {
+    return bank.client(this.#type as typeof Account, NAME, { timeout })
+  }
+
+  do(id: string, ...steps: ReadonlyArray<string>): Promise<Exit.Exit<ReadonlyArray<string>, unknown>> {
+    return this.town.ask(id, (bank) => this.client(bank).Do({ steps }))
+  }
+
+  /** Like `do`, and fails the test unless the call succeeds. */
+  async done(id: string, ...steps: ReadonlyArray<string>): Promise<void> {
+    assert.strictEqual(textOf(await this.do(id, ...steps)), "")
+  }
+
+  lines(id: string): Promise<ReadonlyArray<string>> {
+    return this.town.get(id, (bank) => this.client(bank).Read())
+  }
+
+  count(step: string): number {
+    return this.begun.filter((one) => one === step).length
+  }
+
+  told(tag: Supervisor.SupervisorEvent["_tag"]): ReadonlyArray<string> {
+    return this.events.flatMap((event) => event._tag === tag && "detail" in event ? [event.detail ?? ""] : [])
+  }
+
+  /** Kills all nodes, and starts "a" again after this time. */
+  async restart(afterMs = 100): Promise<void> {
+    for (const { id } of this.town.world.running) this.town.world.crash(id)
+    await this.town.pass(afterMs)
+    await this.town.form("a")
+  }
+}
+
+/** The error of an exit as text; empty for a success. */
+export const textOf = (exit: Exit.Exit<unknown, unknown>): string => Exit.isFailure(exit) ? String(exit.cause) : ""

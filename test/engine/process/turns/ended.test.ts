@@ -1,0 +1,124 @@
+// The state of a name that has ended stays removed, and its removal takes nothing from the next registration.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber } from "effect"
+import type { SnapshotStore } from "@sworm/sworm"
+import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { isEndedRow } from "../../../../src/protocol/rules/rows.ts"
+import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
+
+type Operation = "put" | "remove" | "fence"
+
+/** Books whose store takes `delays` for its operations, and performs them even if their caller has left, as a server does. */
+const withDelays = (names: "memory" | "durable", isFenced: boolean) => {
+  const delays: Record<Operation, number> = { put: 0, remove: 0, fence: 0 }
+  const late = <A, E>(operation: Operation, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+    Effect.flatMap(Effect.forkDetach(Effect.delay(work, delays[operation])), Fiber.join)
+  const store = ({ fenced, get, put, remove }: SnapshotStore.SnapshotStore): SnapshotStore.SnapshotStore => ({
+    get,
+    put: (...args) => late("put", put(...args)),
+    remove: (...args) => late("remove", remove(...args)),
+    fenced: isFenced
+      ? {
+        fence: (...args) => late("fence", fenced!.fence(...args)),
+        put: (...args) => late("put", fenced!.put(...args))
+      }
+      : undefined
+  })
+  return { books: new Books({ names, store }), delays }
+}
+
+const close = (books: Books, id: string): Promise<void> => books.town.get(id, (bank) => bank.unregister(NAME))
+
+const reopened = async (books: Books): Promise<ReadonlyArray<string>> => {
+  await books.restart()
+  await books.register("a")
+  return books.lines("a")
+}
+
+describe.each([true, false])("with conditional writes %s,", (isFenced) => {
+  it("a write that is under way at the end does not bring the state back", async () => {
+    const { books, delays } = withDelays("memory", isFenced)
+    await books.open()
+    await books.done("a", "+old")
+    delays.put = 500
+    const deposit = books.town.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
+    await books.town.pass(100)
+    delays.put = 0
+    await close(books, "a")
+    assert.notStrictEqual(textOf(await books.town.ended(deposit)), "")
+    // without conditional writes the state is there until it is removed again
+    await books.town.pass(isFenced ? 1000 : 6000)
+    assert.deepStrictEqual(await reopened(books), [])
+  })
+
+  it("no state is left in the store a minute after such an end", async () => {
+    const { books, delays } = withDelays("memory", isFenced)
+    await books.open()
+    delays.put = 500
+    books.town.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
+    await books.town.pass(100)
+    await close(books, "a")
+    await books.town.pass(65_000)
+    const left = await Effect.runPromise(books.stores.snapshots.get("Bank", NAME))
+    assert.strictEqual(left && isEndedRow(decodeRow(left)), isFenced ? true : undefined)
+  })
+
+  it("a copy behind a partition acknowledges nothing after the end", async () => {
+    const { books, delays } = withDelays("durable", isFenced)
+    await books.open()
+    await books.done("a", "+old")
+    await books.town.part(["a"], ["b"])
+    await books.done("b", "+taken")
+    // longer than `unregister` waits for the removal
+    Object.assign(delays, { remove: 1000, fence: 1900 })
+    await close(books, "b")
+    assert.notStrictEqual(textOf(await books.do("a", "+posthumous")), "")
+  })
+
+  it.each(["unregister", "stop"])("a slow removal after %s takes nothing from the next registration", async (how) => {
+    const { books, delays } = withDelays("memory", isFenced)
+    await books.open()
+    await books.done("a", "+old")
+    delays.remove = 1000
+    await (how === "stop" ? books.done("a", "stop") : close(books, "a"))
+    await books.town.pass(100)
+    await books.register("b")
+    await books.done("b", "+new")
+    await books.town.pass(2000)
+    assert.deepStrictEqual(await reopened(books), ["new"])
+  })
+
+  it("the state is removed when unregister returns", async () => {
+    const { books, delays } = withDelays("memory", isFenced)
+    await books.open()
+    await books.done("a", "+old")
+    delays.remove = 1000
+    await close(books, "b")
+    assert.deepStrictEqual(await reopened(books), [])
+  })
+
+  it("the state is removed when the store is back", async () => {
+    const { books } = withDelays("memory", isFenced)
+    await books.open()
+    await books.done("a", "+old")
+    books.stores.cut.add("all")
+    await close(books, "a")
+    await books.town.pass(5000)
+    books.stores.cut.clear()
+    await books.town.pass(10_000)
+    assert.deepStrictEqual(await reopened(books), [])
+  })
+
+  it("a state that nobody has removed does not return to the next registration of a durable name", async () => {
+    const { books } = withDelays("durable", isFenced)
+    await books.open(Account, ["a"])
+    await books.done("a", "+old")
+    books.stores.cut.add("all")
+    await close(books, "a")
+    await books.restart()
+    books.stores.cut.clear()
+    await books.register("a")
+    await books.restart()
+    assert.deepStrictEqual(await books.lines("a"), [])
+  })
+})

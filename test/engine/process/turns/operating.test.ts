@@ -1,0 +1,197 @@
+// What an operator sees on any node when a store fails, a timer is kept or a state can't be read, and what the remedies do.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit } from "effect"
+import { Membership, type SnapshotStore, SwormError } from "@sworm/sworm"
+import { diagnose, type Finding } from "../../../../adapters/observe/doctor.ts"
+import { msgpack } from "../../../../src/protocol/wire/codec.ts"
+import { decodeSnapshot, encodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
+import { type Inside, lookInside } from "../../../../src/inspection/inside.ts"
+import { Account, Books, NAME, Sleeper, textOf } from "./accounts.ts"
+
+const inside = <A, E>(use: (inside: Inside) => Effect.Effect<A, E>) => () =>
+  Effect.flatMap(Membership.Membership, (membership) => use(lookInside(membership)!))
+
+/** The findings of a node that need attention. Its own log is left out: all nodes of a test share one. */
+const doctor = async ({ town }: Books, id: string): Promise<ReadonlyArray<Finding>> => {
+  await town.pass(1000)
+  const conditions = await town.get(id, inside(({ conditionsWithProblems }) => conditionsWithProblems))
+  const members = town.members(id)
+  const self = members.find((member) => member.id === id)!
+  return diagnose({ self, members, conditions, differences: [], warnings: [], nowMs: 0 }).filter((one) => !one.isWell)
+}
+
+const textsOf = (found: ReadonlyArray<Finding>, of: Finding["of"]): string =>
+  found.filter((one) => one.of === of).map(({ text }) => text).join("|")
+
+const restart = ({ town }: Books, id: string, name = NAME) =>
+  town.ask(id, inside(({ restart }) => restart("Bank", name)))
+
+const logOf = ({ town }: Books, id: string): string => town.world.nodes.get(id)!.machine.warnings.join("|")
+
+/** A store of snapshots whose writes can hang, as under a lock, or fail. */
+class Faults {
+  put: (sworm: string, name: string) => Effect.Effect<void, SwormError.SnapshotStoreError> = () => Effect.void
+  readonly copies = new Set<string>()
+
+  readonly store = (store: SnapshotStore.SnapshotStore): SnapshotStore.SnapshotStore => ({
+    ...store,
+    fenced: undefined,
+    put: (sworm, name, bytes) =>
+      Effect.suspend(() => this.put(sworm, name)).pipe(
+        Effect.andThen(store.put(sworm, name, bytes)),
+        Effect.map(() => void (name.startsWith("unreadable") && this.copies.add(name)))
+      )
+  })
+}
+
+describe("a timer that is kept after seven deaths", () => {
+  it("is reported by another node until restart fires it, also for a passive process", async () => {
+    const books = await new Books().open(Sleeper)
+    await books.done("a", "after 100 +rang;flaky")
+    await books.town.pass(70_000)
+    const found = await doctor(books, "b")
+    assert.match(textsOf(found, "processes"), /^Timer "t" of "ada@a" of "Bank" is kept.*crashed its process too often$/)
+    assert.match(textsOf(found, "log"), /On "a": Timer "t" of "ada@a" of "Bank" has crashed its process 7 times/)
+    books.isFlaky = false
+    assert.strictEqual(textOf(await restart(books, "b")), "")
+    assert.strictEqual(textsOf(await doctor(books, "b"), "processes"), "")
+    assert.deepStrictEqual(await books.lines("b"), ["rang"])
+  })
+})
+
+describe("restart", () => {
+  it("says that a passive or sleeping process has nothing to restart", async () => {
+    const books = await new Books().open(Sleeper)
+    await books.done("a", "after 20000 +rang")
+    await books.town.pass(3000)
+    assert.match(textOf(await restart(books, "b")), /is passive, so there is nothing to restart/)
+    await books.town.until("it sleeps", () => books.town.whereis("b", NAME) === undefined)
+    assert.match(textOf(await restart(books, "b")), /is passive, so there is nothing to restart/)
+    assert.match(textOf(await restart(books, "b", "nobody")), /NotRegistered/)
+  })
+
+  it("ends a pause, which another node reports", async () => {
+    const books = await new Books().open()
+    for (let times = 0; times < 4; times++) await books.do("a", "die")
+    await books.town.pass(1500)
+    for (let times = 0; times < 4; times++) await books.do("a", "die")
+    assert.match(textsOf(await doctor(books, "b"), "processes"), /"ada@a" of "Bank" has crashed too often, and pauses/)
+    assert.strictEqual(textOf(await restart(books, "b")), "")
+    await books.done("b", "+again")
+  })
+})
+
+describe("a store under a write lock", () => {
+  it("is named with advice by the log, explain and doctor", async () => {
+    const faults = new Faults()
+    const books = await new Books(faults).open()
+    await books.done("a", "+kept")
+    const why = () => books.town.get("b", (bank) => Effect.map(bank.explain(NAME), ({ why }) => why))
+    faults.put = () => Effect.never
+    await books.do("b", "+waits")
+    assert.match(logOf(books, "a"), /failed to write "ada@a": no answer within 2000 ms.*lock.*disk.*server/)
+    assert.match(await why(), /^its turn waits for the store.*lock.*failed to write "ada@a"/)
+    const [first] = await doctor(books, "b")
+    assert.match(`${first?.text} ${first?.advice}`, /^The snapshot store failed to write.* on "a" .*lock/)
+    faults.put = () => Effect.void
+    // the next write waits until the hanging one is given up
+    await books.town.pass(30_000)
+    assert.notInclude(await why(), "store")
+    await books.town.pass(60_000)
+    assert.strictEqual(textsOf(await doctor(books, "b"), "store"), "")
+  })
+})
+
+describe("a call to a sleeping name while the store of names is away", () => {
+  it("fails with StoreUnavailable, which is Repeatable if the message has a key", async () => {
+    const books = await new Books().open(Sleeper, ["a"])
+    await books.town.until("it sleeps", () => books.town.whereis("a", NAME) === undefined)
+    books.stores.cut.add("a")
+    const errorOf = (tag: "Do" | "Pay") =>
+      books.town.get(
+        "a",
+        (bank) => Effect.flip(books.client(bank)[tag]({ steps: ["+paid"] }) as Effect.Effect<unknown, unknown>)
+      )
+    const [plain, keyed] = [await errorOf("Do"), await errorOf("Pay")]
+    const classesOf = (error: unknown) => [
+      error instanceof SwormError.StoreUnavailable,
+      error instanceof SwormError.Repeatable
+    ]
+    assert.deepStrictEqual([classesOf(plain), classesOf(keyed)], [[true, false], [true, true]])
+    assert.match(String(plain), /failed \(Timeout\): a store is unavailable: the store of names failed/)
+    assert.match(textsOf(await doctor(books, "a"), "store"), /^The store of names failed/)
+    const paid = books.town.begin(
+      "a",
+      (bank) =>
+        Effect.retry(books.client(bank).Pay({ steps: ["+paid"] }), {
+          times: 3,
+          while: (error) => error instanceof SwormError.Repeatable
+        })
+    )
+    await books.town.pass(7000)
+    books.stores.cut.clear()
+    assert.deepStrictEqual(await books.town.ended(paid), Exit.succeed(["paid"]))
+  })
+})
+
+describe("a stored state that no node can read", () => {
+  const unreadable = async (spoil: (bytes: Uint8Array) => Uint8Array) => {
+    const faults = new Faults()
+    const books = await new Books(faults).open(Account, ["a"])
+    await books.done("a", "+kept")
+    const { get, put } = books.stores.snapshots
+    const bytes = spoil((await Effect.runPromise(get("Bank", NAME)))!)
+    await Effect.runPromise(put("Bank", NAME, bytes))
+    await books.restart()
+    assert.match(
+      textOf(await books.do("a", "+over")),
+      /run a program that can read it.*reset of the name deletes the state/
+    )
+    const copies = () => Promise.all([...faults.copies].map((name) => Effect.runPromise(get("", name))))
+    return { books, bytes, copies, faults }
+  }
+  const ofAnotherSchema = (bytes: Uint8Array): Uint8Array => {
+    const state = new Uint8Array(msgpack.encode([42]))
+    return new Uint8Array(msgpack.encode(encodeSnapshot({ ...decodeSnapshot(msgpack.decode(bytes)), state })))
+  }
+  const kinds = [["of another schema", ofAnotherSchema], ["damaged", () => Uint8Array.of(1, 2, 3)]] as const
+
+  it.each(kinds)("is reported by every node, and reset keeps a copy of it: %s", async (_, spoil) => {
+    const { books, bytes, copies, faults } = await unreadable(spoil)
+    await books.town.form("b")
+    assert.match(
+      textsOf(await doctor(books, "b"), "processes"),
+      /^"ada@a" of "Bank" waits with a state that no node can read$/
+    )
+    await books.town.get("b", (bank) => bank.reset(NAME))
+    assert.deepStrictEqual(await books.do("a", "+anew"), Exit.succeed(["anew"]))
+    assert.deepStrictEqual(await copies(), [bytes])
+    assert.include(books.told("StateLost").join(), `the name "${[...faults.copies][0]}"`)
+    assert.strictEqual(textsOf(await doctor(books, "b"), "processes"), "")
+  })
+
+  it("continues after a reset if its bytes are put back while no node runs", async () => {
+    let readable: Uint8Array | undefined
+    const { books } = await unreadable((bytes) => ofAnotherSchema(readable = bytes))
+    await books.town.get("a", (bank) => bank.reset(NAME))
+    await books.done("a", "+anew")
+    books.town.world.crash("a")
+    await Effect.runPromise(books.stores.snapshots.put("Bank", NAME, readable!))
+    await books.restart()
+    assert.deepStrictEqual(await books.do("a", "+more"), Exit.succeed(["kept", "more"]))
+  })
+
+  it("stays while its copy can't be written", async () => {
+    const { books, bytes, faults } = await unreadable(ofAnotherSchema)
+    faults.put = (sworm) => sworm === "" ? new SwormError.SnapshotStoreError({ detail: "it is full" }) : Effect.void
+    assert.match(textOf(await books.town.ask("a", (bank) => bank.reset(NAME))), /Unavailable/)
+    assert.deepStrictEqual(await Effect.runPromise(books.stores.snapshots.get("Bank", NAME)), bytes)
+    assert.match(logOf(books, "a"), /failed to keep a copy of "ada@a".*it is full/)
+  })
+
+  it("has no copy after a reset with dropState", async () => {
+    const { books, copies } = await unreadable(ofAnotherSchema)
+    await books.town.get("a", (bank) => bank.reset(NAME, { dropState: true }))
+    assert.deepStrictEqual(await copies(), [])
+  })
+})

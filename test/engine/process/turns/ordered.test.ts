@@ -1,0 +1,94 @@
+// Commits are ordered: a snapshot that was taken before a merge never replaces the merged state.
+import { assert, it } from "@effect/vitest"
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Town } from "../../testCluster.ts"
+import { steer } from "../../support.ts"
+import { Books, NAME, textOf } from "./accounts.ts"
+
+const Ids = Schema.Array(Schema.Int)
+const Account = Process.make("Account", {
+  state: Ids,
+  protocol: [Rpc.make("Deposit", { payload: { id: Schema.Int }, success: Ids })],
+  snapshot: "eachCall"
+})
+class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], placement: steer }) {}
+const layer = Bank.layer.pipe(Layer.provide(Bank.toLayer(Account, {
+  init: () => Effect.succeed([]),
+  handlers: { Deposit: ({ id }, { state }) => Ref.updateAndGet(state, (all) => [...all, id]) }
+})))
+
+it.each([1, 2, 3, 4, 5, 6])(
+  "a split that heals, and returns after the next write, loses no deposit (seed %i)",
+  async (seed) => {
+    const memory = SnapshotStore.makeMemory()
+    const { fence, put } = memory.fenced!
+    let splitsAfterWrite = false
+    const split = (): void => town.world.network.partition(["a"], ["b", "c"])
+    const store: SnapshotStore.SnapshotStore = {
+      ...memory,
+      get: (...args) => Effect.delay(memory.get(...args), 30),
+      fenced: {
+        fence: (...args) => Effect.delay(fence(...args), 30),
+        put: (...args) =>
+          Effect.map(Effect.delay(put(...args), 30), (isWritten) => {
+            if (isWritten && splitsAfterWrite && args[3].copy.endsWith("/a")) split()
+            return isWritten
+          })
+      }
+    }
+    const town = new Town({ service: Bank, layer }, { seed, store, weather: { delay: { minMs: 1, maxMs: 60 } } })
+    const deposit = (id: number) => (bank: Bank["Service"]) => bank.client(Account, NAME).Deposit({ id })
+    await town.form("a", "b", "c")
+    await town.get("a", (bank) => bank.register(NAME, Account, {}))
+    await town.get("a", deposit(1))
+    await town.pass(500)
+    split()
+    await town.pass(5000)
+    await town.get("b", deposit(2))
+    for (const id of [30, 31, 32]) town.begin("a", deposit(id))
+    await town.pass(200)
+    splitsAfterWrite = true
+    town.world.network.heal()
+    await town.pass(9000)
+    splitsAfterWrite = false
+    await town.ask("b", deposit(4))
+    await town.heal()
+    await town.pass(4000)
+    assert.includeMembers([...await town.get("b", deposit(5))], [1, 2])
+  }
+)
+
+it("a copy that crashes before its first snapshot, behind a split, overwrites nothing of the other copy", async () => {
+  const books = await new Books().open()
+  await books.town.part(["a"], ["b"])
+  await books.town.until("both run it", () => books.town.running().length === 2)
+  await books.done("b", "+on b")
+  // each restart raises its epoch
+  for (const _ of [1, 2]) await books.do("a", "die")
+  const isAcknowledged = textOf(await books.do("a", "+on a")) === ""
+  await books.town.heal()
+  await books.town.pass(5000)
+  assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["on b", "on a"] : ["on b"])
+})
+
+it.each([false, true])(
+  "an outdated copy goes on from the store if the other side is lost (merges: %s)",
+  async (merges) => {
+    const books = await new Books({ merges }).open()
+    await books.done("a", "+before")
+    await books.town.part(["a"], ["b"])
+    await books.town.until("both run it", () => books.town.running().length === 2)
+    // the other copy keeps its role while it is in use
+    for (let n = 0; n < 4; n++) {
+      await books.done("b", "+on b")
+      assert.match(textOf(await books.do("a", "+refused")), /OutcomeUnknown/)
+      await books.town.pass(10_000)
+    }
+    books.town.world.crash("b")
+    await books.town.pass(35_000)
+    await books.done("a", "+after")
+    assert.deepStrictEqual([...new Set(await books.lines("a"))], ["before", "on b", "after"])
+  }
+)

@@ -1,0 +1,229 @@
+// `Process.commit`, the busy mark and logs: long work in `run` that is stored step by step.
+import { assert, describe, it } from "@effect/vitest"
+import { Cause, Effect, Exit, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Log, Process, type SnapshotStore, Sworm, type SwormError } from "@sworm/sworm"
+import { Stores, townOptions } from "../../durableNames/rooms.ts"
+import { Town } from "../../testCluster.ts"
+import { steer } from "../../support.ts"
+
+const State = Schema.Struct({ count: Schema.Int, lines: Log.schema })
+const protocol = [
+  Rpc.make("Run"),
+  Rpc.make("Count", { success: Schema.Int }).annotate(Process.Reads, true),
+  Rpc.make("Lines", { payload: { from: Schema.Int }, success: Schema.Array(Schema.String), error: Schema.String })
+    .annotate(Process.Reads, true)
+] as const
+const Worker = Process.make("Worker", { state: State, snapshot: "eachCall", protocol, idleTimeout: "1 second" })
+const Lines = Log.of(Worker, "lines")
+class Workers
+  extends Sworm.Service<Workers>()("Workers", { processes: [Worker], placement: steer, names: "durable" }) {}
+
+type Self = Process.Self<typeof State.Type, typeof protocol[number]>
+const NAME = "worker@a"
+
+const increment = ({ state }: Self): Effect.Effect<number> =>
+  Effect.map(Ref.updateAndGet(state, (now) => ({ ...now, count: now.count + 1 })), ({ count }) => count)
+
+const reasonOf = (exit: Exit.Exit<unknown, unknown>): string | undefined =>
+  Exit.isFailure(exit) ? (Cause.squash(exit.cause) as SwormError.CallError).reason : undefined
+
+class Workshop {
+  readonly stores = new Stores()
+  readonly town: Town<Workers, Workers["Service"]>
+  /** The copies whose `run` is active. */
+  readonly running = new Set<Self>()
+  /** The keys of the parts of logs in the store. */
+  readonly parts = new Set<string>()
+  handler: (self: Self) => Effect.Effect<unknown> = () => Effect.void
+  refusesParts = false
+
+  constructor() {
+    const run = (self: Self) =>
+      Effect.ensuring(
+        Effect.andThen(Effect.sync(() => this.running.add(self)), Effect.never),
+        Effect.sync(() => this.running.delete(self))
+      )
+    const worker = Workers.toLayer(Worker, {
+      init: () => Effect.succeed({ count: 0, lines: Log.empty }),
+      run,
+      handlers: {
+        Run: (_, self) => Effect.asVoid(this.handler(self)),
+        Count: (_, { state }) => Effect.map(Ref.get(state), ({ count }) => count),
+        Lines: ({ from }, self) => Effect.mapError(Lines.read(self, from), ({ message }) => message)
+      }
+    })
+    const usual = townOptions(this.stores, 1)
+    const store: SnapshotStore.SnapshotStore = {
+      ...usual.store!,
+      put: (sworm, name, bytes) =>
+        !name.startsWith("log ") || !this.refusesParts
+          ? Effect.map(
+            usual.store!.put(sworm, name, bytes),
+            () => void (name.startsWith("log ") && this.parts.add(name))
+          )
+          : Effect.die("refused"),
+      remove: (sworm, name) => Effect.map(usual.store!.remove(sworm, name), () => void this.parts.delete(name))
+    }
+    this.town = new Town({ service: Workers, layer: Layer.provide(Workers.layer, worker) }, { ...usual, store })
+  }
+
+  async open(...ids: ReadonlyArray<string>): Promise<this> {
+    await this.town.form("a", ...ids)
+    await this.town.get("a", (workers) => workers.register(NAME, Worker, {}))
+    return this
+  }
+
+  get self(): Self {
+    return [...this.running][0]!
+  }
+
+  commit<A, E>(change: (self: Self) => Effect.Effect<A, E>, options?: Process.CommitOptions) {
+    const { self } = this
+    return this.town.begin(self.node, () => Process.commit(self, change(self), options))
+  }
+
+  committed<A, E>(change: (self: Self) => Effect.Effect<A, E>) {
+    return this.town.ended(this.commit(change))
+  }
+
+  async restart(): Promise<void> {
+    for (const { id } of [...this.town.world.running]) this.town.world.crash(id)
+    this.running.clear()
+    await this.town.form("a")
+  }
+
+  count(): Promise<number> {
+    return this.town.get("a", (workers) => workers.client(Worker, NAME).Count())
+  }
+
+  lines(from = 0): Promise<ReadonlyArray<string>> {
+    return this.town.get("a", (workers) => workers.client(Worker, NAME).Lines({ from }))
+  }
+
+  run() {
+    return this.town.begin("a", (workers) => workers.client(Worker, NAME).Run())
+  }
+}
+
+describe("a commit", () => {
+  it("returns only when its change is stored", async () => {
+    const shop = await new Workshop().open()
+    shop.stores.cut.add("all")
+    const commit = shop.commit(increment)
+    await shop.town.always("it waits", () => commit.exit === undefined, 3000)
+    shop.stores.cut.clear()
+    assert.deepStrictEqual(await shop.town.ended(commit), Exit.succeed(1))
+    await shop.restart()
+    assert.strictEqual(await shop.count(), 1)
+  })
+
+  it("has an unknown outcome after its timeout, and is undone if it was still running", async () => {
+    const shop = await new Workshop().open()
+    const hanging = shop.commit((self) => Effect.andThen(increment(self), Effect.never), { timeout: 100 })
+    assert.deepStrictEqual([reasonOf(await shop.town.ended(hanging)), await shop.count()], ["OutcomeUnknown", 0])
+  })
+
+  it("waits for the handler that runs, and is refused within it", async () => {
+    const shop = await new Workshop().open()
+    let inner: Exit.Exit<unknown, unknown> | undefined
+    shop.handler = Effect.fnUntraced(function* (self) {
+      inner = yield* Effect.exit(Process.commit(self, Effect.void))
+      yield* Effect.delay(increment(self), 500)
+    })
+    shop.run()
+    await shop.town.until("the handler runs", () => inner !== undefined)
+    assert.deepStrictEqual([reasonOf(inner!), await shop.committed(increment)], ["Reentrant", Exit.succeed(2)])
+  })
+
+  it("stays behind when its process moves", async () => {
+    const shop = await new Workshop().open("b")
+    let isHandled = false
+    shop.handler = (self) => Effect.andThen(Effect.sync(() => isHandled = true), Effect.delay(increment(self), 500))
+    shop.run()
+    await shop.town.until("the handler runs", () => isHandled)
+    const queued = shop.commit(increment)
+    assert.strictEqual((await shop.town.ended(shop.town.moving(NAME, "b", "a")))._tag, "Success")
+    assert.deepStrictEqual([reasonOf(await shop.town.ended(queued)), await shop.count()], ["Stopped", 1])
+  })
+})
+
+describe("a busy process", () => {
+  it("stays awake, starts by itself after the loss of all nodes, and sleeps once the mark is gone", async () => {
+    const shop = await new Workshop().open()
+    await shop.committed((self) => Process.markBusy(self, true))
+    await shop.town.always("it runs", () => shop.running.size === 1, 5000)
+    await shop.restart()
+    await shop.town.until("it runs again", () => shop.running.size === 1)
+    await shop.town.always("it runs", () => shop.running.size === 1, 5000)
+    await shop.committed((self) => Process.markBusy(self, false))
+    await shop.town.until("it has left memory", () => shop.town.running().length === 0)
+    await shop.restart()
+    await shop.town.always("it sleeps", () => shop.running.size === 0, 5000)
+  })
+
+  it("has no mark from a turn that is undone", async () => {
+    const shop = await new Workshop().open()
+    await shop.committed((self) => Effect.andThen(Process.markBusy(self, true), Effect.interrupt))
+    await shop.town.until("it is passive", () => shop.running.size === 0)
+  })
+})
+
+describe("a log", () => {
+  const lineOf = (n: number): string => `${n} \ud800\n`.padEnd(3000, "é")
+  const first = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, n) => lineOf(n))
+  const fill = async (shop: Workshop, from: number, to: number): Promise<void> => {
+    for (let n = from; n < to; n++) await shop.committed((self) => Lines.append(self, [lineOf(n)]))
+  }
+
+  it("keeps its entries through a restart, and reads them from any index", async () => {
+    const shop = await new Workshop().open()
+    await fill(shop, 0, 11)
+    await shop.restart()
+    assert.strictEqual(shop.parts.size, 3)
+    for (const from of [0, 4, 9, 11]) assert.deepStrictEqual(await shop.lines(from), first(11).slice(from))
+  })
+
+  it("refuses a text in place of an array, whose letters would become entries", async () => {
+    const shop = await new Workshop().open()
+    const exit = await shop.committed((self) => Lines.append(self, "hello" as never))
+    assert.deepStrictEqual([Exit.isFailure(exit), await shop.lines()], [true, []])
+  })
+
+  it("stores no part with an entry of a turn that is undone", async () => {
+    const shop = await new Workshop().open()
+    await fill(shop, 0, 2)
+    const twice = (self: Self) =>
+      Effect.andThen(Lines.append(self, ["undone".repeat(2000)]), Lines.append(self, ["too"]))
+    await shop.committed((self) => Effect.andThen(twice(self), Effect.interrupt))
+    assert.strictEqual(shop.parts.size, 0)
+    await fill(shop, 2, 5)
+    assert.deepStrictEqual(await shop.lines(), first(5))
+  })
+
+  it("keeps its entries in the state while parts can't be stored", async () => {
+    const shop = await new Workshop().open()
+    shop.refusesParts = true
+    await fill(shop, 0, 7)
+    shop.refusesParts = false
+    await fill(shop, 7, 8)
+    assert.deepStrictEqual([await shop.lines(), shop.parts.size], [first(8), 2])
+  })
+
+  it("reports a part that is missing", async () => {
+    const shop = await new Workshop().open()
+    await fill(shop, 0, 5)
+    Effect.runSync(shop.stores.snapshots.remove("", [...shop.parts][0]!))
+    const read = await shop.town.get("a", (workers) => Effect.flip(workers.client(Worker, NAME).Lines({ from: 0 })))
+    assert.include(String(read), "is missing or damaged")
+  })
+
+  it("deletes its parts when it is cleared, also one that no state refers to", async () => {
+    const shop = await new Workshop().open()
+    await fill(shop, 0, 6)
+    await shop.committed((self) => Effect.andThen(Lines.append(self, ["undone"]), Effect.interrupt))
+    assert.strictEqual(shop.parts.size, 2)
+    await shop.town.get("a", () => Lines.clear(shop.self))
+    assert.deepStrictEqual([await shop.lines(), shop.parts.size], [[], 0])
+  })
+})

@@ -1,0 +1,59 @@
+// PROTOCOL R11: three nodes that were each alone meet at once, and each yields to another.
+import { assert, it } from "@effect/vitest"
+import { Effect, Stream } from "effect"
+import { Supervisor } from "@sworm/sworm"
+import { Town } from "../testCluster.ts"
+import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+
+const ids = ["a", "b", "c"]
+const names = ids.map((id) => `one@${id}`)
+
+/** Returns the names that run in the end, and the nodes that have rejoined. */
+const history = async (seed: number) => {
+  const settings = { maxTombs: 1, tombAge: "1 second", onReturn: "stop" } as const
+  const town = new Town<Things>(thingsOf(new Stage()), { seed, settings })
+  const returned = new Set<string>()
+  /** Ends names, whose tombstones make a node evict dead ones. */
+  const churn = (id: string) =>
+    town.get(id, (things) =>
+      Effect.forEach([1, 2, 3, 4], (n) => {
+        const name = `${n} at ${town.nowMs}@${id}`
+        return Effect.andThen(things.register(name, Thing, { start: 0 }), things.unregister(name))
+      }))
+  await town.form(...ids)
+  for (const name of names) await town.get("a", (things) => things.register(name, Thing, { start: 0 }))
+  for (const id of ids) {
+    town.begin(
+      id,
+      () =>
+        Effect.flatMap(
+          Supervisor.Supervisor,
+          ({ events }) =>
+            Stream.runForEach(events, ({ _tag }) => Effect.sync(() => _tag === "Returned" && returned.add(id)))
+        )
+    )
+  }
+  // "a" is the smaller side, and evicts nobody
+  await town.part(["a"], ["b", "c"])
+  await churn("b")
+  await town.pass(10_000)
+  await town.part(["b"], ["c"])
+  for (const id of ["b", "c"]) await churn(id)
+  await town.pass(10_000 + seed * 137 % 2000)
+  await town.heal()
+  await town.pass(5000)
+  return { running: town.running().map((one) => one.split(" on ")[0]), returned: [...returned].sort() }
+}
+
+// all nodes rejoin in about one history in thirty, and the first one loses a name unless the last node keeps it;
+// the others are tried if a change of the protocol takes the race from it
+const seeds = [206, ...Array.from({ length: 200 }, (_, index) => 1 + index)]
+
+it("three nodes that all rejoin with onReturn: stop keep their names", async () => {
+  for (const seed of seeds) {
+    const { returned, running } = await history(seed)
+    assert.deepStrictEqual(running, names, `seed ${seed}`)
+    if (returned.length === ids.length) return
+  }
+  assert.fail("all nodes have rejoined in none of these histories")
+}, TIMEOUT_MS)

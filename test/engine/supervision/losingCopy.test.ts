@@ -1,0 +1,88 @@
+// [H18] A superseded copy hands its state over through a third node, or reports that it can't, within a time limit.
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, Supervisor, Sworm } from "@sworm/sworm"
+import { Town } from "../testCluster.ts"
+import { TIMEOUT_MS } from "../support.ts"
+
+/** A process with a state of any given size. */
+const Blob = Process.make("Blob", {
+  args: { text: Schema.String },
+  state: Schema.String,
+  protocol: [
+    Rpc.make("Grow", { payload: { bytes: Schema.Int } }),
+    Rpc.make("Get", { success: Schema.String })
+  ]
+})
+
+class Blobs extends Sworm.Service<Blobs>()("Blobs", { processes: [Blob], redistribution: "passive" }) {}
+
+const layer = Layer.provide(
+  Blobs.layer,
+  Blobs.toLayer(Blob, {
+    init: ({ args }) => Effect.succeed(args.text),
+    resolveConflict: (mine, theirs) => `${mine}+${theirs}`,
+    handlers: {
+      Grow: ({ bytes }, { state }) => Ref.set(state, "x".repeat(bytes)),
+      Get: (_, { state }) => Ref.get(state)
+    }
+  })
+)
+
+/** Two sides that each have the name, with a state of its own. */
+const twice = async (seed: number) => {
+  const town = new Town({ service: Blobs, layer }, {
+    seed,
+    settings: { settleTimeout: "3 seconds", maxStateBytes: 1024 * 1024 }
+  })
+  await town.form("a", "b", "c")
+  town.world.network.partition(["a"], ["b", "c"])
+  await town.until("they are apart", () => town.status("a", "b") === "dead" && town.status("b", "a") === "dead")
+  await town.get("a", (blobs) => blobs.register("one", Blob, { text: "from a" }))
+  await town.get("b", (blobs) => blobs.register("one", Blob, { text: "from b" }))
+  const lost: Array<string> = []
+  for (const id of ["a", "b", "c"]) {
+    const services = town.world.nodes.get(id)!.services!
+    town.world.run(
+      id,
+      Stream.runForEach(
+        Context.get(services, Supervisor.Supervisor).events,
+        (event) =>
+          Effect.sync(() => void (event._tag === "StateLost" && lost.push(`${event.ref.name} at ${event.ref.node}`)))
+      )
+    )
+  }
+  return { town, lost }
+}
+
+describe("[H18] the copy that ends after a split", () => {
+  it.each([1, 2, 3])(
+    "hands its state over through a third node if it can't connect (seed %i)",
+    async (seed) => {
+      const { lost, town } = await twice(seed)
+      // restores the links of c to a and b, but not the one between the two copies
+      const at = town.whereis("b", "one") === "b" ? "b" : "c"
+      const between = at === "b" ? "c" : "b"
+      town.world.network.heal("a", between)
+      // the one that ends is frozen at first
+      await town.untilLasting("one is left", () => town.running().length === 1 && town.isAgreed(), 8000)
+      const value = await town.get(between, (blobs) => blobs.client(Blob, "one").Get())
+      assert.sameMembers(value.split("+"), ["from a", "from b"])
+      assert.deepStrictEqual(lost, [])
+    },
+    TIMEOUT_MS
+  )
+
+  it("ends without that after settleTimeout if the state exceeds maxStateBytes, and an event reports it", async () => {
+    const { lost, town } = await twice(4)
+    for (const id of ["a", "b"]) {
+      await town.get(id, (blobs) => blobs.client(Blob, "one").Grow({ bytes: 2 * 1024 * 1024 }))
+    }
+    town.world.network.heal()
+    // the one that ends is frozen at first
+    await town.untilLasting("one is left", () => town.running().length === 1 && town.isAgreed(), 8000)
+    assert.strictEqual(lost.length, 1)
+    assert.include(["one at a", "one at b", "one at c"], lost[0])
+  }, TIMEOUT_MS)
+})

@@ -1,0 +1,51 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber } from "effect"
+import { inSlices, Review, SLICE } from "../../../src/util/slices.ts"
+
+const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
+
+describe("slices", () => {
+  it.effect("sees each item once and in order, and lets others have their turn in between", () =>
+    Effect.gen(function* () {
+      const items = numbers(5 * SLICE + 1)
+      const seen: Array<number> = []
+      const turns = new Set<number>()
+      const others = yield* Effect.forkChild(
+        Effect.forever(Effect.andThen(Effect.yieldNow, Effect.sync(() => turns.add(seen.length))))
+      )
+      yield* inSlices(items, (item) => seen.push(item))
+      yield* Fiber.interrupt(others)
+      assert.deepStrictEqual(seen, items)
+      assert.isAtLeast(turns.size, 2)
+    }))
+
+  it.effect("takes no break for a single slice", () =>
+    Effect.sync(() => {
+      const seen: Array<number> = []
+      Effect.runSync(inSlices(numbers(SLICE - 1), (item) => seen.push(item)))
+      assert.lengthOf(seen, SLICE - 1)
+    }))
+
+  it("reviews all items again after a change in the middle, however many changes there were", () => {
+    const background: Array<Effect.Effect<unknown>> = []
+    const seen = new Map<number, number>()
+    let generation = 1
+    const review = new Review(
+      () => numbers(3 * SLICE),
+      (item) => seen.set(item, generation),
+      (effect) => background.push(effect)
+    )
+    review.begin()
+    assert.strictEqual(seen.size, SLICE)
+    generation = 2
+    review.begin()
+    review.begin()
+    assert.lengthOf(background, 1)
+    return Effect.runPromise(background[0]!).then(() => {
+      assert.isTrue([...seen.values()].every((at) => at === 2))
+      assert.strictEqual(seen.size, 3 * SLICE)
+      review.begin()
+      assert.lengthOf(background, 2)
+    })
+  })
+})

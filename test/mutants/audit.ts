@@ -1,0 +1,29 @@
+/** Faults in the audit of idle copies. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const audit = "src/durableNames/audit.ts"
+const lostSide = "test/engine/sends/lostSide.test.ts"
+
+export const auditMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "due-work-of-lost-side",
+    what: "an idle copy ignores the due work of its lost rival",
+    rule: "durable names: audit",
+    edits: edit(audit, "if (dueMs < wallMs() - AUDIT_MS) return true", "void dueMs, wallMs"),
+    test: [lostSide, "fires the timers that the rival has stored"]
+  },
+  {
+    id: "read-copy-stays-behind",
+    what: "an outdated copy that is only read never catches up",
+    rule: "durable names: audit",
+    edits: edit(audit, "process.takeUse() || process.isFollowed", "false"),
+    test: [lostSide, "catches up if it is only read"]
+  },
+  {
+    id: "idle-copies-compete",
+    what: "two idle copies in a split overtake each other in turns",
+    rule: "durable names: audit",
+    edits: edit(audit, "process.takeUse() || process.isFollowed", "true"),
+    test: [lostSide, "leave each other alone"]
+  }
+]

@@ -1,0 +1,128 @@
+/** Faults in calls, which are executed at most once, and are answered or fail. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const calls = "src/protocol/rules/calls.ts"
+
+export const callMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "calls-repeated",
+    what: "a repeated call is executed again",
+    rule: "H21",
+    edits: edit(calls, "    if (known !== undefined) return known\n", ""),
+    seeds: [3],
+    test: ["test/protocol/calls.test.ts", "[H21]"]
+  },
+  {
+    id: "handled-as-untaken",
+    what: "a call whose handler fails with the error of another call counts as not handled, and is repeated",
+    rule: "H21",
+    edits: edit("src/process/mailbox.ts", "return exitForCaller(exit)", "return exit"),
+    test: [
+      "test/engine/registration/endedNames.test.ts",
+      "differs from one whose handler failed with the error of another process of that name"
+    ]
+  },
+  {
+    id: "floor-not-minded",
+    what: "a late copy of a call that its caller has settled is executed again",
+    rule: "H21",
+    edits: edit(calls, `    if (isSettled(record, process, seq)) return { _tag: "Settled" }\n`, ""),
+    seeds: [141],
+    test: ["test/protocol/calls.test.ts", "[H21]"]
+  },
+  {
+    id: "answers-forgotten",
+    what: "answers are forgotten at the deadline of their calls, whose late copies are executed again",
+    rule: "H21",
+    edits: edit(calls, "isOver = deadlineMs + LATE_MS", "isOver = deadlineMs"),
+    test: [
+      "test/protocol/calls.test.ts",
+      "[H21] remembers an answer until a minute after the call's deadline, because copies of the call may be that late"
+    ]
+  },
+  {
+    id: "repeated-after-loss",
+    what: "a call in flight to a lost node is repeated at the next one",
+    rule: "H21",
+    edits: edit(
+      "src/calls/caller.ts",
+      `if (at !== "moving" && sentTo !== undefined && at?.continuity !== sentTo.continuity) {`,
+      `if (at !== "moving" && sentTo !== undefined && at === undefined) {`
+    ),
+    seeds: [27],
+    test: [
+      "test/engine/handoff/whatMovesAlong.test.ts",
+      "[H21] a repeated call to a name that is gone fails as possibly executed"
+    ]
+  },
+  {
+    id: "not-here-is-sure",
+    what: "a refusal because the process is elsewhere counts for all copies of a call, also for an accepted one",
+    rule: "H21",
+    edits: edit(
+      "src/calls/caller.ts",
+      `return reply._tag === "Lost" || this.#pending.isUncertain(seq)`,
+      `return reply._tag === "Lost" || (seq < 0 && this.#pending.isUncertain(seq))`
+    ),
+    test: [
+      "test/engine/handoff/whatMovesAlong.test.ts",
+      "[H21] a repeated call to a name that is gone fails as possibly executed"
+    ]
+  },
+  {
+    id: "one-refusal-is-all",
+    what: "a call that was sent twice counts as refused when one copy was",
+    rule: "H21",
+    edits: edit(
+      "src/calls/pendingCalls.ts",
+      "++call.misses >= call.sent",
+      "++call.misses >= 1"
+    ),
+    test: ["test/engine/calls/pendingCalls.test.ts", "fail as not executed if each copy was refused"]
+  },
+  {
+    id: "refusal-forgotten",
+    what: "a late copy of a refused call is executed",
+    rule: "H21",
+    edits: edit(calls, "    if (this.#isRefused(caller, seq)) return REFUSED\n", ""),
+    test: ["test/protocol/calls.test.ts", "[H21] answers a refused call with the same refusal whenever it comes again"]
+  },
+  {
+    id: "copies-count-as-work",
+    what: "copies of a waiting call count as additional work, and the call is refused with them",
+    rule: "H21",
+    edits: edit("src/calls/receiver.ts", "    if (this.inbox.addCopy(caller, frame)) return\n", ""),
+    test: [
+      "test/engine/calls/refusals.test.ts",
+      "[H21] calls that were refused after the node stood still aren't executed, though their callers had sent them again"
+    ]
+  },
+  {
+    id: "calls-numbered-anew",
+    what: "a node that restarts numbers its calls from 1 again",
+    rule: "H21",
+    edits: edit("src/calls/caller.ts", "numbersFrom(parts.startedMs)", "numbersFrom(0)"),
+    test: ["test/engine/calls/earlierRun.test.ts", "its earlier run"]
+  },
+  {
+    id: "requests-numbered-anew",
+    what: "a node that restarts numbers its requests from 1 again",
+    rule: "H21",
+    edits: edit("src/requests/exchange.ts", "numbersFrom(startedMs)", "numbersFrom(0)"),
+    test: ["test/engine/calls/questions.test.ts", "earlier run"]
+  },
+  {
+    id: "mailbox-overtaken",
+    what: "a caller that a reply resumes overtakes the mailbox",
+    rule: "order of messages",
+    edits: edit("src/process/mailbox.ts", "depth < MAX_DEPTH && this.waiting === 0", "depth < MAX_DEPTH"),
+    test: ["test/engine/process/fairness.test.ts", "take turns"]
+  },
+  {
+    id: "open-call-settled",
+    what: "the watermark of a name settles calls that are still open",
+    rule: "H21",
+    edits: edit("src/protocol/rules/openCalls.ts", " && !open.includes(seq)", ""),
+    test: ["test/protocol/openCalls.test.ts", "no open call is dropped"]
+  }
+]

@@ -1,0 +1,130 @@
+/**
+ * Faults in the order of casts: those of one sender are handled in order and at most once, wherever the process moves.
+ */
+import { edit, type Mutant } from "./mutant.ts"
+
+const casts = "src/protocol/rules/casts.ts"
+const caster = "src/calls/caster.ts"
+const receiver = "src/calls/castReceiver.ts"
+const mover = "src/handoff/source.ts"
+const tests = "test/engine/calls/casts.test.ts"
+
+export const castMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "casts-unordered",
+    what: "a cast that arrives too early is delivered at once",
+    rule: "H22",
+    edits: edit(
+      casts,
+      "    return isExpected({ last, series }, head) ||",
+      "    return last >= 0 || isExpected({ last, series }, head) ||"
+    ),
+    test: [tests, "[H22] the second cast reaches the new node before the forwarded first one, and waits for it"]
+  },
+  {
+    id: "casts-repeated",
+    what: "a repeated cast is delivered again",
+    rule: "H22",
+    edits: edit(
+      casts,
+      "    if (isPast(record, cast)) return undefined\n    if (record.early.length",
+      "    if (isPast(record, cast)) return item\n    if (record.early.length"
+    ),
+    test: [tests, "[H22] are handled once and in order if frames are repeated and overtaken"]
+  },
+  {
+    id: "cast-waits-for-ever",
+    what: "later casts wait for a lost one for ever",
+    rule: "H22",
+    edits: edit(casts, "  return since + GAP_MS", "  return since + GAP_MS * Infinity"),
+    test: [tests, "[H22] wait half a second for a lost one, which is counted"]
+  },
+  {
+    id: "casts-here-unnumbered",
+    what: "a cast to a process that has moved to the sender's node doesn't wait for earlier ones in flight",
+    rule: "H22",
+    edits: edit(
+      caster,
+      "if (cast !== undefined) return receiver.arrive",
+      "if (cast !== undefined && now < 0) return receiver.arrive"
+    ),
+    test: [tests, "[H22] a cast from the new node waits for an earlier one that is still on its way to the old node"]
+  },
+  {
+    id: "casts-leave-unnumbered",
+    what: "local casts that wait when a process moves lose their numbers",
+    rule: "H22",
+    edits: edit(
+      caster,
+      "    const forward = (): Forwarded => this.#numbered(sent, encoded, this.#numbers.next(sworm, name, nowMs()))",
+      "    const forward = (): Forwarded => ({\n" +
+        "      ...this.#numbered(sent, encoded, this.#numbers.next(sworm, name, nowMs())),\n" +
+        "      cast: undefined\n    })"
+    ),
+    test: [
+      tests,
+      "[H22] casts that wait when the process leaves are handled before those that reach the new node earlier"
+    ]
+  },
+  {
+    id: "cast-numbers-not-moved",
+    what: "a move doesn't transfer which casts of each sender were handled",
+    rule: "H22",
+    edits: edit(
+      "src/image/handled.ts",
+      "movedCasts(dispatch.casts.progress(process))",
+      "movedCasts([])"
+    ),
+    test: [tests, "[H22] the new node doesn't wait for casts that were handled before the move"]
+  },
+  {
+    id: "waiting-casts-as-handled",
+    what: "casts that wait in the mailbox count as handled when their process moves",
+    rule: "H22",
+    edits: edit(casts, "if (at !== undefined && isPast(at", "if (at !== undefined && series < 0 && isPast(at"),
+    test: [
+      tests,
+      "[H22] casts of three nodes are handled once and in order while the process moves back and forth"
+    ]
+  },
+  {
+    id: "early-casts-not-moved",
+    what: "casts that arrived too early don't move with their process",
+    rule: "H22",
+    edits: edit(mover, ", dispatch.casts.takeEarly(process))", ", [])"),
+    test: [tests, "[H22] a cast that arrived too early moves along, and is handled after the one before it"]
+  },
+  {
+    id: "gaps-given-up-in-moves",
+    what: "the target of a move doesn't wait for casts that arrive with the commit",
+    rule: "H22",
+    edits: edit(
+      "src/process/arriving.ts",
+      `this.status === "prepared" || (this.#arrival`,
+      `this.status === "prepared" && (this.#arrival`
+    ),
+    test: [tests, "[H22] a direct cast waits for all parts of the forwarded mailbox while they arrive"]
+  },
+  {
+    id: "casts-not-sent-back",
+    what: "casts that wait at a copy that ends are dropped, though the name is elsewhere",
+    rule: "H22",
+    edits: edit(
+      receiver,
+      "    if (!isUntaken(error)) return\n",
+      "    if (isUntaken(error)) return\n"
+    ),
+    test: [tests, "[H22] a move that is undone returns the casts that have reached its target"]
+  },
+  {
+    id: "cast-life-not-minded",
+    what: "a process that has lost its state waits for casts that were handled before",
+    rule: "H22",
+    edits: edit(
+      casts,
+      "this.#isComplete ? 0 : Math.min(first, number) - 1",
+      "this.#isComplete ? 0 : 0 * Math.min(first, number)"
+    ),
+    test: [tests, "[H22] to a process that was lost with its node don't wait for earlier ones"]
+  }
+]

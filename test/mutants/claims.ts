@@ -1,0 +1,381 @@
+/** Faults in the order of claims, in a node's decision about a name, and in failover: R3, R4, R5, R8. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const claims = "src/protocol/rules/claims.ts"
+const decide = "src/protocol/rules/decide.ts"
+const reconciler = "src/supervision/reconciler.ts"
+const fence = "src/placement/quorum.ts"
+
+export const claimMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "order-flipped",
+    what: "of two claims, the one with the lower epoch is first",
+    rule: "order",
+    edits: edit(claims, "b.claim.epoch - a.claim.epoch ||", "a.claim.epoch - b.claim.epoch ||"),
+    test: ["test/protocol/claims.test.ts", "puts first"]
+  },
+  {
+    id: "order-by-start-alone",
+    what: "epochs are not compared",
+    rule: "order",
+    edits: edit(claims, "  b.claim.epoch - a.claim.epoch ||\n", ""),
+    test: ["test/protocol/claims.test.ts", "puts first"]
+  },
+  {
+    id: "order-without-start",
+    what: "the start of a registration isn't compared for equal epochs",
+    rule: "order, H30",
+    edits: edit(claims, "  a.claim.start - b.claim.start ||\n", ""),
+    test: ["test/protocol/claims.test.ts", "puts first"]
+  },
+  {
+    id: "order-without-node",
+    what: "node ids aren't compared, so nodes order equal claims differently",
+    rule: "order",
+    edits: edit(claims, "  compareText(nodeOf(a.section), nodeOf(b.section)) ||\n", ""),
+    test: ["test/protocol/claims.test.ts", "puts first"]
+  },
+  {
+    id: "order-without-boot",
+    what: "boots aren't compared, so two runs of one node are equal",
+    rule: "order, H8",
+    edits: edit(
+      claims,
+      "compareText(nodeOf(a.section), nodeOf(b.section)) ||\n  bootOf(b.section) - bootOf(a.section)",
+      "compareText(nodeOf(a.section), nodeOf(b.section))"
+    ),
+    test: ["test/protocol/claims.test.ts", "puts first"]
+  },
+  {
+    id: "superseded-without-registrations",
+    what: "a claim supersedes a later one, whatever registrations it lacks",
+    rule: "R8, H16",
+    edits: edit(
+      claims,
+      "compareClaims(a, b) < 0 && includesAll(a.claim.registrations, b.claim.registrations)",
+      "compareClaims(a, b) < 0"
+    ),
+    test: ["test/protocol/claims.test.ts", ""]
+  },
+  {
+    id: "tomb-by-epoch",
+    what: "a tombstone covers all claims up to its epoch, instead of the registrations that it names",
+    rule: "R3, H3",
+    edits: [
+      ...edit(
+        claims,
+        "if (includesAll(tombed, held.claim.registrations))",
+        "if (held.claim.epoch <= endedEpoch)"
+      ),
+      ...edit(
+        decide,
+        "view.tombed.length > 0 && includesAll(view.tombed, mine.registrations)",
+        "mine.epoch <= view.endedEpoch"
+      )
+    ],
+    seeds: [28],
+    test: ["test/protocol/claims.test.ts", "[H3]"]
+  },
+  {
+    id: "covered-runs-on",
+    what: "a process whose registration was ended elsewhere continues",
+    rule: "R3",
+    edits: edit(
+      decide,
+      `: { _tag: "Stop" }`,
+      `: undefined`
+    ),
+    seeds: [15],
+    test: ["test/protocol/claims.test.ts", "decide R3"]
+  },
+  {
+    id: "union-dropped",
+    what: "takeover and renewal keep only the registrations of the first claim",
+    rule: "R4, H16",
+    edits: edit(
+      claims,
+      "union(...claims.map(({ claim }) => claim.registrations))",
+      "[...claims[0]!.claim.registrations]"
+    ),
+    test: ["test/protocol/claims.test.ts", "[H16]"]
+  },
+  {
+    id: "live-copy-not-preferred",
+    what: "the home starts an empty copy beside a live one when the first claim's holder is gone",
+    rule: "R4, H6",
+    edits: edit(
+      decide,
+      "view.claims.find((held) => serves(held) && !isGone(held.section))",
+      "view.claims.find(() => false)"
+    ),
+    seeds: [1],
+    test: ["test/protocol/claims.test.ts", "[H6]"]
+  },
+  {
+    id: "renew-without-epoch",
+    what: "the remaining live copy renews itself at the highest epoch, not above it",
+    rule: "R4",
+    edits: edit(
+      decide,
+      "const epoch = view.highestEpoch + 1\n  const isLeftHere",
+      "const epoch = view.highestEpoch\n  const isLeftHere"
+    ),
+    test: ["test/protocol/claims.test.ts", "decide R4"]
+  },
+  {
+    id: "takeover-without-epoch",
+    what: "a lost node's process starts again at its old epoch",
+    rule: "R4",
+    edits: [
+      ...edit(
+        "src/supervision/takeover.ts",
+        "const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name))",
+        "const epoch = decision.from.epoch"
+      ),
+      ...edit("src/supervision/takeover.ts", "Math.max(epoch, latest.epoch, process.epoch, ", "Math.max(epoch, ")
+    ],
+    test: [
+      "test/engine/registration/onceOnly.test.ts",
+      "[R4] a process that is started again has its own epoch from the beginning, and `init` gets it"
+    ]
+  },
+  {
+    id: "takeover-by-all",
+    what: "every synced node takes over a lost node's name, not only its home",
+    rule: "R4",
+    edits: edit(
+      reconciler,
+      "home?.id === node.id",
+      "home !== undefined"
+    ),
+    test: [
+      "test/engine/registration/onceOnly.test.ts",
+      "[R4] one of the other nodes starts the processes of a lost node, not all of them"
+    ]
+  },
+  {
+    id: "lift-dropped",
+    what: "a claim doesn't raise its epoch above all ended ones",
+    rule: "R5, H17",
+    edits: edit(decide, "if (tied || view.endedEpoch >= top.claim.epoch)", "if (tied)"),
+    seeds: [66],
+    test: ["test/protocol/claims.test.ts", "[H17]"]
+  },
+  {
+    id: "tie-kept",
+    what: "a claim keeps its epoch though a lost claim has the same",
+    rule: "R5, H8",
+    edits: edit(decide, "if (tied || view.endedEpoch >= top.claim.epoch)", "if (view.endedEpoch >= top.claim.epoch)"),
+    test: ["test/protocol/claims.test.ts", ""]
+  },
+  {
+    id: "lost-registrations-left",
+    what: "registrations that only claims of lost nodes have are dropped",
+    rule: "R5, H16",
+    edits: edit(
+      decide,
+      "isMore ? registrationsOf([top, ...lost]) : top.claim.registrations",
+      "top.claim.registrations"
+    ),
+    test: ["test/protocol/claims.test.ts", ""]
+  },
+  {
+    id: "boots-ignored",
+    what: "a later boot of a node doesn't show that the earlier one is gone",
+    rule: "gone, H8",
+    edits: edit(
+      "adapters/gossip/swim/roster.ts",
+      "(member.boot > boot || (",
+      "((member.boot >= boot && isGone(member.status)) || ("
+    ),
+    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H8]"]
+  },
+  {
+    id: "released-erased-at-once",
+    what: "a released claim is erased before all nodes have the one that supersedes it",
+    rule: "R8, H10",
+    edits: edit(
+      reconciler,
+      "if (convergence?.seenByAll(by.section, version) ?? true) this",
+      "if (version > 0) this"
+    ),
+    test: ["test/engine/handoff/leftClaims.test.ts", "[H10]"]
+  },
+  {
+    id: "erased-for-prepared",
+    what: "a released claim is erased for a prepared one, which may be withdrawn",
+    rule: "R8",
+    edits: edit(decide, `other.claim.mode !== "prepared" && isAbove(other)`, "isAbove(other)"),
+    test: [
+      "test/protocol/withdrawnCopies.test.ts",
+      "3. keeps a claim that was released to nobody, or to a node without a copy"
+    ]
+  },
+  {
+    id: "not-declined",
+    what: "a node without a copy doesn't decline a name that was released to it, and all others wait",
+    rule: "R8",
+    edits: edit(decide, `top.claim.mode === "released" && top.claim.successor === self\n`, "false\n"),
+    test: [
+      "test/protocol/claims.test.ts",
+      "[R8] released to me, but I have no copy: otherwise I say so, since all others wait for me"
+    ]
+  },
+  {
+    id: "epochs-start-over",
+    what: "a new claim ignores the epoch floor",
+    rule: "floor, H5",
+    edits: edit(
+      "src/node/names.ts",
+      "Math.max(this.#parts.directory.view(sworm, name).highestEpoch, this.#parts.sections.floor) + 1",
+      "this.#parts.directory.view(sworm, name).highestEpoch + 1"
+    ),
+    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H5]"]
+  },
+  {
+    id: "below-the-ended-shown",
+    what: "a claim is visible before it has raised its epoch above ended ones, so that epochs go back",
+    rule: "usable, H17",
+    edits: edit(
+      "src/registry/nameEntries.ts",
+      `top.claim.mode !== "released" && top.claim.epoch > endedEpoch`,
+      `top.claim.mode !== "released" && endedEpoch >= 0`
+    ),
+    test: ["test/engine/registration/whenTombsGo.test.ts", "[H17]"]
+  },
+  {
+    id: "quorum-ignored",
+    what: "names run and start without their sworm's quorum",
+    rule: "H20",
+    edits: edit(fence, "if (!Quorum.usesQuorum(hosted)) return true", "if (hosted !== undefined) return true"),
+    seeds: [15],
+    test: ["test/engine/placement/majority.test.ts", "[D3]"]
+  },
+  {
+    id: "minority-runs-on",
+    what: "the losing side of a split counts members that it has had no contact with for long",
+    rule: "H20",
+    edits: edit(fence, "if (atMs >= since) side.add(id)", "if (atMs >= 0 * since) side.add(id)"),
+    seeds: [108],
+    test: [
+      "test/engine/placement/neverTwice.test.ts",
+      "[H20] a node that was suspended for longer than a side takes to stop does nothing before it has contact"
+    ]
+  },
+  {
+    id: "quorum-back-before-stopped",
+    what: "a quorum that returns counts while processes from before are still being stopped",
+    rule: "H20",
+    edits: edit(fence, "    if (this.#withheld.has(hosted.id)) return false\n", ""),
+    test: [
+      "test/engine/placement/minority.test.ts",
+      "has no quorum again until each of its processes has begun to close"
+    ]
+  },
+  {
+    id: "silence-not-proven",
+    what: "the winning side of a split starts a dead node's processes before that has certainly stopped",
+    rule: "H20",
+    edits: edit(fence, "this.#awaitStops().length === 0", "this.#awaitStops().length >= 0"),
+    seeds: [28],
+    test: [
+      "test/engine/placement/neverTwice.test.ts",
+      "[H20] a node that was suspended for less time continues, though it was declared dead: the others have not started"
+    ]
+  },
+  {
+    id: "left-member-awaited",
+    what: "a name goes on waiting for a dead member to stop after that has turned out to have left",
+    rule: "H20",
+    edits: edit(fence, "      this.#emitUnlisted()\n", ""),
+    test: ["test/simulation/simulation.test.ts", "a fault that was found once"]
+  },
+  {
+    id: "prepared-not-fenced",
+    what: "a prepared copy serves when its source is declared dead, before that has certainly stopped",
+    rule: "R4, H20",
+    edits: edit("src/supervision/reconciler.ts", "isGone: mayRun ?", "isGone: mayRun === undefined ?"),
+    test: ["test/engine/handoff/leftClaims.test.ts", "[H20]"]
+  },
+  {
+    id: "wrongly-dead-takes-over",
+    what: "a node that was declared dead takes names over before it has exchanged data with a synced one",
+    rule: "R14",
+    edits: edit(
+      "src/supervision/reconciler.ts",
+      "this.#mayTakeOver = false",
+      "this.#mayTakeOver = true"
+    ),
+    test: [
+      "test/engine/registration/acknowledgedIsKept.test.ts",
+      "[H13] takes over nothing from another dead node before it knows who has done so"
+    ]
+  },
+  {
+    id: "asleep-before-burial",
+    what: "a durable name leaves memory while a member has an older claim of it in a dead section",
+    rule: "R9",
+    edits: edit("src/durableNames/leavingMemory.ts", "sinceMs <= latestMs && ", ""),
+    test: ["test/engine/durableNames/replacedNodes.test.ts", "stays in memory until every member has dropped"]
+  },
+  {
+    id: "superseded-claim-kept",
+    what: "a dead node's claim of a durable name stays after the claim that superseded it has left memory",
+    rule: "R9",
+    edits: edit(
+      "src/registration/garbageCollector.ts",
+      "convergence?.isSuperseded(section) === true",
+      "convergence === undefined"
+    ),
+    test: ["test/engine/durableNames/replacedNodes.test.ts", "answers on all nodes if its holder does not wait"]
+  },
+  {
+    id: "long-wait-silent",
+    what: "released names that wait for a minute are left out of the log",
+    rule: "R4",
+    edits: edit("src/supervision/reconciler.ts", "      this.longWaits.note(slot)\n", ""),
+    test: ["test/engine/supervision/longWaits.test.ts", "for a quorum are counted in one line"]
+  },
+  {
+    id: "sole-copy-locked-out",
+    what: "the only copy stays below the token of a fenced value",
+    rule: "H5",
+    edits: edit("src/supervision/soleCopies.ts", "Math.max(stored.epoch + 1, ", "Math.max(0, "),
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "writes after a failover and a restart of all nodes"]
+  },
+  {
+    id: "overtakes-in-split",
+    what: "a refused copy raises its epoch although a dead member may run another",
+    rule: "H5",
+    edits: edit("src/supervision/soleCopies.ts", " && isOnlySide(core, process.hosted)", ""),
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on one side of a split"]
+  },
+  {
+    id: "overtakes-unasked",
+    what: "a refused copy raises its epoch although a member has not confirmed it",
+    rule: "H5",
+    edits: edit("src/supervision/soleCopies.ts", "answers.includes(false) || ", ""),
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "that has not noticed a split"]
+  },
+  {
+    id: "overtakes-later-cluster",
+    what: "a refused copy raises its epoch above that of a later cluster",
+    rule: "H5",
+    edits: edit("src/supervision/soleCopies.ts", " && isOursOrEarlier(core, stored)", ""),
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "of the earlier of two clusters"]
+  },
+  {
+    id: "overtakes-unread",
+    what: "a refused copy raises its epoch, and overwrites a value that it has not seen",
+    rule: "H5",
+    edits: edit("src/Fenced.ts", "write(token, value), hasSeen)", "write(token, value), () => true)"),
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "has to read what another copy has written"]
+  },
+  {
+    id: "last-rejoiner-stops",
+    what: "the last of three nodes that all rejoin stops its processes, too",
+    rule: "R11",
+    edits: edit("adapters/gossip/rejoins.ts", "return members.some(hasRejoined) &&", "return members.length < 0 &&"),
+    test: ["test/engine/supervision/allRejoin.test.ts", "three nodes that all rejoin"]
+  }
+]

@@ -1,0 +1,68 @@
+/** A fault for each of the seven rules of commits. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const rules = "test/engine/commit/rules.test.ts"
+
+export const commitMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "commit-by-epoch",
+    what: "a higher epoch replaces a row that its writer has not read",
+    rule: "commits: 1",
+    edits: edit(
+      "src/snapshots/rowStore.ts",
+      "epoch: head.version,",
+      "epoch: change.snapshot.epoch * 1000 + head.version,"
+    ),
+    test: [rules, "whatever its epoch"]
+  },
+  {
+    id: "order-not-committed",
+    what: "metadata, groups and aliases pass by the row",
+    rule: "commits: 2",
+    edits: edit("src/registration/changes.ts", "isOrder(change) && ", "false && "),
+    test: [rules, "Every change is a commit"]
+  },
+  {
+    id: "outdated-end-holds",
+    what: "an outdated copy ends its name although the store has refused that",
+    rule: "commits: 3",
+    edits: edit(
+      "src/process/processSnapshots.ts",
+      "Effect.map(settled, (outcome) => outcome === STORED)",
+      "Effect.as(settled, true)"
+    ),
+    test: [rules, "has decided is void"]
+  },
+  {
+    id: "own-commit-unknown",
+    what: "a copy takes its commit for another's if the answer was lost",
+    rule: "commits: 4",
+    edits: edit("src/rows/rowCursor.ts", "this.#writer === undefined ? origin", "true ? origin"),
+    test: [rules, "whose answer is lost"]
+  },
+  {
+    id: "merging-type-cached",
+    what: "a type with `resolveConflict` takes the row instead of merging it",
+    rule: "commits: 5",
+    edits: edit("src/snapshots/storeSharing.ts", " && implementation?.resolveConflict === undefined", ""),
+    test: [rules, "A cached copy takes the row"]
+  },
+  {
+    id: "missing-row-ends",
+    what: "a missing row counts as the end of its name",
+    rule: "commits: 6",
+    edits: edit(
+      "src/commit/rowWriter.ts",
+      "const isNews =",
+      "if (row === undefined) outdated.endedElsewhere(process)\nconst isNews ="
+    ),
+    test: [rules, "Only a stored end"]
+  },
+  {
+    id: "lower-epoch-goes-first",
+    what: "a copy overtakes a higher epoch that is still writing",
+    rule: "commits: 7",
+    edits: edit("src/protocol/rules/rows.ts", 'return "yield"', "return copy.resolution"),
+    test: [rules, "The lower epoch yields"]
+  }
+]

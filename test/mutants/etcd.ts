@@ -1,0 +1,107 @@
+/** Faults in how a node on etcd acquires names, writes about them and releases them. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const names = "src/strict/authority.ts"
+const restated = "test/engine/strict/whatANodeSaysAgain.test.ts"
+const renewedLate = "test/etcd/leaseRenewedLate.test.ts"
+
+export const etcdMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "etcd-overtaken-is-stored",
+    what: "a change that a later one has overtaken counts as stored, whether the later one is or not",
+    rule: "etcd",
+    edits: edit(
+      "src/strict/sections.ts",
+      "    else pending.push(version)\n",
+      "    else for (const one of pending.splice(0, Infinity, version)) this.#unsettled.delete(one)\n"
+    ),
+    test: [restated, "is no longer stored when that one is"]
+  },
+  {
+    id: "etcd-back-before-stopped",
+    what: "a node with a new lease continues its processes from before",
+    rule: "etcd",
+    edits: edit(
+      "src/handoff/redistribution.ts",
+      "    if (core.parts.authority?.holds() === false) endAway()\n",
+      ""
+    ),
+    test: ["test/etcd/leaseRegained.test.ts", "starts its processes again at higher epochs"]
+  },
+  {
+    id: "etcd-given-up-unread",
+    what: "a name is released before the earlier writes about it have arrived",
+    rule: "etcd",
+    edits: edit(names, "    if (!record.isNew && mirror.applied < revision) return\n", ""),
+    test: [restated, "isn't released before all earlier writes about it have arrived"]
+  },
+  {
+    id: "etcd-refused-forgets",
+    what: "a refused claim is dropped, though only it says how to start the process",
+    rule: "etcd",
+    edits: edit(
+      "src/strict/sections.ts",
+      `mode === "live" || mode === "adopted" ? this.#keptClaim(key, before?.claim) : undefined`,
+      "mode === undefined ? before?.claim : undefined"
+    ),
+    test: [restated, "leaves this node's earlier claim until another is above it"]
+  },
+  {
+    id: "etcd-taken-for-nothing",
+    what: "a name stays taken when its start was interrupted",
+    rule: "etcd",
+    edits: edit(names, "    for (const name of this.#acquired) if (!isBusy(name)) this.#acquired.delete(name)\n", ""),
+    test: [restated, "is released if nobody starts it any more"]
+  },
+  {
+    id: "etcd-late-answer-frees",
+    what: "the late response to an abandoned start frees the name under the next one",
+    rule: "etcd",
+    edits: edit(
+      names,
+      "if (!isWanted) return this.#freeUnused(key)",
+      "if (!isWanted) return this.release(sworm, name)"
+    ),
+    test: [restated, "for a start that has waited too long is released: it comes"]
+  },
+  {
+    id: "etcd-looked-at-singly",
+    what: "names that other nodes have taken are read one by one",
+    rule: "etcd",
+    edits: edit(
+      "src/strict/commits.ts",
+      "Effect.andThen(this.#refresh(batch), second)",
+      "Effect.forEach(batch, (one) => this.#writeAlone(one), { discard: true })"
+    ),
+    test: ["test/engine/strict/commits.test.ts", "need few transactions if many were too late, and delay no others"]
+  },
+  {
+    id: "etcd-not-looked-at",
+    what: "a change is refused because of a node's own data when the store can't be read",
+    rule: "etcd",
+    edits: edit(
+      "src/strict/commits.ts",
+      "this.#parts.onTrouble(read.failure)\n",
+      "this.#parts.onTrouble(read.failure)\n        return yield* backOff(times)\n"
+    ),
+    test: ["test/engine/strict/commits.test.ts", "aren't refused because of the mirror alone while etcd is unavailable"]
+  },
+  {
+    id: "etcd-writer-parked",
+    what: "a node whose lease is renewed just after it has run out by its clock never writes again",
+    rule: "etcd",
+    edits: edit(
+      "src/strict/commits.ts",
+      "if (own === undefined) continue",
+      "if (own === undefined) return yield* Effect.never"
+    ),
+    test: [renewedLate, "writes the change that has waited meanwhile"]
+  },
+  {
+    id: "etcd-never-admitted",
+    what: "a process that has resumed just before such a renewal never serves",
+    rule: "etcd",
+    edits: edit("src/strict/session.ts", "authority.renewed()", "void authority"),
+    test: [renewedLate, "lets a process serve that has resumed meanwhile"]
+  }
+]

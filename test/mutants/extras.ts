@@ -1,0 +1,138 @@
+/** Faults in links, leases and streams. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const leases = "src/registration/leases.ts"
+const streams = "src/calls/streams.ts"
+
+export const extraMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "failures-not-followed",
+    what: "a process doesn't restart when a linked one has crashed",
+    rule: "links",
+    edits: edit(
+      "src/supervision/links.ts",
+      "linkedFailures.isDue(process, link) && process.follow()",
+      "process.isFollowing && process.follow()"
+    ),
+    seeds: [1],
+    test: ["test/engine/supervision/links.test.ts", "declared again"]
+  },
+  {
+    id: "followers-followed",
+    what: "a restart because of a link counts as a failure: a process restarts because of itself",
+    rule: "links, H6",
+    edits: edit(
+      "src/node/linkedFailures.ts",
+      "isSameLink(theirs, link) ? theirs.failed :",
+      "isSameLink(theirs, link) ? theirs.answered :"
+    ),
+    seeds: [3],
+    test: [
+      "test/engine/supervision/links.test.ts",
+      "[H6] keep their state if their node was wrongly declared dead, though others have restarted"
+    ]
+  },
+  {
+    id: "latest-failure-only",
+    what: "of two linked processes that fail at the same time, the others follow the one whose clock is ahead",
+    rule: "links",
+    edits: edit("src/protocol/rules/claimExtras.ts", "isCurrent ? stamp :", "isCurrent ? link.answered :"),
+    seeds: [],
+    test: ["test/protocol/claimExtras.test.ts", "restarts for each failure that it learns of"]
+  },
+  {
+    id: "late-link-followed-again",
+    what: "a process that is linked late, after an unlink, restarts again for a failure that it has followed",
+    rule: "links",
+    edits: edit("src/protocol/rules/claimExtras.ts", ": Math.max(stamp, link.answered)", ": link.answered"),
+    seeds: [],
+    test: ["test/protocol/claimExtras.test.ts", "follows no failure again under an older link"]
+  },
+  {
+    id: "declared-as-failure",
+    what: "declaring a link again counts as a failure of its processes",
+    rule: "links",
+    edits: edit(
+      "src/protocol/rules/claimExtras.ts",
+      "return { ...link, failed: before.failed, answered }",
+      "return { ...link, failed: link.answered, answered }"
+    ),
+    seeds: [8],
+    test: ["test/engine/supervision/links.test.ts", "declared again"]
+  },
+  {
+    id: "renewals-not-minded",
+    what: "a lease ends although it was renewed",
+    rule: "leases",
+    edits: edit(
+      leases,
+      "    if (lease === undefined) return",
+      "    if (lease === undefined || lease.leaseMs > 0) return"
+    ),
+    seeds: [2],
+    test: [
+      "test/engine/registration/leases.test.ts",
+      "[R3] continues on one side of a split if it has lapsed on the other"
+    ]
+  },
+  {
+    id: "leases-for-ever",
+    what: "a lease that nobody renews doesn't end",
+    rule: "leases",
+    edits: edit(leases, "if (lease.endsAtMs <= now) yield lease", "if (lease.endsAtMs <= now - 1e9) yield lease"),
+    seeds: [9],
+    test: [
+      "test/engine/registration/leases.test.ts",
+      "[R7] starts again when two copies have merged, since either may have been renewed"
+    ]
+  },
+  {
+    id: "lapsed-as-ended",
+    what: "a lease that has lapsed on one side of a split ends on the other, where it was renewed",
+    rule: "R3, leases",
+    edits: edit(
+      "src/registration/unregister.ts",
+      `const isLapse = reason === "LeaseExpired" && authority === undefined`,
+      `const isLapse = reason === "LeaseExpired" && authority !== undefined`
+    ),
+    test: [
+      "test/engine/registration/leases.test.ts",
+      "[R3] continues on one side of a split if it has lapsed on the other"
+    ]
+  },
+  {
+    id: "chunks-skipped",
+    what: "a chunk of a stream is accepted though an earlier one is missing",
+    rule: "streams",
+    edits: edit(streams, "    if (index === inbound.received) {\n", "    if (index >= inbound.received) {\n"),
+    seeds: [6],
+    test: ["test/engine/calls/streams.test.ts", "over a network that reorders frames"]
+  },
+  {
+    id: "chunks-not-repeated",
+    what: "a lost chunk is not sent again",
+    rule: "streams",
+    edits: edit(
+      streams,
+      "        if (out.resendAtMs > now) continue\n",
+      "        if (out.resendAtMs > now || now > 0) continue\n"
+    ),
+    seeds: [27],
+    test: ["test/engine/calls/streams.test.ts", "over a network that loses half of the frames"]
+  },
+  {
+    id: "streams-not-stopped",
+    what: "a stream that nobody reads any more continues at its process",
+    rule: "streams",
+    edits: edit(
+      "src/calls/delivery.ts",
+      "    this.streams.cancel(caller, seq)\n",
+      "    if (seq < 0) this.streams.cancel(caller, seq)\n"
+    ),
+    seeds: [54],
+    test: [
+      "test/engine/calls/remoteStreams.test.ts",
+      "frees its resources if the reader stops before the first element"
+    ]
+  }
+]

@@ -1,0 +1,185 @@
+/** Decides whether a mutant is caught, and by what: simulations first, then tests. */
+import { type ChildProcess, spawn } from "node:child_process"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { toolRuntime } from "../../scripts/run.ts"
+import { apply, type Copy, copyOf, whyNot } from "./copy.ts"
+import { type Mutant, shapeOf } from "./mutant.ts"
+import type { Probed } from "./probe.ts"
+
+export type Verdict =
+  | { readonly _tag: "Simulation"; readonly seed: number; readonly violation: string; readonly repeat: string }
+  | { readonly _tag: "Test"; readonly file: string; readonly title: string }
+  | { readonly _tag: "Missed"; readonly detail: string }
+
+/** Timeout, for a busy machine. */
+const LIMIT_MS = 120_000
+
+/** Child processes, which end with this program. */
+const children = new Set<ChildProcess>()
+
+export const endChildren = (): void => {
+  for (const child of children) child.kill("SIGKILL")
+}
+
+/** Runs a script in a copy; returns `undefined` if it doesn't end in time. */
+const runIn = (folder: string, script: string, args: ReadonlyArray<string>): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    const { argsFor, command } = toolRuntime()
+    const child = spawn(command, argsFor(join(folder, script), args), {
+      cwd: folder,
+      stdio: ["ignore", "pipe", "ignore"],
+      timeout: LIMIT_MS,
+      killSignal: "SIGKILL"
+    })
+    children.add(child)
+    let text = ""
+    child.stdout.setEncoding("utf8").on("data", (chunk: string) => void (text += chunk))
+    child.on("error", () => resolve(undefined))
+    child.on("close", (_, signal) => {
+      children.delete(child)
+      resolve(signal === null ? text : undefined)
+    })
+  })
+
+const parsed = <A>(text: string | undefined): A | undefined => {
+  try {
+    return JSON.parse(text ?? "") as A
+  } catch {
+    return undefined
+  }
+}
+
+/** The part of vitest's JSON report that is read. */
+interface Report {
+  readonly testResults: ReadonlyArray<{
+    readonly assertionResults: ReadonlyArray<{ readonly status: string; readonly title: string }>
+  }>
+}
+
+interface Tested {
+  readonly passed: number
+  /** The title of the first failed test. */
+  readonly failed: string | undefined
+}
+
+const REPORT = ".mutant-report.json"
+
+/**
+ * Runs the tests of a file with this text in their titles. A file that can't be loaded has no tests, and catches nothing.
+ */
+const testIn = async (folder: string, file: string, title: string): Promise<Tested | undefined> => {
+  const pattern = title.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
+  const reporters = ["--reporter=json", `--outputFile=${REPORT}`]
+  await runIn(folder, "node_modules/vitest/vitest.mjs", ["run", file, "-t", pattern, ...reporters])
+  let report: Report | undefined
+  try {
+    report = parsed<Report>(readFileSync(join(folder, REPORT), "utf8"))
+  } catch {
+    return undefined
+  }
+  const results = report?.testResults.flatMap(({ assertionResults }) => assertionResults) ?? []
+  return {
+    passed: results.filter(({ status }) => status === "passed").length,
+    failed: results.find(({ status }) => status === "failed")?.title
+  }
+}
+
+export interface JudgeOptions {
+  /** Number of other seeds to try for a mutant that neither its seeds nor its test show. */
+  readonly search: number
+}
+
+export class Judge {
+  /** A copy of the unchanged project, made once, since the checkout may change during the run. */
+  readonly #pristine: Copy = copyOf()
+  readonly #options: JudgeOptions
+  readonly #sound = new Map<string, Promise<boolean>>()
+
+  constructor(options: JudgeOptions) {
+    this.#options = options
+  }
+
+  close(): void {
+    this.#pristine.remove()
+  }
+
+  async judge(mutant: Mutant): Promise<Verdict> {
+    const { edits, seeds = [], test } = mutant
+    const obstacle = whyNot(this.#pristine.folder, edits)
+    if (obstacle !== undefined) return { _tag: "Missed", detail: `does not apply: ${obstacle}` }
+    const copy = copyOf(this.#pristine.folder)
+    try {
+      apply(copy.folder, edits)
+      const simulated = await this.#simulate(copy.folder, mutant, seeds)
+      if (simulated !== undefined) return simulated
+      const tested: Verdict = test === undefined
+        ? { _tag: "Missed", detail: "no simulation shows it, and no test is named" }
+        : await this.#test(copy.folder, test)
+      if (tested._tag !== "Missed") return tested
+      // `npm test` runs only the seeds that a mutant names, so another one doesn't count
+      const found = await this.#simulate(copy.folder, mutant, this.#options.search)
+      return found?._tag === "Simulation"
+        ? { _tag: "Missed", detail: `${tested.detail}; add seed ${found.seed} to the mutant, which shows it` }
+        : tested
+    } finally {
+      copy.remove()
+    }
+  }
+
+  /** Simulates the given seeds, or a number of them from the first. */
+  async #simulate(
+    folder: string,
+    mutant: Mutant,
+    seeds: ReadonlyArray<number> | number
+  ): Promise<Verdict | undefined> {
+    if (typeof seeds === "object" && seeds.length === 0) return undefined
+    const { nodes, steps } = shapeOf(mutant)
+    const shaped = ["--nodes", `${nodes}`, "--steps", `${steps}`]
+    const which = typeof seeds === "number" ? ["--from", "1", "--count", `${seeds}`] : ["--seeds", seeds.join()]
+    const text = await runIn(folder, PROBE, [...which, ...shaped])
+    const probed = parsed<Probed>(text)
+    if (probed === undefined) {
+      return {
+        _tag: "Missed",
+        detail: text === undefined ? "the simulation does not end" : "the simulation does not run"
+      }
+    }
+    if (probed.seed === undefined) return undefined
+    const { seed, violation = "" } = probed
+    const isSound = await this.#once(`seed ${seed} ${shaped.join(" ")}`, async () => {
+      const same = parsed<Probed>(await runIn(this.#pristine.folder, PROBE, ["--seeds", `${seed}`, ...shaped]))
+      return same !== undefined && same.seed === undefined
+    })
+    if (!isSound) return { _tag: "Missed", detail: `seed ${seed} fails without it, too` }
+    return {
+      _tag: "Simulation",
+      seed,
+      violation,
+      repeat: `seed ${seed}${mutant.shape === undefined ? "" : ` ${shaped.join(" ")}`}`
+    }
+  }
+
+  async #test(folder: string, [file, title]: NonNullable<Mutant["test"]>): Promise<Verdict> {
+    const tested = await testIn(folder, file, title)
+    if (tested === undefined) return { _tag: "Missed", detail: `${file} does not end` }
+    if (tested.failed === undefined) {
+      return { _tag: "Missed", detail: `${tested.passed} tests of ${file} with "${title}" pass in spite of it` }
+    }
+    const isSound = await this.#once(`${file} ${title}`, async () => {
+      const same = await testIn(this.#pristine.folder, file, title)
+      return same !== undefined && same.failed === undefined && same.passed > 0
+    })
+    return isSound
+      ? { _tag: "Test", file, title: tested.failed }
+      : { _tag: "Missed", detail: `${file} fails without it, too` }
+  }
+
+  #once(key: string, check: () => Promise<boolean>): Promise<boolean> {
+    const known = this.#sound.get(key) ?? check()
+    this.#sound.set(key, known)
+    return known
+  }
+}
+
+const PROBE = "test/mutants/probe.ts"

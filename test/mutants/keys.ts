@@ -1,0 +1,37 @@
+/** Mutants of messages with a key: callers, payloads, and how long answers are remembered. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const answers = "src/protocol/rules/keyedAnswers.ts"
+const calls = "src/process/keyedCalls.ts"
+const tests = "test/engine/process/keyOptions.test.ts"
+
+export const keyMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "callers-share-keys",
+    what: "two callers with one key share an answer, though the message names callers",
+    rule: "H21",
+    edits: edit(calls, "id, named.value, handle)", "id, undefined, handle)"),
+    test: [tests, "is executed once for each, also after a move and a takeover"]
+  },
+  {
+    id: "other-payload-answered",
+    what: "a key with another payload gets the first answer, though the message demands the same",
+    rule: "H21",
+    edits: edit(answers, "first !== fingerprint", "false"),
+    test: [tests, "is refused with another, on any node, and keeps its answer"]
+  },
+  {
+    id: "rollout-repeats-keys",
+    what: "an answer without a caller is not found once the message names callers",
+    rule: "H21",
+    edits: edit(answers, "?.get(id) : this.#answers.get(id)", "?.get(id) : undefined"),
+    test: [tests, "is not executed twice while a rollout introduces that"]
+  },
+  {
+    id: "moved-keys-expire-early",
+    what: "answers that come from another node are kept for ten minutes, whatever their type says",
+    rule: "H21",
+    edits: edit("src/image/formats.ts", "type?.options.rememberKeysMs", "undefined"),
+    test: [tests, "keeps answers for its time"]
+  }
+]

@@ -1,0 +1,279 @@
+/** Faults in membership, and in how nodes join and rejoin: R13, R14, SWIM. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const swim = "adapters/gossip/swim/swim.ts"
+const detector = "adapters/gossip/swim/detector.ts"
+
+export const membershipMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "no-second-observer",
+    what: "one node's suspicion is enough for a death, though others could confirm it",
+    rule: "H19",
+    edits: edit(
+      detector,
+      "if (suspicion.observers.size >= 2 || this.#roster.helpers(id).length === 0) return this.declareDead(id, now)",
+      "if (suspicion.observers.size >= 0) return this.declareDead(id, now)"
+    ),
+    test: ["test/gossip/swim.test.ts", "[H19]"]
+  },
+  {
+    id: "refused-once-is-dead",
+    what: "one node's refused connection is enough for a death, though others could confirm it",
+    rule: "H19",
+    edits: edit(
+      detector,
+      "const isSeenByTwo = probe.refusedThere || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)",
+      "const isSeenByTwo = probe.refusedHere"
+    ),
+    test: ["test/gossip/swim.test.ts", "[H19]"]
+  },
+  {
+    id: "no-refutation",
+    what: "a node doesn't refute its own death",
+    rule: "R14, H9",
+    edits: edit(swim, "    this.#restate({ ...self, incarnation: update.incarnation + 1 })\n", ""),
+    test: ["test/gossip/swim.test.ts", "[P77] that receives an update that says"]
+  },
+  {
+    id: "pause-outlives-peers",
+    what: "a node that was declared dead waits for ever for a synced peer, though the last one has died",
+    rule: "R14",
+    edits: edit("adapters/gossip/failoverPause.ts", "isSynced() && !hasPeer", 'isSynced() && !hasPeer && self === ""'),
+    test: ["test/engine/supervision/lastSurvivor.test.ts", "runs all names, although it was declared dead"]
+  },
+  {
+    id: "evicted-names-copied-late",
+    what:
+      "names that can't start are copied with the next cleanup after an eviction, when their node may have erased them",
+    rule: "R11",
+    edits: edit("adapters/gossip/backend.ts", "queueMicrotask(events.tend)", "undefined"),
+    test: ["test/engine/supervision/returningForgets.test.ts", "a name that waits for its quorum stays"]
+  },
+  {
+    id: "dead-peer-not-told",
+    what: "a node doesn't repeat the exchange of members with a connected peer that it holds dead",
+    rule: "R14",
+    edits: edit(
+      "adapters/gossip/members.ts",
+      `(swim.members.get(peer)?.status ?? "dead") === "dead"`,
+      "!swim.members.has(peer)"
+    ),
+    test: ["test/engine/services/membership/missedNews.test.ts", "two nodes that hold each other dead unite"]
+  },
+  {
+    id: "older-run-believed",
+    what: "updates about an earlier boot of a node are applied",
+    rule: "H8, H9",
+    edits: edit("src/protocol/rules/members.ts", "? b.boot > a.boot", "? b.boot !== a.boot"),
+    test: ["test/gossip/swim.test.ts", "[H8]"]
+  },
+  {
+    id: "lower-incarnation-believed",
+    what: "an old update makes a dead member alive again",
+    rule: "R14",
+    edits: edit(
+      "src/protocol/rules/members.ts",
+      "? b.incarnation > a.incarnation",
+      "? b.incarnation !== a.incarnation"
+    ),
+    test: ["test/gossip/swim.test.ts", "[P76]"]
+  },
+  {
+    id: "warming-skipped",
+    what: "a node counts as synced at once, and registers and takes over names before it knows anything",
+    rule: "R13, H13",
+    edits: edit(
+      "adapters/gossip/join.ts",
+      "  let othersBefore = 0\n",
+      "  replication.synced = true\n  let othersBefore = 0\n"
+    ),
+    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H13]"]
+  },
+  {
+    id: "warming-registers",
+    what: "members that aren't synced get names, and register them",
+    rule: "R1, R13, H13",
+    edits: [
+      ...edit(
+        "src/backend/views.ts",
+        `({ status, synced }) => synced && status !== "leaving"`,
+        `({ status }) => status !== "leaving"`
+      ),
+      ...edit(
+        "src/registration/register.ts",
+        "return sections.synced && members.self().synced ?",
+        "return sections !== undefined ?"
+      ),
+      ...edit(
+        "src/registration/registrar.ts",
+        "if (!sections.synced || members",
+        "if (sections === undefined || members"
+      )
+    ],
+    test: ["test/engine/services/membership/joining.test.ts", "[P73]"]
+  },
+  {
+    id: "all-form",
+    what: "every node that finds no synced one forms a cluster, not only the one with the lowest id",
+    rule: "R13",
+    edits: edit("adapters/gossip/join.ts", "compareText(self, id) <= 0", "compareText(self, id) !== undefined"),
+    test: ["test/engine/registration/onceOnly.test.ts", "[R13]"]
+  },
+  {
+    id: "wall-clock-waits",
+    what: "durations are measured with the wall clock, which can be set",
+    rule: "H20, H30",
+    edits: edit(
+      "src/util/clocks.ts",
+      "Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)",
+      "clock.currentTimeMillisUnsafe()"
+    ),
+    seeds: [13]
+  },
+  {
+    id: "stamps-go-back",
+    what: "timestamps follow the wall clock back when it is set",
+    rule: "H30",
+    edits: edit(
+      "src/protocol/rules/stamp.ts",
+      "this.#last = Math.max(this.#last + 1, nowMs * COUNTER)",
+      "this.#last = nowMs * COUNTER"
+    ),
+    test: ["test/protocol/stamp.test.ts", "[H30]"]
+  },
+  {
+    id: "lag-not-forgiven",
+    what: "a node that was suspended declares others dead for what it missed itself",
+    rule: "R14",
+    edits: edit(
+      "adapters/gossip/swim/localHealth.ts",
+      "    if (lag <= 2 * expectedMs) return 0\n",
+      "    if (lag >= 0 * expectedMs) return 0\n"
+    ),
+    test: ["test/gossip/swim.test.ts", "extends its current probe and suspicion by the same time"]
+  },
+  {
+    id: "views-never-compared",
+    what: "answers to probes aren't compared, so that lost updates stay lost",
+    rule: "SWIM",
+    edits: edit(
+      swim,
+      "if (message.digest !== this.digest) this.#exchange(from, now)",
+      "if (message.digest !== this.digest) break"
+    ),
+    test: ["test/gossip/swim.test.ts", ": bring updates that were lost to all nodes soon, also if nothing else changes"]
+  },
+  {
+    id: "views-compared-by-names",
+    what: "two member lists with the same ids count as equal, whatever the status of each",
+    rule: "SWIM",
+    edits: edit(
+      "src/protocol/rules/members.ts",
+      "`${incarnation}/${status}`",
+      "`${0 * incarnation}/${status}`"
+    ),
+    test: [
+      "test/gossip/swim.test.ts",
+      "[P78] have the same digest for the same members, in whatever order updates came, and another one otherwise"
+    ]
+  },
+  {
+    id: "views-exchanged-with-each-answer",
+    what: "all members are sent with every probe while two member lists differ",
+    rule: "SWIM",
+    edits: edit(swim, "if (now < this.#nextExchange) return", "if (now < this.#nextExchange - 1e9) return"),
+    test: ["test/gossip/swim.test.ts", "[P78] exchange differences when a probe is answered, but not with each answer"]
+  },
+  {
+    id: "gone-since-heard",
+    what: "the age of a death is counted from when a node learns of it, so that it is never forgotten",
+    rule: "R11",
+    edits: edit(
+      "adapters/gossip/swim/roster.ts",
+      "else this.#goneAt.set(member.id, now - goneMs)",
+      "else this.#goneAt.set(member.id, now)"
+    ),
+    test: [
+      "test/gossip/swim.test.ts",
+      "[R11] make all nodes forget a dead one together, also those that learned of its death late"
+    ]
+  },
+  {
+    id: "dead-dialled-rarely",
+    what: "dead nodes are only dialled together with all addresses",
+    rule: "R14",
+    edits: edit("adapters/gossip/redialing.ts", "      redialling(id, redial(id))\n", ""),
+    test: [
+      "test/engine/services/membership/afterACut.test.ts",
+      ": a few seconds long, all nodes are one cluster at once"
+    ]
+  },
+  {
+    id: "seen-not-dialled",
+    what: "a dead node that others see waits for its turn to be dialled",
+    rule: "R14",
+    edits: edit(swim, 'this.#out.push({ _tag: "Seen", id })', "void id"),
+    test: [
+      "test/gossip/swim.test.ts",
+      "[T2] make a node dial a member at once that it takes for dead and another reports as alive"
+    ]
+  },
+  {
+    id: "flapping-dialled-at-once",
+    what: "a member that dies again and again is dialled as soon each time",
+    rule: "H19",
+    edits: edit(
+      "adapters/gossip/swim/redials.ts",
+      "this.#minMs * FLAP_FACTOR ** flaps",
+      "this.#minMs * FLAP_FACTOR ** (0 * flaps)"
+    ),
+    test: ["test/gossip/redials.test.ts", "[H19]"]
+  },
+  {
+    id: "redials-unbounded",
+    what: "each dead node is dialled as often as if it were the only one",
+    rule: "R14",
+    edits: edit(
+      "adapters/gossip/swim/redials.ts",
+      "oneMs * Math.max(1, dead / AT_ONCE)",
+      "oneMs * Math.max(1, 0 * dead / AT_ONCE)"
+    ),
+    test: ["test/gossip/redials.test.ts", "are limited per second and at a time, however many nodes are dead"]
+  },
+  {
+    id: "dials-replace-each-other",
+    what: "each of several dials to one node replaces the connection of the one before",
+    rule: "R14",
+    edits: edit(
+      "adapters/websocket/dialling.ts",
+      "other.peer.boot === boot && !other.pulse.isDoubted",
+      "other.peer.boot > boot && !other.pulse.isDoubted"
+    ),
+    test: ["test/websocket/dials.test.ts", "have one connection each time, which isn't replaced"]
+  },
+  {
+    id: "dials-never-given-up",
+    what: "an abandoned dial leaves its connection open, which then refuses the other side's dial",
+    rule: "R14",
+    edits: edit(
+      "adapters/websocket/WebSockets.ts",
+      "return Effect.sync(giveUp)",
+      "return Effect.sync(() => void giveUp)"
+    ),
+    test: ["test/websocket/dials.test.ts", "is undone at once if it is interrupted"]
+  },
+  {
+    id: "contested-moves",
+    what: "a copy moves away while the other copy of a split waits for it to merge its state",
+    rule: "R7",
+    edits: edit(
+      "src/handoff/redistribution.ts",
+      "isContested(process) ? CONTESTED_MS : 0",
+      "isContested(process) ? 0 : 0"
+    ),
+    test: [
+      "test/engine/services/membership/afterACut.test.ts",
+      ": superfluous copies are merged before any process is moved"
+    ]
+  }
+]

@@ -1,0 +1,339 @@
+/** Faults in moves and in conflict resolution: R6, R7. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const mover = "src/handoff/source.ts"
+const merging = "src/supervision/merging.ts"
+
+export const moveMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "prepared-goes-live",
+    what: "a prepared copy serves without a commit while its living source holds the name",
+    rule: "R6, H7",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      "if (preparedFrom === undefined || isGone(preparedFrom)) return true",
+      "if (self !== undefined) return true"
+    ),
+    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H7]"]
+  },
+  {
+    id: "leave-without-timers",
+    what: "a node leaves in a scope that is closing, where no timer runs",
+    rule: "R6",
+    edits: edit("src/services/engine.ts", "Scope.fork(yield* Effect.scope)", "Effect.scope"),
+    seeds: [],
+    test: ["test/engine/handoff/leaving.test.ts", "ends at once if many changes of another node arrive meanwhile"]
+  },
+  {
+    id: "prepared-never-goes-live",
+    what: "a prepared copy whose source is gone waits for its commit for ever",
+    rule: "R6",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      "if (preparedFrom === undefined || isGone(preparedFrom)) return true",
+      "if (preparedFrom === undefined && isGone(self)) return true"
+    ),
+    test: ["test/protocol/claims.test.ts", ""]
+  },
+  {
+    id: "withdrawn-offer-taken",
+    what: "a prepared copy ignores that its source has resumed above the offer",
+    rule: "R6, H7",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      "if (source !== undefined && source.successor !== self && source.continuity <= prepared.continuity) {",
+      "if (source !== undefined && source.successor !== self && source.epoch < 0) {"
+    ),
+    seeds: [3],
+    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H7]"]
+  },
+  {
+    id: "late-offer-waited-for",
+    what: "all wait for a copy whose offer was withdrawn, after the next target has died",
+    rule: "R6, H7",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      `  if (isOver && !local.isGone(local.preparedFrom!)) return { _tag: "Close" }\n`,
+      ""
+    ),
+    test: ["test/engine/handoff/offersTakenBack.test.ts", "placed by name"]
+  },
+  {
+    id: "late-offer-of-a-quorum",
+    what: "a copy with a withdrawn offer at the same epoch ignores that the name was given to another node",
+    rule: "R6, H7",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      "if (source.epoch > prepared.epoch || isGivenAway(source, local)) return true",
+      "if (source.epoch > prepared.epoch) return true"
+    ),
+    test: ["test/engine/handoff/offersTakenBack.test.ts", "with a quorum"]
+  },
+  {
+    id: "kept-not-said",
+    what: "a process that continues from a source's stored state doesn't say so, and an earlier offer replaces it",
+    rule: "R6, H7",
+    edits: edit("src/supervision/takeover.ts", "merged: recalled?.merged ?? []", "merged: []"),
+    test: ["test/engine/handoff/offersTakenBack.test.ts", "the late copy learns of the running one"]
+  },
+  {
+    id: "released-is-orphan",
+    what: "the home starts a released name from its args before its successor's claim has arrived",
+    rule: "R6, R8",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      `mode === "released" && (successor === undefined || isGone(successor) || (successor === self && mine === undefined))`,
+      `mode === "released" && (successor === undefined || isGone(successor) || mine === undefined || self !== successor)`
+    ),
+    test: ["test/protocol/claims.test.ts", "decide R8"]
+  },
+  {
+    id: "resume-not-above",
+    what: "the source of a failed move serves again at its old epoch, below the offered one",
+    rule: "R6, H7",
+    edits: [
+      ...edit(
+        mover,
+        "const epoch = Math.max(this.#core.names.nextEpoch(sworm, name), offered + 1)",
+        "const epoch = Math.min(claim.epoch, offered)"
+      ),
+      ...edit(
+        "src/protocol/rules/decide.ts",
+        `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
+        `if (top.claim.mode === "prepared" && !elsewhere) return undefined`
+      )
+    ],
+    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H7]"]
+  },
+  {
+    id: "resume-below-prepared",
+    what: "a source whose name is prepared elsewhere serves again below that copy",
+    rule: "R6, H7",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
+      `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: mine.epoch }`
+    ),
+    test: ["test/protocol/claims.test.ts", ""]
+  },
+  {
+    id: "no-resume-below-prepared",
+    what: "a source whose name is prepared elsewhere, without a current move, doesn't resume",
+    rule: "R6, H7",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
+      `if (top.claim.mode === "prepared" && !elsewhere) return undefined`
+    ),
+    test: ["test/protocol/claims.test.ts", ""]
+  },
+  {
+    id: "frozen-stays",
+    what: "a frozen copy whose claim is first again stays frozen",
+    rule: "R6, R7",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      `if (running === "frozen") return { _tag: "Resume", epoch }`,
+      `if (running === "frozen") return undefined`
+    ),
+    test: ["test/protocol/claims.test.ts", "decide R6"]
+  },
+  {
+    id: "frozen-loser-stays",
+    what: "a copy that was frozen to be merged stays frozen when the surviving one is gone",
+    rule: "R4, R7, H18",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      `return running !== "no" ? {`,
+      `return running === "live" ? {`
+    ),
+    test: ["test/protocol/claims.test.ts", "decide R4"]
+  },
+  {
+    id: "resume-without-epoch",
+    what: "a frozen copy that is first again serves at its old epoch",
+    rule: "R6",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      `if (running === "frozen") return { _tag: "Resume", epoch }`,
+      `if (running === "frozen") return { _tag: "Resume", epoch: top.claim.epoch }`
+    ),
+    test: ["test/protocol/claims.test.ts", ""]
+  },
+  {
+    id: "moved-and-kept",
+    what: "the source of a move doesn't close its copy when it releases its claim",
+    rule: "R6, H7",
+    edits: edit(
+      mover,
+      `Effect.flatMapEager(process.closeNow("Moved", options.handoffTimeoutMs), `,
+      "Effect.flatMapEager(Exit.void, "
+    ),
+    seeds: [1]
+  },
+  {
+    id: "answers-not-moved",
+    what: "the answers to earlier calls don't move with a process",
+    rule: "H21, H22",
+    edits: edit(
+      "src/image/handled.ts",
+      "  if (withAnswers) dispatch.absorb(",
+      "  if (withAnswers && !isAll) dispatch.absorb("
+    ),
+    test: ["test/engine/handoff/whatMovesAlong.test.ts", "[R6] [H21]"]
+  },
+  {
+    id: "waiting-not-moved",
+    what: "the messages that wait at the source aren't sent with the commit",
+    rule: "R6",
+    edits: edit(mover, "forwardedOf(process.takeWaiting(), ", "forwardedOf(process.takeWaiting().slice(0, 0), "),
+    test: ["test/engine/handoff/whatMovesAlong.test.ts", "[R6] casts"]
+  },
+  {
+    id: "group-without-ledger",
+    what: "processes that move together leave their earlier answers behind",
+    rule: "R6, H21",
+    edits: edit(
+      mover,
+      "const handled = encodeHandled(parts, sworm, name, process, { floors })",
+      "const handled = [[], [], floors]"
+    ),
+    test: [
+      "test/engine/handoff/together.test.ts",
+      "[H21] moves the answers of its processes along, so that late copies of calls aren't executed"
+    ]
+  },
+  {
+    id: "group-waits-for-slow",
+    what: "a process with a slow init delays those that move with it",
+    rule: "R6",
+    edits: edit("src/handoff/packing.ts", " && !core.launcher.slow.has(type)", ""),
+    test: ["test/engine/handoff/together.test.ts", "isn't delayed by a process whose init never ends on the target"]
+  },
+  {
+    id: "settled-at-work",
+    what: "a superseded copy sends its state while it handles a message",
+    rule: "R7",
+    edits: edit(
+      "src/supervision/conflict.ts",
+      "process?.freeze() ?? Effect.void",
+      "Effect.sync(() => process?.freezeNow())"
+    ),
+    test: [
+      "test/engine/supervision/settledTogether.test.ts",
+      "are merged after their current messages, with the changes that these make"
+    ]
+  },
+  {
+    id: "settle-waits-for-busy",
+    what: "a superseded copy that handles a message delays those that are sent with it",
+    rule: "R7",
+    edits: edit("src/supervision/conflict.ts", " || !process.freezesAtOnce", ""),
+    test: ["test/engine/supervision/settledTogether.test.ts", "are merged without waiting for one that is busy"]
+  },
+  {
+    id: "loser-never-closes",
+    what: "a superseded copy never finds out that it was merged, and doesn't close",
+    rule: "R7, H18",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      `    if (top.claim.merged.includes(claimId(mine.epoch, self))) return { _tag: "Close" }\n`,
+      ""
+    ),
+    seeds: [1],
+    test: [
+      "test/engine/supervision/split.test.ts",
+      "[D1] leaves one copy of each name, the one that has existed for longer"
+    ]
+  },
+  {
+    id: "loser-closes-at-once",
+    what: "a superseded copy closes before the surviving one has its state",
+    rule: "R7, H18",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      "if (top.claim.merged.includes(claimId(mine.epoch, self)))",
+      "if (serves(top) || top.claim.merged.includes(claimId(mine.epoch, self)))"
+    ),
+    test: [
+      "test/engine/supervision/split.test.ts",
+      "[D1] leaves one copy of each name, the one that has existed for longer"
+    ]
+  },
+  {
+    id: "settle-without-epoch",
+    what: "the surviving copy keeps its epoch after a merge",
+    rule: "R7",
+    edits: edit(
+      merging,
+      "const epoch = Math.max(core.names.nextEpoch(sworm, name), theirs.claim.epoch + 1)",
+      "const epoch = claim.epoch"
+    ),
+    test: [
+      "test/engine/registration/onceOnly.test.ts",
+      "leaves nothing of the closed copy after the merge"
+    ]
+  },
+  {
+    id: "settle-without-union",
+    what: "the surviving copy doesn't take over the other's registrations",
+    rule: "R7, H16",
+    edits: edit(
+      merging,
+      "registrations: union(claim.registrations, theirs.claim.registrations)",
+      "registrations: claim.registrations"
+    ),
+    seeds: [1],
+    test: ["test/engine/registration/onceOnly.test.ts", "[R7] [H16] [R8]"]
+  },
+  {
+    id: "settle-twice",
+    what: "a superseded copy that repeats its request is merged again",
+    rule: "R7, H18",
+    edits: edit(
+      merging,
+      "      if (claim.merged.includes(id)) return this.#kept(process, id)\n",
+      ""
+    ),
+    test: ["test/engine/supervision/mergedOnce.test.ts", "[R7] [H18]"]
+  },
+  {
+    id: "shorter-life-stays",
+    what: "the state that has existed for a shorter time survives a merge",
+    rule: "R7, H6",
+    edits: edit(
+      "src/image/merge.ts",
+      "isBehind : theirs.continuity < mine.continuity",
+      "isBehind : theirs.continuity > mine.continuity"
+    ),
+    test: [
+      "test/engine/supervision/split.test.ts",
+      "[D1] leaves one copy of each name, the one that has existed for longer"
+    ]
+  },
+  {
+    id: "no-fast-forward",
+    what: "within one lineage, a copy that has changed nothing replaces one with acknowledged changes",
+    rule: "R7",
+    edits: edit("src/image/merge.ts", "mine.continuity ? isBehind :", "mine.continuity ? false :"),
+    test: ["test/engine/snapshots/fastForward.test.ts", "if the other side has only read it"]
+  },
+  {
+    id: "fast-forward-over-changes",
+    what: "a copy counts as behind another one, though it has acknowledged changes of its own",
+    rule: "R7",
+    edits: edit(
+      "src/process/processSnapshots.ts",
+      "if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId",
+      ""
+    ),
+    test: ["test/engine/snapshots/fastForward.test.ts", "has the changes of the other side"]
+  },
+  {
+    id: "groups-not-merged",
+    what: "the surviving copy doesn't take over the other's groups",
+    rule: "R7, H28",
+    edits: edit(merging, "groups: union(claim.groups, theirs.claim.groups)", "groups: claim.groups"),
+    test: ["test/engine/supervision/merging.test.ts", "[H28]"]
+  }
+]

@@ -1,0 +1,121 @@
+/** Mutants of refused moves, and of what is reported to operators. */
+import { edit, type Mutant } from "./mutant.ts"
+
+export const reportMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "refusal-interrupts-run",
+    what: "`run` is interrupted before `beginHandoff` refuses",
+    rule: "R6",
+    edits: edit("src/handoff/packing.ts", "process.freezeMailbox()", "process.freeze()"),
+    test: ["test/engine/handoff/refusedMoves.test.ts", "is not interrupted by a move that it refuses"]
+  },
+  {
+    id: "first-answer-final",
+    what: "a move carries the state from before the end of `run`",
+    rule: "R6",
+    edits: edit("src/handoff/packing.ts", " && stillHolds(first, process)", ""),
+    test: ["test/engine/handoff/refusedMoves.test.ts", "the state that the end of run has left"]
+  },
+  {
+    id: "early-refusal-binds",
+    what: "a refusal during `run` keeps a process on a node that leaves",
+    rule: "R6",
+    edits: edit("src/handoff/leaving.ts", "if (refusedWithRun.delete(process)) staying.delete(process)", ""),
+    test: ["test/engine/handoff/refusedMoves.test.ts", "when its node leaves"]
+  },
+  {
+    id: "held-lines-uncounted",
+    what: "warnings that were held back are not counted",
+    rule: "reports",
+    edits: edit("src/util/log.ts", "lines.count + 1", "lines.count"),
+    test: ["test/engine/supervision/reports.test.ts", "are counted, also if no other follows"]
+  },
+  {
+    id: "paused-cast-silent",
+    what: "a cast to a process that pauses is dropped silently",
+    rule: "reports",
+    edits: edit("src/calls/castReceiver.ts", "process.isPaused", "false"),
+    test: ["test/engine/supervision/reports.test.ts", "a cast to a process that pauses"]
+  },
+  {
+    id: "reset-drop-silent",
+    what: "`reset` drops a state silently",
+    rule: "reports",
+    edits: edit("src/supervision/resetting.ts", "this.#reportDrop(process.ref)", ""),
+    test: ["test/engine/supervision/reports.test.ts", "a state that reset drops"]
+  },
+  {
+    id: "conflict-drop-silent",
+    what: "a conflict drops a state silently",
+    rule: "reports",
+    edits: edit("src/snapshots/mergeInto.ts", "merged === mine || !isBehind", "false"),
+    test: ["test/engine/supervision/reports.test.ts", "a state that a conflict drops"]
+  },
+  {
+    id: "staying-drop-silent",
+    what: "a state that refuses to move ends silently with its node",
+    rule: "reports",
+    edits: edit("src/handoff/losses.ts", "core.staying.has(process) &&", "false &&"),
+    test: ["test/engine/supervision/reports.test.ts", "refuses to leave with its node"]
+  },
+  {
+    id: "stored-state-called-lost",
+    what: "a state that has a snapshot is reported as lost",
+    rule: "reports",
+    edits: edit("src/handoff/unreadableStates.ts", "isLost(core, process)", "true"),
+    test: ["test/engine/handoff/unfitStates.test.ts", "its last snapshot continues when its node leaves"]
+  },
+  {
+    id: "failover-told-as-move",
+    what: "the history shows the death of a node as a move",
+    rule: "reports",
+    edits: edit("src/registry/history.ts", "endReason, fate })", "endReason })"),
+    test: ["test/engine/supervision/reports.test.ts", "the history has timers"]
+  },
+  {
+    id: "problems-not-requested",
+    what: "`doctor` shows the problems of the asked node only",
+    rule: "reports",
+    edits: edit(
+      "src/inspection/conditions.ts",
+      "condition: own(engine, withProblems)",
+      "condition: own(engine, false)"
+    ),
+    test: ["test/engine/process/turns/operating.test.ts", "is reported by another node"]
+  },
+  {
+    id: "unreadable-unreported",
+    what: "`status` is silent about a state that no node can read",
+    rule: "reports",
+    edits: edit("src/inspection/problems.ts", "why === undefined || storeTrouble", "why !== undefined || storeTrouble"),
+    test: ["test/engine/process/turns/operating.test.ts", "is reported by every node"]
+  },
+  {
+    id: "store-wait-unexplained",
+    what: "`explain` is silent about a turn that waits for the store",
+    rule: "reports",
+    edits: edit("src/inspection/explain.ts", "holdUp ?? explanation.why", "explanation.why"),
+    test: ["test/engine/process/turns/operating.test.ts", "is named with advice"]
+  },
+  {
+    id: "passive-try-again",
+    what: "`restart` of a passive process advises to try again",
+    rule: "reports",
+    edits: edit("src/inspection/restarting.ts", "? PASSIVE :", "? BUSY :"),
+    test: ["test/engine/process/turns/operating.test.ts", "has nothing to restart"]
+  },
+  {
+    id: "store-away-unrepeatable",
+    what: "a call with a key is not `Repeatable` while a store is away",
+    rule: "reports",
+    edits: edit("src/calls/repeatable.ts", "new KeyedStoreUnavailable(", "new StoreUnavailable("),
+    test: ["test/engine/process/turns/operating.test.ts", "which is Repeatable if the message has a key"]
+  },
+  {
+    id: "reset-without-copy",
+    what: "`reset` overwrites an unreadable state without a copy",
+    rule: "rule 1",
+    edits: edit("src/supervision/takeover.ts", "isAnew && !dropsState", "false"),
+    test: ["test/engine/process/turns/operating.test.ts", "reset keeps a copy of it"]
+  }
+]

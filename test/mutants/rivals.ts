@@ -1,0 +1,36 @@
+/** Faults in the meeting of a copy with one that has started on the other side of a split. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const bothRegister = "test/engine/process/turns/bothRegister.test.ts"
+const secondCluster = "test/engine/process/turns/secondCluster.test.ts"
+
+export const rivalMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "second-registration-written",
+    what: "the later of two registrations replaces the record by its epoch",
+    rule: "rule 5",
+    edits: edit("src/protocol/rules/durableNames.ts", "!isLater || isSecond", "!isLater"),
+    test: [bothRegister, "if the other record arrives"]
+  },
+  {
+    id: "blank-survivor-wins",
+    what: "a surviving copy that has stored nothing drops the other's state",
+    rule: "rule 5",
+    edits: edit("src/snapshots/mergeInto.ts", "isBlank(process, claim) && other", "false && other"),
+    test: [bothRegister, "heals before that record arrives"]
+  },
+  {
+    id: "blank-superseded-wins",
+    what: "a superseded copy that has stored nothing replaces the other's state",
+    rule: "rule 5",
+    edits: edit("src/supervision/conflict.ts", "surviving?.continuity ?? 0", "0"),
+    test: [bothRegister, "heals before that record arrives"]
+  },
+  {
+    id: "fence-climbed-by-ones",
+    what: "a copy needs days to get past a fence",
+    rule: "rule 5",
+    edits: edit("src/protocol/rules/rows.ts", "version: guess,", "version: version + 1,"),
+    test: [secondCluster, "gets past the fence"]
+  }
+]

@@ -1,0 +1,387 @@
+/** Faults in the rules of stored sends. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const lane = "src/sends/lane.ts"
+const outbox = "src/sends/outbox.ts"
+const receiving = "src/sends/receiving.ts"
+const requirements = "src/sends/requirements.ts"
+const steps = "src/sends/steps.ts"
+const storedSends = "src/sends/storedSends.ts"
+const rules = "src/protocol/rules/sends.ts"
+const names = "src/protocol/rules/durableNames.ts"
+const sends = "test/engine/sends/sends.test.ts"
+const repeated = "test/engine/sends/repeated.test.ts"
+const bounds = "test/engine/sends/bounds.test.ts"
+const ends = "test/engine/sends/ends.test.ts"
+const layers = "test/engine/sends/layers.test.ts"
+const pure = "test/protocol/sends.test.ts"
+
+export const sendMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "send-before-commit",
+    what: "a send leaves before its turn is stored",
+    rule: "sends: turn",
+    edits: edit(
+      outbox,
+      "this.process.snapshots?.lastImage?.ledger?.pending ?? []",
+      "ledgerOf(this.process)?.pending ?? []"
+    ),
+    test: [sends, "is gone with a turn that dies"]
+  },
+  {
+    id: "send-after-turn",
+    what: "a fiber sends after the end of its handler",
+    rule: "sends: turn",
+    edits: edit(storedSends, "turn === undefined || !process.isInTurn(turn)", "turn === undefined"),
+    test: [sends, "has outlived its handler"]
+  },
+  {
+    id: "send-untraced",
+    what: "the handler of a send begins a trace of its own",
+    rule: "sends: turn",
+    edits: edit(receiving, "decodeSpan(send.span)", "decodeSpan(null)"),
+    test: [sends, "continues the trace"]
+  },
+  {
+    id: "send-handled-again",
+    what: "a receiver handles a send that it has on record",
+    rule: "sends: once",
+    edits: edit(receiving, "number <= (record?.number ?? -1)", "number < (record?.number ?? -1)"),
+    test: [repeated, "is delivered again after the loss of all nodes"]
+  },
+  {
+    id: "send-overtakes",
+    what: "a send goes before earlier ones",
+    rule: "sends: once",
+    edits: edit(rules, "[...ledger.pending, send]", "[send, ...ledger.pending]"),
+    test: [pure, "keeps its sends in the order"]
+  },
+  {
+    id: "send-forgotten-is-new",
+    what: "a number that the receiver has forgotten counts as new",
+    rule: "sends: once",
+    edits: edit(rules, "number > ledger.forgottenNumber", "number >= ledger.forgottenNumber"),
+    test: [pure, "in random histories"]
+  },
+  {
+    id: "send-ticket-for-ever",
+    what: "a ticket holds after the receiver has forgotten a later send",
+    rule: "sends: once",
+    edits: edit(rules, " && ledger.forgottenSerial <= proof.ticket", ""),
+    test: [pure, "in random histories"]
+  },
+  {
+    id: "send-to-any-lineage",
+    what: "a proof for one process holds for a later one of its name",
+    rule: "sends: once",
+    edits: edit(rules, "proof?.continuity === continuity &&", "proof !== undefined &&"),
+    test: [pure, "takes a send for new, or doubts it"]
+  },
+  {
+    id: "send-never-doubted",
+    what: "a receiver takes any send of an unknown sender",
+    rule: "sends: once",
+    edits: edit(
+      receiving,
+      "Rules.isNew(ledger, continuity, sends[0]!.number, proof)",
+      "Rules.isNew(ledger, continuity, Infinity, proof)"
+    ),
+    test: [repeated, "takes no late copy"]
+  },
+  {
+    id: "send-forgotten-unasked",
+    what: "a receiver forgets a sender that doesn't answer",
+    rule: "sends: once",
+    edits: edit("src/sends/senders.ts", 'reached._tag !== "Unknown"', "true"),
+    test: [repeated, "stays on record for as long"]
+  },
+  {
+    id: "send-life-reused",
+    what: "all copies of a sender have one life",
+    rule: "sends: once",
+    edits: edit(storedSends, "`${this.#parts.core.parts.node.section}/${++this.#lives}`", "process.name"),
+    test: [repeated, "restored from a backup"]
+  },
+  {
+    id: "send-number-by-clock",
+    what: "numbers go back with the clock",
+    rule: "sends: once",
+    edits: edit(
+      rules,
+      "Math.max(last + 1, Math.floor(wallMs) * NUMBERS_PER_MS)",
+      "Math.floor(wallMs) * NUMBERS_PER_MS"
+    ),
+    test: [pure, "in random histories"]
+  },
+  {
+    id: "send-follows-alias",
+    what: "a repetition follows an alias to another process",
+    rule: "sends: once",
+    edits: edit(lane, "name: first.pinned ?? first.name,", "name: first.name,"),
+    test: [repeated, "to which its alias has passed"]
+  },
+  {
+    id: "send-unreadable-returns",
+    what: "a send that its receiver can't decode is refused",
+    rule: "sends: once",
+    edits: edit(
+      receiving,
+      "later(`its node can't read the send: ${why}. It is kept for a program that can`)",
+      '{ _tag: "Refused", refusal: { reason: "Crashed", detail: why } }'
+    ),
+    test: [repeated, "keeps it and those behind it"]
+  },
+  {
+    id: "send-never-starts",
+    what: "a send with args doesn't start its receiver",
+    rule: "sends: once",
+    edits: edit(lane, "const mayStart = send.start !== undefined &&", "const mayStart = send.start === null &&"),
+    test: [sends, "starts its receiver"]
+  },
+  {
+    id: "send-half-handled",
+    what: "a send that comes back keeps its changes",
+    rule: "sends: return",
+    edits: edit(
+      steps,
+      "this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))",
+      ""
+    ),
+    test: [sends, "leaves no change in place"]
+  },
+  {
+    id: "send-changed-in-place",
+    what: "a send that comes back keeps its changes in place",
+    rule: "sends: return",
+    edits: edit(
+      steps,
+      "this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))",
+      "this.#turn.undo()"
+    ),
+    test: [sends, "leaves no change in place"]
+  },
+  {
+    id: "send-refusal-unrecorded",
+    what: "a refused send counts as handled when it is repeated",
+    rule: "sends: return",
+    edits: edit(receiving, "refusal: obstacle?.refusal }", "refusal: undefined }"),
+    test: [sends, "is kept while returned dies"]
+  },
+  {
+    id: "send-returns-again",
+    what: "a send that has come back stays pending",
+    rule: "sends: return",
+    edits: edit(outbox, "Rules.withoutRefused(ledger, send)", "ledger"),
+    test: [sends, "leaves no change in place"]
+  },
+  {
+    id: "send-dies-for-ever",
+    what: "a send whose handler dies never comes back",
+    rule: "sends: return",
+    edits: edit(lane, "attempts.deaths++", "attempts.deaths"),
+    test: [sends, "comes back once as"]
+  },
+  {
+    id: "send-unknown-as-absent",
+    what: "a send to a name that was ended by force comes back as not handled",
+    rule: "sends: return",
+    edits: edit(lane, "mayHaveArrived === false) return goOn()", "mayHaveArrived !== true) return goOn()"),
+    test: [repeated, "comes back as OutcomeUnknown"]
+  },
+  {
+    id: "send-repeated-unfenced",
+    what: "a delivery is repeated without a fenced write",
+    rule: "sends: fencing",
+    edits: edit(lane, "for (const own of owns) own.isTried = true", ""),
+    test: [repeated, "only after a fenced write"]
+  },
+  {
+    id: "send-done-unfenced",
+    what: "an outdated copy says that it is done with a send",
+    rule: "sends: fencing",
+    edits: edit(outbox, "if (!hasHadIt) changeLedger(this.process, Rules.touched)", ""),
+    test: [repeated, "vouches for a send of another copy"]
+  },
+  {
+    id: "send-refused-unfenced",
+    what: "an outdated copy of a receiver sends a send back",
+    rule: "sends: fencing",
+    edits: edit(receiving, "if (unfit === undefined) changeLedger(process, Rules.touched)", ""),
+    test: [repeated, "of another type refuses"]
+  },
+  {
+    id: "send-returned-by-other",
+    what: "a copy takes a send back that another has found undeliverable",
+    rule: "sends: fencing",
+    edits: edit(outbox, " || copy !== this.copy", ""),
+    test: [repeated, "on the word of another copy"]
+  },
+  {
+    id: "send-before-mark",
+    what: "a send is stored before its name is marked",
+    rule: "sends: marks",
+    edits: edit("src/commit/recordWriter.ts", " || isInUse(taken.image.ledger)", ""),
+    test: [repeated, "before its name is marked"]
+  },
+  {
+    id: "send-not-due",
+    what: "a name with sends is not woken after the loss of all nodes",
+    rule: "sends: marks",
+    edits: edit(names, "hasSends === true ? wallMs : leaseMs", "leaseMs"),
+    test: [repeated, "is delivered again after the loss of all nodes"]
+  },
+  {
+    id: "send-mark-overwritten",
+    what: "a new holder removes the mark before it has stored its state",
+    rule: "sends: marks",
+    edits: edit(names, "keepsMark === true && wasMarked ?", "false ?"),
+    test: ["test/protocol/durableNames.test.ts", "keeps it until the next holder"]
+  },
+  {
+    id: "send-mark-lingers",
+    what: "a record keeps the mark that its claim has lost",
+    rule: "sends: marks",
+    edits: edit("src/durableNames/nameWriter.ts", "hasKeptMark(after, pending.write)", "false"),
+    test: [ends, "removes the mark from its record"]
+  },
+  {
+    id: "send-first-ledger",
+    what: "a new ledger takes sends from before it for new",
+    rule: "sends: marks",
+    edits: edit(rules, "lastSerial: now, forgottenNumber: now,", "lastSerial: now,"),
+    test: [pure, "doubts the sends and tickets from before it"]
+  },
+  {
+    id: "send-forced-unreported",
+    what: "an end by force is not reported",
+    rule: "sends: ends",
+    edits: edit("src/durableNames/nameWriter.ts", "isForced && pending.isReported !== true", "false"),
+    test: [repeated, "is reported once if it is ended by force"]
+  },
+  {
+    id: "send-mark-unseen",
+    what: "nodes of earlier releases can start a process with sends",
+    rule: "sends: marks",
+    edits: edit("src/protocol/wire/entries.ts", "encodeSpec(markedSpec(claim.spec, claim))", "encodeSpec(claim.spec)"),
+    test: ["test/protocol/sendsWire.test.ts", "earlier releases don't host"]
+  },
+  {
+    id: "send-count-unbounded",
+    what: "a process has any number of pending sends",
+    rule: "sends: bounds",
+    edits: edit(rules, "pending.length < factor * MAX_PENDING_SENDS &&", ""),
+    test: [pure, "has room, or none"]
+  },
+  {
+    id: "send-bytes-unbounded",
+    what: "pending sends have any size together",
+    rule: "sends: bounds",
+    edits: edit(rules, "<= factor * MAX_PENDING_BYTES", "<= Infinity"),
+    test: [pure, "has room, or none"]
+  },
+  {
+    id: "send-size-unbounded",
+    what: "a send has any size",
+    rule: "sends: bounds",
+    edits: edit("src/sends/payloads.ts", "if (bytes > MAX_SEND_BYTES)", "if (bytes < 0)"),
+    test: [bounds, "of one send is limited"]
+  },
+  {
+    id: "send-senders-unbounded",
+    what: "a receiver remembers any number of senders",
+    rule: "sends: bounds",
+    edits: edit(receiving, ">= Rules.MAX_SENDERS)", ">= Infinity)"),
+    test: [bounds, "lets a further one wait"]
+  },
+  {
+    id: "send-overload-answered",
+    what: "a keyed call whose turn had no room is remembered as answered",
+    rule: "sends: bounds",
+    edits: edit("src/process/keyedCalls.ts", " || turn?.isOverloaded === true", ""),
+    test: [bounds, "leaves no answer of a keyed call"]
+  },
+  {
+    id: "send-full-as-death",
+    what: "a send to a receiver with a full outbox counts as a death",
+    rule: "sends: bounds",
+    edits: edit(receiving, "isOverloaded ? Rules.whenFull(depths()) : undefined", "undefined"),
+    test: [bounds, "wait for room"]
+  },
+  {
+    id: "send-circle-waits",
+    what: "full outboxes in a circle wait for ever",
+    rule: "sends: bounds",
+    edits: edit(lane, "attempts.depth = obstacle.depth", ""),
+    test: [bounds, "in a circle"]
+  },
+  {
+    id: "send-returned-no-room",
+    what: "returned has no more room than other handlers",
+    rule: "sends: bounds",
+    edits: edit(outbox, "this.#returning.add(turn)", ""),
+    test: [bounds, "has room for the sends of returned"]
+  },
+  {
+    id: "send-receipt-written",
+    what: "each receipt costs a write",
+    rule: "sends: bounds",
+    edits: edit(storedSends, "if (quietMs < WRITE_AFTER_MS) return", ""),
+    test: [bounds, "costs two writes"]
+  },
+  {
+    id: "send-stop-at-once",
+    what: "stop doesn't wait for pending sends",
+    rule: "sends: ends",
+    edits: edit(storedSends, "if (!this.#isBound(process)) return false", "if (process !== undefined) return false"),
+    test: [ends, "delivers its sends first"]
+  },
+  {
+    id: "send-unregister-at-once",
+    what: "unregister and the end of a lease don't wait for pending sends",
+    rule: "sends: ends",
+    edits: edit("src/registration/unregister.ts", "return process.settleSends()", "return undefined"),
+    test: [ends, "delivers its sends first"]
+  },
+  {
+    id: "send-refund-silent",
+    what: "a refund into the state of an ending process is not reported",
+    rule: "sends: ends",
+    edits: edit(outbox, "onRefund!(send)", "void send"),
+    test: [ends, "delivers its sends first"]
+  },
+  {
+    id: "send-reset-silent",
+    what: "reset drops the sends of a running process without a report",
+    rule: "sends: ends",
+    edits: edit("src/process/localProcess.ts", "this.#owner.sends?.dropped(this)", ""),
+    test: [ends, "drops the pending sends of a running process"]
+  },
+  {
+    id: "send-takeover-silent",
+    what: "reset drops the sends of a process that no node runs without a report",
+    rule: "sends: ends",
+    edits: edit("src/supervision/takeover.ts", "isDropped && latest.from.extras?.hasSends === true", "false"),
+    test: [ends, "that no node can start"]
+  },
+  {
+    id: "send-from-unfit",
+    what: "a sender that can't keep the promise is accepted",
+    rule: "sends: layers",
+    edits: edit(requirements, 'whyTypeIsUnfit(id, names === "durable", type) ??\n', "\n"),
+    test: [layers, "is refused if either end has"]
+  },
+  {
+    id: "send-to-merging",
+    what: "the code of a receiver is not checked",
+    rule: "sends: layers",
+    edits: edit(requirements, "hosted ?? receiver.type", "receiver.type"),
+    test: [layers, "is refused if either end has"]
+  },
+  {
+    id: "send-store-unfenced",
+    what: "a store without conditional writes is accepted",
+    rule: "sends: layers",
+    edits: edit(requirements, "          (isFenced ? undefined : NOT_FENCED) ??\n", ""),
+    test: [layers, "without a store that has conditional writes"]
+  }
+]

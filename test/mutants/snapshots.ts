@@ -1,0 +1,158 @@
+/** Faults in snapshots: no acknowledged change is lost with a node, and no ended state returns. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const table = "src/protocol/rules/snapshots.ts"
+const when = "src/process/processSnapshots.ts"
+const where = "src/snapshots/replication.ts"
+const recall = "src/snapshots/recall.ts"
+const catchUp = "test/engine/snapshots/outdatedState.test.ts"
+const tests = "test/engine/snapshots/snapshots.test.ts"
+
+export const snapshotMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "snapshot-no-promise",
+    what: "a replica accepts snapshots of a copy after another has taken over",
+    rule: "H23",
+    edits: edit(
+      table,
+      '    if (held !== undefined && snapshot.epoch < held.promised) return "stale"\n',
+      ""
+    ),
+    test: [
+      "test/protocol/snapshots.test.ts",
+      "refuses snapshots below the epoch that it has promised, which only rises"
+    ]
+  },
+  {
+    id: "snapshot-newest-only",
+    what: "only the newest snapshot of both sides of a split counts",
+    rule: "H23, R7",
+    edits: edit(
+      table,
+      "    if (before === undefined || isNewer(one, before)) newest.set(one.holder, one)",
+      "    if (newest.size === 0 || (before !== undefined && isNewer(one, before))) newest.set(one.holder, one)"
+    ),
+    test: ["test/protocol/snapshots.test.ts", "are the newest snapshots of holders whose state has gone into no other"]
+  },
+  {
+    id: "answer-before-kept",
+    what: "a call is answered before its state is stored",
+    rule: "H23",
+    edits: edit(when, "this.isEachCall ? new TurnCommits", "this.plan.everyMs < 0 ? new Commits"),
+    test: [tests, "survives the loss of one node after the other, with everything acknowledged"]
+  },
+  {
+    id: "snapshot-not-kept-anew",
+    what: "a lost replica isn't replaced",
+    rule: "H23",
+    edits: edit(where, "    if (listed !== undefined) this.#compare(process, listed)\n", ""),
+    test: [tests, "gets a new replica when one is lost, without any call"]
+  },
+  {
+    id: "kept-by-whom-it-was",
+    what: "the choice of replicas ignores members that have changed while a state was being sent",
+    rule: "H23",
+    edits: edit("src/snapshots/replication.ts", "    this.#compare(process, nodes)\n", ""),
+    test: ["test/engine/snapshots/promises.test.ts", "has one copy with its state after the sides have met"]
+  },
+  {
+    id: "ended-comes-back",
+    what: "a replica keeps the state of an ended name, and returns it to the next registration",
+    rule: "H23, R2",
+    edits: [
+      {
+        file: recall,
+        find: "one.epoch > endedEpoch || (one === stored",
+        replace: "one.epoch > endedEpoch * 0 || (one === stored"
+      },
+      {
+        file: "src/snapshots/keptForOthers.ts",
+        find: "    if (top === undefined) return this.table.drop(key)\n",
+        replace: "    if (top === undefined) return\n"
+      },
+      { file: "src/snapshots/keptForOthers.ts", find: "kept.epoch <= view.endedEpoch || ", replace: "" }
+    ],
+    test: [tests, "is deleted with its registration: a new one starts from its args"]
+  },
+  {
+    id: "floors-not-moved",
+    what: "a move doesn't transfer the callers' floors",
+    rule: "R6, H21",
+    edits: edit(
+      "src/image/handled.ts",
+      "  for (const [caller, floor] of floors) dispatch.calls.settleBelow(caller, floor)\n",
+      ""
+    ),
+    test: ["test/engine/registration/onceOnly.test.ts", "a late copy of a call"]
+  },
+  {
+    id: "state-not-retained",
+    what: "the source of a move drops the state before the target serves",
+    rule: "R6",
+    edits: edit(
+      "src/handoff/source.ts",
+      "    if (packed.withState) this.#replication.retain(process, section, epoch, packed.state)\n",
+      ""
+    ),
+    test: ["test/engine/handoff/lossAtEachStep.test.ts", "its target"]
+  },
+  {
+    id: "debts-not-settled",
+    what: "acknowledged changes of a copy that was lost after a split aren't requested from its replicas",
+    rule: "H23, R7",
+    edits: [
+      { file: "src/supervision/reconciler.ts", find: "      else this.#mergeSnapshots(slot)\n", replace: "" },
+      { file: "src/snapshots/keptForOthers.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
+    ],
+    test: ["test/engine/snapshots/faults.test.ts", "returns"]
+  },
+  {
+    id: "nothing-found-is-all",
+    what: "the lack of a state at one epoch counts for earlier epochs, too",
+    rule: "H23, R7",
+    edits: edit("src/protocol/rules/snapshots.ts", "(gone.seq > 0 || seq === 0)", "gone.seq >= 0"),
+    test: ["test/protocol/snapshots.test.ts", "covers nothing of a holder without a snapshot, and says so"]
+  },
+  {
+    id: "debts-not-paid-here",
+    what: "a node that now runs the name doesn't merge the lost copy's state that it has stored itself",
+    rule: "H23, R7",
+    edits: edit("src/snapshots/keptForOthers.ts", "? this.#takeIn(sworm, name, unmerged)", "? Effect.void"),
+    test: ["test/engine/snapshots/faults.test.ts", "returns it although it was declared dead when it was asked"]
+  },
+  {
+    id: "outdated-copy-overwrites",
+    what: "a copy whose epoch has risen overwrites the stored changes of another copy",
+    rule: "H23",
+    edits: edit("src/protocol/rules/rows.ts", 'row.type === copy.type ? copy.resolution : "replace"', '"replace"'),
+    test: [catchUp, "when restarts have raised its epoch"]
+  },
+  {
+    id: "moved-copy-not-checked",
+    what: "the target of a move trusts that its source was not outdated",
+    rule: "H23",
+    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || cursor.hasMovedHere"),
+    test: [catchUp, "when moves have raised it"]
+  },
+  {
+    id: "moved-on-before-stored",
+    what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
+    rule: "H23",
+    edits: edit("src/handoff/packing.ts", "process.snapshots.isFirstDue", "false"),
+    test: [catchUp, "however quickly it moves on"]
+  },
+  {
+    id: "failover-ignores-store",
+    what: "a failover prefers an outdated copy's snapshot to the stored one",
+    rule: "H23",
+    edits: edit(recall, "? storedFirst(usable, stored) :", "? usable :"),
+    test: [catchUp, "finds an outdated snapshot above the stored one"]
+  },
+  {
+    id: "answers-without-state",
+    what: "a failover repeats answers of a snapshot whose state it has dropped",
+    rule: "H23",
+    edits: edit(recall, "withAnswers: taken.includes(one)", "withAnswers: true"),
+    test: [catchUp, "drops a snapshot with the answer"]
+  }
+]

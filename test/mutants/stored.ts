@@ -1,0 +1,194 @@
+/** Faults in how stored states are read before they are replaced, removed when their names end, and reported. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const ended = "test/engine/process/turns/ended.test.ts"
+const registeredAgain = "test/engine/process/turns/registeredAgain.test.ts"
+const reported = "test/engine/process/turns/reported.test.ts"
+const secondCluster = "test/engine/process/turns/secondCluster.test.ts"
+const undecodable = "test/engine/process/turns/undecodable.test.ts"
+const unreadStore = "test/engine/process/turns/unreadStore.test.ts"
+
+export const storedMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "later-run-known",
+    what: "a node that has restarted behind a partition counts as its earlier run, which has left",
+    rule: "rule 1",
+    edits: edit("src/snapshots/formerHolders.ts", "?? -Infinity) < bootOf(section)", "?? -Infinity) < 0"),
+    test: [secondCluster, "if the first cluster has overtaken it"]
+  },
+  {
+    id: "marker-not-inherited",
+    what: "the end of a second registration lets a copy of the first one write again",
+    rule: "rule 1",
+    edits: edit("src/protocol/rules/rows.ts", "union(before.ended, registrations,", "union(registrations,"),
+    test: ["test/protocol/rows.test.ts", "the last eight registrations"]
+  },
+  {
+    id: "late-end-removes",
+    what: "the late end of a registration removes the state of the next one",
+    rule: "rule 1",
+    edits: edit("src/durableNames/storedEnds.ts", "return record?.claim === undefined ?", "return true ?"),
+    test: [registeredAgain, "fails its earlier registration over"]
+  },
+  {
+    id: "outdated-end-leaves-state",
+    what: "the state stays if an outdated copy ends the name",
+    rule: "rule 1",
+    edits: edit("src/durableNames/storedEnds.ts", "Math.max(epoch, record?.epoch ?? 0)", "epoch"),
+    test: [secondCluster, "leaves no state"]
+  },
+  {
+    id: "slow-conflict-divides-image",
+    what: "after a long conflict, a state arrives without its answers, timers and sends",
+    rule: "rule 1",
+    edits: edit("src/supervision/conflict.ts", "return process.snapshots?.isEachCall === true ||", "return"),
+    test: ["test/engine/process/turns/slowConflict.test.ts", "takes most of settleTimeout"]
+  },
+  {
+    id: "late-end-hides",
+    what: "the late end of a registration makes the state of the next one invalid",
+    rule: "rule 1",
+    edits: edit("src/snapshots/recall.ts", " || isLiving(one))", ")"),
+    test: [registeredAgain, "fails its earlier registration over"]
+  },
+  {
+    id: "ended-copy-overwrites",
+    what: "a copy of an ended registration overwrites the state of the next one",
+    rule: "rule 1",
+    edits: edit("src/protocol/rules/rows.ts", 'row.head.ended)) return "end"', 'row.head.ended)) return "replace"'),
+    test: ["test/protocol/rows.test.ts", "nothing is lost or revived"]
+  },
+  {
+    id: "repeated-register-unstored",
+    what: "a repeated registration returns before its record is stored",
+    rule: "rule 1",
+    edits: edit("src/registration/register.ts", "wanted.attempts++ === 0", "wanted.attempts++ >= 0"),
+    test: [secondCluster, "returns only when its record is stored"]
+  },
+  {
+    id: "damaged-file-missing",
+    what: "a file with a wrong checksum counts as missing",
+    rule: "rule 1",
+    edits: edit(
+      "adapters/snapshots/store.ts",
+      "() => stored.get(sworm, name))",
+      "() => stored.get(sworm, name).catch(() => undefined))"
+    ),
+    test: [undecodable, "stays, and its name waits"]
+  },
+  {
+    id: "undecodable-overwritten",
+    what: "a copy goes on without a state that it needs and can't decode",
+    rule: "rule 1",
+    edits: edit("src/snapshots/snapshotMerger.ts", "    if (needed !== undefined) return needed\n", ""),
+    test: [undecodable, "is merged by a node that can decode it"]
+  },
+  {
+    id: "replica-overwrites-store",
+    what: "a copy that has started from a replica replaces a newer row",
+    rule: "rule 1",
+    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || !cursor.hasOrigin"),
+    test: [unreadStore, "takes a newer stored state in"]
+  },
+  {
+    id: "registered-state-as-other",
+    what: "the state from which a name was registered counts as that of another copy",
+    rule: "rule 1",
+    edits: edit("src/registration/start.ts", "process?.snapshots?.ancestry.comesAfter(recalled.after, true)", "void 0"),
+    test: [unreadStore, "from which the last holder was registered"]
+  },
+  {
+    id: "unsent-state-dropped",
+    what: "the snapshots of a copy that can't send its state are dropped",
+    rule: "rule 1",
+    edits: edit(
+      "src/supervision/merging.ts",
+      "      if (recalling !== undefined) return Effect.as(recalling, NOT_NOW)\n",
+      ""
+    ),
+    test: [reported, "has its last snapshot merged"]
+  },
+  {
+    id: "late-write-after-end",
+    what: "a write that is under way brings the state of an ended name back",
+    rule: "R2",
+    edits: edit(
+      "src/commit/erasure.ts",
+      "if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true)",
+      "if (false)"
+    ),
+    test: [ended, "does not bring the state back"]
+  },
+  {
+    id: "end-without-marker",
+    what: "the removal of a state lets a copy behind a partition write",
+    rule: "R2",
+    edits: edit("src/commit/erasure.ts", "if (mayRun && ", "if (false && "),
+    test: [ended, "acknowledges nothing after the end"]
+  },
+  {
+    id: "removal-not-awaited",
+    what: "a name is registered again while its state is being removed",
+    rule: "R2",
+    edits: edit(
+      "src/commit/erasure.ts",
+      "this.#core.closings.hold(pending.sworm, pending.name, ",
+      "this.#core.parts.fork("
+    ),
+    test: [ended, "takes nothing from the next registration"]
+  },
+  {
+    id: "removal-not-retried",
+    what: "a state stays if the store is away when its name ends",
+    rule: "R2",
+    edits: edit("src/commit/erasure.ts", "if (!isErased) this.#later(next, pauseMs)", ""),
+    test: [ended, "is removed when the store is back"]
+  },
+  {
+    id: "ended-state-inherited",
+    what: "a registration leaves the state of the one before in the store",
+    rule: "R2",
+    edits: edit("src/snapshots/recall.ts", "(yield* erase(this.#core, rows, process, end, afresh.base)) ?? ", ""),
+    test: [ended, "does not return to the next registration"]
+  },
+  {
+    id: "timer-dropped-silently",
+    what: "a conflict drops a timer without a report",
+    rule: "reports",
+    edits: edit(
+      "src/snapshots/droppedStates.ts",
+      "for (const timer of timers)",
+      "for (const timer of timers.slice(0, 0))"
+    ),
+    test: [reported, "is reported once"]
+  },
+  {
+    id: "unreachable-called-lost",
+    what: "a state behind a partition is reported as lost",
+    rule: "reports",
+    edits: edit("src/supervision/unreachableStates.ts", "if (away.length === 0)", "if (away.length >= 0)"),
+    test: [reported, "is unreachable, and not lost"]
+  },
+  {
+    id: "leaving-calls-stored-lost",
+    what: "a leaving node counts a state that the store has as lost",
+    rule: "reports",
+    edits: edit(
+      "src/handoff/losses.ts",
+      "  if (hasSnapshotStore && snapshots?.isEachCall === true) return false\n",
+      ""
+    ),
+    test: [reported, "that the store can't have"]
+  },
+  {
+    id: "sleeping-alias-taken",
+    what: "an alias is given without asking the name store",
+    rule: "R1",
+    edits: edit(
+      "src/registration/registrar.ts",
+      "spec !== undefined || !this.#core.parts.directory.isStored(sworm)",
+      "true"
+    ),
+    test: ["test/engine/durableNames/asleepOrAwake.test.ts", "keeps its alias"]
+  }
+]

@@ -1,0 +1,54 @@
+/** Mutants of durable names beside a strict backend. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const tests = "test/engine/durableNames/onStrictBackend.test.ts"
+const beside = "src/durableNames/besideAuthority.ts"
+
+export const strictNameMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "read-before-owning",
+    what: "a registration reads the stored state before its node owns the name",
+    rule: "sleep",
+    edits: edit("src/registration/start.ts", "authority === undefined || directory.isClaimed(sworm, name)", "true"),
+    test: [tests, "has its state read only by its owner"]
+  },
+  {
+    id: "erasures-share-version",
+    what: "the erasures of one transaction have one version, and the mark of one takes a later entry along",
+    rule: "sleep",
+    edits: edit("src/strict/mirror.ts", "return [key, version, undefined]", "return [key, to, undefined]"),
+    test: ["test/engine/strict/mirror.test.ts", "erased together with others"]
+  },
+  {
+    id: "option-not-asked",
+    what: "names sleep although a member lacks the option",
+    rule: "sleep",
+    edits: edit(
+      "src/requests/peers.ts",
+      "options.letsSleep !== false",
+      "true"
+    ),
+    test: [tests, "all names come back to memory"]
+  },
+  {
+    id: "foreign-end-unstored",
+    what: "the end of a name on a node without the store of names is not stored",
+    rule: "sleep",
+    edits: edit(beside, 'key.startsWith("n") ?', "false ?"),
+    test: [tests, "doesn't come back"]
+  },
+  {
+    id: "names-of-gossip-ignored",
+    what: "a strict backend ignores the names that a cluster on gossip has stored",
+    rule: "sleep",
+    edits: edit(beside, "found.length > 0 ?", "false ?"),
+    test: [tests, "keeps names, states and ends"]
+  },
+  {
+    id: "stale-claim-started",
+    what: "a strict backend starts a name from a claim that is older than its record",
+    rule: "sleep",
+    edits: edit("src/durableNames/staleClaims.ts", "record === undefined || claims.length === 0", "true"),
+    test: [tests, "starts no claim that is older than its record"]
+  }
+]

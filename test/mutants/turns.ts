@@ -1,0 +1,293 @@
+/** Faults in the rules of stored data: docs/guarantees.md numbers them. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const process = "src/process/localProcess.ts"
+const commits = "src/process/commits.ts"
+const listsOtherClaim = edit(
+  "src/supervision/outdatedCopies.ts",
+  "merged: claim.merged",
+  "merged: [...claim.merged, `${epoch}/${holder}`]"
+)
+const ancestry = "src/process/ancestry.ts"
+const timed = "src/process/timers/state.ts"
+const recall = "src/snapshots/recall.ts"
+const orders = "test/engine/process/turns/orders.test.ts"
+const atomic = "test/engine/process/turns/atomic.test.ts"
+const outdated = "test/engine/process/turns/outdated.test.ts"
+const timers = "test/engine/process/turns/timers.test.ts"
+
+const withoutUndo = edit(commits, "isUndone: storage.hasStore", "isUndone: false")
+
+export const turnMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "starts-without-store",
+    what: "a process starts from its args while the store is away",
+    rule: "rule 1",
+    edits: edit(recall, "failure === undefined || plan === undefined", "plan !== null"),
+    test: [orders, "waits for the store however long"]
+  },
+  {
+    id: "damaged-as-missing",
+    what: "a stored snapshot that nobody can decode counts as missing",
+    rule: "rule 1",
+    edits: edit(recall, "found ?? { undecodable: failure.detail }", "found"),
+    test: [orders, "waits if that is damaged"]
+  },
+  {
+    id: "durable-given-up",
+    what: "a durable name ends when its process exceeds the restart limit",
+    rule: "rule 1",
+    edits: edit(process, 'if (this.hosted.names !== "durable") return', "if (this.hosted.names !== null) return"),
+    test: [orders, "refuses calls for a pause"]
+  },
+  {
+    id: "given-up-erased",
+    what: "the stored state of a process that is given up is removed",
+    rule: "rule 1",
+    edits: edit("src/services/listeners.ts", 'hasRow && reason !== "GivenUp"', "hasRow"),
+    test: [orders, "continues from its stored state when it is registered again"]
+  },
+  {
+    id: "stop-before-accepted",
+    what: "a stop is confirmed before the external store has accepted it",
+    rule: "rule 2",
+    edits: edit(
+      "src/supervision/processOwner.ts",
+      "if (accepted !== undefined) acceptedEnds.set(process, accepted)",
+      ""
+    ),
+    test: ["test/etcd/finalEnds.test.ts", "does not confirm a stop that is not stored"]
+  },
+  {
+    id: "interrupted-kept",
+    what: "an interrupted turn keeps its changes",
+    rule: "rule 2",
+    edits: edit("src/process/turnBounds.ts", "  if (isCut) undo(process, envelope, turn)\n", ""),
+    test: [atomic, "with a key is undone"]
+  },
+  {
+    id: "finished-undone",
+    what: "an uninterruptible handler is undone when its caller has left",
+    rule: "rule 2",
+    edits: edit("src/process/turn.ts", '(this.#handler === "not begun" && isInterrupted(exit))', "isInterrupted(exit)"),
+    test: [atomic, "commits if it is uninterruptible"]
+  },
+  {
+    id: "timers-before-commit",
+    what: "a timer is set before its turn commits",
+    rule: "rule 2",
+    edits: edit(timed, "if (!this.isAtomic) return this.listTimers(timers)", "this.listTimers(timers)"),
+    test: [atomic, "that dies takes back the timers"]
+  },
+  {
+    id: "stop-not-stored",
+    what: "a turn's state is stored without its stop",
+    rule: "rule 2",
+    edits: edit(timed, "isStopping: true", "isStopping: false"),
+    test: [atomic, "is whole or absent"]
+  },
+  {
+    id: "refused-kept",
+    what: "a change that the store has refused stays in the copy",
+    rule: "rule 3",
+    edits: edit(commits, "isUndone: true", "isUndone: false"),
+    test: [atomic, "undoes a change that the store refuses"]
+  },
+  {
+    id: "lost-rival-blocks",
+    what: "a copy is refused for ever by the snapshot of a rival that is lost",
+    rule: "rule 5",
+    edits: edit("src/commit/rowWriter.ts", "outdated.refusedByRow(process, row)", ""),
+    test: ["test/engine/process/turns/outdated.test.ts", "goes on from the rival's stored state"]
+  },
+  {
+    id: "unstored-merged",
+    what: "a superseded copy hands a turn that it could not store to the merge",
+    rule: "rule 3",
+    edits: withoutUndo,
+    test: ["test/simulation/bank/simulate.test.ts", "merges no timer of a turn"]
+  },
+  {
+    id: "unstored-read",
+    what: "a message reads a state that is not stored",
+    rule: "rule 3",
+    edits: edit("src/process/followable.ts", "return isStored && (", "return ("),
+    test: [atomic, "waits while the state that its process has started from"]
+  },
+  {
+    id: "record-too-late",
+    what: "an image with a timer is stored before the name's record is due for it",
+    rule: "rule 4",
+    edits: edit("src/commit/recordWriter.ts", "const dueMs = noteDue(process, taken)", "const dueMs = Infinity"),
+    test: [atomic, "is whole or absent"]
+  },
+  {
+    id: "consumed-at-firing",
+    what: "a timer leaves the claim before its handler has ended",
+    rule: "rule 4",
+    edits: edit(
+      timed,
+      "    const id = List.ownId(timer)\n",
+      "    const id = List.ownId(timer)\n    this.hasFired(timer)\n"
+    ),
+    test: [timers, "fires again if its node is lost"]
+  },
+  {
+    id: "timer-deaths-count",
+    what: "the deaths of a timer's handler count towards the restart limit, and it has no pauses",
+    rule: "rule 4",
+    edits: edit(
+      timed,
+      "if (Retries.countDeath(this, firing, this.wallMs())) return false",
+      "if (firing !== null) return true"
+    ),
+    test: [timers, "is tried again after growing pauses"]
+  },
+  {
+    id: "ticks-missed-asleep",
+    what: "a name that a repeated timer wakes gets no message",
+    rule: "rule 4",
+    edits: edit("src/protocol/rules/timers.ts", "return tickMs <= wallMs ? [fired(timer, tickMs)] : []", "return []"),
+    test: [timers, "gets one message for each period"]
+  },
+  {
+    id: "init-replaces-overdue",
+    what: "init replaces a timer that is overdue",
+    rule: "rule 4",
+    edits: edit("src/protocol/rules/timers.ts", "before.atMs <= wallMs && (", "before.atMs < 0 && ("),
+    test: [timers, "gets an overdue message once"]
+  },
+  {
+    id: "merge-revives-timer",
+    what: "a merge brings back a timer that one copy has consumed",
+    rule: "rule 4",
+    edits: edit("src/protocol/rules/timers.ts", ".filter((timer) => !ended.has(keyOf(timer)))", ""),
+    test: ["test/protocol/timers.test.ts", "are merged alike both ways"]
+  },
+  {
+    id: "state-ends-before-name",
+    what: "the state of a durable name is removed before its end is stored",
+    rule: "rule 1",
+    edits: edit("src/commit/erasure.ts", "return isFinal ?", "return true ?"),
+    test: ["test/engine/process/turns/halfEnded.test.ts", "the store of names is away"]
+  },
+  {
+    id: "half-turn-stored",
+    what: "a merge stores the changes of a handler that is still running",
+    rule: "rule 2",
+    edits: edit(
+      "src/process/processSnapshots.ts",
+      "this.#process.isFree ? this.commitPresent : this.#commitLast",
+      "this.commitPresent"
+    ),
+    test: ["test/engine/process/turns/mergeDuringTurn.test.ts", "stores nothing of it"]
+  },
+  {
+    id: "early-crash-forks",
+    what: "a crash before the first snapshot begins a new lineage",
+    rule: "rule 5",
+    edits: edit("src/supervision/processOwner.ts", " || extrasOf(claim).replicas === undefined)", ")"),
+    test: ["test/engine/process/turns/ordered.test.ts", "crashes before its first snapshot"]
+  },
+  {
+    id: "sleeper-not-merged",
+    what: "an outdated copy with `resolveConflict` overwrites the state of one that has left memory",
+    rule: "rule 5",
+    edits: edit("src/commit/resolution.ts", "isOrphan && !isAccounted", "isOrphan && !isMerging && !isAccounted"),
+    test: [outdated, "takes in what that has stored"]
+  },
+  {
+    id: "replica-answers-early",
+    what: "a call is answered from a replica's snapshot before the store has that",
+    rule: "rule 3",
+    edits: edit("src/calls/delivery.ts", "if (this.#unstored.defers(caller, seq)) return", ""),
+    test: ["test/engine/process/turns/atomic.test.ts", "is not given before the store has the change"]
+  },
+  {
+    id: "outdated-for-ever",
+    what: "an outdated copy waits for a side that is lost",
+    rule: "rule 5",
+    edits: edit("src/supervision/outdatedCopies.ts", "if (snapshot === quiet?.snapshot) return true", ""),
+    test: ["test/engine/process/turns/ordered.test.ts", "goes on from the store if the other side is lost"]
+  },
+  {
+    id: "stale-after-merge",
+    what: "a snapshot that was taken before a merge is stored after it",
+    rule: "rule 5",
+    edits: edit("src/snapshots/mergeInto.ts", "  process.snapshots?.merged()\n", ""),
+    test: ["test/engine/process/turns/ordered.test.ts", "loses no deposit"]
+  },
+  {
+    id: "merged-is-ancestor",
+    what: "the target of a move takes the copies that its source lists as merged for ancestors",
+    rule: "rule 5",
+    edits: [
+      ...edit(ancestry, "{ ...claim, epoch, merged: [] }", "{ ...claim, epoch }"),
+      ...listsOtherClaim
+    ],
+    test: [outdated, "if it moves first"]
+  },
+  {
+    id: "snapshot-for-claim",
+    what: "a copy that has merged one snapshot of another copy lists its whole claim as merged",
+    rule: "rule 5",
+    edits: listsOtherClaim,
+    test: ["test/engine/process/turns/secondCluster.test.ts", "goes on after its snapshot was merged"]
+  },
+  {
+    id: "dropped-turn-keeps-timer",
+    what: "a copy that continues from a state without timers keeps those of its unstored turn",
+    rule: "rule 2",
+    edits: [
+      ...edit(
+        "src/snapshots/mergeInto.ts",
+        "agendaOf(claimed ?? listed)",
+        "(claimed === undefined ? mine.agenda : agendaOf(claimed))"
+      ),
+      ...withoutUndo
+    ],
+    test: [outdated, "without the turn's timer"]
+  },
+  {
+    id: "move-lists-unstored-timer",
+    what: "the target of a move lists the timers of an unstored turn in its claim",
+    rule: "rule 2",
+    edits: [
+      ...edit("src/process/timers/state.ts", "this.snapshots?.row.hasMovedHere === true ? undefined : ", ""),
+      ...withoutUndo
+    ],
+    test: [outdated, "if it moves first"]
+  },
+  {
+    id: "node-snapshot-as-own",
+    what: "a copy takes a later snapshot of its node for its own",
+    rule: "rule 5",
+    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || row.holder === node.section"),
+    test: [outdated, "has left memory"]
+  },
+  {
+    id: "late-record-ends-name",
+    what: "a durable name ends when its first record is not stored in time",
+    rule: "rule 1",
+    edits: [
+      ...edit(
+        "src/registration/start.ts",
+        "this.#durable.settled(sworm, name, operation),",
+        "Effect.tapError(this.#durable.settled(sworm, name, operation), () => this.#undo(asked)),"
+      ),
+      ...edit(
+        "src/registration/start.ts",
+        '{ _tag: "Erase" }',
+        '{ _tag: "End", registrations: [reg], epoch: claim.epoch, reason: "Unregistered" }'
+      )
+    ],
+    test: ["test/engine/durableNames/lateStore.test.ts", "a caller was given stays"]
+  },
+  {
+    id: "denies-without-lease",
+    what: "a node without its lease answers that a name is not registered",
+    rule: "rule 1",
+    edits: edit("src/registration/lookups.ts", "this.#core.parts.authority?.holds() === false", "false"),
+    test: ["test/etcd/outage.test.ts", "doesn't deny a name"]
+  }
+]

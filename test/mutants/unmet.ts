@@ -1,0 +1,22 @@
+/** Mutants of the warnings of options that a setup can't meet. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const unmet = "src/services/unmetOptions.ts"
+const tests = "test/engine/services/unmetOptions.test.ts"
+
+export const unmetMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "names-in-memory-silent",
+    what: "durable names are kept in memory beside a lasting store of states, without a warning",
+    rule: "reports",
+    edits: edit("src/services/durability.ts", "isLasting(names)", "names !== undefined"),
+    test: [tests, "warn if only one of names and states outlasts the nodes"]
+  },
+  {
+    id: "lack-never-over",
+    what: "a lack of replicas that has ended counts towards the next one",
+    rule: "reports",
+    edits: edit(unmet, "text === undefined ? undefined : need.sinceMs ?? nowMs()", "need.sinceMs ?? nowMs()"),
+    test: [tests, "warn once when too few nodes have hosted the type for a minute"]
+  }
+]

@@ -1,0 +1,82 @@
+/** Faults in the typed client, and in the server's handling of its calls. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const http = "adapters/remote/http.ts"
+const calls = "adapters/web/calls.ts"
+const once = "test/web/virtual/once.test.ts"
+const rights = "test/web/virtual/rights.test.ts"
+const guarded = "test/engine/following/middleware.test.ts"
+
+export const webMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "status-as-refusal",
+    what: "the client takes a proxy's 503 for a call that has not begun, and repeats it",
+    rule: "at most once",
+    edits: edit(http, "headers.get(REFUSED.header) !== REFUSED.value", "status !== 503"),
+    test: [once, "without Sworm's mark"]
+  },
+  {
+    id: "last-attempt-counts",
+    what: "a call over HTTP that may have run is reported as not executed if its repetition finds no server",
+    rule: "at most once",
+    edits: edit(http, "request.mayHaveRun ||= ended.mayHaveRun", "request.mayHaveRun = ended.mayHaveRun"),
+    test: [once, "its repetitions find no server"]
+  },
+  {
+    id: "restart-clears-doubt",
+    what: "a call that may have run is reported as not executed if the next server leaves",
+    rule: "at most once",
+    edits: edit(
+      "adapters/remote/webSocket.ts",
+      "if (!isRestart) sent.request.mayHaveRun = true",
+      "sent.request.mayHaveRun = !isRestart"
+    ),
+    test: [once, "when the next server leaves"]
+  },
+  {
+    id: "refusal-clears-doubt",
+    what: "a call that may have run fails with the refusal of its repetition",
+    rule: "at most once",
+    edits: edit("adapters/remote/sending.ts", "mayHaveRun && isKeyed &&", "mayHaveRun && !isKeyed &&"),
+    test: [once, "its repetition is refused"]
+  },
+  {
+    id: "allow-reorders",
+    what: "calls of a connection begin in the order in which `allow` answers",
+    rule: "order",
+    edits: edit(calls, "      yield* turn.wait\n", "      if (isCreate) yield* turn.wait\n"),
+    test: [once, "when allow waits"]
+  },
+  {
+    id: "allow-asked-once",
+    what: "a view goes on after `allow` has withdrawn the right",
+    rule: "access",
+    edits: edit(calls, "Effect.raceFirst(left, withdrawal(allow, call, recheckEvery))", "left"),
+    test: [rights, "once allow no longer agrees"]
+  },
+  {
+    id: "list-shows-all",
+    what: "a list has names that `allow` refuses",
+    rule: "access",
+    edits: edit("adapters/web/listing.ts", "(yield* isVisible(name))", "true"),
+    test: ["test/web/virtual/names.test.ts", "comes page by page"]
+  },
+  {
+    id: "view-unguarded",
+    what: "a view is shown before its middleware has admitted the follower",
+    rule: "access",
+    edits: edit(
+      "src/process/middleware.ts",
+      "Stream.unwrap(Effect.as(admit, ",
+      "Stream.unwrap(Effect.as(Effect.void, "
+    ),
+    test: [guarded, "admits each follower"]
+  },
+  {
+    id: "view-guarded-once",
+    what: "a view goes on after its middleware has withdrawn the right",
+    rule: "access",
+    edits: edit("src/process/middleware.ts", "Stream.interruptWhen(frames, withdrawn)", "frames"),
+    test: [guarded, "whose right is withdrawn"]
+  }
+]

@@ -1,0 +1,90 @@
+/** Faults in the workflow engine, and in the commits and logs on which it stands. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const ownTurns = "test/engine/process/turns/ownTurns.test.ts"
+const cluster = "test/workflow/cluster.test.ts"
+const engine = "test/workflow/engine.test.ts"
+
+export const workflowMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "part-of-unstored-log",
+    what: "a part of a log gets entries of a turn whose commit is refused",
+    rule: "logs",
+    edits: edit(
+      "src/snapshots/rowStore.ts",
+      "this.writeItems(change.items)",
+      "this.writeItems([...change.items, ...change.parts])"
+    ),
+    test: ["test/engine/commit/rules.test.ts", "writes no part of a log"]
+  },
+  {
+    id: "unstored-part-sealed",
+    what: "entries leave the state although their part is not stored",
+    rule: "logs",
+    edits: edit("src/snapshots/rowStore.ts", "hasParts: isDone", "hasParts: true"),
+    test: [ownTurns, "keeps its entries in the state while parts"]
+  },
+  {
+    id: "commit-in-handler",
+    what: "a handler waits for a commit behind itself",
+    rule: "commits",
+    edits: edit("src/process/ownTurns.ts", "turn !== undefined && process.isInTurn(turn)", "false"),
+    test: [ownTurns, "is refused within it"]
+  },
+  {
+    id: "step-on-outdated-copy",
+    what: "an outdated copy begins a step",
+    rule: "workflows",
+    edits: edit("adapters/workflow/steps.ts", "yield* journal.confirm", ""),
+    test: [cluster, "begins no step on the copy that is outdated"]
+  },
+  {
+    id: "running-execution-unmarked",
+    what: "a running execution waits for a call after the loss of all nodes",
+    rule: "workflows",
+    edits: edit("adapters/workflow/turns.ts", 'status === "Running" || isExpired ||', "isExpired ||"),
+    test: [cluster, "go on unasked after restarts of all nodes"]
+  },
+  {
+    id: "move-compensates",
+    what: "an abandoned pass starts its compensations",
+    rule: "workflows",
+    edits: edit("adapters/workflow/pass.ts", "instance.abandoned = true", "instance.abandoned = false"),
+    test: [cluster, "start no compensation for that"]
+  },
+  {
+    id: "leave-cuts-activities",
+    what: "a node leaves without waiting for its activities",
+    rule: "workflows",
+    edits: edit("adapters/workflow/steps.ts", "isClock ? run : activities.count(run)", "run"),
+    test: [cluster, "finish their running activities"]
+  },
+  {
+    id: "lost-activity-uncompensated",
+    what: "an interrupt skips the activity that a lost node has begun",
+    rule: "workflows",
+    edits: edit("adapters/workflow/pass.ts", "this.#isRecovering && wasRunning", "false && wasRunning"),
+    test: [cluster, "undo an activity that a crash cuts off"]
+  },
+  {
+    id: "recovery-outruns-interrupt",
+    what: "an execution goes on after a crash, in spite of its interrupt",
+    rule: "workflows",
+    edits: edit("adapters/workflow/pass.ts", "this.#isRecovering &&= ", "void "),
+    test: [cluster, "undo an activity that a crash cuts off"]
+  },
+  {
+    id: "interrupt-not-final",
+    what: "an execution succeeds after its compensations have begun",
+    rule: "workflows",
+    edits: edit("adapters/workflow/pass.ts", "Effect.asVoid(journal.commit(makeFinal))", "Effect.void"),
+    test: [cluster, "stay interrupted after a crash"]
+  },
+  {
+    id: "child-result-unkept",
+    what: "a replay starts a child again that has expired",
+    rule: "workflows",
+    edits: edit("adapters/workflow/children.ts", "!isBegun && !pass.isStopping", "!pass.isStopping"),
+    test: [engine, "run again for a parent that outlives it"]
+  }
+]

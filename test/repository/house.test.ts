@@ -1,0 +1,70 @@
+// CONTRIBUTING.md and the pages in docs/internals name the right files for rooms, terms and requests.
+import { existsSync, readFileSync } from "node:fs"
+import { fileURLToPath } from "node:url"
+import { describe, expect, it } from "vitest"
+import { rooms } from "../../scripts/architecture.ts"
+import { PROTOCOL_PAGE, withRequestTable } from "../../scripts/requests.ts"
+
+const path = (file: string): string => fileURLToPath(new URL(`../../${file}`, import.meta.url))
+const read = (file: string): string => readFileSync(path(file), "utf8")
+
+/** The rows of the table that begins with this line, cell by cell. */
+const tableOf = (page: string, head: string): ReadonlyArray<ReadonlyArray<string>> => {
+  const [, rest] = page.split(`\n${head}\n`)
+  expect(rest, head).toBeDefined()
+  const rows = rest!.slice(0, rest!.indexOf("\n\n")).split("\n").slice(1)
+  return rows.map((row) => row.split("|").slice(1, -1).map((cell) => cell.trim()))
+}
+
+const pathsIn = (text: string): ReadonlyArray<string> =>
+  [...text.matchAll(/`([\w./-]+\.ts)`/g)].map(([, file]) => file!)
+
+const contributing = read("CONTRIBUTING.md")
+const code = read("docs/internals/code.md")
+const protocol = read(PROTOCOL_PAGE)
+
+describe("CONTRIBUTING", () => {
+  it("lists the rooms in their order", () => {
+    expect(tableOf(contributing, "| room | what |").map(([room]) => room)).toEqual(rooms.map((room) => `\`${room}\``))
+  })
+
+  it("names files that are there, as do the pages on code and tests", () => {
+    const files = [contributing, code, read("docs/internals/testing.md")].flatMap(pathsIn)
+    expect(files.filter((file) => file.includes("/") && !existsSync(path(file)))).toEqual([])
+  })
+})
+
+describe("the page about the code", () => {
+  it("leads from each of the words to files that are there", () => {
+    const files = tableOf(code, "| word | file |")
+    const onlyInManual = [
+      "client",
+      "conditional write",
+      "copy",
+      "dashboard",
+      "host",
+      "name store",
+      "sleeping",
+      "snapshot store",
+      "strict backend"
+    ]
+    const words = [...files.flatMap(([of]) => of!.split(", ")), ...onlyInManual]
+    const terms = tableOf(read("docs/concepts.md"), "| term | also called | meaning |")
+    expect(terms.length).toBeGreaterThan(20)
+    const isFiled = (names: string): boolean => names.split(", ").every((name) => words.includes(name))
+    expect(terms.filter(([term, other]) => !isFiled(term!) && !isFiled(other!)).map(([term]) => term)).toEqual([])
+    for (const [word, where] of files) expect(pathsIn(where!), word).not.toEqual([])
+  })
+})
+
+describe("the page about the protocol", () => {
+  it("names files that are there", () => {
+    const found = pathsIn(protocol).map((file) => /^(adapters|test|scripts)\//.test(file) ? file : `src/${file}`)
+    expect(found.length).toBeGreaterThan(50)
+    expect(found.filter((file) => !existsSync(path(file)))).toEqual([])
+  })
+
+  it("has the present table of requests: `node scripts/requests.ts` writes it", () => {
+    expect(protocol).toBe(withRequestTable(protocol))
+  })
+})

@@ -1,0 +1,34 @@
+// The mutants of `npm run sim:mutants` still apply to the sources, and `npm test` has the tests that catch them.
+import { assert, it } from "@effect/vitest"
+import { readFileSync } from "node:fs"
+import { fileURLToPath } from "node:url"
+import { mutants } from "../mutants/all.ts"
+import { suiteOf, testFiles } from "../suites.ts"
+
+it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits, seeds, test }) => {
+  for (const { file, find, replace } of edits) {
+    const text = textOf(file)
+    assert.strictEqual(text.split(find).length - 1, 1, `${file}: ${find}`)
+    // a private name that the class does not have would break the module, and show nothing
+    for (const name of replace.match(/#\w+/g) ?? []) assert.include(text, name, `${file}: ${replace}`)
+  }
+  if (test === undefined) return assert.isNotEmpty(seeds ?? [], "a test or a seed that catches it")
+  const [file, title] = test
+  assert.strictEqual(suiteOf(file), "quick", `${file} catches a mutant, so it belongs into "npm test"`)
+  assert.include(textOf(file), title, "a title of the file, or a part of one")
+  assert.notMatch(title, /%[sdifj]|\$\{/, "a placeholder is not in the title of any test that runs")
+})
+
+it('"npm test" has the seeds that catch mutants', () => {
+  assert.include(testFiles().filter((file) => suiteOf(file) === "quick"), "test/simulation/mutants.test.ts")
+})
+
+it("each mutant has an id of its own, and names only rules and histories that the protocol has", () => {
+  assert.strictEqual(new Set(mutants.map(({ id }) => id)).size, mutants.length)
+  const page = textOf("docs/internals/protocol.md")
+  const named = new Set(mutants.flatMap(({ rule }) => rule.match(/\b[RH]\d+\b/g) ?? []))
+  assert.isAbove(named.size, 30)
+  assert.deepStrictEqual([...named].filter((one) => !page.includes(`### ${one} `) && !page.includes(`| ${one} |`)), [])
+})
+
+const textOf = (file: string): string => readFileSync(fileURLToPath(new URL(`../../${file}`, import.meta.url)), "utf8")

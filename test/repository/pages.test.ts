@@ -1,0 +1,106 @@
+// Checks of the pages: links, the width of code, and a line in troubleshooting for every error.
+import { assert, describe, it } from "@effect/vitest"
+import { existsSync, readdirSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+import { EtcdError } from "../../adapters/etcd/mod.ts"
+import { badLinks, readPages } from "../../scripts/links.ts"
+import { asSitePage, purposeOf, withProjectLinks } from "../../scripts/pages.ts"
+import { root } from "../../scripts/run.ts"
+import * as SwormError from "../../src/SwormError.ts"
+
+const pages = readPages()
+const page = (path: string): string => pages.get(path)!
+
+describe("the links of the pages", () => {
+  it("lead to existing pages and headings", () => {
+    assert.isAbove(pages.size, 30)
+    assert.deepStrictEqual(badLinks(pages, (path) => existsSync(join(root, path))), [])
+  })
+
+  it("are reported if they don't", () => {
+    const a =
+      "# A\n## What `is` it?\n## It\n## It\n[a](#it-1) [b](./b.md#b) [c](#no) [d](b.md#no) [e](no.md) [f](x.ts) [g](https://a.b)"
+    const bad = badLinks(
+      new Map([["docs/a.md", `${a} [h](#what-is-it)`], ["docs/b.md", "# B"]]),
+      (path) => path === "docs/x.ts"
+    )
+    assert.deepStrictEqual(bad, ["docs/a.md: (#no)", "docs/a.md: (b.md#no)", "docs/a.md: (no.md)"])
+  })
+
+  it("of the repository's pages lead to those of the site", () => {
+    const text =
+      "[a](../../docs/start.md#x) [b](workers) [c](../examples) [d](https://a.b) [e](#f) [g](../docs/b/index.md)"
+    const made = asSitePage("examples/README.md", text, new Map([["examples/workers", "/project/examples/workers"]]))
+    assert.strictEqual(made, "[a](/start#x) [b](/project/examples/workers) c [d](https://a.b) [e](#f) [g](/b/)")
+  })
+
+  it("from docs to the changelog lead to the site's copy, and others stay", () => {
+    const made = withProjectLinks("docs/a.md", "[a](../../CHANGELOG.md#x) [b](./start.md) ![c](./scale/c.svg)")
+    assert.strictEqual(made, "[a](/project/changelog#x) [b](./start.md) ![c](./scale/c.svg)")
+  })
+})
+
+describe("examples/README.md", () => {
+  it("lists each example", () => {
+    const folders = readdirSync(join(root, "examples"), { withFileTypes: true }).filter((one) => one.isDirectory())
+    assert.deepStrictEqual(
+      folders.map(({ name }) => name).filter((name) => !page("examples/README.md").includes(`](${name})`)),
+      []
+    )
+  })
+})
+
+describe("the README", () => {
+  it("has no code that is wider than the page", () => {
+    const code = [...page("README.md").matchAll(/^```\w.*?\n(.*?)^```/gms)].flatMap(([, text]) => text!.split("\n"))
+    assert.isAbove(code.length, 30)
+    assert.deepStrictEqual(code.filter((line) => line.length > 80), [])
+  })
+})
+
+describe("the API's first page", () => {
+  it("says what each module is for", () => {
+    assert.strictEqual(purposeOf("/**\n * One\n * line.\n *\n * Another.\n */\nimport"), "One line.")
+    const entries = readFileSync(join(root, "mod.ts"), "utf8").matchAll(/ from "\.\/(.+)"/g)
+    for (const [, path] of entries) assert.isAbove(purposeOf(readFileSync(join(root, path!), "utf8")).length, 10, path)
+  })
+})
+
+describe("docs/troubleshooting.md", () => {
+  const sections = new Map(
+    page("docs/troubleshooting.md").split(/^## /m).slice(1).map((text) => [text.split("\n")[0]!, text])
+  )
+  /** Quoted texts in the first column of all tables whose first heading is `heading`. */
+  const firstCells = (text: string, heading: RegExp): Array<string> =>
+    text.split("\n\n").filter((block) => heading.test(block))
+      .flatMap((table) => table.split("\n").slice(2).flatMap((row) => [...row.split(" | ")[0]!.matchAll(/`([^`]+)`/g)]))
+      .map(([, quoted]) => quoted!)
+
+  it.each([
+    ["A call fails", SwormError.CallFailure.literals],
+    ["Nodes don't find each other", SwormError.TransportFailure.literals],
+    ["A process doesn't move", SwormError.HandoffFailure.literals],
+    ["Etcd", EtcdError.fields.reason.literals]
+  ])("%s: lists each reason, and no other", (section, reasons) => {
+    assert.deepStrictEqual(firstCells(sections.get(section)!, /^\| `reason` /).sort(), [...reasons].sort())
+  })
+
+  it("lists each error", () => {
+    const text = page("docs/troubleshooting.md")
+    const errors = Object.entries(SwormError).filter(([, value]) =>
+      "fields" in value && "_tag" in (value.fields as Readonly<Record<string, unknown>>)
+    ).map(([name]) => name)
+    assert.isAbove(errors.length, 10)
+    assert.deepStrictEqual(errors.filter((name) => !text.includes(`\`${name}\``)), [])
+  })
+
+  it("quotes messages as the sources have them", () => {
+    const sources = ["src", "adapters"].flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".ts"))
+        .map((path) => readFileSync(join(root, folder, path), "utf8"))
+    ).join("\n").replaceAll(/["`] \+\s+["`]/g, "").replaceAll(/\$\{(?:[^{}]|\{[^{}]*\})*\}/g, "…")
+    const quoted = [...sections.values()].flatMap((text) => firstCells(text, /^\| (line|`Unavailable` says) /))
+    assert.isAbove(quoted.length, 25)
+    assert.deepStrictEqual(quoted.filter((line) => !sources.includes(line)), [])
+  })
+})

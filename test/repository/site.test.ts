@@ -1,0 +1,217 @@
+// The built site in a real Chromium: each page on a wide screen and on a phone, light and dark; its search, its
+// reference and its old addresses. The build fails for broken links.
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs"
+import { createServer, type Server } from "node:http"
+import type { AddressInfo } from "node:net"
+import { extname, join } from "node:path"
+import { runInNewContext } from "node:vm"
+import { afterAll, assert, beforeAll, describe, it } from "vitest"
+import { readMoves, targetsByPage } from "../../scripts/redirects.ts"
+import { root, runScript } from "../../scripts/run.ts"
+import { Browser, chromium, type Page, withChromium } from "../support/browser.ts"
+import { needing } from "../support/needs.ts"
+
+const SITE = join(root, "docs/.vitepress/dist")
+const BUILD_MS = 900_000
+const LOOK_MS = 600_000
+
+const types: Readonly<Record<string, string>> = {
+  ".html": "text/html",
+  ".js": "text/javascript",
+  ".css": "text/css",
+  ".svg": "image/svg+xml",
+  ".woff2": "font/woff2"
+}
+
+/** The page's program has taken over. */
+const isAlive = `document.querySelector("#app")?.__vue_app__ !== undefined`
+
+const built = (page: string): string => readFileSync(join(SITE, `${page}.html`), "utf8")
+
+/** Where the script in a built page sends a browser that comes with this anchor. */
+const redirectOf = (address: string): string | undefined => {
+  const [page = "", anchor] = address.split("#")
+  const [, script = ""] = /<script>(\{ ?const [^]*?location\.replace[^]*?)<\/script>/.exec(built(page)) ?? []
+  let target: string | undefined
+  const location = { hash: anchor === undefined ? "" : `#${anchor}`, replace: (to: string) => target = to }
+  runInNewContext(script, { location })
+  return target
+}
+
+/** Serves the files as a host of pages does: `/start` is `start.html`. */
+const serve = async (): Promise<Server> => {
+  const server = createServer((request, response) => {
+    const path = decodeURI(new URL(request.url ?? "/", "http://site").pathname)
+    const file = [path, `${path}.html`, `${path}/index.html`].map((one) => join(SITE, one))
+      .find((one) => existsSync(one) && statSync(one).isFile())
+    if (file === undefined) return void response.writeHead(404).end()
+    response.writeHead(200, { "content-type": types[extname(file)] ?? "application/octet-stream" })
+      .end(readFileSync(file))
+  })
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve))
+  return server
+}
+
+describe("the site", () => {
+  let server: Server
+  let browser: Browser | undefined
+  const open = (path: string, view: Parameters<Browser["open"]>[1]): Promise<Page> =>
+    browser!.open(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`, view)
+
+  beforeAll(async () => {
+    const { code, output } = await runScript("scripts/docs.ts", ["build"], { capture: true })
+    assert.strictEqual(code, 0, output)
+    server = await serve()
+    if (chromium !== undefined) browser = await Browser.start()
+  }, BUILD_MS)
+
+  afterAll(async () => {
+    await browser?.close()
+    server?.close()
+  })
+
+  it("has a page for each topic, in the part for its readers", () => {
+    for (const page of ["index", "start", "api/index", "project/changelog", "project/examples/workers"]) {
+      assert.isTrue(existsSync(join(SITE, `${page}.html`)), page)
+    }
+    const isForWorkers = (page: string): boolean => built(page).includes(">Working on Sworm<")
+    const internals = ["internals/testing", "internals/adapter"]
+    assert.deepStrictEqual([...internals, "start", "backends"].filter(isForWorkers), internals)
+  })
+
+  it("has each guide in the sidebar", () => {
+    const guides = readdirSync(join(root, "docs")).filter((file) => file.endsWith(".md") && file !== "index.md")
+    const [sidebar = ""] = /<aside class="VPSidebar"[^]*?<\/aside>/.exec(built("start")) ?? []
+    assert.deepStrictEqual(guides.filter((file) => !sidebar.includes(`href="/${file.slice(0, -3)}"`)), [])
+  })
+
+  it("leads from each old address to a page and heading that it has", () => {
+    for (const [from, to] of readMoves()) {
+      const [page = "", anchor] = to.split("#")
+      assert.strictEqual(redirectOf(from)?.replace(".html", ""), `/${to}`, from)
+      assert.include(built(page), anchor === undefined ? "<h1" : ` id="${anchor}"`, to)
+    }
+  })
+
+  needing(withChromium).it("takes a browser from an old address to the new one", async () => {
+    const page = await open("/", {})
+    const origin = await page.evaluate<string>("location.origin")
+    for (
+      const [from, to] of [
+        ["/consistency", "/guarantees"],
+        ["/recipes/", "/recipes"],
+        ["/postgres#leases", "/backends#a-nodes-lease"],
+        // an anchor that the new page has, too
+        ["/protocol#r6-move", "/internals/protocol#r6-move"],
+        // a page that has lost this section, and kept that one
+        ["/concepts#what-can-be-sent", "/processes#what-can-be-sent"],
+        ["/concepts#glossary", "/concepts#glossary"]
+      ]
+    ) {
+      await page.goto(origin + from)
+      await page.until(`${isAlive} && location.pathname.replace(".html", "") + location.hash === "${to}"`)
+    }
+  }, LOOK_MS)
+
+  for (
+    const [service, one] of [["Registry", "whereis"], ["Supervisor", "start"], ["Membership", "setLabels"], [
+      "Handoff",
+      "drain"
+    ]]
+  ) {
+    needing(withChromium).it(
+      `opens the reference of ${service} with its purpose, an example and its functions`,
+      async () => {
+        const page = await open(`/api/sworm/namespaces/${service}`, {})
+        await page.until(`document.querySelector(".VPDocAsideOutline .outline-link")`)
+        assert.isAbove(await page.evaluate<number>(`document.querySelector("h1 + p").innerText.length`), 40)
+        const outline = await page.evaluate<ReadonlyArray<string>>(
+          `[...document.querySelectorAll(".VPDocAsideOutline .outline-link")].map((link) => link.textContent.trim())`
+        )
+        assert.deepStrictEqual(outline.slice(0, 2), ["Example", "Functions"])
+        assert.include(outline, `${service!.toLowerCase()}.${one}()`)
+      },
+      LOOK_MS
+    )
+  }
+
+  it("shows `Process.make` with its options, and no wire function", () => {
+    const [, make = ""] = built("api/sworm/namespaces/Process").split(/<h3 (?=id=)/)
+    for (const text of ['id="make"', "mailboxCapacity", "rememberKeys"]) assert.include(make, text)
+    const errors = built("api/sworm/namespaces/SwormError")
+    assert.include(errors, "NameTaken")
+    assert.notMatch(errors, /codeRegisterError|asHandoffFailure/)
+  })
+
+  needing(withChromium).it("fits a wide screen and a phone, light and dark, without an error", async () => {
+    const moved = targetsByPage()
+    const paths = readdirSync(SITE, { recursive: true, encoding: "utf8" }).map((path) => path.replaceAll("\\", "/"))
+      .filter((path) => path.endsWith(".html") && moved.get(path.replace(".html", ""))?.[""] === undefined)
+      .map((path) => `/${path.replace(/(index)?\.html$/, "")}`)
+    assert.isAbove(paths.length, 50)
+    // the reference is made by one template: some of its pages stand for all
+    const looked = paths.filter((path, at) => !path.startsWith("/api/") || at % 10 === 0)
+    const page = await open("/", {})
+    const origin = await page.evaluate<string>("location.origin")
+    const wrong: Array<string> = []
+    for (const [at, path] of looked.entries()) {
+      await page.goto(origin + path)
+      await page.until(isAlive)
+      await page.show({})
+      const height = await page.evaluate<number>("document.documentElement.scrollHeight")
+      if (height > (path.startsWith("/api/") ? 24_000 : 40_000)) wrong.push(`${path} is ${height} pixels high`)
+      // a page that fits a phone nearly always fits a wide screen
+      for (const view of [{ width: 390, dark: true }, ...at % 4 === 0 ? [{ width: 1280, dark: false }] : []]) {
+        await page.show(view)
+        wrong.push(...(await page.overflow()).map((part) => `${path}, ${view.width} pixels: ${part}`))
+      }
+      wrong.push(...page.errors.splice(0).map((error) => `${path}: ${error}`))
+    }
+    assert.deepStrictEqual(wrong, [])
+  }, LOOK_MS)
+
+  const resultsFor = async (words: string): Promise<ReadonlyArray<string>> => {
+    const page = await open("/start", {})
+    await page.until(isAlive)
+    await page.evaluate(`document.querySelector("#local-search button").click()`)
+    await page.until(`document.activeElement?.matches(".VPLocalSearchBox input")`)
+    await page.type(words)
+    await page.until(`document.querySelector(".VPLocalSearchBox .result")`)
+    return page.evaluate(
+      `[...document.querySelectorAll(".VPLocalSearchBox .result")].slice(0, 5).map((one) => one.getAttribute("href"))`
+    )
+  }
+
+  const names = [
+    ["register", "/names#register-a-name", "SwormClient#register"],
+    ["Process.make", "#processmake", "Process#make"],
+    ["cast", "/calls#cast-send-without-waiting", "SwormClient#cast"],
+    ["Supervisor", "/supervision#supervision", "Supervisor#supervisor"]
+  ] as const
+  for (const [name, guide, reference] of names) {
+    needing(withChromium).it(`finds the guide or the reference first for "${name}"`, async () => {
+      const results = await resultsFor(name)
+      assert.isTrue([guide, reference].some((one) => results[0]!.includes(one)), results.join(" "))
+      assert.isTrue(results.some((one) => one.includes(reference)), results.join(" "))
+    }, LOOK_MS)
+  }
+
+  const searches = [
+    ["send without waiting", "/calls#cast"],
+    ["what a crash loses", "/guarantees#what-survives-what"],
+    ["which backend", "/backends#which-backend"],
+    ["production", "/production"],
+    ["client only", "/recipes#a-node-that-only-calls"],
+    ["args in handler", "/processes"],
+    ["docker", "/deploy#a-container-image"],
+    ["counter", "/recipes#a-counter"],
+    ["cron", "/recipes#cron-jobs"],
+    ["web server", "/recipes#call-processes-from-a-web-server"]
+  ] as const
+  for (const [words, path] of searches) {
+    needing(withChromium).it(`finds the right page for "${words}"`, async () => {
+      const results = await resultsFor(words)
+      assert.isTrue(results.some((one) => one.startsWith(path)), results.join(" "))
+    }, LOOK_MS)
+  }
+})

@@ -1,0 +1,34 @@
+// `npm run soak -- --write` has a row for each part, and writes its result there.
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { describe, expect, it } from "vitest"
+import { root } from "../../scripts/run.ts"
+import { parts } from "../../scripts/soak/parts.ts"
+import { resultOf, withResult } from "../../scripts/soak/results.ts"
+
+const page = readFileSync(join(root, "docs/internals/testing.md"), "utf8")
+const printed = (...reports: ReadonlyArray<object>): string => reports.map((one) => `${JSON.stringify(one)}\n`).join("")
+const failover = (max: number): string => printed({ runs: 20, goal_ms: 500, ms: { lastAnswered: { max } } })
+
+describe("the table of soak tests", () => {
+  it.each(Object.keys(parts))("takes the result of %s, in its row only", (part) => {
+    const before = page.split("\n")
+    const changed = withResult(page, part, "fine", "1 min").split("\n").filter((line, at) => line !== before[at])
+    expect(changed).toEqual([expect.stringMatching(new RegExp(`^\\| \`${part}\` \\| [^|]+ \\| fine \\| 1 min \\|$`))])
+  })
+
+  it("refuses a part without a row", () => {
+    expect(() => withResult(page, "holders", "fine", "1 min")).toThrow("no row")
+  })
+
+  it.each([
+    ["seed 1\n10000 passed, 0 failed\n", "10,000 passed, 0 failed"],
+    [failover(358), "20 runs, all within 500 ms"],
+    [failover(501), "20 runs, the longest 501 ms, above 500 ms"],
+    [printed({ kind: "quiet", minutes: 10, changes: { suspect: 1, dead: 0 } }), "1 suspect, 0 dead"],
+    [printed({ kind: "web", restarts: 21, calls: 26614, failed: 2 }), "21 restarts, 26,614 calls, 2 failed"],
+    [printed({ walks: 1, checks: 2, violation: {} }, { walks: 3, checks: 4 }), "2 worlds, 4 walks, 6 checks, 1 failed"]
+  ])("has words for the output %j", (stdout, result) => {
+    expect(resultOf(stdout)).toBe(result)
+  })
+})

@@ -1,0 +1,56 @@
+/** Tests for code blocks: they compile, run, and print the stated output. */
+import { beforeAll, expect, it } from "vitest"
+import type { Outcome } from "../../scripts/run.ts"
+import { checkSnippets, runSnippet, runSnippets, type Snippet, writeSnippets } from "../../scripts/snippets.ts"
+
+export const compilerTime_ms = 180_000
+const batchTime_ms = 240_000
+export const runTime_ms = 35_000
+
+/** Whether Effect's logger wrote the line: it begins with a time, or is part of a stack trace. */
+const isLogged = (line: string): boolean => /^\[\d\d:\d\d:\d\d\.\d{3}\] |^\s+at /.test(line)
+
+export const linesOf = ({ stdout = "" }: Outcome): ReadonlyArray<string> =>
+  stdout.split("\n").filter((line) => !isLogged(line)).map((line) => line.trim()).filter((line) => line !== "")
+
+/** A warning of a mistake in the setup, which no example may have. */
+const MISTAKE = /WARN.*(\boptions?\b|durable|a restart loses|two copies of the package)/i
+/** The same for examples of earlier releases, which can't say `durable: false` where they have no store. */
+export const MISTAKE_OF_RELEASED = /WARN.*(\boptions?\b|two copies of the package)/i
+
+const isAsSaid = ({ prints }: Snippet, outcome: Outcome | undefined, mistake: RegExp): boolean =>
+  outcome?.code === 0 && !mistake.test(outcome.stdout ?? "") &&
+  (prints === undefined || JSON.stringify(linesOf(outcome)) === JSON.stringify(prints))
+
+export const verify = async (snippet: Snippet, folder: string, mistake: RegExp = MISTAKE): Promise<void> => {
+  const outcome = await runSnippet(snippet, folder)
+  expect(outcome.code, `${snippet.where} ended with ${outcome.code}:\n${outcome.output}`).toBe(0)
+  expect(outcome.output, snippet.where).not.toMatch(mistake)
+  if (snippet.prints !== undefined) expect(linesOf(outcome), snippet.where).toEqual(snippet.prints)
+}
+
+export const isOfReadme = ({ where }: Snippet): boolean => where.startsWith("README.md:")
+
+/** A test for the types of all, and one for each that runs; `purpose` names their folder. */
+export const itRuns = (snippets: ReadonlyArray<Snippet>, purpose: string, mistake: RegExp = MISTAKE): void => {
+  const folder = writeSnippets(snippets, purpose)
+  const programs = snippets.filter(({ runs }) => runs)
+  let ended: ReadonlyMap<Snippet, Outcome>
+  beforeAll(async () => {
+    ended = await runSnippets(programs, folder)
+  }, batchTime_ms)
+
+  it("have the right types", async () => {
+    const { code, output } = await checkSnippets(snippets, `types-${purpose}`)
+    expect(output, `exit code ${code}`).toBe("")
+  }, compilerTime_ms)
+
+  for (const snippet of programs) {
+    // a program that failed in the batch runs again alone, for a clear error
+    it(
+      `run: ${snippet.where}`,
+      () => isAsSaid(snippet, ended.get(snippet), mistake) ? undefined : verify(snippet, folder, mistake),
+      runTime_ms
+    )
+  }
+}
