@@ -15,7 +15,7 @@ import { leave } from "./cluster/leaving.ts"
 import { hoard } from "./cluster/memory.ts"
 import { threeAtRest } from "./cluster/rest.ts"
 import { callSleeping, callSleepingOnPostgres } from "./cluster/sleeping.ts"
-import { type Rates, Town } from "./cluster/simulatedCluster.ts"
+import { type Rates, SimulatedCluster } from "./cluster/simulatedCluster.ts"
 import { callsWhileJoining, spreadOverThree } from "./cluster/wide.ts"
 
 const { values: flags } = parseArgs({
@@ -85,20 +85,20 @@ const atRest = ({ bytesPerSecond, cpuMsPerSecond, framesPerSecond }: Rates): Poi
  * thousand.
  */
 const manyNodes = async (nodes: number): Promise<Point> => {
-  const town = new Town(nodes)
-  await town.form()
-  const oneMs = await town.register(1)
+  const simulated = new SimulatedCluster(nodes)
+  await simulated.form()
+  const oneMs = await simulated.register(1)
   const before = process.cpuUsage()
-  const thousandMs = await town.register(1000)
+  const thousandMs = await simulated.register(1000)
   const { system, user } = process.cpuUsage(before)
   // until updates about new members are no longer sent
-  await town.pass(60 + nodes)
+  await simulated.pass(60 + nodes)
   return {
     nodes,
     oneMs,
     thousandMs,
     thousandCpuMs: (system + user) / 1000 / nodes,
-    ...atRest(await town.rest(REST_SECONDS))
+    ...atRest(await simulated.rest(REST_SECONDS))
   }
 }
 

@@ -3,7 +3,7 @@ import { cluster } from "./commands.ts"
 import { allKnown, gather } from "./gathering.ts"
 import { type Figures, median, type Params, printLine, repeated, runAlone } from "./lines.ts"
 import { pause } from "./nodes.ts"
-import { type Rates, Town } from "./simulatedCluster.ts"
+import { type Rates, SimulatedCluster } from "./simulatedCluster.ts"
 
 const FEW = 1000
 const SETTLE_MS = 8000
@@ -31,13 +31,13 @@ export const threeAtRest = async (names: number, seconds: number, settleMs = SET
 }
 
 /** Many nodes in one program. */
-export const townAtRest = async (nodes: number, names: number, seconds: number): Promise<Rates> => {
-  const town = new Town(nodes)
-  await town.form()
-  if (names > 0) await town.register(names)
+export const clusterAtRest = async (nodes: number, names: number, seconds: number): Promise<Rates> => {
+  const simulated = new SimulatedCluster(nodes)
+  await simulated.form()
+  if (names > 0) await simulated.register(names)
   // until updates about new members are no longer sent
-  await town.pass(60 + nodes)
-  return await town.rest(seconds)
+  await simulated.pass(60 + nodes)
+  return await simulated.rest(seconds)
 }
 
 const printRates = (
@@ -67,8 +67,8 @@ export const restFigures: Figures = async (wanted, { quick }) => {
     const seconds = quick ? 10 : 30
     const nodes = quick ? 10 : 50
     const here = quick ? 3000 : 20_000
-    const many = await repeated(1, () => townAtRest(nodes, here, seconds))
-    const few = await repeated(1, () => townAtRest(nodes, FEW, seconds))
+    const many = await repeated(1, () => clusterAtRest(nodes, here, seconds))
+    const few = await repeated(1, () => clusterAtRest(nodes, FEW, seconds))
     printRates("rest.50", many, few, { nodes, names: here, seconds, how: "one program, simulated network and time" })
   }
 }

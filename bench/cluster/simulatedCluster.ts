@@ -25,7 +25,7 @@ export interface Rates {
   readonly cpuMsPerSecond: number
 }
 
-export class Town {
+export class SimulatedCluster {
   readonly #world: Simulation.World<Services, unknown>
   readonly #ids: ReadonlyArray<string>
   #bytes = 0

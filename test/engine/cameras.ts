@@ -2,10 +2,10 @@
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { type App, cluster, Stage, steer, type TestNode } from "./support.ts"
+import { type App, Stage, startCluster, steer, type TestNode } from "./support.ts"
 
 /** Each takes one connection at a time, as cameras do. */
-export class Street {
+export class CameraRack {
   readonly stage = new Stage()
   readonly #connected = new Map<string, string>()
   /** Nodes that no camera lets in. */
@@ -63,9 +63,9 @@ class Cameras extends Sworm.Service<Cameras>()("Cameras", {
 export type Client = Sworm.SwormClient<typeof Camera>
 
 /** The cameras as one node implements them: it opens its connections under its own name. */
-const appOn = (street: Street, node: string): App<Cameras, Client> => {
+const appOn = (rack: CameraRack, node: string): App<Cameras, Client> => {
   const implement = (type: typeof Camera) =>
-    Cameras.toLayer(type, ({ args }) => street.connect(args.address, node), {
+    Cameras.toLayer(type, ({ args }) => rack.connect(args.address, node), {
       init: ({ handoff, held }) => Effect.andThen(held.snap, Effect.succeed(handoff ?? 0)),
       handlers: {
         Snap: Effect.fnUntraced(function* (_, { held, state }) {
@@ -77,16 +77,16 @@ const appOn = (street: Street, node: string): App<Cameras, Client> => {
         Break: () => Effect.die("dropped")
       },
       stop: (reason, { args, held }) =>
-        Effect.flatMap(held.snap, (picture) => street.stage.note(`${args.address} ${reason}: ${picture}`))
+        Effect.flatMap(held.snap, (picture) => rack.stage.note(`${args.address} ${reason}: ${picture}`))
     })
   return { service: Cameras, layer: Layer.provide(Cameras.layer, [implement(Camera), implement(KeptCamera)]) }
 }
 
-export const town = (street: Street, ids: ReadonlyArray<string>) =>
+export const cluster = (rack: CameraRack, ids: ReadonlyArray<string>) =>
   Effect.gen(function* () {
     const [first, ...others] = ids
-    const made = yield* cluster(appOn(street, first!), [first!])
-    for (const id of others) yield* made.add(id, appOn(street, id))
+    const made = yield* startCluster(appOn(rack, first!), [first!])
+    for (const id of others) yield* made.add(id, appOn(rack, id))
     yield* made.together
     const [a, b, c] = made.nodes as [TestNode<Client>, TestNode<Client>, TestNode<Client>]
     return { a, b, c, network: made.network }

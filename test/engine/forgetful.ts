@@ -1,30 +1,37 @@
 /** Clusters that forget dead nodes early, because many names end meanwhile (PROTOCOL R11). */
 import { Supervisor } from "@sworm/sworm"
 import { Context, Effect, Stream } from "effect"
-import { type NodeSettings, Town } from "./testCluster.ts"
+import { type NodeSettings, TestCluster } from "./testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, type ThingsOptions } from "./support.ts"
 
 /** Evicts dead nodes early, but none that has been dead for less than two seconds. */
 export const small = { maxTombs: 10, tombAge: "1 second" } as const
 
-export const townOf = (seed: number, settings: NodeSettings = small, options: ThingsOptions = {}): Town<Things> =>
-  new Town(thingsOf(new Stage(), { redistribution: "passive", ...options }), { seed, settings })
+export const clusterOf = (
+  seed: number,
+  settings: NodeSettings = small,
+  options: ThingsOptions = {}
+): TestCluster<Things> =>
+  new TestCluster(thingsOf(new Stage(), { redistribution: "passive", ...options }), { seed, settings })
 
 /** Names come and go; each leaves a tombstone at the node that it ran on. */
-export const churn = async (town: Town<Things>, at: string, count: number): Promise<void> => {
+export const churn = async (cluster: TestCluster<Things>, at: string, count: number): Promise<void> => {
   for (let i = 0; i < count; i++) {
-    const name = `gone ${town.nowMs} ${i}@${at}`
-    await town.get(at, (things) => Effect.andThen(things.register(name, Thing, { start: 0 }), things.unregister(name)))
+    const name = `gone ${cluster.nowMs} ${i}@${at}`
+    await cluster.get(
+      at,
+      (things) => Effect.andThen(things.register(name, Thing, { start: 0 }), things.unregister(name))
+    )
   }
 }
 
 /** Collects the evictions that a node reports. */
-export const listen = (town: Town<Things>, id: string): ReadonlyArray<string> => {
+export const listen = (cluster: TestCluster<Things>, id: string): ReadonlyArray<string> => {
   const told: Array<string> = []
-  town.world.run(
+  cluster.world.run(
     id,
     Stream.runForEach(
-      Context.get(town.world.nodes.get(id)!.services!, Supervisor.Supervisor).events,
+      Context.get(cluster.world.nodes.get(id)!.services!, Supervisor.Supervisor).events,
       (event) =>
         Effect.sync(() => {
           if (event._tag === "Forgotten") told.push(event.node)

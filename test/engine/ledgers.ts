@@ -3,7 +3,7 @@ import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
-import { Town, type TownOptions } from "./testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "./testCluster.ts"
 
 export const protocol = [
   Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int }),
@@ -82,17 +82,17 @@ const appOf = ({ merges = true, resolved, run, ...sworm }: LedgerOptions) => {
   return { service: Service, layer }
 }
 
-export type LedgerTown = Town<Ledgers, LedgersClient>
+export type LedgerCluster = TestCluster<Ledgers, LedgersClient>
 
-export const townOf = async (
+export const clusterOf = async (
   ids: ReadonlyArray<string>,
-  options: TownOptions = {},
+  options: TestClusterOptions = {},
   ledger: LedgerOptions = {}
-): Promise<LedgerTown> => {
+): Promise<LedgerCluster> => {
   const weather = { delay: { minMs: 1, maxMs: 5 } }
-  const town = new Town<Ledgers, LedgersClient>(appOf(ledger), { weather, ...options })
-  await town.form(...ids)
-  return town
+  const cluster = new TestCluster<Ledgers, LedgersClient>(appOf(ledger), { weather, ...options })
+  await cluster.form(...ids)
+  return cluster
 }
 
 // the types have one protocol: any of them will do where one is asked for
@@ -104,8 +104,8 @@ export const get = (type: Type, name: string) => (ledgers: LedgersClient) =>
   ledgers.call(type as typeof Once, name, "Get", undefined)
 
 /** Nodes that keep the state of a name, by its claim. */
-export const keptBy = (town: LedgerTown, id: string, name: string): ReadonlyArray<string> =>
-  town.look(
+export const keptBy = (cluster: LedgerCluster, id: string, name: string): ReadonlyArray<string> =>
+  cluster.look(
     id,
     Effect.flatMap(
       Supervisor.Supervisor,
@@ -115,24 +115,28 @@ export const keptBy = (town: LedgerTown, id: string, name: string): ReadonlyArra
   )
 
 /** How many snapshots a node has. */
-export const keptOn = (town: LedgerTown, id: string): number =>
-  town.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => Effect.map(tables, ({ snapshots }) => snapshots)), -1)
+export const keptOn = (cluster: LedgerCluster, id: string): number =>
+  cluster.look(
+    id,
+    Effect.flatMap(Registry.Registry, ({ tables }) => Effect.map(tables, ({ snapshots }) => snapshots)),
+    -1
+  )
 
 /** All copies of a name, those on their way included. */
-const copies = (town: LedgerTown, name: string): number =>
-  town.world.ready.filter(({ id }) => {
+const copies = (cluster: LedgerCluster, name: string): number =>
+  cluster.world.ready.filter(({ id }) => {
     const which = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.which("Ledgers", id))
-    return town.look(id, which, []).some(({ ref }) => ref.name === name)
+    return cluster.look(id, which, []).some(({ ref }) => ref.name === name)
   }).length
 
 /** Whether the process runs once, and the right number of nodes keeps its state. */
-export const isSafe = (town: LedgerTown, name: string, replicas: number): boolean => {
-  const ready = town.world.ready.map(({ id }) => id)
-  if (ready.length === 0 || !town.isTogether() || !town.isAgreed()) return false
-  const home = town.whereis(ready[0]!, name)
-  const kept = keptBy(town, ready[0]!, name)
+export const isSafe = (cluster: LedgerCluster, name: string, replicas: number): boolean => {
+  const ready = cluster.world.ready.map(({ id }) => id)
+  if (ready.length === 0 || !cluster.isTogether() || !cluster.isAgreed()) return false
+  const home = cluster.whereis(ready[0]!, name)
+  const kept = keptBy(cluster, ready[0]!, name)
   return home !== undefined && ready.includes(home) &&
-    copies(town, name) === 1 && town.running(home).includes(`${name} on ${home}`) &&
+    copies(cluster, name) === 1 && cluster.running(home).includes(`${name} on ${home}`) &&
     kept.length === Math.min(replicas, ready.length - 1) && kept.every((id) => id !== home && ready.includes(id))
 }
 
@@ -145,12 +149,12 @@ export interface Load {
 let loads = 0
 
 /** A caller goes from call to call, on one node, until it is stopped. */
-export const keepCalling = (town: LedgerTown, id: string, type: Type, name: string, pauseMs = 3): Load => {
+export const keepCalling = (cluster: LedgerCluster, id: string, type: Type, name: string, pauseMs = 3): Load => {
   const acknowledged: Array<string> = []
   const failed: Array<string> = []
   const load = `${id}${++loads}`
   let isDone = false
-  const calls = town.begin(id, (ledgers) =>
+  const calls = cluster.begin(id, (ledgers) =>
     Effect.gen(function* () {
       for (let n = 0; !isDone; n++) {
         const op = `${name}:${load}:${String(n).padStart(4, "0")}`

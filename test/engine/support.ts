@@ -217,7 +217,7 @@ export const startNode = <Self, Client>(
   })
 
 /** Nodes that see each other host the sworm. */
-export const cluster = <Self, Client>(
+export const startCluster = <Self, Client>(
   app: App<Self, Client>,
   ids: ReadonlyArray<string>,
   settings: Readonly<Record<string, NodeSettings>> = {}

@@ -24,7 +24,7 @@ import { knownOf } from "../../src/util/optionMistakes.ts"
 
 export type NodeSettings = Gossip.GossipOptions & Omit<Node.NodeOptions, "id">
 
-export interface TownOptions {
+export interface TestClusterOptions {
   /** Default 1. */
   readonly seed?: number
   /** Options of the nodes besides their ids. */
@@ -55,12 +55,12 @@ const STEP_MS = 10
 const LIMIT_MS = 60_000
 
 /** A simulated cluster, with the same app on all nodes or one for each. */
-export class Town<Self, Client = ThingsClient> {
+export class TestCluster<Self, Client = ThingsClient> {
   readonly world: Simulation.World<Memory.Services | Self, unknown>
   readonly ids = new Set<string>()
   readonly #appOf: (id: string) => App<Self, Client>
 
-  constructor(app: App<Self, Client> | ((id: string) => App<Self, Client>), options: TownOptions = {}) {
+  constructor(app: App<Self, Client> | ((id: string) => App<Self, Client>), options: TestClusterOptions = {}) {
     this.#appOf = typeof app === "function" ? app : () => app
     const addresses = Effect.sync(() => [...this.ids].map(VirtualNetwork.addressOf))
     const discovery = options.discovery ?? (() => ({ addresses }))

@@ -3,7 +3,7 @@ import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { type App, steer } from "./support.ts"
-import { Town, type TownOptions } from "./testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "./testCluster.ts"
 
 const protocol = [
   Rpc.make("Visit", { success: Schema.Int }),
@@ -59,27 +59,30 @@ export const old = version(Schema.Struct({ visits: Schema.Int, notes }), { visit
 const next = version(Schema.Struct({ visits: Schema.Int, notes, plan: Schema.String }), { visits: 0, plan: "free" })
 
 export type Users = Context.Service.Shape<typeof old.service>
-export type Versions = Town<typeof old.service.Identifier, Users>
+export type Versions = TestCluster<typeof old.service.Identifier, Users>
 export type Kind = "User" | "Member" | "Guest"
 
 const bare = { ...old, layer: Layer.succeed(old.service)({} as Users) }
 
 /** Nodes named `new…` run the later version, `bare…` none. */
-export const townOf = (options: TownOptions = {}): Versions =>
-  new Town((id: string) => (id.startsWith("new") ? next : id.startsWith("bare") ? bare : old) as typeof old, options)
+export const clusterOf = (options: TestClusterOptions = {}): Versions =>
+  new TestCluster(
+    (id: string) => (id.startsWith("new") ? next : id.startsWith("bare") ? bare : old) as typeof old,
+    options
+  )
 
 /** A bare node runs the later version for as long as this holds. */
-export const runWhile = (town: Versions, id: string, holds: () => boolean) =>
-  town.begin(
+export const runWhile = (cluster: Versions, id: string, holds: () => boolean) =>
+  cluster.begin(
     id,
     () => Effect.scoped(Effect.andThen(Layer.build(next.layer), Effect.repeat(Effect.sleep(50), { while: holds })))
   )
 
-export const register = (town: Versions, id: string, name: string, kind: Kind = "User") =>
-  town.get(id, (users) => users.register(name, old[kind] as typeof old.User, {}))
+export const register = (cluster: Versions, id: string, name: string, kind: Kind = "User") =>
+  cluster.get(id, (users) => users.register(name, old[kind] as typeof old.User, {}))
 
 export const clientOf = (users: Users, name: string, kind: Kind = "User") =>
   users.client(old[kind] as typeof old.User, name)
 
-export const state = (town: Versions, id: string, name: string, kind?: Kind): Promise<string> =>
-  town.get(id, (users) => clientOf(users, name, kind).Get())
+export const state = (cluster: Versions, id: string, name: string, kind?: Kind): Promise<string> =>
+  cluster.get(id, (users) => clientOf(users, name, kind).Get())

@@ -39,7 +39,7 @@ interface Running {
   readonly leave: Effect.Effect<void>
 }
 
-const startTown = Effect.fnUntraced(function* (leaseTtl: "2 seconds" | "6 seconds" | "20 seconds") {
+const startTestCluster = Effect.fnUntraced(function* (leaseTtl: "2 seconds" | "6 seconds" | "20 seconds") {
   const network = yield* VirtualNetwork.make()
   const etcd = yield* Etcd.EtcdMemory.make
   const snapshots = yield* Layer.build(SnapshotStore.layerMemory)
@@ -102,7 +102,7 @@ const answered = Effect.fnUntraced(function* (node: Running, name: string) {
 describe("while etcd is unavailable", () => {
   itVirtual("for one node, that node doesn't deny a name that was registered meanwhile", () =>
     Effect.gen(function* () {
-      const { etcd, start } = yield* startTown("2 seconds")
+      const { etcd, start } = yield* startTestCluster("2 seconds")
       const [a, b] = [yield* start("a"), yield* start("b")] as const
       yield* known(a, b)
       yield* etcd.fault("unreachable", { client: "b" })
@@ -118,7 +118,7 @@ describe("while etcd is unavailable", () => {
     "for a moment: calls between nodes continue, and registrations succeed when it is back",
     () =>
       Effect.gen(function* () {
-        const { etcd, start } = yield* startTown("20 seconds")
+        const { etcd, start } = yield* startTestCluster("20 seconds")
         const [a, b] = [yield* start("a"), yield* start("b")] as const
         yield* known(a, b)
         const { epoch } = yield* a.run(Effect.flatMap(Counters, (counters) => counters.register("x", Counter, {})))
@@ -141,7 +141,7 @@ describe("while etcd is unavailable", () => {
     "for longer than a lease, for all nodes: all processes stop, and start again with their states",
     () =>
       Effect.gen(function* () {
-        const { etcd, start } = yield* startTown("2 seconds")
+        const { etcd, start } = yield* startTestCluster("2 seconds")
         const [a, b] = [yield* start("a"), yield* start("b")] as const
         yield* known(a, b)
         const names = ["x", "y", "z"]
@@ -195,7 +195,7 @@ describe("while etcd is unavailable", () => {
     "register fails one lease duration after the lease was lost, long before its own limit",
     () =>
       Effect.gen(function* () {
-        const { etcd, start } = yield* startTown("2 seconds")
+        const { etcd, start } = yield* startTestCluster("2 seconds")
         const [a, b] = [yield* start("a"), yield* start("b")] as const
         yield* known(a, b)
         yield* etcd.fault("unreachable")
@@ -222,7 +222,7 @@ describe("while etcd is unavailable", () => {
   itVirtual("for longer than a lease, for one node: it stops, and another takes over", () =>
     Effect.gen(function* () {
       // the other node has to keep its lease through the stalls of a busy machine
-      const { etcd, start } = yield* startTown("6 seconds")
+      const { etcd, start } = yield* startTestCluster("6 seconds")
       const [a, b] = [yield* start("a"), yield* start("b")] as const
       yield* known(a, b)
       const names = Array.from({ length: 8 }, (_, at) => `n${at}`)

@@ -8,7 +8,7 @@ import { AuctionHouse, Lots, Wallets } from "../../examples/auction/auction.ts"
 import { tokenOf } from "../../examples/auction/login.ts"
 import { Payments, Unconfirmed } from "../../examples/auction/payments.ts"
 import { Provider } from "../../examples/auction/provider.ts"
-import { failureOf, Town } from "../engine/testCluster.ts"
+import { failureOf, TestCluster } from "../engine/testCluster.ts"
 
 const SECONDS = 5
 
@@ -17,7 +17,7 @@ class Sale {
   readonly provider = new Provider()
   /** The outcome of each request to the payment service. */
   readonly requests: Array<string> = []
-  readonly town: Town<Lots | Wallets, Lots["Service"]>
+  readonly cluster: TestCluster<Lots | Wallets, Lots["Service"]>
   /** Counts each write of a snapshot twice: when it is requested, and when it is made. */
   writeSteps = 0
 
@@ -37,14 +37,14 @@ class Sale {
     const put: NonNullable<typeof memory.fenced>["put"] = (...args) =>
       step.pipe(Effect.andThen(memory.fenced!.put(...args)), Effect.tap(step))
     const store = { ...memory, fenced: { ...memory.fenced!, put } }
-    this.town = new Town<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, {
+    this.cluster = new TestCluster<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, {
       store,
       names: NameStore.makeMemory()
     })
   }
 
   async open(): Promise<this> {
-    await this.town.form("a", "b")
+    await this.cluster.form("a", "b")
     await this.run(Effect.gen(function* () {
       yield* (yield* Lots).register("vase", Lot, { title: "A vase", seconds: SECONDS, seller: "sam" })
       for (const user of ["ada", "bo"]) yield* (yield* Wallets).register(user, Wallet, { cents: 1000 })
@@ -53,18 +53,18 @@ class Sale {
   }
 
   get #node(): string {
-    return this.town.world.running[0]!.id
+    return this.cluster.world.running[0]!.id
   }
 
   async run<A>(effect: Effect.Effect<A, unknown, Lots | Wallets>): Promise<A> {
-    return Effect.runSync(await this.town.ended(this.town.world.run(this.#node, effect)!))
+    return Effect.runSync(await this.cluster.ended(this.cluster.world.run(this.#node, effect)!))
   }
 
   /** Returns the tag of the error, if the bid is refused. */
   async bid(user: string, cents: number, authorization = tokenOf(user)): Promise<string | undefined> {
     const bid = (lots: Lots["Service"]) =>
       RpcClient.withHeaders(lots.client(Lot, "vase").Bid({ cents }), { authorization })
-    return failureOf(await this.town.ask(this.#node, bid))
+    return failureOf(await this.cluster.ask(this.#node, bid))
   }
 
   get lot() {
@@ -74,7 +74,7 @@ class Sale {
 
   /** Waits until all is over, and reads the result. Nobody calls a process before that, so the sale goes on by itself. */
   async result() {
-    await this.town.pass(40_000)
+    await this.cluster.pass(40_000)
     const paid = [...this.provider.paid.values()]
     const balanceOf = (user: string) =>
       Effect.flatMap(Wallets, (wallets) => Stream.runHead(wallets.follow(Statement, user))).pipe(
@@ -91,9 +91,9 @@ describe("a lot of examples/auction", () => {
   it("goes to the highest bidder, and its payout is repeated with one key until it is confirmed", async () => {
     const sale = await new Sale().open()
     assert.isUndefined(await sale.bid("bo", 200))
-    await sale.town.pass(SECONDS * 1000 - 500)
+    await sale.cluster.pass(SECONDS * 1000 - 500)
     assert.isUndefined(await sale.bid("ada", 300))
-    await sale.town.pass(SECONDS * 1000 - 500)
+    await sale.cluster.pass(SECONDS * 1000 - 500)
     assert.isUndefined(await sale.bid("ada", 300), "a repeated bid gets its first answer")
     assert.strictEqual(await sale.bid("bo", 300), "TooLow")
     assert.strictEqual(await sale.bid("sam", 400), "OwnLot")
@@ -124,9 +124,9 @@ describe("a lot of examples/auction", () => {
 
   describe.each([["a"], ["b"], ["a", "b"]].map((lost) => ({ lost })))("when $lost are killed", ({ lost }) => {
     const killAndFinish = async (sale: Sale, when: string): Promise<void> => {
-      for (const id of lost) sale.town.world.crash(id)
-      await sale.town.pass(100)
-      if (sale.town.world.running.length === 0) await sale.town.form("c")
+      for (const id of lost) sale.cluster.world.crash(id)
+      await sale.cluster.pass(100)
+      if (sale.cluster.world.running.length === 0) await sale.cluster.form("c")
       assert.deepStrictEqual<unknown>(await sale.result(), SOLD_TO_ADA, when)
     }
 
@@ -137,7 +137,7 @@ describe("a lot of examples/auction", () => {
         const sale = await new Sale().open()
         await sale.bid("ada", 300)
         await sale.bid("bo", 1001)
-        const { timeline } = sale.town.world
+        const { timeline } = sale.cluster.world
         const killAt = sale.writeSteps + steps
         await timeline.pass(timeline.nowMs + 20_000, () => sale.writeSteps >= killAt)
         hasAsked = sale.requests.length > 0
@@ -149,7 +149,7 @@ describe("a lot of examples/auction", () => {
     it("is paid out once, though the service has paid and not answered", async () => {
       const sale = await new Sale().open()
       await sale.bid("ada", 300)
-      await sale.town.until("the seller has the money", () => sale.provider.paid.size > 0)
+      await sale.cluster.until("the seller has the money", () => sale.provider.paid.size > 0)
       await killAndFinish(sale, "after the payout")
     })
   })

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Roster } from "../../adapters/gossip/swim/roster.ts"
 import type { SwimConfig } from "../../adapters/gossip/swim/swim.ts"
-import { Village } from "./swimCluster.ts"
+import { SwimCluster } from "./swimCluster.ts"
 
 const config: SwimConfig = {
   probeIntervalMs: 500,
@@ -17,130 +17,130 @@ const config: SwimConfig = {
 
 const seeds = Array.from({ length: 20 }, (_, at) => at + 1)
 
-const seesAll = (village: Village): void => {
-  const all = [...village.swims.keys()].join("")
-  assert.deepStrictEqual(village.seen(), [...all].map(() => all))
+const seesAll = (cluster: SwimCluster): void => {
+  const all = [...cluster.swims.keys()].join("")
+  assert.deepStrictEqual(cluster.seen(), [...all].map(() => all))
 }
 
 /** Checks that all nodes see each other, know that the others do, and wait for no other member. */
-const isOne = (village: Village): void => {
-  seesAll(village)
-  for (const swim of village.swims.values()) assert.sameMembers(swim.roster.awaited(), [...village.swims.keys()])
+const isOne = (cluster: SwimCluster): void => {
+  seesAll(cluster)
+  for (const swim of cluster.swims.values()) assert.sameMembers(swim.roster.awaited(), [...cluster.swims.keys()])
 }
 
 describe("a split that lasts longer than dead nodes are remembered", () => {
   it.each(seeds)("heals: all nodes of the smaller side rejoin, and no others (seed %i)", (seed) => {
-    const village = new Village(["a", "b", "x", "y", "z"], config, seed)
-    village.run(30_000)
-    isOne(village)
-    village.part(["a", "b"], ["x", "y", "z"])
-    village.run(80_000)
-    assert.deepStrictEqual(village.seen(), ["ab", "ab", "xyz", "xyz", "xyz"])
-    assert.strictEqual(village.swims.get("a")!.members.size, 2)
-    village.heal()
-    village.run(30_000)
-    isOne(village)
-    assert.sameMembers([...new Set(village.returned)], ["a", "b"])
+    const cluster = new SwimCluster(["a", "b", "x", "y", "z"], config, seed)
+    cluster.run(30_000)
+    isOne(cluster)
+    cluster.part(["a", "b"], ["x", "y", "z"])
+    cluster.run(80_000)
+    assert.deepStrictEqual(cluster.seen(), ["ab", "ab", "xyz", "xyz", "xyz"])
+    assert.strictEqual(cluster.swims.get("a")!.members.size, 2)
+    cluster.heal()
+    cluster.run(30_000)
+    isOne(cluster)
+    assert.sameMembers([...new Set(cluster.returned)], ["a", "b"])
   })
 })
 
 describe("a split in which one side has forgotten the other early", () => {
   it("keeps tombstones until all nodes know of the eviction", () => {
-    const village = new Village(["a", "b", "c", "x"], config, 1)
-    village.run(30_000)
-    village.part(["x"])
-    village.run(30_000)
-    assert.strictEqual(village.forgetLongestDead("a"), "x")
-    const { roster } = village.swims.get("a")!
+    const cluster = new SwimCluster(["a", "b", "c", "x"], config, 1)
+    cluster.run(30_000)
+    cluster.part(["x"])
+    cluster.run(30_000)
+    assert.strictEqual(cluster.forgetLongestDead("a"), "x")
+    const { roster } = cluster.swims.get("a")!
     assert.sameMembers(roster.awaited(), ["a", "b", "c", "x"])
-    village.run(10_000)
+    cluster.run(10_000)
     assert.sameMembers(roster.awaited(), ["a", "b", "c"])
   })
 
   it.each(seeds)("makes only the smaller side rejoin (seed %i)", (seed) => {
-    const village = new Village(["a", "b", "x", "y", "z"], config, seed)
-    village.run(30_000)
-    village.part(["a", "b"], ["x", "y", "z"])
-    village.run(10_000)
-    assert.isUndefined(village.forgetLongestDead("x"), "not yet")
-    village.run(20_000)
-    assert.isUndefined(village.forgetLongestDead("a"), "it is the smaller side")
-    while (village.forgetLongestDead("x") !== undefined) village.run(1000)
-    village.heal()
-    village.run(30_000)
-    isOne(village)
-    assert.sameMembers([...new Set(village.returned)], ["a", "b"])
+    const cluster = new SwimCluster(["a", "b", "x", "y", "z"], config, seed)
+    cluster.run(30_000)
+    cluster.part(["a", "b"], ["x", "y", "z"])
+    cluster.run(10_000)
+    assert.isUndefined(cluster.forgetLongestDead("x"), "not yet")
+    cluster.run(20_000)
+    assert.isUndefined(cluster.forgetLongestDead("a"), "it is the smaller side")
+    while (cluster.forgetLongestDead("x") !== undefined) cluster.run(1000)
+    cluster.heal()
+    cluster.run(30_000)
+    isOne(cluster)
+    assert.sameMembers([...new Set(cluster.returned)], ["a", "b"])
   })
 
   it.each(seeds)("makes a single node rejoin when it meets any of the others (seed %i)", (seed) => {
-    const village = new Village(["a", "b", "c", "x"], config, seed)
-    village.run(30_000)
-    village.part(["x"])
-    village.run(30_000)
-    assert.strictEqual(village.forgetLongestDead("a"), "x")
-    village.run(5000)
-    assert.strictEqual(village.swims.get("c")!.members.get("x")!.forgotten, true)
-    village.part(["x", "c"], ["a", "b"])
-    village.run(10_000)
-    assert.deepStrictEqual(village.returned, ["x"])
-    village.heal()
-    village.run(30_000)
-    isOne(village)
-    assert.deepStrictEqual(village.returned, ["x"])
+    const cluster = new SwimCluster(["a", "b", "c", "x"], config, seed)
+    cluster.run(30_000)
+    cluster.part(["x"])
+    cluster.run(30_000)
+    assert.strictEqual(cluster.forgetLongestDead("a"), "x")
+    cluster.run(5000)
+    assert.strictEqual(cluster.swims.get("c")!.members.get("x")!.forgotten, true)
+    cluster.part(["x", "c"], ["a", "b"])
+    cluster.run(10_000)
+    assert.deepStrictEqual(cluster.returned, ["x"])
+    cluster.heal()
+    cluster.run(30_000)
+    isOne(cluster)
+    assert.deepStrictEqual(cluster.returned, ["x"])
   })
 
   it.each(seeds)("makes two nodes rejoin that only a third one connects (seed %i)", (seed) => {
-    const village = new Village(["a", "b", "c"], config, seed)
-    village.run(30_000)
-    village.part(["a"], ["b"], ["c"])
-    village.run(30_000)
-    while (village.forgetLongestDead("a") !== undefined) village.run(1000)
-    while (village.forgetLongestDead("c") !== undefined) village.run(1000)
-    village.heal()
-    village.cut("a", "c")
-    village.run(60_000)
-    seesAll(village)
-    assert.notInclude(village.returned, "a")
+    const cluster = new SwimCluster(["a", "b", "c"], config, seed)
+    cluster.run(30_000)
+    cluster.part(["a"], ["b"], ["c"])
+    cluster.run(30_000)
+    while (cluster.forgetLongestDead("a") !== undefined) cluster.run(1000)
+    while (cluster.forgetLongestDead("c") !== undefined) cluster.run(1000)
+    cluster.heal()
+    cluster.cut("a", "c")
+    cluster.run(60_000)
+    seesAll(cluster)
+    assert.notInclude(cluster.returned, "a")
   })
 
   it.each(seeds)("makes only a node rejoin whose own data is old (seed %i)", (seed) => {
-    const village = new Village(["a", "b", "c", "w", "z"], config, seed)
-    village.run(30_000)
-    village.part(["w"])
-    village.run(30_000)
-    village.part(["w"], ["z"])
-    village.run(10_000)
-    village.part(["z"])
-    village.run(25_000)
-    assert.isUndefined(village.swims.get("z")!.members.get("w"), "z has forgotten w, which is back with the others")
-    assert.strictEqual(village.swims.get("a")!.members.get("z")!.forgotten, undefined, "z has not been away for long")
-    village.heal()
-    village.run(30_000)
-    isOne(village)
-    assert.deepStrictEqual(village.returned, ["z"])
+    const cluster = new SwimCluster(["a", "b", "c", "w", "z"], config, seed)
+    cluster.run(30_000)
+    cluster.part(["w"])
+    cluster.run(30_000)
+    cluster.part(["w"], ["z"])
+    cluster.run(10_000)
+    cluster.part(["z"])
+    cluster.run(25_000)
+    assert.isUndefined(cluster.swims.get("z")!.members.get("w"), "z has forgotten w, which is back with the others")
+    assert.strictEqual(cluster.swims.get("a")!.members.get("z")!.forgotten, undefined, "z has not been away for long")
+    cluster.heal()
+    cluster.run(30_000)
+    isOne(cluster)
+    assert.deepStrictEqual(cluster.returned, ["z"])
   })
 
   it("repeated at random leaves one cluster in the end, and always some node to learn from", () => {
     for (let seed = 1; seed <= 60; seed++) {
       const random = seededRandom(seed)
       const ids = ["a", "b", "c", "d", "e"].slice(0, 2 + Math.floor(random() * 4))
-      const village = new Village(ids, config, seed)
-      village.run(30_000)
+      const cluster = new SwimCluster(ids, config, seed)
+      cluster.run(30_000)
       for (let round = 0; round < 3; round++) {
         const sides: Array<Array<string>> = [[], [], []]
         for (const id of ids) sides[Math.floor(random() * 3)]!.push(id)
-        village.part(...sides)
+        cluster.part(...sides)
         for (let i = 0; i < 4; i++) {
-          village.run(random() * 15_000)
-          village.forgetLongestDead(ids[Math.floor(random() * ids.length)]!)
+          cluster.run(random() * 15_000)
+          cluster.forgetLongestDead(ids[Math.floor(random() * ids.length)]!)
         }
-        if (random() < 0.7) village.heal()
-        village.run(random() * 10_000)
+        if (random() < 0.7) cluster.heal()
+        cluster.run(random() * 10_000)
       }
-      village.heal()
-      village.run(60_000)
-      isOne(village)
-      assert.isFalse(village.isLost, `seed ${seed}`)
+      cluster.heal()
+      cluster.run(60_000)
+      isOne(cluster)
+      assert.isFalse(cluster.isLost, `seed ${seed}`)
     }
   })
 })

@@ -7,7 +7,7 @@ const REDIAL_MS = 1000
 /** Minimum time for which a node is dead before it is evicted early. */
 const FORGET_MS = 20_000
 
-export class Village {
+export class SwimCluster {
   readonly swims: ReadonlyMap<string, Swim>
   /** Evicted nodes that were told to rejoin, in order. */
   readonly returned: Array<string> = []

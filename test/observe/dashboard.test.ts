@@ -7,26 +7,26 @@ import { messagesOf } from "../../adapters/observe/messageTimes.ts"
 import { chartsOf, endOf } from "../../adapters/observe/overview.ts"
 import { type ClusterRecord, type Point, POINT_MS } from "../../src/inspection/clusterRecord.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
-import { Town } from "../engine/testCluster.ts"
+import { TestCluster } from "../engine/testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../engine/support.ts"
 
-const townOf = (...ids: ReadonlyArray<string>) => {
-  const town = new Town<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+const clusterOf = (...ids: ReadonlyArray<string>) => {
+  const simulated = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
   const ask = <A>(id: string, of: (record: ClusterRecord) => Effect.Effect<A>): Promise<A> =>
-    town.get(id, () => Effect.flatMap(Membership.Membership, (membership) => of(lookInside(membership)!.record)))
+    simulated.get(id, () => Effect.flatMap(Membership.Membership, (membership) => of(lookInside(membership)!.record)))
   const charts = (id: string, minutes = 1) =>
     ask(id, (record) => Effect.map(record.nodes, (nodes) => chartsOf(nodes, minutes, endOf(nodes, record.slot()))))
   const events = (id: string) => ask(id, (record) => Effect.map(record.nodes, mergeEvents))
-  return { ask, charts, events, formed: town.form(...ids), town }
+  return { ask, charts, events, formed: simulated.form(...ids), cluster: simulated }
 }
 
 const sum = (column: ReadonlyArray<number | null>): number => column.reduce<number>((all, one) => all + (one ?? 0), 0)
 
 describe("the record of a cluster", () => {
   it("has the calls, errors, moves and processes of each node", async () => {
-    const { ask, charts, formed, town } = townOf("a", "b", "c")
+    const { ask, charts, formed, cluster: simulated } = clusterOf("a", "b", "c")
     await formed
-    await town.get("a", (things) =>
+    await simulated.get("a", (things) =>
       Effect.gen(function* () {
         for (const name of ["one@b", "two@b"]) yield* things.register(name, Thing, { start: 0 })
         const one = things.client(Thing, "one@b")
@@ -34,7 +34,7 @@ describe("the record of a cluster", () => {
         yield* Effect.exit(one.Crash({ bytes: 1 }))
         yield* Effect.flatMap(Handoff.Handoff, (handoff) => handoff.move("Things", "two@b", "c"))
       }))
-    await town.pass(3 * POINT_MS)
+    await simulated.pass(3 * POINT_MS)
     const { cluster, everyMs, nodes } = await charts("a")
     assert.strictEqual(everyMs, POINT_MS)
     assert.strictEqual(cluster.calls.length, 12)
@@ -59,17 +59,17 @@ describe("the record of a cluster", () => {
   }, TIMEOUT_MS)
 
   it("goes on where it was when it is asked again, and shows dead nodes as silent", async () => {
-    const { ask, charts, formed, town } = townOf("a", "b", "c")
+    const { ask, charts, formed, cluster: simulated } = clusterOf("a", "b", "c")
     await formed
-    await town.pass(2 * POINT_MS)
+    await simulated.pass(2 * POINT_MS)
     const before = await charts("a")
-    await town.pass(2 * POINT_MS)
+    await simulated.pass(2 * POINT_MS)
     const after = await charts("a")
     assert.deepStrictEqual(after.nodes.get("b")!.processes.slice(0, -2), before.nodes.get("b")!.processes.slice(2))
-    town.world.crash("b")
-    await town.until("it is dead", () => town.status("a", "b") === "dead")
+    simulated.world.crash("b")
+    await simulated.until("it is dead", () => simulated.status("a", "b") === "dead")
     // responses are shared for a second
-    await town.pass(1000)
+    await simulated.pass(1000)
     const nodes = await ask("a", ({ nodes }) => nodes)
     assert.deepStrictEqual(nodes.map(({ isSilent, node }) => [node, isSilent]).sort(), [["a", false], ["b", true], [
       "c",
@@ -79,15 +79,15 @@ describe("the record of a cluster", () => {
   }, TIMEOUT_MS)
 
   it("has the calls after a long rest in their own period", async () => {
-    const { charts, formed, town } = townOf("a")
+    const { charts, formed, cluster: simulated } = clusterOf("a")
     await formed
-    await town.get("a", (things) => things.register("one", Thing, { start: 0 }))
-    await town.pass(10 * 60_000)
-    await town.get("a", (things) =>
+    await simulated.get("a", (things) => things.register("one", Thing, { start: 0 }))
+    await simulated.pass(10 * 60_000)
+    await simulated.get("a", (things) =>
       Effect.gen(function* () {
         for (let i = 0; i < 100; i++) yield* things.client(Thing, "one").Get()
       }))
-    await town.pass(2 * POINT_MS)
+    await simulated.pass(2 * POINT_MS)
     const { calls, processes } = (await charts("a", 5)).cluster
     assert.strictEqual(calls.length, 60)
     assert.isTrue(calls.slice(0, -3).every((one) => one === 0))
@@ -96,10 +96,10 @@ describe("the record of a cluster", () => {
   }, TIMEOUT_MS)
 
   it("counts the calls of two nodes in one program apart", async () => {
-    const { ask, formed, town } = townOf("a", "b")
+    const { ask, formed, cluster: simulated } = clusterOf("a", "b")
     await formed
     for (const [id, calls] of [["a", 10], ["b", 3]] as const) {
-      await town.get(id, (things) =>
+      await simulated.get(id, (things) =>
         Effect.gen(function* () {
           yield* things.register(`one@${id}`, Thing, { start: 0 })
           for (let i = 0; i < calls; i++) yield* things.client(Thing, `one@${id}`).Get()
@@ -110,15 +110,15 @@ describe("the record of a cluster", () => {
   }, TIMEOUT_MS)
 
   it("groups alike events, and names the death of a node once", async () => {
-    const { events, formed, town } = townOf("a", "b", "c")
+    const { events, formed, cluster: simulated } = clusterOf("a", "b", "c")
     await formed
-    await town.get("a", (things) =>
+    await simulated.get("a", (things) =>
       Effect.gen(function* () {
         for (let i = 0; i < 20; i++) yield* things.register(`${i}@b`, Thing, { start: 0 })
         yield* Effect.exit(things.client(Thing, "7@b").Crash({ bytes: 1 }))
       }))
-    town.world.crash("c")
-    await town.until("it is dead", () => ["a", "b"].every((id) => town.status(id, "c") === "dead"))
+    simulated.world.crash("c")
+    await simulated.until("it is dead", () => ["a", "b"].every((id) => simulated.status(id, "c") === "dead"))
     const all = await events("a")
     const texts = all.map(({ text }) => text)
     assert.include(texts, `20 processes of "Things" started`)

@@ -6,7 +6,7 @@ import { type ClusterState, diagnose, type Finding } from "../../adapters/observ
 import type { NodeTimes } from "../../src/inspection/callTimes.ts"
 import type { Condition } from "../../src/inspection/conditions.ts"
 import { lookInside } from "../../src/inspection/inside.ts"
-import { cluster, Stage, Thing, thingsOf, TIMEOUT_MS, until } from "../engine/support.ts"
+import { Stage, startCluster, Thing, thingsOf, TIMEOUT_MS, until } from "../engine/support.ts"
 
 const member = (id: string, more: Partial<Membership.Member> = {}): Membership.Member => ({
   id,
@@ -129,7 +129,7 @@ describe("the reports of the nodes", () => {
   it.live("list their members", () =>
     Effect.gen(function* () {
       const stage = new Stage()
-      const { a, b } = yield* cluster(thingsOf(stage), ["a", "b"], { b: { behindMs: 120_000 } })
+      const { a, b } = yield* startCluster(thingsOf(stage), ["a", "b"], { b: { behindMs: 120_000 } })
       const conditions = lookInside(Context.get(a.context, Membership.Membership))!.conditions
       yield* a.things.register("one@b", Thing, { start: 0 })
       const { Add, Pass } = a.things.client(Thing, "one@b")

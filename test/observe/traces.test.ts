@@ -10,7 +10,7 @@ import type { Runtime } from "../../scripts/runtimes.ts"
 import { decodeSpan, encodeSpan } from "../../src/process/tracing.ts"
 import { three, timeout_ms, waitUntil } from "../cluster/harness.ts"
 import { freeAddress } from "../cluster/proxy.ts"
-import { cluster, Stage, steer, Thing, thingsOf, TIMEOUT_MS, until } from "../engine/support.ts"
+import { Stage, startCluster, steer, Thing, thingsOf, TIMEOUT_MS, until } from "../engine/support.ts"
 
 interface Span {
   readonly traceId: string
@@ -128,7 +128,7 @@ describe("a trace", () => {
     const { spans, tracer } = noting()
     const names = () => spans.map(({ attributes, name }) => `${name} ${String(attributes.get("sworm.process.name"))}`)
     return Effect.gen(function* () {
-      const { a, b } = yield* cluster(thingsOf(new Stage()), ["a", "b"])
+      const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       for (const name of ["one@b", "two@b"]) yield* a.things.register(name, Thing, { start: 0 })
       assert.deepStrictEqual(names(), [], "what belongs to no trace begins none")
       yield* b.handoff.move("Things", "one@b", "a")
@@ -143,7 +143,7 @@ describe("a trace", () => {
     const { spans, tracer } = noting()
     return Effect.gen(function* () {
       const layer = Layer.provide(Idlers.layer, Idlers.toLayer(Idler, { init: () => Effect.void, handlers: {} }))
-      const { a, b } = yield* cluster({ service: Idlers, layer }, ["a", "b"])
+      const { a, b } = yield* startCluster({ service: Idlers, layer }, ["a", "b"])
       for (const name of ["one@b", "two@b", "three@b"]) yield* a.things.register(name, Idler, {})
       yield* Stream.runDrain(b.handoff.drain())
       const moves = spans.filter(({ name }) => name === "sworm.move")

@@ -27,7 +27,7 @@ class Station {
  * Simulated nodes that connect as soon as possible, and lose connections as soon as they are cut. `old` ones don't
  * support relays.
  */
-class Town {
+class TestCluster {
   readonly stations: ReadonlyMap<string, Station>
   readonly old: ReadonlySet<string>
   readonly cuts = new Set<string>()
@@ -162,148 +162,151 @@ class Town {
 
 describe("a relay", () => {
   it("connects two nodes that can't reach each other, until they can", () => {
-    const town = new Town(["a", "b", "c"])
-    town.cut("a", "b")
-    town.pass(1000)
-    assert.isTrue(town.say("a", "b", "hello"))
-    assert.isTrue(town.say("b", "a", "hello yourself"))
-    town.settle()
-    assert.deepStrictEqual(town.at("b").heard, [{ from: "a", text: "hello" }])
-    assert.deepStrictEqual(town.at("a").heard, [{ from: "b", text: "hello yourself" }])
-    town.mend("a", "b")
-    town.pass(1000)
-    assert.isFalse(town.at("a").relays.isRelayed("b") || town.at("b").relays.isRelayed("a"))
-    assert.deepStrictEqual(town.at("a").events.slice(-3), ["up b via c", "down b", "up b"])
+    const cluster = new TestCluster(["a", "b", "c"])
+    cluster.cut("a", "b")
+    cluster.pass(1000)
+    assert.isTrue(cluster.say("a", "b", "hello"))
+    assert.isTrue(cluster.say("b", "a", "hello yourself"))
+    cluster.settle()
+    assert.deepStrictEqual(cluster.at("b").heard, [{ from: "a", text: "hello" }])
+    assert.deepStrictEqual(cluster.at("a").heard, [{ from: "b", text: "hello yourself" }])
+    cluster.mend("a", "b")
+    cluster.pass(1000)
+    assert.isFalse(cluster.at("a").relays.isRelayed("b") || cluster.at("b").relays.isRelayed("a"))
+    assert.deepStrictEqual(cluster.at("a").events.slice(-3), ["up b via c", "down b", "up b"])
   })
 
   it("is replaced when it is lost", () => {
-    const town = new Town(["a", "b", "c", "d"])
-    town.cut("a", "b")
-    town.pass(1000)
-    const via = town.at("a").events.at(-1)!.slice(-1)
-    town.cut(via, "b")
-    town.pass(1500)
-    town.say("a", "b", "still here")
-    town.settle()
-    assert.deepStrictEqual(town.at("b").heard, [{ from: "a", text: "still here" }])
+    const cluster = new TestCluster(["a", "b", "c", "d"])
+    cluster.cut("a", "b")
+    cluster.pass(1000)
+    const via = cluster.at("a").events.at(-1)!.slice(-1)
+    cluster.cut(via, "b")
+    cluster.pass(1500)
+    cluster.say("a", "b", "still here")
+    cluster.settle()
+    assert.deepStrictEqual(cluster.at("b").heard, [{ from: "a", text: "still here" }])
   })
 
   it("is used only if it and the other end support relaying: an older node gets no frame that it can't read", () => {
     for (const old of ["b", "c"]) {
-      const town = new Town(["a", "b", "c"], [old])
-      town.cut("a", "b")
-      town.pass(5000)
-      assert.isFalse(town.at("a").relays.isRelayed("b"))
-      assert.strictEqual(town.unreadable, 0)
+      const cluster = new TestCluster(["a", "b", "c"], [old])
+      cluster.cut("a", "b")
+      cluster.pass(5000)
+      assert.isFalse(cluster.at("a").relays.isRelayed("b"))
+      assert.strictEqual(cluster.unreadable, 0)
     }
   })
 
   it("is never chained: two relays in a row connect nobody", () => {
-    const town = new Town(["a", "b", "c", "d"])
-    for (const [one, other] of [["a", "c"], ["a", "d"], ["b", "d"]] as const) town.cut(one, other)
-    town.pass(5000)
-    assert.isTrue(town.at("a").relays.isRelayed("c"))
-    assert.isFalse(town.at("a").relays.isRelayed("d"))
+    const cluster = new TestCluster(["a", "b", "c", "d"])
+    for (const [one, other] of [["a", "c"], ["a", "d"], ["b", "d"]] as const) cluster.cut(one, other)
+    cluster.pass(5000)
+    assert.isTrue(cluster.at("a").relays.isRelayed("c"))
+    assert.isFalse(cluster.at("a").relays.isRelayed("d"))
   })
 
   it("carries frames of any size and many at once, protocol frames first", () => {
-    const town = new Town(["a", "b", "c"])
-    town.cut("a", "b")
-    town.pass(1000)
+    const cluster = new TestCluster(["a", "b", "c"])
+    cluster.cut("a", "b")
+    cluster.pass(1000)
     const large = "x".repeat(limits.maxFrameBytes)
     const said = Array.from({ length: 40 }, (_, index) => `${index} ${index % 2 === 0 ? large.slice(10) : ""}`)
-    for (const what of said) assert.isTrue(town.say("a", "b", what))
-    assert.isTrue(town.say("a", "b", "urgent", "protocol"))
-    town.settle()
-    const heard = town.at("b").heard.map((message) => message.text)
+    for (const what of said) assert.isTrue(cluster.say("a", "b", what))
+    assert.isTrue(cluster.say("a", "b", "urgent", "protocol"))
+    cluster.settle()
+    const heard = cluster.at("b").heard.map((message) => message.text)
     assert.isBelow(heard.indexOf("urgent"), heard.length - 1)
     assert.deepStrictEqual(heard.filter((what) => what !== "urgent"), said)
   })
 
   it("closes a connection when more than its limit waits for it", () => {
-    const town = new Town(["a", "b", "c"])
-    town.cut("a", "b")
-    town.pass(1000)
+    const cluster = new TestCluster(["a", "b", "c"])
+    cluster.cut("a", "b")
+    cluster.pass(1000)
     const frame = "x".repeat(limits.maxFrameBytes)
     let count = 0
-    while (town.say("a", "b", frame)) assert.isBelow(count++, 100)
-    assert.isFalse(town.at("a").relays.isRelayed("b"))
-    town.settle()
-    assert.isFalse(town.at("b").relays.isRelayed("a"))
+    while (cluster.say("a", "b", frame)) assert.isBelow(count++, 100)
+    assert.isFalse(cluster.at("a").relays.isRelayed("b"))
+    cluster.settle()
+    assert.isFalse(cluster.at("b").relays.isRelayed("a"))
   })
 
   it("closes a connection whose other end breaks the protocol, and stays connected itself", () => {
-    const town = new Town(["a", "b", "c"])
-    town.cut("a", "b")
-    town.pass(1000)
-    const { relays } = town.at("a")
-    const broken = encodeRelay({ _tag: "From", from: town.at("b").peer, session: 2, message: [4, "no lane"] })
-    assert.deepStrictEqual(relays.receive("c", broken, town.now).map(({ _tag }) => _tag), ["Send", "Down"])
+    const cluster = new TestCluster(["a", "b", "c"])
+    cluster.cut("a", "b")
+    cluster.pass(1000)
+    const { relays } = cluster.at("a")
+    const broken = encodeRelay({ _tag: "From", from: cluster.at("b").peer, session: 2, message: [4, "no lane"] })
+    assert.deepStrictEqual(relays.receive("c", broken, cluster.now).map(({ _tag }) => _tag), ["Send", "Down"])
     assert.isTrue(relays.isConnected("c"))
   })
 
   it("replaces a direct connection that the other side has lost", () => {
-    const town = new Town(["a", "b", "c"])
-    town.pass(5000)
+    const cluster = new TestCluster(["a", "b", "c"])
+    cluster.pass(5000)
     // the connection falls silent: a notices it first, and can't dial b
-    town.cut("a", "b")
-    town.unaware.add("b a")
-    town.pass(1000)
-    assert.deepStrictEqual(town.at("b").events.slice(-2), ["down a", "up a via c"])
+    cluster.cut("a", "b")
+    cluster.unaware.add("b a")
+    cluster.pass(1000)
+    assert.deepStrictEqual(cluster.at("b").events.slice(-2), ["down a", "up a via c"])
   })
 
   it.each([0, 500, 4000, 15_000])(
     "stays in use while direct connections carry data for %d ms only, and those are tried less and less often",
     (briefMs) => {
-      const town = new Town(["a", "b", "c"])
-      town.pass(100_000)
+      const cluster = new TestCluster(["a", "b", "c"])
+      cluster.pass(100_000)
       const isHeard = (from: string, to: string): boolean =>
-        town.at(from).relays.isConnected(to) ? town.isWell(from, to) : town.at(from).relays.isRelayed(to)
-      for (const pair of ["a b", "b a"]) town.brief.set(pair, briefMs)
-      town.pass(10_000 + 4 * briefMs)
-      town.dials = 0
+        cluster.at(from).relays.isConnected(to) ? cluster.isWell(from, to) : cluster.at(from).relays.isRelayed(to)
+      for (const pair of ["a b", "b a"]) cluster.brief.set(pair, briefMs)
+      cluster.pass(10_000 + 4 * briefMs)
+      cluster.dials = 0
       for (let ms = 0; ms < 300_000; ms += STEP) {
-        town.pass(STEP)
+        cluster.pass(STEP)
         assert.isTrue(isHeard("a", "b") && isHeard("b", "a"), `after ${ms} ms`)
       }
-      assert.isBelow(town.dials, 30)
-      town.brief.clear()
-      town.pass(100_000)
-      assert.isTrue(town.at("a").relays.isConnected("b") && town.at("b").relays.isConnected("a"))
+      assert.isBelow(cluster.dials, 30)
+      cluster.brief.clear()
+      cluster.pass(100_000)
+      assert.isTrue(cluster.at("a").relays.isConnected("b") && cluster.at("b").relays.isConnected("a"))
       // a connection that is lost once, after a long time, is replaced at once
-      const before = town.at("a").events.length
-      town.cut("a", "b")
-      town.pass(STEP)
-      town.mend("a", "b")
-      town.pass(STEP)
-      assert.deepStrictEqual(town.at("a").events.slice(before), ["down b", "up b"])
+      const before = cluster.at("a").events.length
+      cluster.cut("a", "b")
+      cluster.pass(STEP)
+      cluster.mend("a", "b")
+      cluster.pass(STEP)
+      assert.deepStrictEqual(cluster.at("a").events.slice(before), ["down b", "up b"])
     }
   )
 
   it("is not used with an older node whose connections last only a moment: each new connection is used", () => {
     for (const old of ["a", "b", "c"]) {
-      const town = new Town(["a", "b", "c"], [old])
-      for (const pair of ["a b", "b a"]) town.brief.set(pair, 500)
+      const cluster = new TestCluster(["a", "b", "c"], [old])
+      for (const pair of ["a b", "b a"]) cluster.brief.set(pair, 500)
       for (const [one, other] of [["a", "b"], ["b", "a"]] as const) {
         if (one === old) continue
         for (let count = 0; count < 20; count++) {
           let steps = 0
-          while (town.pass(STEP).at(one).relays.isConnected(other)) assert.isBelow(steps++, 100, "it is lost")
-          assert.isTrue(town.pass(2 * STEP).at(one).relays.isConnected(other), `${old} is released: ${one} to ${other}`)
+          while (cluster.pass(STEP).at(one).relays.isConnected(other)) assert.isBelow(steps++, 100, "it is lost")
+          assert.isTrue(
+            cluster.pass(2 * STEP).at(one).relays.isConnected(other),
+            `${old} is released: ${one} to ${other}`
+          )
         }
       }
-      assert.strictEqual(town.unreadable, 0)
+      assert.strictEqual(cluster.unreadable, 0)
     }
   })
 
   it("is not used after a single lost connection: the next direct one is used at once", () => {
-    const town = new Town(["a", "b", "c"])
-    town.pass(1000)
-    town.cut("a", "b")
-    town.pass(1000)
-    town.mend("a", "b")
-    town.pass(2 * STEP)
-    assert.isTrue(town.at("a").relays.isConnected("b") && town.at("b").relays.isConnected("a"))
+    const cluster = new TestCluster(["a", "b", "c"])
+    cluster.pass(1000)
+    cluster.cut("a", "b")
+    cluster.pass(1000)
+    cluster.mend("a", "b")
+    cluster.pass(2 * STEP)
+    assert.isTrue(cluster.at("a").relays.isConnected("b") && cluster.at("b").relays.isConnected("a"))
   })
 
   it("for random cuts: all nodes that can reach each other do in the end, in order and without duplicates", () => {
@@ -311,36 +314,36 @@ describe("a relay", () => {
       const random = seededRandom(seed)
       const pick = <A>(items: ReadonlyArray<A>): A => items[Math.floor(random() * items.length)]!
       const ids = ["a", "b", "c", "d", "e", "f"].slice(0, 3 + Math.floor(random() * 4))
-      const town = new Town(ids, ids.filter(() => random() < 0.15))
-      const knowing = ids.filter((id) => !town.old.has(id))
+      const cluster = new TestCluster(ids, ids.filter(() => random() < 0.15))
+      const knowing = ids.filter((id) => !cluster.old.has(id))
       let next = 0
       for (let step = 0; step < 60; step++) {
         const [a, b] = [pick(ids), pick(ids)]
         if (a === b) continue
         const chance = random()
-        if (chance < 0.4) town.cut(a, b)
-        else if (chance < 0.65) town.mend(a, b)
-        for (const from of knowing) for (const to of knowing) if (from !== to) town.say(from, to, String(next++))
-        town.pass(pick([0, 50, 300, 2000]))
+        if (chance < 0.4) cluster.cut(a, b)
+        else if (chance < 0.65) cluster.mend(a, b)
+        for (const from of knowing) for (const to of knowing) if (from !== to) cluster.say(from, to, String(next++))
+        cluster.pass(pick([0, 50, 300, 2000]))
       }
-      town.pass(8000)
+      cluster.pass(8000)
       for (const a of knowing) {
         for (const b of knowing) {
           if (a === b) continue
-          const isCut = town.cuts.has(`${a} ${b}`)
+          const isCut = cluster.cuts.has(`${a} ${b}`)
           const canHelp = knowing.some((c) =>
-            c !== a && c !== b && !town.cuts.has(`${a} ${c}`) && !town.cuts.has(`${c} ${b}`)
+            c !== a && c !== b && !cluster.cuts.has(`${a} ${c}`) && !cluster.cuts.has(`${c} ${b}`)
           )
-          assert.strictEqual(town.at(a).reached.has(b), !isCut || canHelp, `seed ${seed}: ${a} reaches ${b}`)
-          const heard = town.at(b).heard.filter(({ from }) => from === a).map((message) => Number(message.text))
+          assert.strictEqual(cluster.at(a).reached.has(b), !isCut || canHelp, `seed ${seed}: ${a} reaches ${b}`)
+          const heard = cluster.at(b).heard.filter(({ from }) => from === a).map((message) => Number(message.text))
           assert.deepStrictEqual(heard, [...new Set(heard)].sort((x, y) => x - y), `seed ${seed}: from ${a} to ${b}`)
           if (!isCut || !canHelp) continue
-          assert.isTrue(town.say(a, b, String(next)), `seed ${seed}`)
-          town.settle()
-          assert.strictEqual(town.at(b).heard.at(-1)?.text, String(next++), `seed ${seed}: ${a} is heard by ${b}`)
+          assert.isTrue(cluster.say(a, b, String(next)), `seed ${seed}`)
+          cluster.settle()
+          assert.strictEqual(cluster.at(b).heard.at(-1)?.text, String(next++), `seed ${seed}: ${a} is heard by ${b}`)
         }
       }
-      assert.strictEqual(town.unreadable, 0)
+      assert.strictEqual(cluster.unreadable, 0)
     }
   })
 })

@@ -4,7 +4,7 @@ import { Effect, Fiber, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm, type SwormError } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, Stage, steer } from "../support.ts"
+import { Stage, startCluster, steer } from "../support.ts"
 
 const Node = Process.make("Node", {
   state: Schema.Int,
@@ -61,7 +61,7 @@ const chainOf = (stage: Stage, options: Process.ProcessOptions) => {
 /** Starts first@a and second@b. The first has timed out waiting for the second, which is about to call it. */
 const abandoned = (stage: Stage, options: Process.ProcessOptions) =>
   Effect.gen(function* () {
-    const { a, b } = yield* cluster(chainOf(stage, options), ["a", "b"])
+    const { a, b } = yield* startCluster(chainOf(stage, options), ["a", "b"])
     for (const name of ["first@a", "second@b", "other@a", "third@b"]) yield* a.things.register(name, Node, {})
     assert.strictEqual(yield* a.things.client(Node, "first@a").Outer({ other: "second@b" }), "Timeout")
     yield* stage.happened("at back")

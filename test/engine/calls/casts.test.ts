@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { GAP_MS } from "../../../src/protocol/rules/casts.ts"
 import { dropped, lost } from "../../../src/calls/droppedCasts.ts"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { Stage, steer, TIMEOUT_MS } from "../support.ts"
 
 /** Records the messages that it gets, in order. */
@@ -28,13 +28,13 @@ type Client = Sworm.SwormClient<typeof Diary>
 const NAME = "one@a"
 
 /** A cluster whose processes report what they handle, on any node. */
-class DiaryTown extends Town<Diaries, Client> {
+class DiaryCluster extends TestCluster<Diaries, Client> {
   readonly stage: Stage
   endsSlowly = false
   readonly #lostBefore = countOf(lost)
   readonly #droppedBefore = countOf(dropped)
 
-  constructor(options: TownOptions = {}, mailboxCapacity = 1024) {
+  constructor(options: TestClusterOptions = {}, mailboxCapacity = 1024) {
     const stage = new Stage()
     class Service extends Sworm.Service<Diaries>()("Diaries", {
       processes: [Diary],
@@ -59,12 +59,16 @@ class DiaryTown extends Town<Diaries, Client> {
   }
 
   /** Nodes that all know where the process is: on `a`. */
-  static async of(ids: ReadonlyArray<string>, options?: TownOptions, mailboxCapacity?: number): Promise<DiaryTown> {
-    const town = new DiaryTown(options, mailboxCapacity)
-    await town.form(...ids)
-    await town.get("a", (diaries) => diaries.register(NAME, Diary, {}))
-    await town.until("all know it", () => ids.every((id) => town.whereis(id, NAME) === "a"))
-    return town
+  static async of(
+    ids: ReadonlyArray<string>,
+    options?: TestClusterOptions,
+    mailboxCapacity?: number
+  ): Promise<DiaryCluster> {
+    const cluster = new DiaryCluster(options, mailboxCapacity)
+    await cluster.form(...ids)
+    await cluster.get("a", (diaries) => diaries.register(NAME, Diary, {}))
+    await cluster.until("all know it", () => ids.every((id) => cluster.whereis(id, NAME) === "a"))
+    return cluster
   }
 
   get handled(): ReadonlyArray<string> {
@@ -111,169 +115,172 @@ const countOf = (metric: typeof lost): number => Number(Effect.runSync(Metric.va
 
 describe("[H22] casts while their process moves", () => {
   it("[H22] the second cast reaches the new node before the forwarded first one, and waits for it", async () => {
-    const town = await DiaryTown.of(["a", "b", "c"])
-    await town.castLate("c", "1", 300)
-    await town.move("b", "a")
-    await town.until("c knows", () => town.whereis("c", NAME) === "b")
-    await town.cast("c", "2")
-    await town.pass(20)
-    assert.deepStrictEqual(town.handled, [], "the first is still under way")
-    await town.has("1", "2")
-    assert.strictEqual(town.lost, 0)
+    const cluster = await DiaryCluster.of(["a", "b", "c"])
+    await cluster.castLate("c", "1", 300)
+    await cluster.move("b", "a")
+    await cluster.until("c knows", () => cluster.whereis("c", NAME) === "b")
+    await cluster.cast("c", "2")
+    await cluster.pass(20)
+    assert.deepStrictEqual(cluster.handled, [], "the first is still under way")
+    await cluster.has("1", "2")
+    assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
 
   it("[H22] a cast from the new node waits for an earlier one that is still on its way to the old node", async () => {
-    const town = await DiaryTown.of(["a", "b"])
-    await town.castLate("b", "1", 300)
-    const moving = town.moving(NAME, "b", "a")
-    await town.until("it is here", () => town.running("b").length === 1 && town.whereis("b", NAME) === "b")
-    await town.cast("b", "2")
-    await town.has("1", "2")
-    await town.ended(moving)
-    assert.strictEqual(town.lost, 0)
+    const cluster = await DiaryCluster.of(["a", "b"])
+    await cluster.castLate("b", "1", 300)
+    const moving = cluster.moving(NAME, "b", "a")
+    await cluster.until("it is here", () => cluster.running("b").length === 1 && cluster.whereis("b", NAME) === "b")
+    await cluster.cast("b", "2")
+    await cluster.has("1", "2")
+    await cluster.ended(moving)
+    assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
 
   it("[H22] the new node doesn't wait for casts that were handled before the move", async () => {
-    const town = await DiaryTown.of(["a", "b", "c"])
-    for (const text of ["1", "2", "3"]) await town.cast("c", text)
-    await town.has("1", "2", "3")
-    await town.move("b", "a")
-    await town.until("c knows", () => town.whereis("c", NAME) === "b")
-    await town.cast("c", "4")
-    await town.pass(GAP_MS / 2)
-    assert.deepStrictEqual(town.handled, ["1", "2", "3", "4"])
-    assert.strictEqual(town.lost, 0)
+    const cluster = await DiaryCluster.of(["a", "b", "c"])
+    for (const text of ["1", "2", "3"]) await cluster.cast("c", text)
+    await cluster.has("1", "2", "3")
+    await cluster.move("b", "a")
+    await cluster.until("c knows", () => cluster.whereis("c", NAME) === "b")
+    await cluster.cast("c", "4")
+    await cluster.pass(GAP_MS / 2)
+    assert.deepStrictEqual(cluster.handled, ["1", "2", "3", "4"])
+    assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
 
   it("[H22] local casts that wait when the process leaves are handled before later ones", async () => {
-    const town = await DiaryTown.of(["a", "b"])
-    const waiting = town.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
-    await town.until("it waits", () => town.stage.count("at door") === 1)
-    for (const text of ["1", "2", "3"]) await town.cast("a", text)
-    const moving = town.moving(NAME, "b", "a")
-    await town.pass(50)
-    Effect.runSync(town.stage.open("door"))
-    await town.until("a knows", () => town.whereis("a", NAME) === "b")
-    for (const text of ["4", "5"]) await town.cast("a", text)
-    await town.has("at door", "1", "2", "3", "4", "5")
-    await town.ended(moving)
-    await town.ended(waiting)
-    assert.strictEqual(town.lost, 0)
+    const cluster = await DiaryCluster.of(["a", "b"])
+    const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
+    await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
+    for (const text of ["1", "2", "3"]) await cluster.cast("a", text)
+    const moving = cluster.moving(NAME, "b", "a")
+    await cluster.pass(50)
+    Effect.runSync(cluster.stage.open("door"))
+    await cluster.until("a knows", () => cluster.whereis("a", NAME) === "b")
+    for (const text of ["4", "5"]) await cluster.cast("a", text)
+    await cluster.has("at door", "1", "2", "3", "4", "5")
+    await cluster.ended(moving)
+    await cluster.ended(waiting)
+    assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
 
   it(
     "[H22] casts that wait when the process leaves are handled before those that reach the new node earlier",
     async () => {
-      const town = await DiaryTown.of(["a", "b", "c"])
-      town.endsSlowly = true
-      const waiting = town.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
-      await town.until("it waits", () => town.stage.count("at door") === 1)
-      for (const text of ["1", "2"]) for (const id of ["a", "c"]) await town.cast(id, `${id} ${text}`)
-      const moving = town.moving(NAME, "b", "a")
-      await town.pass(50)
-      Effect.runSync(town.stage.open("door"))
-      await town.until("the old copy ends", () => town.stage.count("at end") === 1 && town.whereis("c", NAME) === "b")
-      for (const text of ["3", "4"]) for (const id of ["a", "c"]) await town.cast(id, `${id} ${text}`)
+      const cluster = await DiaryCluster.of(["a", "b", "c"])
+      cluster.endsSlowly = true
+      const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
+      await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
+      for (const text of ["1", "2"]) for (const id of ["a", "c"]) await cluster.cast(id, `${id} ${text}`)
+      const moving = cluster.moving(NAME, "b", "a")
+      await cluster.pass(50)
+      Effect.runSync(cluster.stage.open("door"))
+      await cluster.until(
+        "the old copy ends",
+        () => cluster.stage.count("at end") === 1 && cluster.whereis("c", NAME) === "b"
+      )
+      for (const text of ["3", "4"]) for (const id of ["a", "c"]) await cluster.cast(id, `${id} ${text}`)
       // longer than anything is waited for on its own
-      await town.always("it does not serve yet", () => town.handled.length === 2, 3 * GAP_MS)
-      Effect.runSync(town.stage.open("end"))
-      await town.until("all are handled", () => town.handled.length === 10)
+      await cluster.always("it does not serve yet", () => cluster.handled.length === 2, 3 * GAP_MS)
+      Effect.runSync(cluster.stage.open("end"))
+      await cluster.until("all are handled", () => cluster.handled.length === 10)
       for (const id of ["a", "c"]) {
-        const own = town.handled.filter((text) => text.startsWith(`${id} `))
+        const own = cluster.handled.filter((text) => text.startsWith(`${id} `))
         assert.deepStrictEqual(own, ["1", "2", "3", "4"].map((text) => `${id} ${text}`))
       }
-      await town.ended(moving)
-      await town.ended(waiting)
-      assert.deepStrictEqual([town.lost, town.dropped], [0, 0])
+      await cluster.ended(moving)
+      await cluster.ended(waiting)
+      assert.deepStrictEqual([cluster.lost, cluster.dropped], [0, 0])
     },
     TIMEOUT_MS
   )
 
   it("[H22] a cast that arrived too early moves along, and is handled after the one before it", async () => {
-    const town = await DiaryTown.of(["a", "b", "c"])
-    await town.castLate("c", "1", 200)
-    await town.cast("c", "2")
-    await town.pass(10)
-    await town.move("b", "a")
-    assert.deepStrictEqual(town.handled, [])
-    await town.pass(250)
-    assert.deepStrictEqual(town.handled, ["1", "2"])
+    const cluster = await DiaryCluster.of(["a", "b", "c"])
+    await cluster.castLate("c", "1", 200)
+    await cluster.cast("c", "2")
+    await cluster.pass(10)
+    await cluster.move("b", "a")
+    assert.deepStrictEqual(cluster.handled, [])
+    await cluster.pass(250)
+    assert.deepStrictEqual(cluster.handled, ["1", "2"])
   }, TIMEOUT_MS)
 
   it("[H22] a cast that was given up is not waited for again on the new node", async () => {
-    const town = await DiaryTown.of(["a", "b", "c"])
-    const waiting = town.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
-    await town.until("it waits", () => town.stage.count("at door") === 1)
-    await town.cast("c", "1")
-    await town.pass(50)
-    town.world.network.cut("c", "a")
-    await town.cast("c", "lost")
-    await town.pass(50)
-    town.world.network.heal()
-    await town.cast("c", "2")
-    await town.until("it is given up", () => town.lost === 1)
-    const moving = town.moving(NAME, "b", "a")
-    await town.pass(50)
-    Effect.runSync(town.stage.open("door"))
-    await town.ended(moving)
-    await town.ended(waiting)
-    await town.pass(GAP_MS / 2)
-    assert.deepStrictEqual(town.handled, ["at door", "1", "2"])
-    assert.strictEqual(town.lost, 1)
+    const cluster = await DiaryCluster.of(["a", "b", "c"])
+    const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
+    await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
+    await cluster.cast("c", "1")
+    await cluster.pass(50)
+    cluster.world.network.cut("c", "a")
+    await cluster.cast("c", "lost")
+    await cluster.pass(50)
+    cluster.world.network.heal()
+    await cluster.cast("c", "2")
+    await cluster.until("it is given up", () => cluster.lost === 1)
+    const moving = cluster.moving(NAME, "b", "a")
+    await cluster.pass(50)
+    Effect.runSync(cluster.stage.open("door"))
+    await cluster.ended(moving)
+    await cluster.ended(waiting)
+    await cluster.pass(GAP_MS / 2)
+    assert.deepStrictEqual(cluster.handled, ["at door", "1", "2"])
+    assert.strictEqual(cluster.lost, 1)
   }, TIMEOUT_MS)
 
   it.each(["casts", "calls"])(
     "[R6] [H22] %s that wait keep their order if they need several frames",
     async (what) => {
-      const town = await DiaryTown.of(["a", "b", "c"])
-      const waiting = town.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
-      await town.until("it waits", () => town.stage.count("at door") === 1)
+      const cluster = await DiaryCluster.of(["a", "b", "c"])
+      const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
+      await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
       const texts = Array.from({ length: 40 }, (_, i) => `${i}${"x".repeat(16_000)}`)
       for (const text of texts) {
-        if (what === "casts") await town.get("c", (diaries) => diaries.cast(Diary, NAME, "Slow", { text }))
-        else town.begin("c", (diaries) => diaries.client(Diary, NAME).Slow({ text }))
-        await town.pass(5)
+        if (what === "casts") await cluster.get("c", (diaries) => diaries.cast(Diary, NAME, "Slow", { text }))
+        else cluster.begin("c", (diaries) => diaries.client(Diary, NAME).Slow({ text }))
+        await cluster.pass(5)
       }
-      const moving = town.moving(NAME, "b", "a")
-      await town.pass(50)
-      Effect.runSync(town.stage.open("door"))
-      await town.ended(moving)
-      await town.ended(waiting)
-      await town.until("all are handled", () => town.handled.length === 41)
-      assert.deepStrictEqual(town.handled.slice(1), texts)
-      assert.strictEqual(town.lost, 0)
+      const moving = cluster.moving(NAME, "b", "a")
+      await cluster.pass(50)
+      Effect.runSync(cluster.stage.open("door"))
+      await cluster.ended(moving)
+      await cluster.ended(waiting)
+      await cluster.until("all are handled", () => cluster.handled.length === 41)
+      assert.deepStrictEqual(cluster.handled.slice(1), texts)
+      assert.strictEqual(cluster.lost, 0)
     },
     TIMEOUT_MS
   )
 
   it("[H22] a direct cast waits for all parts of the forwarded mailbox while they arrive", async () => {
-    const town = await DiaryTown.of(["a", "b", "c"])
-    const waiting = town.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
-    await town.until("it waits", () => town.stage.count("at door") === 1)
+    const cluster = await DiaryCluster.of(["a", "b", "c"])
+    const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
+    await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
     const texts = Array.from({ length: 60 }, (_, i) => `${i}${"x".repeat(16_000)}`)
-    for (const text of texts) await town.cast("c", text)
-    await town.pass(50)
-    town.delay(250)
-    const moving = town.moving(NAME, "b", "a")
-    await town.pass(50)
-    Effect.runSync(town.stage.open("door"))
-    await town.until("c knows", () => town.whereis("c", NAME) === "b")
-    await town.cast("c", "last")
-    await town.ended(moving)
-    await town.ended(waiting)
-    await town.has("at door", ...texts, "last")
-    assert.strictEqual(town.lost, 0)
+    for (const text of texts) await cluster.cast("c", text)
+    await cluster.pass(50)
+    cluster.delay(250)
+    const moving = cluster.moving(NAME, "b", "a")
+    await cluster.pass(50)
+    Effect.runSync(cluster.stage.open("door"))
+    await cluster.until("c knows", () => cluster.whereis("c", NAME) === "b")
+    await cluster.cast("c", "last")
+    await cluster.ended(moving)
+    await cluster.ended(waiting)
+    await cluster.has("at door", ...texts, "last")
+    assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
 
   it.each([1, 2, 3, 4, 5, 6])(
     "[H22] casts of three nodes are handled once and in order while the process moves back and forth (seed %i)",
     async (seed) => {
-      const town = await DiaryTown.of(["a", "b", "c"], { seed, weather: { delay: { minMs: 1, maxMs: 30 } } })
+      const cluster = await DiaryCluster.of(["a", "b", "c"], { seed, weather: { delay: { minMs: 1, maxMs: 30 } } })
       const each = Array.from({ length: 80 }, (_, i) => i)
       // in every other seed, messages wait when the process moves
       const isBusy = seed % 2 === 0
       const casting = ["a", "b", "c"].map((id) =>
-        town.begin(
+        cluster.begin(
           id,
           (diaries) =>
             Effect.forEach(each, (i) =>
@@ -283,36 +290,36 @@ describe("[H22] casts while their process moves", () => {
         )
       )
       for (const to of ["b", "c", "a", "c", "b", "a"]) {
-        await town.move(to, "a")
-        await town.pass(10 * seed)
+        await cluster.move(to, "a")
+        await cluster.pass(10 * seed)
       }
-      for (const running of casting) await town.ended(running)
-      await town.until("all are handled", () => town.handled.length >= 3 * each.length)
+      for (const running of casting) await cluster.ended(running)
+      await cluster.until("all are handled", () => cluster.handled.length >= 3 * each.length)
       for (const id of ["a", "b", "c"]) {
-        const own = town.handled.filter((text) => text.startsWith(id))
+        const own = cluster.handled.filter((text) => text.startsWith(id))
         assert.deepStrictEqual(own, each.map((i) => `${id} ${i}`))
       }
-      assert.deepStrictEqual([town.lost, town.dropped], [0, 0])
+      assert.deepStrictEqual([cluster.lost, cluster.dropped], [0, 0])
     },
     TIMEOUT_MS
   )
 
   it("[H22] a move that is undone returns the casts that have reached its target", async () => {
-    const town = await DiaryTown.of(["a", "b", "c"], { settings: { handoffTimeout: "800 millis" } })
-    town.delay(20)
-    const moving = town.moving(NAME, "b", "a")
+    const cluster = await DiaryCluster.of(["a", "b", "c"], { settings: { handoffTimeout: "800 millis" } })
+    cluster.delay(20)
+    const moving = cluster.moving(NAME, "b", "a")
     // the offer has arrived, its answer not
-    await town.pass(30)
-    town.world.network.partition(["a"], ["b"])
-    await town.until("c knows what is prepared", () => town.whereis("c", NAME) === "b")
-    for (const text of ["1", "2"]) await town.cast("c", text)
-    assert.isTrue(Exit.isFailure(await town.ended(moving)))
-    assert.deepStrictEqual(town.handled, [])
-    town.world.network.heal()
-    await town.until("it stays", () => ["a", "b", "c"].every((id) => town.whereis(id, NAME) === "a"))
-    await town.cast("c", "3")
-    await town.has("1", "2", "3")
-    assert.deepStrictEqual([town.lost, town.dropped], [0, 0])
+    await cluster.pass(30)
+    cluster.world.network.partition(["a"], ["b"])
+    await cluster.until("c knows what is prepared", () => cluster.whereis("c", NAME) === "b")
+    for (const text of ["1", "2"]) await cluster.cast("c", text)
+    assert.isTrue(Exit.isFailure(await cluster.ended(moving)))
+    assert.deepStrictEqual(cluster.handled, [])
+    cluster.world.network.heal()
+    await cluster.until("it stays", () => ["a", "b", "c"].every((id) => cluster.whereis(id, NAME) === "a"))
+    await cluster.cast("c", "3")
+    await cluster.has("1", "2", "3")
+    assert.deepStrictEqual([cluster.lost, cluster.dropped], [0, 0])
   }, TIMEOUT_MS)
 })
 
@@ -320,79 +327,82 @@ describe("[H22] casts over an unreliable network", () => {
   it.each([1, 2, 3])(
     "[H22] are handled once and in order if frames are repeated and overtaken (seed %i)",
     async (seed) => {
-      const town = await DiaryTown.of(["a", "b"], { seed })
-      town.world.network.change({ delay: { minMs: 1, maxMs: 40 }, duplication: 0.5, reordering: 0.5 })
+      const cluster = await DiaryCluster.of(["a", "b"], { seed })
+      cluster.world.network.change({ delay: { minMs: 1, maxMs: 40 }, duplication: 0.5, reordering: 0.5 })
       const texts = Array.from({ length: 60 }, (_, i) => String(i))
-      for (const text of texts) await town.cast("b", text)
-      await town.has(...texts)
-      await town.pass(2000)
-      assert.deepStrictEqual(town.handled, texts)
-      assert.strictEqual(town.lost, 0)
+      for (const text of texts) await cluster.cast("b", text)
+      await cluster.has(...texts)
+      await cluster.pass(2000)
+      assert.deepStrictEqual(cluster.handled, texts)
+      assert.strictEqual(cluster.lost, 0)
     },
     TIMEOUT_MS
   )
 
   it("[H22] wait half a second for a lost one, which is counted", async () => {
-    const town = await DiaryTown.of(["a", "b"])
-    await town.cast("b", "1")
-    await town.has("1")
-    town.world.network.cut("b", "a")
-    await town.cast("b", "lost")
-    await town.pass(50)
-    town.world.network.heal()
-    await town.cast("b", "2")
-    await town.cast("b", "3")
-    await town.always("they wait", () => town.handled.length === 1, GAP_MS - 50)
-    await town.has("1", "2", "3")
-    assert.strictEqual(town.lost, 1)
-    await town.cast("b", "4")
-    await town.pass(50)
-    assert.deepStrictEqual(town.handled, ["1", "2", "3", "4"], "it is waited for once")
+    const cluster = await DiaryCluster.of(["a", "b"])
+    await cluster.cast("b", "1")
+    await cluster.has("1")
+    cluster.world.network.cut("b", "a")
+    await cluster.cast("b", "lost")
+    await cluster.pass(50)
+    cluster.world.network.heal()
+    await cluster.cast("b", "2")
+    await cluster.cast("b", "3")
+    await cluster.always("they wait", () => cluster.handled.length === 1, GAP_MS - 50)
+    await cluster.has("1", "2", "3")
+    assert.strictEqual(cluster.lost, 1)
+    await cluster.cast("b", "4")
+    await cluster.pass(50)
+    assert.deepStrictEqual(cluster.handled, ["1", "2", "3", "4"], "it is waited for once")
   }, TIMEOUT_MS)
 
   it("[H22] to a process that was lost with its node don't wait for earlier ones", async () => {
-    const town = await DiaryTown.of(["a", "b", "c"])
-    for (const text of ["1", "2", "3"]) await town.cast("c", text)
-    await town.has("1", "2", "3")
-    town.world.crash("a")
-    await town.until("it starts again", () => town.running("b", "c").length === 1 && town.whereis("c", NAME) !== "a")
-    for (const text of ["4", "5"]) await town.cast("c", text)
-    await town.pass(GAP_MS / 2)
-    assert.deepStrictEqual(town.handled, ["1", "2", "3", "4", "5"])
-    assert.strictEqual(town.lost, 0)
+    const cluster = await DiaryCluster.of(["a", "b", "c"])
+    for (const text of ["1", "2", "3"]) await cluster.cast("c", text)
+    await cluster.has("1", "2", "3")
+    cluster.world.crash("a")
+    await cluster.until(
+      "it starts again",
+      () => cluster.running("b", "c").length === 1 && cluster.whereis("c", NAME) !== "a"
+    )
+    for (const text of ["4", "5"]) await cluster.cast("c", text)
+    await cluster.pass(GAP_MS / 2)
+    assert.deepStrictEqual(cluster.handled, ["1", "2", "3", "4", "5"])
+    assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
 
   it("[H22] after a split, the surviving copy knows which casts the other has handled", async () => {
-    const town = await DiaryTown.of(["a", "b", "c", "d"])
-    await town.cast("b", "b 1")
-    await town.part(["a", "b"], ["c", "d"])
-    await town.until("both sides run it", () => town.running("c", "d").length === 1)
+    const cluster = await DiaryCluster.of(["a", "b", "c", "d"])
+    await cluster.cast("b", "b 1")
+    await cluster.part(["a", "b"], ["c", "d"])
+    await cluster.until("both sides run it", () => cluster.running("c", "d").length === 1)
     for (const [id, text] of [["b", "b 2"], ["b", "b 3"], ["d", "d 1"], ["d", "d 2"]] as const) {
-      await town.cast(id, text)
+      await cluster.cast(id, text)
     }
-    await town.until("each side has its own", () => town.handled.length === 5)
-    await town.heal()
-    await town.until("one is left", () => town.running().length === 1 && town.isAgreed())
-    for (const id of ["a", "b", "c", "d"]) await town.cast(id, `${id} again`)
+    await cluster.until("each side has its own", () => cluster.handled.length === 5)
+    await cluster.heal()
+    await cluster.until("one is left", () => cluster.running().length === 1 && cluster.isAgreed())
+    for (const id of ["a", "b", "c", "d"]) await cluster.cast(id, `${id} again`)
     // a gap would be counted as lost
-    await town.until("all are handled", () => town.handled.length === 9)
-    assert.deepStrictEqual([...town.handled.slice(5)].sort(), ["a again", "b again", "c again", "d again"])
-    assert.strictEqual(town.lost, 0)
+    await cluster.until("all are handled", () => cluster.handled.length === 9)
+    assert.deepStrictEqual([...cluster.handled.slice(5)].sort(), ["a again", "b again", "c again", "d again"])
+    assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
 })
 
 it("[H22] a full mailbox drops and counts further casts, and delays nothing else", async () => {
-  const town = await DiaryTown.of(["a", "b"], {}, 2)
-  await town.get("b", (diaries) => diaries.cast(Diary, NAME, "Wait", { door: "door" }))
-  await town.until("it waits", () => town.stage.count("at door") === 1)
-  for (const text of ["1", "2", "3", "4"]) await town.cast("b", text)
-  await town.until("two were dropped", () => town.dropped === 2)
-  await town.cast("a", "5")
-  assert.strictEqual(town.dropped, 3, "of its own node, too")
-  Effect.runSync(town.stage.open("door"))
-  await town.has("at door", "1", "2")
-  await town.cast("b", "6")
-  await town.pass(GAP_MS / 2)
-  assert.deepStrictEqual(town.handled, ["at door", "1", "2", "6"])
-  assert.strictEqual(town.lost, 0)
+  const cluster = await DiaryCluster.of(["a", "b"], {}, 2)
+  await cluster.get("b", (diaries) => diaries.cast(Diary, NAME, "Wait", { door: "door" }))
+  await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
+  for (const text of ["1", "2", "3", "4"]) await cluster.cast("b", text)
+  await cluster.until("two were dropped", () => cluster.dropped === 2)
+  await cluster.cast("a", "5")
+  assert.strictEqual(cluster.dropped, 3, "of its own node, too")
+  Effect.runSync(cluster.stage.open("door"))
+  await cluster.has("at door", "1", "2")
+  await cluster.cast("b", "6")
+  await cluster.pass(GAP_MS / 2)
+  assert.deepStrictEqual(cluster.handled, ["at door", "1", "2", "6"])
+  assert.strictEqual(cluster.lost, 0)
 }, TIMEOUT_MS)

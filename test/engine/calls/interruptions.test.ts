@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Registry, Sworm } from "@sworm/sworm"
 import { Simulation } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const Box = Process.make("Box", {
@@ -30,7 +30,7 @@ const ids = ["a", "b", "c"]
 const isKept = (seed: number): boolean => seed % 3 === 0
 
 /** Starts a cluster that records executed messages. */
-const townOf = async (seed: number, executed: Array<number>): Promise<Town<Boxes, Client>> => {
+const clusterOf = async (seed: number, executed: Array<number>): Promise<TestCluster<Boxes, Client>> => {
   class Service extends Sworm.Service<Boxes>()("Boxes", {
     processes: [Box],
     placement: steer,
@@ -47,19 +47,22 @@ const townOf = async (seed: number, executed: Array<number>): Promise<Town<Boxes
       Watch: ({ everyMs }) => everyMs === 0 ? Stream.never : Stream.tick(everyMs).pipe(Stream.as(1))
     }
   })
-  const town = new Town<Boxes, Client>({ service: Service, layer: Layer.provide(Service.layer, implementation) }, {
+  const cluster = new TestCluster<Boxes, Client>({
+    service: Service,
+    layer: Layer.provide(Service.layer, implementation)
+  }, {
     seed,
     weather: { delay: { minMs: 1, maxMs: 5 } }
   })
-  await town.form(...ids)
-  for (const name of names) await town.get("a", (boxes) => boxes.register(name, Box, {}))
-  return town
+  await cluster.form(...ids)
+  for (const name of names) await cluster.get("a", (boxes) => boxes.register(name, Box, {}))
+  return cluster
 }
 
 /** Records that each node keeps of calls, casts, streams and requests. */
-const kept = (town: Town<Boxes, Client>): ReadonlyArray<string> =>
-  town.world.ready.map(({ id }) => {
-    const tables = town.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)
+const kept = (cluster: TestCluster<Boxes, Client>): ReadonlyArray<string> =>
+  cluster.world.ready.map(({ id }) => {
+    const tables = cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)
     return `${id}: ${tables?.calls} calls, ${tables?.casts} casts, ${tables?.streams} streams, ${tables?.questions} questions`
   })
 
@@ -87,48 +90,48 @@ describe("many interrupted and timed-out calls", () => {
   it.each(seeds)("[H21] leave nothing behind, and none is executed twice (seed %i)", async (seed) => {
     const dice = new Simulation.Dice(seededRandom(seed))
     const executed: Array<number> = []
-    const town = await townOf(seed, executed)
-    const { network } = town.world
+    const cluster = await clusterOf(seed, executed)
+    const { network } = cluster.world
     for (let round = 0, id = 0; round < 20; round++) {
-      for (let i = 0; i < 40; i++) town.begin(dice.pick(town.world.ready).id, asking(dice, id++))
-      await town.pass(dice.below(200))
-      if (dice.chance(0.5)) town.moving(dice.pick(names), dice.pick(ids), dice.pick(town.world.ready).id)
+      for (let i = 0; i < 40; i++) cluster.begin(dice.pick(cluster.world.ready).id, asking(dice, id++))
+      await cluster.pass(dice.below(200))
+      if (dice.chance(0.5)) cluster.moving(dice.pick(names), dice.pick(ids), dice.pick(cluster.world.ready).id)
       if (seed % 2 === 0) network.change({ loss: dice.pick([0, 0.05, 0.2]), duplication: 0.2, reordering: 0.2 })
-      if (seed % 2 === 1 && round === 10) town.world.crash("c")
-      if (seed % 2 === 1 && round === 12) town.start("c")
+      if (seed % 2 === 1 && round === 10) cluster.world.crash("c")
+      if (seed % 2 === 1 && round === 12) cluster.start("c")
     }
     network.change({ loss: 0, duplication: 0, reordering: 0 })
-    await town.together()
+    await cluster.together()
     const nothing = ids.map((id) => `${id}: 0 calls, 0 casts, 0 streams, 0 questions`)
-    assert.notDeepEqual(kept(town), nothing)
+    assert.notDeepEqual(kept(cluster), nothing)
     // longer than a copy of the last message can be in flight
-    await town.pass(150_000)
-    assert.deepStrictEqual(kept(town), nothing)
+    await cluster.pass(150_000)
+    assert.deepStrictEqual(kept(cluster), nothing)
     if (!isKept(seed)) assert.strictEqual(new Set(executed).size, executed.length, "executed twice")
   }, TIMEOUT_MS)
 })
 
 it("[H21] a late copy of a call that was given up while it waited isn't executed", async () => {
   const stage = new Stage()
-  const town = new Town<Things>(thingsOf(stage, { redistribution: "passive" }))
+  const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive" }))
   const frames = (millis: number, reordering: number): void =>
-    town.world.network.change({ delay: { minMs: millis, maxMs: millis }, reordering })
-  await town.form("a", "b")
-  await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
-  await town.until("b knows it", () => town.whereis("b", "one@a") === "a")
+    cluster.world.network.change({ delay: { minMs: millis, maxMs: millis }, reordering })
+  await cluster.form("a", "b")
+  await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+  await cluster.until("b knows it", () => cluster.whereis("b", "one@a") === "a")
   frames(1, 0)
-  town.begin(
+  cluster.begin(
     "a",
     (things) => things.client(Thing, "one@a", { timeout: "1 minute" }).Pass({ door: "", then: "nothing" })
   )
-  await town.until("it is busy", () => stage.count("at ") === 1)
-  const call = town.begin("b", (things) => things.client(Thing, "one@a", { timeout: "800 millis" }).Add({ by: 1 }))
-  await town.pass(400)
+  await cluster.until("it is busy", () => stage.count("at ") === 1)
+  const call = cluster.begin("b", (things) => things.client(Thing, "one@a", { timeout: "800 millis" }).Add({ by: 1 }))
+  await cluster.pass(400)
   frames(2000, 1)
-  await town.pass(200) // it is sent again
+  await cluster.pass(200) // it is sent again
   frames(1, 0)
-  assert.isTrue(Exit.isFailure(await town.ended(call)))
-  await town.pass(3000)
+  assert.isTrue(Exit.isFailure(await cluster.ended(call)))
+  await cluster.pass(3000)
   Effect.runSync(stage.open(""))
-  assert.strictEqual(await town.get("a", (things) => things.client(Thing, "one@a").Get()), 0)
+  assert.strictEqual(await cluster.get("a", (things) => things.client(Thing, "one@a").Get()), 0)
 }, TIMEOUT_MS)

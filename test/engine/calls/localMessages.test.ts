@@ -4,7 +4,7 @@ import { Cause, Effect, Layer, Logger, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sworm, SwormError } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, steer } from "../support.ts"
+import { startCluster, steer } from "../support.ts"
 
 class Missing extends Schema.TaggedError<Missing>()("Missing", { at: Schema.Date }) {}
 
@@ -80,7 +80,7 @@ const tried = (shelf: Client) =>
 describe("messages within a node", () => {
   itVirtual('are changed or refused as between two nodes with "encoded"', () => {
     const test = Effect.gen(function* () {
-      const starting = cluster(shelves(), ["a", "b"], { b: { localMessages: "encoded" } })
+      const starting = startCluster(shelves(), ["a", "b"], { b: { localMessages: "encoded" } })
       const { a, b } = yield* Effect.provide(starting, Logger.layer([]))
       yield* a.things.register("shelf@b", Shelf, { items: [] })
       const there = yield* tried(a.things.client(Shelf, "shelf@b"))

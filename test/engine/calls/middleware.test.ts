@@ -5,7 +5,7 @@ import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { lastWarnings } from "../../../src/util/log.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, Stage, steer, until } from "../support.ts"
+import { Stage, startCluster, steer, until } from "../support.ts"
 
 class Denied extends Schema.TaggedError<Denied>()("Denied", { why: Schema.String }) {}
 class User extends Context.Service<User, string>()("User") {}
@@ -64,7 +64,7 @@ describe("middleware of a message", () => {
     () =>
       Effect.gen(function* () {
         const stage = new Stage()
-        const { a, b } = yield* cluster(boxes(stage), ["a", "b"])
+        const { a, b } = yield* startCluster(boxes(stage), ["a", "b"])
         yield* a.things.register("box@a", Box, {})
         for (const { things } of [a, b]) {
           const box = things.client(Box, "box@a")
@@ -91,7 +91,7 @@ describe("middleware of a message", () => {
 
   itVirtual("does not send headers that are larger than a frame", () =>
     Effect.gen(function* () {
-      const { a, b } = yield* cluster(boxes(new Stage()), ["a", "b"])
+      const { a, b } = yield* startCluster(boxes(new Stage()), ["a", "b"])
       yield* a.things.register("box@a", Box, {})
       const large = RpcClient.withHeaders({ authorization: `Bearer ${"x".repeat(20_000_000)}` })
       const put = b.things.client(Box, "box@a", { timeout: "20 seconds" }).Put({ what: "" })
@@ -102,7 +102,7 @@ describe("middleware of a message", () => {
   itVirtual("sees the headers of a call that has waited while its process moved", () =>
     Effect.gen(function* () {
       const stage = new Stage()
-      const { a, b } = yield* cluster(boxes(stage), ["a", "b"])
+      const { a, b } = yield* startCluster(boxes(stage), ["a", "b"])
       yield* a.things.register("box@a", Box, {})
       const handoff = a.handoff
       const held = yield* Effect.forkScoped(b.things.client(Box, "box@a").Hold())
@@ -122,7 +122,7 @@ describe("middleware of a message", () => {
 
   itVirtual("logs the refusal of a message that a timer has sent, which has no headers", () =>
     Effect.gen(function* () {
-      const { a } = yield* cluster(boxes(new Stage()), ["a"])
+      const { a } = yield* startCluster(boxes(new Stage()), ["a"])
       yield* a.things.register("timed", Box, {})
       yield* a.things.client(Box, "timed").Arm()
       yield* until("the log says so", warnedOf(`"Put" to "timed" of "Boxes", which a timer has sent without headers`))
@@ -130,7 +130,7 @@ describe("middleware of a message", () => {
 
   itVirtual("is not left out: without it the start warns, and the message is refused", () =>
     Effect.gen(function* () {
-      const { a, b } = yield* cluster(boxes(new Stage(), false), ["a", "b"])
+      const { a, b } = yield* startCluster(boxes(new Stage(), false), ["a", "b"])
       assert.isTrue(
         yield* warnedOf(
           `Message "Put" of "Box": it is refused on this node: provide the layer of its middleware "Auth"`
@@ -147,7 +147,7 @@ describe("middleware of a message", () => {
 
   itVirtual("protects something that was adopted, too", () =>
     Effect.gen(function* () {
-      const { a, b } = yield* cluster(boxes(new Stage()), ["a", "b"])
+      const { a, b } = yield* startCluster(boxes(new Stage()), ["a", "b"])
       const nothing = () => Effect.void
       const handlers = {
         Put: () => Effect.map(User, (user) => `${user} is in`),

@@ -4,7 +4,7 @@ import { Effect, Fiber, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, Stage, steer, within } from "../support.ts"
+import { Stage, startCluster, steer, within } from "../support.ts"
 
 const Feed = Process.make("Feed", { protocol: [Rpc.make("Lines", { success: Schema.String, stream: true })] })
 class Feeds extends Sworm.Service<Feeds>()("Feeds", { placement: steer, processes: [Feed] }) {}
@@ -17,7 +17,7 @@ itVirtual(
   "a stream from another node fails when the reader's own node has left",
   () =>
     Effect.scoped(Effect.gen(function* () {
-      const { nodes: [a, b] } = yield* cluster({ service: Feeds, layer: Layer.provide(Feeds.layer, FeedLayer) }, [
+      const { nodes: [a, b] } = yield* startCluster({ service: Feeds, layer: Layer.provide(Feeds.layer, FeedLayer) }, [
         "a",
         "b"
       ])

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm, type SwormError } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const Worker = Process.make("Worker", {
@@ -31,29 +31,29 @@ const crowd = (seed: number, takesMs: number, timeout: number, waits: (id: numbe
       handlers: {
         Work: ({ id }, { node }) =>
           Effect.suspend(() => {
-            town.world.nodes.get(node)!.machine.work(takesMs)
+            cluster.world.nodes.get(node)!.machine.work(takesMs)
             executed.push(id)
             return waits(id) ? Effect.sleep(50) : Effect.void
           })
       }
     })
   )
-  const town = new Town<Workers, Sworm.SwormClient<typeof Worker>>({ service: Workers, layer }, { seed })
+  const cluster = new TestCluster<Workers, Sworm.SwormClient<typeof Worker>>({ service: Workers, layer }, { seed })
   const calls: Array<Simulation.Running<void, SwormError.CallError>> = []
   /** Whether the node is lost or leaving: its own callers may get no response then. */
   const isGone = (id: string): boolean => {
-    const { leaving, machine } = town.world.nodes.get(id)!
+    const { leaving, machine } = cluster.world.nodes.get(id)!
     return machine.isDead || leaving !== undefined
   }
   const call = (from: string, name: string): void => {
     if (isGone(from)) return
     const id = calls.length
-    calls.push(town.begin(from, (workers) => workers.client(Worker, name, { timeout: timeout }).Work({ id })))
+    calls.push(cluster.begin(from, (workers) => workers.client(Worker, name, { timeout: timeout }).Work({ id })))
   }
   /** Waits for all calls; returns the reasons of the failed ones, by number. */
   const failures = async (): Promise<ReadonlyMap<number, string>> => {
     const isOver = ({ exit, node }: (typeof calls)[number]): boolean => exit !== undefined || isGone(node)
-    await town.until("all calls have ended", () => calls.every(isOver))
+    await cluster.until("all calls have ended", () => calls.every(isOver))
     const failed = new Map<number, string>()
     for (const [id, { exit }] of calls.entries()) {
       if (exit !== undefined && Exit.isFailure(exit)) {
@@ -62,7 +62,7 @@ const crowd = (seed: number, takesMs: number, timeout: number, waits: (id: numbe
     }
     return failed
   }
-  return { call, executed, failures, town }
+  return { call, executed, failures, cluster }
 }
 
 const neverRefused = (executed: ReadonlyArray<number>, failed: ReadonlyMap<number, string>): void => {
@@ -73,17 +73,17 @@ const neverRefused = (executed: ReadonlyArray<number>, failed: ReadonlyMap<numbe
 it(
   "[H21] calls that were refused after the node stood still aren't executed, though their callers had sent them again",
   async () => {
-    const { call, executed, failures, town } = crowd(1, 20, 5000)
-    await town.form("a", "b")
-    await town.get("a", (workers) => workers.register("one@b", Worker, {}))
-    town.world.hold("b", true)
+    const { call, executed, failures, cluster } = crowd(1, 20, 5000)
+    await cluster.form("a", "b")
+    await cluster.get("a", (workers) => workers.register("one@b", Worker, {}))
+    cluster.world.hold("b", true)
     for (let i = 0; i < 150; i++) call("a", "one@b")
-    await town.pass(700)
-    town.world.hold("b", false)
+    await cluster.pass(700)
+    cluster.world.hold("b", false)
     // only a queue that grows refuses calls
     for (let i = 0; i < 400; i++) {
       call("a", "one@b")
-      await town.pass(10)
+      await cluster.pass(10)
     }
     const failed = await failures()
     neverRefused(executed, failed)
@@ -96,30 +96,30 @@ it(
 it.each(Array.from({ length: 16 }, (_, at) => at + 1))(
   "[H21] refused calls aren't executed while processes move and end, and nodes are replaced and lost (seed %i)",
   async (seed) => {
-    const { call, executed, failures, town } = crowd(seed, 8, 2000, (id) => id % 20 === 0)
+    const { call, executed, failures, cluster } = crowd(seed, 8, 2000, (id) => id % 20 === 0)
     const random = seededRandom(seed)
     const pick = <A>(items: ReadonlyArray<A>): A => items[Math.floor(random() * items.length)]!
     const nodes = ["a", "b", "c"]
     const names = ["one@b", "two@b", "three@c"]
-    await town.form(...nodes)
-    for (const name of names) await town.get("a", (workers) => workers.register(name, Worker, {}))
+    await cluster.form(...nodes)
+    for (const name of names) await cluster.get("a", (workers) => workers.register(name, Worker, {}))
     const happens = [
-      () => void town.moving(pick(names), pick(nodes), "a"),
-      () => void town.moving(pick(names), pick(nodes), "a"),
-      () => void town.begin("a", (workers) => workers.unregister(pick(names))),
-      () => town.world.hold("b", true),
-      () => town.world.hold("b", true),
-      () => town.world.hold("b", false),
-      () => void town.world.leave(pick(["b", "c"])),
-      () => town.world.running.some(({ id }) => id === "d") ? undefined : town.start("d")
+      () => void cluster.moving(pick(names), pick(nodes), "a"),
+      () => void cluster.moving(pick(names), pick(nodes), "a"),
+      () => void cluster.begin("a", (workers) => workers.unregister(pick(names))),
+      () => cluster.world.hold("b", true),
+      () => cluster.world.hold("b", true),
+      () => cluster.world.hold("b", false),
+      () => void cluster.world.leave(pick(["b", "c"])),
+      () => cluster.world.running.some(({ id }) => id === "d") ? undefined : cluster.start("d")
     ]
     for (let step = 0; step < 12; step++) {
       for (let i = 0; i < 60; i++) call(pick(["a", "a", "b", "c"]), pick(names))
-      await town.pass(random() * 800)
+      await cluster.pass(random() * 800)
       pick(happens)()
     }
-    if (random() < 0.3) town.world.crash("b")
-    else town.world.hold("b", false)
+    if (random() < 0.3) cluster.world.crash("b")
+    else cluster.world.hold("b", false)
     const failed = await failures()
     neverRefused(executed, failed)
   },

@@ -4,7 +4,7 @@ import { Effect, Fiber, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, Stage, steer, until, within } from "../support.ts"
+import { Stage, startCluster, steer, until, within } from "../support.ts"
 
 const Feed = Process.make("Feed", {
   state: Schema.Int,
@@ -41,7 +41,7 @@ const feedsOf = (stage: Stage) => {
   return { service: Service, layer: Layer.provide(Service.layer, implementation) }
 }
 
-const pair = (stage: Stage) => cluster(feedsOf(stage), ["a", "b"])
+const pair = (stage: Stage) => startCluster(feedsOf(stage), ["a", "b"])
 
 /** Waits until the stream runs and the reader knows: frames keep their order, so a round trip is enough. */
 const opened = <E>(stage: Stage, roundTrip: Effect.Effect<unknown, E>) =>

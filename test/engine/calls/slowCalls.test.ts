@@ -6,15 +6,15 @@ import { Stores } from "../durableNames/rooms.ts"
 
 const open = async (slow: string) => {
   const stores = new Stores()
-  const { asleep, town } = await openDesks({}, stores)
-  for (const name of ["ada@a", "bo@a"]) await town.get("web", (desks) => desks.register(name, Desk, {}))
-  await town.get("web", (desks) => desks.alias("ada", "ada@a"))
+  const { asleep, cluster } = await openDesks({}, stores)
+  for (const name of ["ada@a", "bo@a"]) await cluster.get("web", (desks) => desks.register(name, Desk, {}))
+  await cluster.get("web", (desks) => desks.alias("ada", "ada@a"))
   await asleep()
-  await town.get("web", (desks) => desks.client(Desk, slow).Add())
-  const hanging = town.begin("web", (desks) => desks.client(Desk, slow, { timeout: "1 minute" }).Hang())
+  await cluster.get("web", (desks) => desks.client(Desk, slow).Add())
+  const hanging = cluster.begin("web", (desks) => desks.client(Desk, slow, { timeout: "1 minute" }).Hang())
   const add = (name: string, times: number) =>
-    town.get("web", (desks) => Effect.replicateEffect(desks.client(Desk, name).Add(), times))
-  return { add, hanging, stores, town }
+    cluster.get("web", (desks) => Effect.replicateEffect(desks.client(Desk, name).Add(), times))
+  return { add, hanging, stores, cluster }
 }
 
 describe("while a slow call is open", () => {
@@ -30,20 +30,20 @@ describe("while a slow call is open", () => {
   })
 
   it("a call by an alias that has to be located runs once, beside later calls by the name", async () => {
-    const { add, town } = await open("bo@a")
+    const { add, cluster } = await open("bo@a")
     await add("bo@a", 20)
-    const byAlias = town.begin("web", (desks) => desks.client(Desk, "ada").Add())
+    const byAlias = cluster.begin("web", (desks) => desks.client(Desk, "ada").Add())
     await add("ada@a", 20)
-    assert.isTrue(Exit.isSuccess(await town.ended(byAlias)))
+    assert.isTrue(Exit.isSuccess(await cluster.ended(byAlias)))
     assert.deepStrictEqual(await add("ada", 1), [22])
   })
 })
 
 it("a slow read that wakes its process holds up no other call", async () => {
-  const { asleep, town } = await openDesks()
-  await town.get("web", (desks) => desks.register("ada@a", Desk, {}))
+  const { asleep, cluster } = await openDesks()
+  await cluster.get("web", (desks) => desks.register("ada@a", Desk, {}))
   await asleep()
-  town.begin("web", (desks) => desks.client(Desk, "ada@a", { timeout: "1 minute" }).Hang())
-  await town.until("it is awake", () => town.running("a").length === 1)
-  assert.strictEqual(await town.get("web", (desks) => desks.client(Desk, "ada@a").Add()), 1)
+  cluster.begin("web", (desks) => desks.client(Desk, "ada@a", { timeout: "1 minute" }).Hang())
+  await cluster.until("it is awake", () => cluster.running("a").length === 1)
+  assert.strictEqual(await cluster.get("web", (desks) => desks.client(Desk, "ada@a").Add()), 1)
 })

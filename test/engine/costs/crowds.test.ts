@@ -5,12 +5,12 @@ import { type MeterOptions, namesOf, openMeters } from "./meters.ts"
 
 /** Each sender sends to each receiver. The costs include the starts of the names, and the clean-up at both ends. */
 const costOfEach = async (options: Omit<MeterOptions, "tripMs">, senders: number, receivers: number) => {
-  const { counts, meter, reset, run, town } = await openMeters({ ...options, tripMs: 4 })
+  const { counts, meter, reset, run, cluster } = await openMeters({ ...options, tripMs: 4 })
   const [to, sends] = [namesOf("receiver", receivers), senders * receivers]
   reset()
   await run(Effect.forEach(namesOf("sender", senders), (name) => meter(name).Post({ to }), { concurrency: 1000 }))
-  await town.until("all have arrived", () => counts.taken >= sends)
-  await town.pass(15_000)
+  await cluster.until("all have arrived", () => counts.taken >= sends)
+  await cluster.pass(15_000)
   assert.deepStrictEqual([counts.taken, await run(meter(to[0]!).Get())], [sends, senders])
   return { writes: counts.writes / sends, bytes: counts.bytes / sends }
 }

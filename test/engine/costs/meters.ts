@@ -2,7 +2,7 @@
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 
 export const backends = ["gossip", "strict"] as const
 
@@ -74,22 +74,22 @@ export const openMeters = async (
       returned: ({ detail }) => Effect.die(detail)
     })
   ])
-  const town = new Town({ service: Meters, layer: Layer.merge(layer, more) }, {
+  const cluster = new TestCluster({ service: Meters, layer: Layer.merge(layer, more) }, {
     transactions: true,
     weather: { delay: { minMs: 0.01, maxMs: 0.01 } },
     strict: () => backend === "strict" ? { sleepingNames: true } : undefined
   })
-  await town.form(...ids)
-  town.world.stores.change({ delay: { minMs: tripMs / 2, maxMs: tripMs / 2 } })
-  town.world.stores.observe(({ args, method, result, store }) => {
+  await cluster.form(...ids)
+  cluster.world.stores.change({ delay: { minMs: tripMs / 2, maxMs: tripMs / 2 } })
+  cluster.world.stores.observe(({ args, method, result, store }) => {
     if (/commit|put|fence|write|remove|txn/.test(method)) {
       counts.writes++
       counts.bytes += bytesIn(args)
     } else if (store === "names" && Array.isArray(result)) counts.records += result.length
   })
-  const sworm = await town.get("a", Effect.succeed)
+  const sworm = await cluster.get("a", Effect.succeed)
   const meter = (name: string) => sworm.ensure(Meter, name, {})
-  const run = <A, E>(effect: Effect.Effect<A, E>): Promise<A> => town.get("a", () => effect)
+  const run = <A, E>(effect: Effect.Effect<A, E>): Promise<A> => cluster.get("a", () => effect)
   const reset = (): void => void Object.assign(counts, { taken: 0, writes: 0, bytes: 0, records: 0 })
-  return { town, sworm, meter, run, counts, reset }
+  return { cluster, sworm, meter, run, counts, reset }
 }

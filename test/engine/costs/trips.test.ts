@@ -37,7 +37,7 @@ const median = (values: ReadonlyArray<number>): number => values.toSorted((a, b)
 
 describe.each(backends)("on the %s backend", (backend) => {
   it("each operation takes its trips and writes", async () => {
-    const { counts, meter, reset, run, sworm, town } = await openMeters({ backend, tripMs: TRIP_MS, more: orders })
+    const { counts, meter, reset, run, sworm, cluster } = await openMeters({ backend, tripMs: TRIP_MS, more: orders })
     const send = Effect.fnUntraced(function* (n: number) {
       const before = counts.taken
       yield* meter(`from-${n}`).Post({ to: [`to-${n}`] })
@@ -64,13 +64,13 @@ describe.each(backends)("on the %s backend", (backend) => {
     const measured: Record<string, Cost> = {}
     for (const [what, operation] of Object.entries(operations)) {
       const [trips, writes]: [Array<number>, Array<number>] = [[], []]
-      await town.pass(PAUSE_MS)
+      await cluster.pass(PAUSE_MS)
       for (let n = 0; n < SAMPLES; n++) {
         reset()
-        const sinceMs = town.nowMs
+        const sinceMs = cluster.nowMs
         await run(operation(n))
-        trips.push(Math.round((town.nowMs - sinceMs) / TRIP_MS))
-        await town.pass(3 * TRIP_MS)
+        trips.push(Math.round((cluster.nowMs - sinceMs) / TRIP_MS))
+        await cluster.pass(3 * TRIP_MS)
         writes.push(counts.writes)
       }
       // work in the background can only add writes
@@ -83,8 +83,8 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 
   it("100 callers of one name with groupCommit take a write for 20 calls at most", async () => {
-    const { counts, meter, reset, run, town } = await openMeters({ backend, tripMs: 2, groupCommit: true })
-    const hot = meter(town.nameAt("b", (n) => `hot-${n}`))
+    const { counts, meter, reset, run, cluster } = await openMeters({ backend, tripMs: 2, groupCommit: true })
+    const hot = meter(cluster.nameAt("b", (n) => `hot-${n}`))
     await run(hot.Add())
     reset()
     const answers = await run(Effect.forEach(Array(500).keys(), () => hot.Add(), { concurrency: 100 }))
@@ -93,11 +93,11 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 
   it("an idle node reads the record of a name once in five minutes at most", async () => {
-    const { counts, meter, reset, run, town } = await openMeters({ backend, tripMs: 2, ids: ["a"] })
+    const { counts, meter, reset, run, cluster } = await openMeters({ backend, tripMs: 2, ids: ["a"] })
     await run(Effect.forEach(namesOf("idle", 100), (name) => meter(name).Add(), { concurrency: 100 }))
-    await town.pass(90_000)
+    await cluster.pass(90_000)
     reset()
-    await town.pass(30 * 60_000)
+    await cluster.pass(30 * 60_000)
     assert.isAtMost(counts.records / 100, 6)
     if (backend === "gossip") assert.isAtLeast(counts.records / 100, 1)
   })

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Collection, type Memory, Process, Sends, SnapshotStore, Sworm, type Versions } from "@sworm/sworm"
 import type { StoreArrival } from "../../../src/testing/simulation/StoreLinks.ts"
 import { ITEMS, transactionsOf } from "../../../src/rows/transactions.ts"
-import { type NodeSettings, Town } from "../testCluster.ts"
+import { type NodeSettings, TestCluster } from "../testCluster.ts"
 import { steer } from "../support.ts"
 
 export const ONE = "one@a"
@@ -117,7 +117,7 @@ interface Program {
 type Asked<A, E> = Effect.Effect<A, E, "Shelves" | Memory.Services | SnapshotStore.SnapshotStore>
 
 /** Simulated nodes on one store with transactions. Unless a node is given, the first that runs is asked. */
-export class Depot extends Town<"Shelves", unknown> {
+export class Depot extends TestCluster<"Shelves", unknown> {
   readonly #deployed: { program: Program }
 
   constructor(program: Program, settings: NodeSettings = {}) {

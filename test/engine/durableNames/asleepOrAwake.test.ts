@@ -76,17 +76,20 @@ describe.each(["gossip", "strict"])("on %s, a sleeping name", { timeout: TIMEOUT
 
   /** The result of each row, and what it has left of the desk. */
   const resultsOn = async (id: string, sleeps: boolean) => {
-    const { asleep, town } = await open()
+    const { asleep, cluster } = await open()
     if (sleeps) {
-      for (const { key } of rows) await town.get(id, prepare(key))
+      for (const { key } of rows) await cluster.get(id, prepare(key))
       await asleep()
     }
     const results: Record<string, string> = {}
     for (const { key, suffix, use } of rows) {
-      if (!sleeps) await town.get(id, prepare(key))
-      const result = await town.ask(id, (desks) => Effect.timeout(use(desks, key + suffix, `other ${key}@a`), 10_000))
-      const count = await town.ask(id, (desks) => desks.client(Desk, key).Add())
-      const entry = await town.ask(
+      if (!sleeps) await cluster.get(id, prepare(key))
+      const result = await cluster.ask(
+        id,
+        (desks) => Effect.timeout(use(desks, key + suffix, `other ${key}@a`), 10_000)
+      )
+      const count = await cluster.ask(id, (desks) => desks.client(Desk, key).Add())
+      const entry = await cluster.ask(
         id,
         (desks) =>
           Effect.andThen(
@@ -106,17 +109,17 @@ describe.each(["gossip", "strict"])("on %s, a sleeping name", { timeout: TIMEOUT
   })
 
   it("keeps its alias", async () => {
-    const { asleep, town } = await open()
-    await town.get("a", prepare("ada"))
+    const { asleep, cluster } = await open()
+    await cluster.get("a", prepare("ada"))
     await asleep()
-    assert.strictEqual(failureOf(await town.ask("b", (desks) => desks.alias("ada", "other ada@a"))), "NameTaken")
+    assert.strictEqual(failureOf(await cluster.ask("b", (desks) => desks.alias("ada", "other ada@a"))), "NameTaken")
   })
 
   it("keeps the limit of its groups", async () => {
-    const { asleep, town } = await open()
-    await town.get("a", prepare("ada"))
+    const { asleep, cluster } = await open()
+    await cluster.get("a", prepare("ada"))
     let groups = 0
-    const join = (id: string, name: string) => town.ask(id, (desks) => desks.join(longGroup(groups), name))
+    const join = (id: string, name: string) => cluster.ask(id, (desks) => desks.join(longGroup(groups), name))
     while (Exit.isSuccess(await join("a", "ada@a"))) groups++
     for (const [id, name] of [["a", "ada@a"], ["web", "ada"]] as const) {
       await asleep()
@@ -125,18 +128,18 @@ describe.each(["gossip", "strict"])("on %s, a sleeping name", { timeout: TIMEOUT
   })
 
   it("shows its type, aliases and timers, and sleeps on", async () => {
-    const { asleep, town } = await open()
-    await town.get("a", prepare("ada"))
-    await town.get("a", (desks) => desks.client(Desk, "ada").Arm())
+    const { asleep, cluster } = await open()
+    await cluster.get("a", prepare("ada"))
+    await cluster.get("a", (desks) => desks.client(Desk, "ada").Arm())
     await asleep()
     for (const id of ["a", "web"]) {
       for (const name of ["ada@a", "ada"]) {
-        const found = await town.get(id, (desks) => Effect.andThen(desks.explain(name), detailsOf(name)))
+        const found = await cluster.get(id, (desks) => Effect.andThen(desks.explain(name), detailsOf(name)))
         assert.deepStrictEqual([found?.type, found?.aliases, found?.timers.map(({ message }) => message)], ["Desk", [
           "ada"
         ], ["Add"]])
       }
     }
-    await town.always("it sleeps", () => town.names("a").length === 0, 500)
+    await cluster.always("it sleeps", () => cluster.names("a").length === 0, 500)
   })
 })

@@ -7,16 +7,16 @@ import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { joinedBytes } from "../../../src/protocol/wire/patchedBytes.ts"
 import { decodeSnapshot } from "../../../src/protocol/rules/snapshots.ts"
 import { dropped } from "../../../src/calls/droppedCasts.ts"
-import { crashAll, Room, type RoomTown, type Stores, townOn } from "./rooms.ts"
+import { clusterOn, crashAll, Room, type RoomCluster, type Stores } from "./rooms.ts"
 
 export const namesOf = (count: number, suffix = ""): ReadonlyArray<string> =>
   Array.from({ length: count }, (_, at) => `room ${1000 + at}${suffix}`)
 
 /** Registers rooms, each in the group "all", or with a timer if `armMs` is given. */
-export const populate = async (town: RoomTown, names: ReadonlyArray<string>, armMs?: number): Promise<void> => {
-  const made = await town.get("a", (rooms) => rooms.registerAll(Room, names.map((name) => ({ name, args: {} }))))
+export const populate = async (cluster: RoomCluster, names: ReadonlyArray<string>, armMs?: number): Promise<void> => {
+  const made = await cluster.get("a", (rooms) => rooms.registerAll(Room, names.map((name) => ({ name, args: {} }))))
   assert.isTrue(made.every(({ exit }) => Exit.isSuccess(exit)))
-  await town.get("a", (rooms) =>
+  await cluster.get("a", (rooms) =>
     Effect.forEach(names, (name) => {
       const room = rooms.client(Room, name)
       return armMs === undefined ? room.Join({ group: "all" }) : room.Arm({ afterMs: armMs })
@@ -25,10 +25,10 @@ export const populate = async (town: RoomTown, names: ReadonlyArray<string>, arm
 
 /** Leaves rooms in the stores, from a cluster that is lost. */
 export const leaveBehind = async (stores: Stores, names: ReadonlyArray<string>, armMs?: number): Promise<void> => {
-  const town = townOn(stores)
-  await town.form("a")
-  await populate(town, names, armMs)
-  crashAll(town)
+  const cluster = clusterOn(stores)
+  await cluster.form("a")
+  await populate(cluster, names, armMs)
+  crashAll(cluster)
 }
 
 /** A store whose reads take `readMs` each, one after the other. */
@@ -64,8 +64,9 @@ export const withLine = ({ snapshots }: Stores, names: ReadonlyArray<string>, li
     return (unpack(joinedBytes(decodeSnapshot(msgpack.decode(stored)).state)).state as Array<string>).includes(line)
   })
 
-export const warningsOf = (town: RoomTown): string =>
-  town.world.running.flatMap(({ machine }) => machine.warnings).join("\n")
+export const warningsOf = (cluster: RoomCluster): string =>
+  cluster.world.running.flatMap(({ machine }) => machine.warnings).join("\n")
 
 /** The number of casts that `publish` has dropped on a node. */
-export const droppedOn = (town: RoomTown, id: string): number => town.look(id, Metric.value(dropped), undefined)!.count
+export const droppedOn = (cluster: RoomCluster, id: string): number =>
+  cluster.look(id, Metric.value(dropped), undefined)!.count

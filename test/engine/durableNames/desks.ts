@@ -2,9 +2,9 @@
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm, View } from "@sworm/sworm"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { steer } from "../support.ts"
-import { Stores, townOptions } from "./rooms.ts"
+import { clusterOptions, Stores } from "./rooms.ts"
 
 export const Desk = Process.make("Desk", {
   state: Schema.Int,
@@ -39,18 +39,18 @@ const hosting = Desks.layer.pipe(Layer.provide(Desks.toLayer(Sends.from(Desk, [D
   returned: () => Effect.void
 })))
 
-export const openDesks = async (options: TownOptions = {}, stores = new Stores()) => {
-  const town = new Town<Desks, Desks["Service"]>(
+export const openDesks = async (options: TestClusterOptions = {}, stores = new Stores()) => {
+  const cluster = new TestCluster<Desks, Desks["Service"]>(
     (id) => ({ service: Desks, layer: id === "web" ? Desks.layerClient : hosting }),
-    { ...townOptions(stores, 1), ...options }
+    { ...clusterOptions(stores, 1), ...options }
   )
   const ids = ["a", "b", "web"]
-  town.start(...ids)
-  await town.until(
+  cluster.start(...ids)
+  await cluster.until(
     "all have met",
-    () => ids.every((id) => town.syncedOn(id).length === 3 && town.candidates(id).length === 2)
+    () => ids.every((id) => cluster.syncedOn(id).length === 3 && cluster.candidates(id).length === 2)
   )
   const asleep = () =>
-    town.untilLasting("no name is in memory", () => ids.every((id) => town.names(id).length === 0), 300)
-  return { town, asleep }
+    cluster.untilLasting("no name is in memory", () => ids.every((id) => cluster.names(id).length === 0), 300)
+  return { cluster, asleep }
 }

@@ -5,7 +5,7 @@ import { Exit } from "effect"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { failureOf } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
-import { crashAll, Room, type RoomTown, Sleeper, startLater, Stores, townOn } from "./rooms.ts"
+import { clusterOn, crashAll, Room, type RoomCluster, Sleeper, startLater, Stores } from "./rooms.ts"
 
 /** What is certain of a name. */
 interface Known {
@@ -41,16 +41,16 @@ class History {
     return all[Math.floor(this.#random() * all.length)]!
   }
 
-  async step(town: RoomTown): Promise<void> {
-    const id = this.pick(town.world.running).id
+  async step(cluster: RoomCluster): Promise<void> {
+    const id = this.pick(cluster.world.running).id
     const name = this.pick([...this.#known.keys()])
     const known = this.#known.get(name)!
     const type = typeOf(name)
     const what = this.pick(OPERATIONS)
-    this.log.push(`${town.nowMs} ${id}: ${what} ${name}`)
+    this.log.push(`${cluster.nowMs} ${id}: ${what} ${name}`)
     switch (what) {
       case "register": {
-        const exit = await town.ask(id, (rooms) => rooms.register(name, type, {}))
+        const exit = await cluster.ask(id, (rooms) => rooms.register(name, type, {}))
         const failure = failureOf(exit)
         this.log.push(`  ${failure ?? "registered"}`)
         if (Exit.isSuccess(exit)) {
@@ -64,7 +64,7 @@ class History {
       }
       case "say": {
         const line = `line ${++this.#lines}`
-        const exit = await town.ask(id, (rooms) => rooms.client(type, name).Say({ line }))
+        const exit = await cluster.ask(id, (rooms) => rooms.client(type, name).Say({ line }))
         this.log.push(`  ${Exit.isSuccess(exit) ? line : String(exit.cause)}`)
         if (Exit.isSuccess(exit)) {
           assert.notStrictEqual(known.exists, false, `${name} answers, and had ended`)
@@ -77,7 +77,7 @@ class History {
         return
       }
       case "unregister": {
-        const exit = await town.ask(id, (rooms) => rooms.unregister(name))
+        const exit = await cluster.ask(id, (rooms) => rooms.unregister(name))
         const failure = failureOf(exit)
         this.log.push(`  ${failure ?? "ended"}`)
         if (Exit.isSuccess(exit) || failure === "NotRegistered") Object.assign(known, { exists: false, lines: [] })
@@ -85,39 +85,39 @@ class History {
         return
       }
       case "wait":
-        return town.pass(this.pick([10, 500, 3000]))
+        return cluster.pass(this.pick([10, 500, 3000]))
       case "crash":
       case "leave":
-        if (town.world.running.length < 3) return
-        if (what === "crash") town.world.crash(id)
-        else await town.leave(id)
-        await town.pass(this.pick([10, 4000]))
-        return startLater(town, this.aheadMs, id)
+        if (cluster.world.running.length < 3) return
+        if (what === "crash") cluster.world.crash(id)
+        else await cluster.leave(id)
+        await cluster.pass(this.pick([10, 4000]))
+        return startLater(cluster, this.aheadMs, id)
       case "split": {
-        if (town.world.running.length < 3) return
-        await town.part([id], NODES.filter((one) => one !== id))
-        await this.#sayOnBoth(town, id, name, type)
-        await town.heal()
+        if (cluster.world.running.length < 3) return
+        await cluster.part([id], NODES.filter((one) => one !== id))
+        await this.#sayOnBoth(cluster, id, name, type)
+        await cluster.heal()
         // conflicts are resolved
-        return town.pass(10_000)
+        return cluster.pass(10_000)
       }
     }
   }
 
-  async #sayOnBoth(town: RoomTown, id: string, name: string, type: typeof Room): Promise<void> {
+  async #sayOnBoth(cluster: RoomCluster, id: string, name: string, type: typeof Room): Promise<void> {
     const known = this.#known.get(name)!
     for (const side of [id, NODES.find((one) => one !== id)!]) {
       const line = `line ${++this.#lines}`
-      const exit = await town.ask(side, (rooms) => rooms.client(type, name).Say({ line }))
+      const exit = await cluster.ask(side, (rooms) => rooms.client(type, name).Say({ line }))
       this.log.push(`  ${side} ${Exit.isSuccess(exit) ? line : String(exit.cause)}`)
       if (Exit.isSuccess(exit)) known.lines.push(line)
     }
   }
 
-  async check(town: RoomTown): Promise<void> {
+  async check(cluster: RoomCluster): Promise<void> {
     for (const [name, { exists, lines }] of this.#known) {
-      const id = this.pick(town.world.running).id
-      const exit = await town.ask(id, (rooms) => rooms.client(typeOf(name), name).Lines())
+      const id = this.pick(cluster.world.running).id
+      const exit = await cluster.ask(id, (rooms) => rooms.client(typeOf(name), name).Lines())
       const text = Exit.isSuccess(exit) ? exit.value.join() : String(exit.cause)
       this.log.push(`  check ${name}: ${text}`)
       if (exists === true) {
@@ -138,13 +138,13 @@ describe("random histories of durable names", { timeout: TIMEOUT_MS }, () => {
     const history = new History(seed)
     try {
       for (let round = 0; round < 3; round++) {
-        const town = townOn(stores, { seed: seed * 10 + round }, seed % 2 === 1)
+        const cluster = clusterOn(stores, { seed: seed * 10 + round }, seed % 2 === 1)
         history.aheadMs = round * 3_600_000
-        await startLater(town, history.aheadMs, ...NODES)
+        await startLater(cluster, history.aheadMs, ...NODES)
         history.log.push(`--- round ${round}`)
-        await history.check(town)
-        for (let step = 0; step < 25; step++) await history.step(town)
-        crashAll(town)
+        await history.check(cluster)
+        for (let step = 0; step < 25; step++) await history.step(cluster)
+        crashAll(cluster)
       }
     } catch (error) {
       console.error(history.log.slice(-60).join("\n"))

@@ -1,18 +1,18 @@
 // A registration whose record is stored late.
 import { assert, it } from "@effect/vitest"
-import { Account, Books, NAME } from "../process/turns/accounts.ts"
+import { Account, AccountCluster, NAME } from "../process/turns/accounts.ts"
 import { failureOf } from "../testCluster.ts"
 
 it("a durable name that a caller was given stays, although its registration has timed out at the store", async () => {
-  const books = new Books()
-  const { stores, town } = books
-  await town.form("a", "b")
-  const first = town.begin("a", (bank) => bank.register(NAME, Account, { init: ["sleep 100"] }))
-  await town.until("it starts", () => books.count("sleep 100") === 1)
+  const books = new AccountCluster()
+  const { stores, cluster } = books
+  await cluster.form("a", "b")
+  const first = cluster.begin("a", (bank) => bank.register(NAME, Account, { init: ["sleep 100"] }))
+  await cluster.until("it starts", () => books.count("sleep 100") === 1)
   stores.cut.add("a")
-  await town.pass(1000)
-  await town.get("b", (bank) => bank.whereisOrRegister(NAME, Account, { init: [] }))
-  assert.strictEqual(failureOf(await town.ended(first)), "Unavailable")
+  await cluster.pass(1000)
+  await cluster.get("b", (bank) => bank.whereisOrRegister(NAME, Account, { init: [] }))
+  assert.strictEqual(failureOf(await cluster.ended(first)), "Unavailable")
   stores.cut.clear()
   await books.done("b", "+kept")
   await books.restart()

@@ -3,16 +3,16 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Membership } from "@sworm/sworm"
 import { lookInside } from "../../../src/inspection/inside.ts"
-import { Sleeper, Stores, townOn } from "./rooms.ts"
+import { clusterOn, Sleeper, Stores } from "./rooms.ts"
 
 describe("the message to a sleeping name", () => {
   it("is found by the name's record, and its absence is explained", async () => {
-    const town = townOn(new Stores())
-    await town.form("a")
-    await town.get("a", (rooms) => rooms.register("room", Sleeper, {}))
-    await town.until("it sleeps", () => !town.isRegistered("a", "room"))
+    const cluster = clusterOn(new Stores())
+    await cluster.form("a")
+    await cluster.get("a", (rooms) => rooms.register("room", Sleeper, {}))
+    await cluster.until("it sleeps", () => !cluster.isRegistered("a", "room"))
     const find = (name: string, tag: string) =>
-      town.get(
+      cluster.get(
         "a",
         () =>
           Effect.flatMap(Membership.Membership, (membership) =>

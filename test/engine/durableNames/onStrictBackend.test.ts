@@ -4,7 +4,7 @@ import { Effect, Exit, Stream } from "effect"
 import type { StoreOptions } from "../../../src/strict/options.ts"
 import { failureOf } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
-import { Room, Sleeper, Stores, townOn } from "./rooms.ts"
+import { clusterOn, Room, Sleeper, Stores } from "./rooms.ts"
 
 const WITH: StoreOptions = { sleepingNames: true }
 const NAME = "lobby@a"
@@ -13,62 +13,64 @@ const NAME = "lobby@a"
 const open = async (first: StoreOptions | undefined, ...ids: ReadonlyArray<string>) => {
   const stores = new Stores()
   const next = { backend: first }
-  const town = townOn(stores, { strict: () => next.backend })
-  await town.form(...ids)
+  const cluster = clusterOn(stores, { strict: () => next.backend })
+  await cluster.form(...ids)
   const say = (id: string, line: string, name = NAME) =>
-    town.get(id, (rooms) => rooms.client(Sleeper, name).Say({ line }))
+    cluster.get(id, (rooms) => rooms.client(Sleeper, name).Say({ line }))
   const add = async (name = NAME): Promise<void> => {
-    await town.get(ids[0]!, (rooms) => rooms.register(name, Sleeper, {}))
+    await cluster.get(ids[0]!, (rooms) => rooms.register(name, Sleeper, {}))
     await say(ids[0]!, "first", name)
   }
-  const inMemory = (): ReadonlyArray<string> => [...new Set(town.world.ready.flatMap(({ id }) => town.names(id)))]
-  const asleep = () => town.untilLasting("no name is in memory", () => inMemory().length === 0, 300)
+  const inMemory = (): ReadonlyArray<string> => [...new Set(cluster.world.ready.flatMap(({ id }) => cluster.names(id)))]
+  const asleep = () => cluster.untilLasting("no name is in memory", () => inMemory().length === 0, 300)
   const restart = async (backend: StoreOptions | undefined, ...others: ReadonlyArray<string>): Promise<void> => {
-    for (const { id } of town.world.running) town.world.crash(id)
-    await town.pass(6000)
+    for (const { id } of cluster.world.running) cluster.world.crash(id)
+    await cluster.pass(6000)
     next.backend = backend
-    await town.form(...others)
+    await cluster.form(...others)
   }
-  const lines = (id: string, name = NAME) => town.ask(id, (rooms) => rooms.client(Sleeper, name).Lines())
+  const lines = (id: string, name = NAME) => cluster.ask(id, (rooms) => rooms.client(Sleeper, name).Lines())
   const record = (name = NAME) => Effect.runSync(stores.names.read("Rooms", [name]))[0]
-  return { stores, next, town, say, add, inMemory, asleep, restart, lines, record }
+  return { stores, next, cluster, say, add, inMemory, asleep, restart, lines, record }
 }
 
 describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
   it("leaves memory, and starts once when all nodes call it", async () => {
-    const { add, asleep, lines, town } = await open(WITH, "a", "b", "c")
+    const { add, asleep, lines, cluster } = await open(WITH, "a", "b", "c")
     await add()
     await asleep()
-    const calls = ["a", "b", "c"].map((id) => town.begin(id, (rooms) => rooms.client(Sleeper, NAME).Say({ line: id })))
+    const calls = ["a", "b", "c"].map((id) =>
+      cluster.begin(id, (rooms) => rooms.client(Sleeper, NAME).Say({ line: id }))
+    )
     const counts = []
-    for (const call of calls) counts.push(await town.ended(call))
+    for (const call of calls) counts.push(await cluster.ended(call))
     assert.sameDeepMembers(counts, [2, 3, 4].map(Exit.succeed))
-    assert.deepStrictEqual(town.running(), [`${NAME} on a`])
+    assert.deepStrictEqual(cluster.running(), [`${NAME} on a`])
     await asleep()
     assert.isTrue(Exit.isSuccess(await lines("b")))
   })
 
   it("is woken by its timer and by its group, also after a restart of all nodes", async () => {
-    const { add, asleep, inMemory, lines, restart, town } = await open(WITH, "a", "b")
+    const { add, asleep, inMemory, lines, restart, cluster } = await open(WITH, "a", "b")
     await add()
-    await town.get("a", (rooms) => rooms.client(Sleeper, NAME).Arm({ afterMs: 50_000 }))
-    await town.get("a", (rooms) => rooms.join("all", NAME))
+    await cluster.get("a", (rooms) => rooms.client(Sleeper, NAME).Arm({ afterMs: 50_000 }))
+    await cluster.get("a", (rooms) => rooms.join("all", NAME))
     await asleep()
     await restart(WITH, "c")
-    await town.always("it sleeps", () => inMemory().length === 0, 10_000)
-    await town.until("its timer wakes it", () => inMemory().length === 1)
+    await cluster.always("it sleeps", () => inMemory().length === 0, 10_000)
+    await cluster.until("its timer wakes it", () => inMemory().length === 1)
     await asleep()
-    await town.get("c", (rooms) => rooms.publish(Sleeper, "all", "Say", { line: "to all" }))
+    await cluster.get("c", (rooms) => rooms.publish(Sleeper, "all", "Say", { line: "to all" }))
     assert.deepStrictEqual(await lines("c"), Exit.succeed(["first", "rang", "to all"]))
   })
 
   it("is taken, and once unregistered it begins anew", async () => {
-    const { add, asleep, lines, restart, town } = await open(WITH, "a", "b")
+    const { add, asleep, lines, restart, cluster } = await open(WITH, "a", "b")
     await add()
     await asleep()
-    assert.strictEqual(failureOf(await town.ask("b", (rooms) => rooms.register(NAME, Sleeper, {}))), "NameTaken")
+    assert.strictEqual(failureOf(await cluster.ask("b", (rooms) => rooms.register(NAME, Sleeper, {}))), "NameTaken")
     await asleep()
-    await town.get("b", (rooms) => rooms.unregister(NAME))
+    await cluster.get("b", (rooms) => rooms.unregister(NAME))
     await restart(WITH, "a")
     assert.match(String(await lines("a")), /NotRegistered/)
     await add()
@@ -76,82 +78,85 @@ describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("is unregistered with a certain outcome, although that races with its start", async () => {
-    const { add, asleep, town } = await open(WITH, "a", "b")
+    const { add, asleep, cluster } = await open(WITH, "a", "b")
     const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)
     for (const name of names) await add(name)
     await asleep()
-    for (const name of names) await town.get("a", (rooms) => rooms.unregister(name))
-    assert.isEmpty(await town.get("b", (rooms) => Stream.runCollect(rooms.stored())))
+    for (const name of names) await cluster.get("a", (rooms) => rooms.unregister(name))
+    assert.isEmpty(await cluster.get("b", (rooms) => Stream.runCollect(rooms.stored())))
   })
 
   it("is woken by its alias, which no other process can get meanwhile", async () => {
-    const { add, asleep, lines, town } = await open(WITH, "a", "b")
+    const { add, asleep, lines, cluster } = await open(WITH, "a", "b")
     await add()
-    await town.get("a", (rooms) => rooms.alias("hall", NAME))
+    await cluster.get("a", (rooms) => rooms.alias("hall", NAME))
     await asleep()
     assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
     await asleep()
-    assert.strictEqual(failureOf(await town.ask("a", (rooms) => rooms.register("hall", Room, {}))), "NameTaken")
+    assert.strictEqual(failureOf(await cluster.ask("a", (rooms) => rooms.register("hall", Room, {}))), "NameTaken")
     assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
   })
 
   it.each(["wakes", "is registered"])("has its state read only by its owner when it %s", async (how) => {
-    const { add, asleep, stores, town } = await open(WITH, "a")
+    const { add, asleep, stores, cluster } = await open(WITH, "a")
     if (how === "wakes") await add()
     await asleep()
-    town.world.stores.change({ away: "silent" }, { store: "strict" })
+    cluster.world.stores.change({ away: "silent" }, { store: "strict" })
     const before = stores.snapshotReads
-    const call = town.begin("a", (rooms) => rooms.ensure(Sleeper, NAME, {}).Lines())
-    await town.pass(1000)
+    const call = cluster.begin("a", (rooms) => rooms.ensure(Sleeper, NAME, {}).Lines())
+    await cluster.pass(1000)
     assert.strictEqual(stores.snapshotReads, before)
-    town.world.stores.heal()
-    assert.isTrue(Exit.isSuccess(await town.ended(call)))
+    cluster.world.stores.heal()
+    assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
   })
 })
 
 describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
   it("a name stays in memory, and an empty store of names stays empty", async () => {
-    const { add, inMemory, record, town } = await open({}, "a", "b")
+    const { add, inMemory, record, cluster } = await open({}, "a", "b")
     await add()
-    await town.always("it is in memory", () => inMemory().length === 1, 10_000)
+    await cluster.always("it is in memory", () => inMemory().length === 1, 10_000)
     assert.isUndefined(record())
   })
 
   it("on one member, all names come back to memory, and sleep again when that has left", async () => {
-    const { add, asleep, inMemory, next, town } = await open(WITH, "a")
+    const { add, asleep, inMemory, next, cluster } = await open(WITH, "a")
     for (const name of ["one@a", "two@a", "three@a"]) await add(name)
     await asleep()
     next.backend = {}
-    await town.form("b")
-    await town.untilLasting("all are in memory", () => town.names("b").length === 3, 5000)
-    await town.leave("b")
+    await cluster.form("b")
+    await cluster.untilLasting("all are in memory", () => cluster.names("b").length === 3, 5000)
+    await cluster.leave("b")
     await asleep()
     assert.isEmpty(inMemory())
   })
 
   it("a name that ends on a node with no store of names doesn't come back", async () => {
     const stores = new Stores()
-    const town = townOn(stores, {
+    const cluster = clusterOn(stores, {
       strict: (id) => id === "a" ? WITH : {},
       names: (id) => id === "a" ? stores.namesFor(id) : undefined
     })
-    await town.form("a", "b")
-    await town.get("a", (rooms) => rooms.register(NAME, Room, {}))
-    await town.ended(town.moving(NAME, "b", "a"))
+    await cluster.form("a", "b")
+    await cluster.get("a", (rooms) => rooms.register(NAME, Room, {}))
+    await cluster.ended(cluster.moving(NAME, "b", "a"))
     // "a" erases its released claim, and so doesn't end the name itself
-    await town.pass(10_000)
+    await cluster.pass(10_000)
     // like a node of an earlier release, it asks no other to store the end
-    town.world.network.partition(["a"], ["b"])
-    town.begin("b", (rooms) => rooms.unregister(NAME))
-    await town.until("its end is stored", () => Effect.runSync(stores.names.list("Rooms", { limit: 1 })).length === 0)
+    cluster.world.network.partition(["a"], ["b"])
+    cluster.begin("b", (rooms) => rooms.unregister(NAME))
+    await cluster.until(
+      "its end is stored",
+      () => Effect.runSync(stores.names.list("Rooms", { limit: 1 })).length === 0
+    )
   })
 
   it("names that were registered before the option was turned on sleep, too", async () => {
-    const { add, asleep, lines, next, town } = await open({}, "a")
+    const { add, asleep, lines, next, cluster } = await open({}, "a")
     await add()
     next.backend = WITH
-    await town.form("b")
-    await town.leave("a")
+    await cluster.form("b")
+    await cluster.leave("a")
     await asleep()
     assert.deepStrictEqual(await lines("b"), Exit.succeed(["first"]))
   })
@@ -159,13 +164,13 @@ describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
 
 describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
   it.each([WITH, {}])("keeps names, states and ends: from gossip to a strict one with %o, and back", async (strict) => {
-    const { add, lines, restart, say, town } = await open(undefined, "a", "b")
+    const { add, lines, restart, say, cluster } = await open(undefined, "a", "b")
     await add()
     await add("ended@a")
     await restart(strict, "c")
     await say("c", "strict")
-    await town.get("c", (rooms) => rooms.unregister("ended@a"))
-    await town.get("c", (rooms) => rooms.register("new", Sleeper, {}))
+    await cluster.get("c", (rooms) => rooms.unregister("ended@a"))
+    await cluster.get("c", (rooms) => rooms.register("new", Sleeper, {}))
     await restart(undefined, "d")
     await say("d", "gossip")
     assert.deepStrictEqual(await lines("d"), Exit.succeed(["first", "strict", "gossip"]))
@@ -174,34 +179,34 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("to a strict one that still has its claims of an earlier time follows the store of names", async () => {
-    const { restart, town } = await open(WITH, "a")
-    for (const name of [NAME, "ended@a"]) await town.get("a", (rooms) => rooms.register(name, Room, {}))
-    const room = (id: string, line: string) => town.get(id, (rooms) => rooms.client(Room, NAME).Say({ line }))
+    const { restart, cluster } = await open(WITH, "a")
+    for (const name of [NAME, "ended@a"]) await cluster.get("a", (rooms) => rooms.register(name, Room, {}))
+    const room = (id: string, line: string) => cluster.get(id, (rooms) => rooms.client(Room, NAME).Say({ line }))
     await room("a", "strict")
     await restart(undefined, "b")
     await room("b", "gossip")
-    await town.get("b", (rooms) => rooms.unregister("ended@a"))
+    await cluster.get("b", (rooms) => rooms.unregister("ended@a"))
     await restart(WITH, "c")
-    await town.untilLasting("only one name is left", () => town.names("c").join() === NAME)
+    await cluster.untilLasting("only one name is left", () => cluster.names("c").join() === NAME)
     assert.strictEqual(await room("c", "again"), 3)
   })
 
   it.each([WITH, {}])("back to a strict one with %o starts no claim that is older than its record", async (strict) => {
-    const { lines, restart, say, town } = await open(WITH, "a")
+    const { lines, restart, say, cluster } = await open(WITH, "a")
     for (const name of ["anew", "changed", "ended"]) {
-      await town.get("a", (rooms) => rooms.register(name, Room, {}, { metadata: "old" }))
+      await cluster.get("a", (rooms) => rooms.register(name, Room, {}, { metadata: "old" }))
     }
     await restart(undefined, "b")
-    for (const name of ["anew", "ended"]) await town.get("b", (rooms) => rooms.unregister(name))
-    await town.get("b", (rooms) => rooms.register("anew", Sleeper, {}, { metadata: "new" }))
+    for (const name of ["anew", "ended"]) await cluster.get("b", (rooms) => rooms.unregister(name))
+    await cluster.get("b", (rooms) => rooms.register("anew", Sleeper, {}, { metadata: "new" }))
     await say("b", "gossip", "anew")
-    await town.get("b", (rooms) => rooms.setMetadata("changed", "new"))
-    await town.get("b", (rooms) => rooms.join("all", "changed"))
-    await town.pass(1000)
+    await cluster.get("b", (rooms) => rooms.setMetadata("changed", "new"))
+    await cluster.get("b", (rooms) => rooms.join("all", "changed"))
+    await cluster.pass(1000)
     await restart(strict, "c")
-    await town.always("the ended name doesn't start", () => !town.running().includes("ended on c"), 5000)
+    await cluster.always("the ended name doesn't start", () => !cluster.running().includes("ended on c"), 5000)
     assert.deepStrictEqual(await lines("c", "anew"), Exit.succeed(["gossip"]))
-    const listed = await town.get("c", (rooms) => Stream.runCollect(rooms.stored()))
+    const listed = await cluster.get("c", (rooms) => Stream.runCollect(rooms.stored()))
     assert.deepStrictEqual(listed.map(({ groups, metadata, name, type }) => [name, type, metadata, groups]), [
       ["anew", "Sleeper", "new", []],
       ["changed", "Room", "new", ["all"]]

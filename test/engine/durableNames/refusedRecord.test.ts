@@ -2,21 +2,21 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { SwormError } from "@sworm/sworm"
-import { Room, Stores, townOn } from "./rooms.ts"
+import { clusterOn, Room, Stores } from "./rooms.ts"
 
 it("fails its own registration, and neither those of its batch nor later ones", async () => {
   const stores = new Stores()
   const refusal = Effect.fail(new SwormError.SnapshotStoreError({ detail: "a constraint" }))
-  const town = townOn(stores, {
+  const cluster = clusterOn(stores, {
     names: {
       ...stores.names,
       write: (records) => records.some(({ name }) => name === "bad") ? refusal : stores.names.write(records)
     }
   })
-  await town.form("a")
-  const register = (name: string) => town.begin("a", (rooms) => rooms.register(name, Room, {}))
+  await cluster.form("a")
+  const register = (name: string) => cluster.begin("a", (rooms) => rooms.register(name, Room, {}))
   const outcomes = []
-  for (const begun of ["one", "bad", "two", "three"].map(register)) outcomes.push((await town.ended(begun))._tag)
-  outcomes.push((await town.ended(register("later")))._tag)
+  for (const begun of ["one", "bad", "two", "three"].map(register)) outcomes.push((await cluster.ended(begun))._tag)
+  outcomes.push((await cluster.ended(register("later")))._tag)
   assert.deepStrictEqual(outcomes, ["Success", "Failure", "Success", "Success", "Success"])
 })

@@ -3,7 +3,7 @@ import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { steer } from "../support.ts"
 
 const protocol = [
@@ -132,28 +132,32 @@ export class Stores {
   }
 }
 
-export type RoomTown = Town<Rooms, RoomsClient>
+export type RoomCluster = TestCluster<Rooms, RoomsClient>
 
 /** `isFenced`: the store of snapshots has conditional writes. */
-export const townOptions = (stores: Stores, seed: number, isFenced = true): TownOptions => ({
+export const clusterOptions = (stores: Stores, seed: number, isFenced = true): TestClusterOptions => ({
   seed,
   store: stores.slowSnapshots(isFenced),
   names: (id) => stores.namesFor(id)
 })
 
 /** A new cluster with these stores. */
-export const townOn = (stores: Stores, options: TownOptions = {}, isFenced = true): RoomTown =>
-  new Town<Rooms, RoomsClient>({ service: Rooms, layer }, { ...townOptions(stores, 1, isFenced), ...options })
+export const clusterOn = (stores: Stores, options: TestClusterOptions = {}, isFenced = true): RoomCluster =>
+  new TestCluster<Rooms, RoomsClient>({ service: Rooms, layer }, { ...clusterOptions(stores, 1, isFenced), ...options })
 
 /** Starts nodes whose clocks are ahead of the simulated time, as those of a later cluster are. */
-export const startLater = async (town: RoomTown, aheadMs: number, ...ids: ReadonlyArray<string>): Promise<void> => {
-  town.start(...ids)
-  for (const id of ids) town.world.nodes.get(id)!.machine.jump(aheadMs)
-  await town.together()
+export const startLater = async (
+  cluster: RoomCluster,
+  aheadMs: number,
+  ...ids: ReadonlyArray<string>
+): Promise<void> => {
+  cluster.start(...ids)
+  for (const id of ids) cluster.world.nodes.get(id)!.machine.jump(aheadMs)
+  await cluster.together()
 }
 
-export const crashAll = (town: RoomTown): void => {
-  for (const { id } of [...town.world.running]) town.world.crash(id)
+export const crashAll = (cluster: RoomCluster): void => {
+  for (const { id } of [...cluster.world.running]) cluster.world.crash(id)
 }
 
 /** The text of an expected failure. */

@@ -5,45 +5,56 @@ import { Process, View } from "@sworm/sworm"
 import { Dispatch } from "../../../src/Dispatch.ts"
 import { applyFrame, type ViewFrame } from "../../../src/schemas/viewFrame.ts"
 import { TIMEOUT_MS } from "../support.ts"
-import { Clock, follow, type Follower, Game, type GameTown, isRising, streamsOn, townOf, turn, views } from "./games.ts"
+import {
+  Clock,
+  clusterOf,
+  follow,
+  type Follower,
+  Game,
+  type GameCluster,
+  isRising,
+  streamsOn,
+  turn,
+  views
+} from "./games.ts"
 
-const twoNodes = async (): Promise<GameTown> => {
-  const town = townOf()
-  await town.form("a", "b")
-  await town.get("a", (games) => games.register("one@a", Game, {}))
-  return town
+const twoNodes = async (): Promise<GameCluster> => {
+  const cluster = clusterOf()
+  await cluster.form("a", "b")
+  await cluster.get("a", (games) => games.register("one@a", Game, {}))
+  return cluster
 }
 
-const allEndOn = (town: GameTown, followers: ReadonlyArray<Follower>, last: number) =>
-  town.until(`all see ${last}`, () => followers.every(({ turns }) => turns.at(-1) === last))
+const allEndOn = (cluster: GameCluster, followers: ReadonlyArray<Follower>, last: number) =>
+  cluster.until(`all see ${last}`, () => followers.every(({ turns }) => turns.at(-1) === last))
 
 describe("a follower", { timeout: TIMEOUT_MS }, () => {
   it("gets the present value, then each change, on any node", async () => {
-    const town = await twoNodes()
-    await turn(town, "b", "one@a", 5)
-    const followers = ["a", "b"].map((id) => follow(town, id, "one@a"))
-    await allEndOn(town, followers, 5)
+    const cluster = await twoNodes()
+    await turn(cluster, "b", "one@a", 5)
+    const followers = ["a", "b"].map((id) => follow(cluster, id, "one@a"))
+    await allEndOn(cluster, followers, 5)
     for (const to of [6, 7]) {
-      await turn(town, "b", "one@a", to)
-      await allEndOn(town, followers, to)
+      await turn(cluster, "b", "one@a", to)
+      await allEndOn(cluster, followers, to)
     }
     // changes nothing
-    await turn(town, "b", "one@a", 7)
-    await town.pass(1000)
+    await turn(cluster, "b", "one@a", 7)
+    await cluster.pass(1000)
     for (const { turns } of followers) assert.deepStrictEqual(turns, [5, 6, 7])
   })
 
   it("misses values in between if it is slow or wants fewer, and always gets the latest", async () => {
-    const town = await twoNodes()
-    const fast = ["a", "b"].map((id) => follow(town, id, "one@a"))
-    const slow = ["a", "b"].map((id) => follow(town, id, "one@a", { slowMs: 700 }))
-    const rare = ["a", "b"].map((id) => follow(town, id, "one@a", { atMost: "500 millis" }))
-    await allEndOn(town, [...fast, ...slow, ...rare], 0)
+    const cluster = await twoNodes()
+    const fast = ["a", "b"].map((id) => follow(cluster, id, "one@a"))
+    const slow = ["a", "b"].map((id) => follow(cluster, id, "one@a", { slowMs: 700 }))
+    const rare = ["a", "b"].map((id) => follow(cluster, id, "one@a", { atMost: "500 millis" }))
+    await allEndOn(cluster, [...fast, ...slow, ...rare], 0)
     for (let to = 1; to <= 60; to++) {
-      await turn(town, "a", "one@a", to)
-      await town.pass(50)
+      await turn(cluster, "a", "one@a", to)
+      await cluster.pass(50)
     }
-    await allEndOn(town, [...fast, ...slow, ...rare], 60)
+    await allEndOn(cluster, [...fast, ...slow, ...rare], 60)
     for (const { turns } of fast) assert.deepStrictEqual(turns, Array.from({ length: 61 }, (_, n) => n))
     for (const { atMs, turns } of [...slow, ...rare]) {
       assert.isTrue(isRising(turns))
@@ -54,73 +65,73 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("misses no change that is made while it begins", async () => {
-    const town = await twoNodes()
+    const cluster = await twoNodes()
     const followers: Array<Follower> = []
     for (let to = 1; to <= 40; to++) {
-      followers.push(follow(town, to % 2 === 0 ? "a" : "b", "one@a"))
-      await turn(town, "b", "one@a", to)
+      followers.push(follow(cluster, to % 2 === 0 ? "a" : "b", "one@a"))
+      await turn(cluster, "b", "one@a", to)
     }
-    await allEndOn(town, followers, 40)
+    await allEndOn(cluster, followers, 40)
     for (const { turns } of followers) assert.isTrue(isRising(turns))
   })
 
   it("sees what was changed before it began, also where a slow one follows already", async () => {
-    const town = await twoNodes()
-    const slow = ["a", "b"].map((id) => follow(town, id, "one@a", { atMost: "1 minute" }))
-    await allEndOn(town, slow, 0)
+    const cluster = await twoNodes()
+    const slow = ["a", "b"].map((id) => follow(cluster, id, "one@a", { atMost: "1 minute" }))
+    await allEndOn(cluster, slow, 0)
     for (const to of [1, 2, 3]) {
-      await turn(town, "b", "one@a", to)
-      const next = ["a", "b"].map((id) => follow(town, id, "one@a", { atMost: "1 minute" }))
-      await town.until("they follow", () => next.every(({ turns }) => turns.length === 1))
+      await turn(cluster, "b", "one@a", to)
+      const next = ["a", "b"].map((id) => follow(cluster, id, "one@a", { atMost: "1 minute" }))
+      await cluster.until("they follow", () => next.every(({ turns }) => turns.length === 1))
       assert.deepStrictEqual(next.map(({ turns }) => turns), [[to], [to]])
     }
     assert.deepStrictEqual(slow.map(({ turns }) => turns), [[0], [0]])
     // the end doesn't wait for a minute
-    await town.get("b", (games) => games.unregister("one@a"))
-    await town.until("they end", () => slow.every((follower) => follower.end()?.reason === "Stopped"), 3000)
+    await cluster.get("b", (games) => games.unregister("one@a"))
+    await cluster.until("they end", () => slow.every((follower) => follower.end()?.reason === "Stopped"), 3000)
     assert.deepStrictEqual(slow.map(({ turns }) => turns), [[0, 3], [0, 3]])
   })
 
   it("sees no state that a message is still changing", async () => {
-    const town = await twoNodes()
-    const before = follow(town, "b", "one@a")
-    await allEndOn(town, [before], 0)
-    const thinking = town.begin("b", (games) => games.client(Game, "one@a").Think({ forMs: 2000 }))
-    await town.pass(500)
-    const meanwhile = follow(town, "b", "one@a")
-    const here = follow(town, "a", "one@a")
-    await town.ended(thinking)
-    await allEndOn(town, [before, meanwhile, here], 1000)
+    const cluster = await twoNodes()
+    const before = follow(cluster, "b", "one@a")
+    await allEndOn(cluster, [before], 0)
+    const thinking = cluster.begin("b", (games) => games.client(Game, "one@a").Think({ forMs: 2000 }))
+    await cluster.pass(500)
+    const meanwhile = follow(cluster, "b", "one@a")
+    const here = follow(cluster, "a", "one@a")
+    await cluster.ended(thinking)
+    await allEndOn(cluster, [before, meanwhile, here], 1000)
     assert.deepStrictEqual([before.turns, meanwhile.turns, here.turns], [[0, 1000], [0, 1000], [0, 1000]])
     // nobody has followed it before
-    await town.get("a", (games) => games.register("two@a", Game, {}))
-    const next = town.begin("b", (games) => games.client(Game, "two@a").Think({ forMs: 2000 }))
-    await town.pass(500)
-    const first = follow(town, "b", "two@a")
-    await town.ended(next)
-    await allEndOn(town, [first], 1000)
+    await cluster.get("a", (games) => games.register("two@a", Game, {}))
+    const next = cluster.begin("b", (games) => games.client(Game, "two@a").Think({ forMs: 2000 }))
+    await cluster.pass(500)
+    const first = follow(cluster, "b", "two@a")
+    await cluster.ended(next)
+    await allEndOn(cluster, [first], 1000)
     assert.deepStrictEqual(first.turns, [1000])
   })
 
   it("sees changes that no message makes", async () => {
-    const town = await twoNodes()
-    await town.get("a", (games) => games.register("clock@a", Clock, {}))
-    const follower = follow(town, "b", "clock@a", { type: "Clock" })
-    await town.until("it has seen some", () => follower.turns.length > 20, 4000)
+    const cluster = await twoNodes()
+    await cluster.get("a", (games) => games.register("clock@a", Clock, {}))
+    const follower = follow(cluster, "b", "clock@a", { type: "Clock" })
+    await cluster.until("it has seen some", () => follower.turns.length > 20, 4000)
     assert.isTrue(isRising(follower.turns))
   })
 
   it("gets only the fields that the view has", async () => {
-    const town = await twoNodes()
+    const cluster = await twoNodes()
     const frames: Array<ViewFrame> = []
-    town.begin("b", () =>
+    cluster.begin("b", () =>
       Effect.flatMap(Dispatch, ({ follow }) => {
         const { frames: all } = follow({ sworm: "Games", name: "one@a", timeoutMs: 5000 }, views.Game, 20)
         return Stream.runForEach(all, (frame) => Effect.sync(() => void frames.push(frame)))
       }))
-    await town.until("the first has come", () => frames.length === 1)
-    await turn(town, "b", "one@a", 1)
-    await town.until("the second has come", () => frames.length === 2)
+    await cluster.until("the first has come", () => frames.length === 1)
+    await turn(cluster, "b", "one@a", 1)
+    await cluster.until("the second has come", () => frames.length === 2)
     assert.deepStrictEqual(frames[0], { all: { turn: 0 } })
     assert.deepStrictEqual(applyFrame({ turn: 0 }, frames[1]!), { turn: 1 })
   })
@@ -128,45 +139,45 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
 
 describe("the stream of a follower", { timeout: TIMEOUT_MS }, () => {
   it("fails if nobody has the name, and when the process ends", async () => {
-    const town = await twoNodes()
+    const cluster = await twoNodes()
     for (const id of ["a", "b"]) {
-      const nobody = follow(town, id, "nobody@a")
-      await town.until("it fails", () => nobody.end()?.reason === "NotRegistered")
+      const nobody = follow(cluster, id, "nobody@a")
+      await cluster.until("it fails", () => nobody.end()?.reason === "NotRegistered")
     }
     for (const end of ["Close", "unregister"] as const) {
-      const followers = ["a", "b"].map((id) => follow(town, id, "one@a"))
-      await allEndOn(town, followers, 0)
-      if (end === "Close") await town.get("b", (games) => games.client(Game, "one@a").Close())
-      else await town.get("b", (games) => games.unregister("one@a"))
-      await town.until("it ends", () => followers.every((follower) => follower.end()?.reason === "Stopped"))
-      await town.get("a", (games) => games.register("one@a", Game, {}))
+      const followers = ["a", "b"].map((id) => follow(cluster, id, "one@a"))
+      await allEndOn(cluster, followers, 0)
+      if (end === "Close") await cluster.get("b", (games) => games.client(Game, "one@a").Close())
+      else await cluster.get("b", (games) => games.unregister("one@a"))
+      await cluster.until("it ends", () => followers.every((follower) => follower.end()?.reason === "Stopped"))
+      await cluster.get("a", (games) => games.register("one@a", Game, {}))
     }
   })
 
   it("fails if the view doesn't fit its schema, and the process goes on", async () => {
-    const town = await twoNodes()
-    const followers = ["a", "b"].map((id) => follow(town, id, "one@a"))
-    await allEndOn(town, followers, 0)
-    await turn(town, "b", "one@a", 0.5)
-    await town.until("they fail", () => followers.every((follower) => follower.end()?.reason === "Encoding"))
+    const cluster = await twoNodes()
+    const followers = ["a", "b"].map((id) => follow(cluster, id, "one@a"))
+    await allEndOn(cluster, followers, 0)
+    await turn(cluster, "b", "one@a", 0.5)
+    await cluster.until("they fail", () => followers.every((follower) => follower.end()?.reason === "Encoding"))
     assert.match(followers[1]!.end()!.detail, /view "Turn": Expected an integer/)
-    await turn(town, "b", "one@a", 2)
-    await allEndOn(town, ["a", "b"].map((id) => follow(town, id, "one@a")), 2)
+    await turn(cluster, "b", "one@a", 2)
+    await allEndOn(cluster, ["a", "b"].map((id) => follow(cluster, id, "one@a")), 2)
   })
 
   it("fails if the view is larger than a frame, on another node", async () => {
-    const town = await twoNodes()
+    const cluster = await twoNodes()
     const Long = View.of(Game, "Long", Schema.String, ({ turn }) => "x".repeat(turn))
-    await turn(town, "b", "one@a", 3_000_000)
-    const running = town.begin("b", (games) => Stream.runDrain(games.follow(Long, "one@a")))
-    const error = Option.getOrThrow(Exit.findErrorOption(await town.ended(running)))
+    await turn(cluster, "b", "one@a", 3_000_000)
+    const running = cluster.begin("b", (games) => Stream.runDrain(games.follow(Long, "one@a")))
+    const error = Option.getOrThrow(Exit.findErrorOption(await cluster.ended(running)))
     assert.strictEqual(error.reason, "Encoding")
     assert.match(error.detail, /larger than a frame/)
   })
 
   it("fails if the process has no state, or its node doesn't know the view", async () => {
-    const town = await twoNodes()
-    await town.get("a", (games) =>
+    const cluster = await twoNodes()
+    await cluster.get("a", (games) =>
       Effect.forkDetach(Effect.scoped(Effect.andThen(
         games.adopt("table@a", Game, {
           Turn: () => Effect.succeed(0),
@@ -176,31 +187,31 @@ describe("the stream of a follower", { timeout: TIMEOUT_MS }, () => {
         }),
         Effect.never
       ))))
-    await town.until("it is adopted", () => town.whereis("b", "table@a") === "a")
-    const adopted = follow(town, "b", "table@a")
-    await town.until("it fails", () => adopted.end()?.detail === "it has no state that can be followed")
+    await cluster.until("it is adopted", () => cluster.whereis("b", "table@a") === "a")
+    const adopted = follow(cluster, "b", "table@a")
+    await cluster.until("it fails", () => adopted.end()?.detail === "it has no state that can be followed")
     // as in a program that declares another view
     const Older = Process.make("Game", { state: Game.state, protocol: Game.protocol })
     const Hidden = View.of(Older, "Hidden", Schema.Unknown, (state) => state)
-    const running = town.begin("b", (games) => Stream.runDrain(games.follow(Hidden, "one@a")))
-    const error = Option.getOrThrow(Exit.findErrorOption(await town.ended(running)))
+    const running = cluster.begin("b", (games) => Stream.runDrain(games.follow(Hidden, "one@a")))
+    const error = Option.getOrThrow(Exit.findErrorOption(await cluster.ended(running)))
     assert.strictEqual(error.reason, "UnknownMessage")
     assert.match(error.detail, /doesn't know the view "Hidden" of "Game": .*declare the view in the module/)
   })
 
   it("ends at the process's node with the last follower of a node", async () => {
-    const town = await twoNodes()
-    const followers = [1, 2, 3].map(() => follow(town, "b", "one@a"))
-    await allEndOn(town, followers, 0)
-    assert.deepStrictEqual([streamsOn(town, "a"), streamsOn(town, "b")], [1, 1])
+    const cluster = await twoNodes()
+    const followers = [1, 2, 3].map(() => follow(cluster, "b", "one@a"))
+    await allEndOn(cluster, followers, 0)
+    assert.deepStrictEqual([streamsOn(cluster, "a"), streamsOn(cluster, "b")], [1, 1])
     followers[0]!.leave()
     followers[1]!.leave()
-    await turn(town, "b", "one@a", 1)
-    await allEndOn(town, followers.slice(2), 1)
+    await turn(cluster, "b", "one@a", 1)
+    await allEndOn(cluster, followers.slice(2), 1)
     followers[2]!.leave()
-    await town.until("nothing is sent", () => streamsOn(town, "a") === 0 && streamsOn(town, "b") === 0, 1000)
-    await turn(town, "b", "one@a", 2)
-    await town.pass(1000)
+    await cluster.until("nothing is sent", () => streamsOn(cluster, "a") === 0 && streamsOn(cluster, "b") === 0, 1000)
+    await turn(cluster, "b", "one@a", 2)
+    await cluster.pass(1000)
     assert.deepStrictEqual(followers.map(({ turns }) => turns), [[0], [0], [0, 1]])
   })
 })

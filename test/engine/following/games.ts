@@ -4,7 +4,7 @@ import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, type SwormError, View } from "@sworm/sworm"
 import type { LocalDispatch } from "../../../src/calls/dispatch.ts"
 import { Dispatch } from "../../../src/Dispatch.ts"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { steer } from "../support.ts"
 
 const state = Schema.Struct({ turn: Schema.Number, secret: Schema.String })
@@ -79,10 +79,10 @@ const layer = Games.layer.pipe(Layer.provide([
   Games.toLayer(KeptClock, { ...implementation("KeptClock"), run: tick })
 ]))
 
-export type GameTown = Town<Games, GamesClient>
+export type GameCluster = TestCluster<Games, GamesClient>
 
-export const townOf = (options?: TownOptions): GameTown =>
-  new Town<Games, GamesClient>({ service: Games, layer }, {
+export const clusterOf = (options?: TestClusterOptions): GameCluster =>
+  new TestCluster<Games, GamesClient>({ service: Games, layer }, {
     store: SnapshotStore.makeMemory(),
     names: NameStore.makeMemory("names"),
     ...options
@@ -100,7 +100,7 @@ export interface Follower {
 
 /** Follows a game on a node. `slowMs`: how long the follower takes for each value. */
 export const follow = (
-  town: GameTown,
+  cluster: GameCluster,
   id: string,
   name: string,
   options: Sworm.FollowOptions & { readonly type?: keyof typeof views; readonly slowMs?: number } = {}
@@ -109,12 +109,12 @@ export const follow = (
   const turns: Array<number> = []
   const atMs: Array<number> = []
   const left = Deferred.makeUnsafe<void>()
-  const running = town.begin(
+  const running = cluster.begin(
     id,
     (games) =>
       Stream.runForEach(games.follow(views[type] as typeof views.Game, name, options), ({ turn }) => {
         turns.push(turn)
-        atMs.push(town.nowMs)
+        atMs.push(cluster.nowMs)
         return slowMs === 0 ? Effect.void : Effect.sleep(slowMs)
       }).pipe(Effect.raceFirst(Deferred.await(left)))
   )
@@ -127,11 +127,14 @@ export const follow = (
 }
 
 /** How many streams a node sends and reads. */
-export const streamsOn = (town: GameTown, id: string): number =>
-  town.look(id, Effect.map(Dispatch, (dispatch) => (dispatch as LocalDispatch).underWay().streams), -1)
+export const streamsOn = (cluster: GameCluster, id: string): number =>
+  cluster.look(id, Effect.map(Dispatch, (dispatch) => (dispatch as LocalDispatch).underWay().streams), -1)
 
-export const turn = (town: GameTown, id: string, name: string, to: number, type: keyof typeof views = "Game") =>
-  town.get(id, (games) => games.client(views[type].type as typeof Game, name, { timeout: "20 seconds" }).Turn({ to }))
+export const turn = (cluster: GameCluster, id: string, name: string, to: number, type: keyof typeof views = "Game") =>
+  cluster.get(
+    id,
+    (games) => games.client(views[type].type as typeof Game, name, { timeout: "20 seconds" }).Turn({ to })
+  )
 
 /** Whether values never went back. */
 export const isRising = (turns: ReadonlyArray<number>): boolean =>

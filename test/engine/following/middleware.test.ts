@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
 import { Process, Sworm, SwormError, View } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 class Denied extends Schema.TaggedError<Denied>()("Denied", { name: Schema.String }) {}
@@ -28,12 +28,12 @@ const start = async (members: ReadonlySet<string> | undefined) => {
       members.has(headers["user"] ?? "") ? handler : Effect.fail(new Denied(payload as { readonly name: string }))
     )
   const layer = Clubs.layer.pipe(Layer.provide(ClubLayer), Layer.provide(MemberLayer))
-  const town = new Town<Clubs, Clubs["Service"]>({ service: Clubs, layer })
-  await town.form("a", "b")
-  await town.get("a", (clubs) => clubs.register("chess@a", Club, {}))
+  const cluster = new TestCluster<Clubs, Clubs["Service"]>({ service: Clubs, layer })
+  await cluster.form("a", "b")
+  await cluster.get("a", (clubs) => clubs.register("chess@a", Club, {}))
   const follow = (id: string, user: string, view = Count) => {
     const counts: Array<number> = []
-    const running = town.begin(
+    const running = cluster.begin(
       id,
       (clubs) =>
         Stream.runForEach(clubs.follow(view, "chess@a"), (count) => Effect.sync(() => counts.push(count))).pipe(
@@ -43,20 +43,20 @@ const start = async (members: ReadonlySet<string> | undefined) => {
     return { counts, end: () => running.exit && Option.getOrUndefined(Exit.findErrorOption(running.exit)) }
   }
   const add = async (): Promise<void> => {
-    await town.get("a", (clubs) => clubs.client(Club, "chess@a").Add())
-    await town.pass(200)
+    await cluster.get("a", (clubs) => clubs.client(Club, "chess@a").Add())
+    await cluster.pass(200)
   }
-  return { add, follow, town }
+  return { add, follow, cluster }
 }
 
 describe("a view with middleware", { timeout: TIMEOUT_MS }, () => {
   it("admits each follower by its own headers, also beside one that is admitted", async () => {
-    const { add, follow, town } = await start(new Set(["ada"]))
+    const { add, follow, cluster } = await start(new Set(["ada"]))
     const members = [follow("a", "ada"), follow("b", "ada")]
-    await town.until("they follow", () => members.every(({ counts }) => counts.length === 1))
+    await cluster.until("they follow", () => members.every(({ counts }) => counts.length === 1))
     const strangers = [follow("a", "eve"), follow("b", "eve"), follow("b", "eve", Bare)]
     await add()
-    await town.until("strangers have failed", () => strangers.every(({ end }) => end() !== undefined))
+    await cluster.until("strangers have failed", () => strangers.every(({ end }) => end() !== undefined))
     assert.deepStrictEqual(members.map(({ counts }) => counts), [[0, 1], [0, 1]])
     assert.deepStrictEqual(strangers.flatMap(({ counts }) => counts), [])
     for (const { end } of strangers.slice(0, 2)) {
@@ -67,22 +67,22 @@ describe("a view with middleware", { timeout: TIMEOUT_MS }, () => {
 
   it("ends for a follower whose right is withdrawn, also after a move", async () => {
     const members = new Set(["ada", "ben"])
-    const { add, follow, town } = await start(members)
+    const { add, follow, cluster } = await start(members)
     const [ada, ...bens] = [follow("b", "ada"), follow("a", "ben"), follow("b", "ben")]
-    await town.pass(200)
-    await town.ended(town.moving("chess@a", "b", "a"))
+    await cluster.pass(200)
+    await cluster.ended(cluster.moving("chess@a", "b", "a"))
     await add()
     members.delete("ben")
-    await town.pass(2100)
+    await cluster.pass(2100)
     await add()
     assert.deepStrictEqual([ada!, ...bens].map(({ counts }) => counts), [[0, 1, 2], [0, 1], [0, 1]])
     for (const { end } of bens) assert.instanceOf(end(), Denied)
   })
 
   it("is refused where its middleware is not provided", async () => {
-    const { follow, town } = await start(undefined)
+    const { follow, cluster } = await start(undefined)
     const { counts, end } = follow("b", "ada")
-    await town.until("it has failed", () => end() !== undefined)
+    await cluster.until("it has failed", () => end() !== undefined)
     assert.instanceOf(end(), SwormError.CallError)
     assert.match(String(end()), /"Member" is not provided/)
     assert.isEmpty(counts)

@@ -7,7 +7,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import type { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 const protocol = [
@@ -39,7 +39,7 @@ const FEWEST = 3
 const reasons = ["Timeout", "OutcomeUnknown"]
 
 class History {
-  readonly town: Town<Logs, Client>
+  readonly cluster: TestCluster<Logs, Client>
   readonly #random: () => number
   /** Operations that handlers have executed on any node, by name and in order. */
   readonly #done = new Map<string, Array<string>>(NAMES.map((name) => [name, []]))
@@ -76,7 +76,7 @@ class History {
       Layer.provide(Logs.toLayer(Plain, implementation)),
       Layer.provide(Logs.toLayer(Kept, implementation))
     )
-    this.town = new Town<Logs, Client>({ service: Logs, layer }, { seed, weather })
+    this.cluster = new TestCluster<Logs, Client>({ service: Logs, layer }, { seed, weather })
   }
 
   below(count: number): number {
@@ -88,18 +88,18 @@ class History {
   }
 
   get up(): ReadonlyArray<string> {
-    return this.town.world.ready.map(({ id }) => id)
+    return this.cluster.world.ready.map(({ id }) => id)
   }
 
   // ---- what goes on all the while
 
   /** Starts two callers on a node. Each numbers its calls, and sends the next when the outcome of the last is known. */
   callFrom(id: string): void {
-    const node = this.town.world.nodes.get(id)!
+    const node = this.cluster.world.nodes.get(id)!
     for (const own of [1, 2]) {
       const caller = `${id}${++this.#callers}`
       const isOver = () => this.#isOver || node.leaving?.exit !== undefined
-      const calling = this.town.begin(id, (logs) =>
+      const calling = this.cluster.begin(id, (logs) =>
         Effect.gen({ self: this }, function* () {
           for (let n = own; !isOver(); n++) {
             const op = `${caller} ${n}`
@@ -115,7 +115,7 @@ class History {
 
   #call(id: string, logs: Client, name: string, op: string): Effect.Effect<void> {
     this.unknown.add(op)
-    const node = this.town.world.nodes.get(id)!
+    const node = this.cluster.world.nodes.get(id)!
     return Effect.map(Effect.exit(logs.call(typeOf(name), name, "Add", { op })), (exit) => {
       if (Exit.isSuccess(exit)) {
         this.unknown.delete(op)
@@ -133,20 +133,20 @@ class History {
   // ---- what happens
 
   async start(...ids: ReadonlyArray<string>): Promise<void> {
-    this.town.start(...ids)
-    await this.town.until("they have joined", () => ids.every((id) => this.up.includes(id)))
-    await this.town.until("they are synced", () => ids.every((id) => this.town.syncedOn(id).includes(id)))
+    this.cluster.start(...ids)
+    await this.cluster.until("they have joined", () => ids.every((id) => this.up.includes(id)))
+    await this.cluster.until("they are synced", () => ids.every((id) => this.cluster.syncedOn(id).includes(id)))
     for (const id of ids) this.callFrom(id)
   }
 
   move(): void {
-    const moving = this.town.moving(this.pick(NAMES), this.pick(this.up), this.pick(this.up))
+    const moving = this.cluster.moving(this.pick(NAMES), this.pick(this.up), this.pick(this.up))
     this.#moves.push(moving)
     this.#begun.push(moving)
   }
 
   leave(id: string): Simulation.Running<void, never> {
-    const leaving = this.town.world.leave(id)!
+    const leaving = this.cluster.world.leave(id)!
     this.#begun.push(leaving)
     return leaving
   }
@@ -164,7 +164,7 @@ class History {
       else if (event === "join") await this.start(`n${++joined}`)
       else if (this.up.length > FEWEST) this.leave(this.pick(this.up))
       else events.push("leave", ...(events.includes("join") ? [] : ["join" as const]))
-      await this.town.pass(this.pick([0, 1, 5, 20, 60]))
+      await this.cluster.pass(this.pick([0, 1, 5, 20, 60]))
     }
   }
 
@@ -177,17 +177,17 @@ class History {
   }
 
   async #ended(...all: ReadonlyArray<Simulation.Running<unknown, unknown>>): Promise<void> {
-    await this.town.until("all that was begun has ended", () => all.every(({ exit }) => exit !== undefined))
+    await this.cluster.until("all that was begun has ended", () => all.every(({ exit }) => exit !== undefined))
   }
 
   async end(): Promise<void> {
-    const { town } = this
+    const { cluster } = this
     this.#isOver = true
     await this.#ended(...this.#begun)
     this.moved = this.#moves.filter(({ exit }) => exit !== undefined && Exit.isSuccess(exit)).length
-    await town.untilLasting(
+    await cluster.untilLasting(
       "one copy of each runs",
-      () => town.isTogether() && town.isAgreed() && town.running().length === NAMES.length
+      () => cluster.isTogether() && cluster.isAgreed() && cluster.running().length === NAMES.length
     )
   }
 
@@ -196,7 +196,7 @@ class History {
   async check(): Promise<void> {
     let count = 0
     for (const name of NAMES) {
-      const known = await this.town.get(this.up[0]!, (logs) => logs.call(typeOf(name), name, "Get", undefined))
+      const known = await this.cluster.get(this.up[0]!, (logs) => logs.call(typeOf(name), name, "Get", undefined))
       assert.deepStrictEqual(known, this.#done.get(name), `"${name}" knows what it did, in order`)
       assert.strictEqual(new Set(known).size, known.length, `"${name}" did each at most once`)
       // calls and casts are two sequences: neither waits for the other
@@ -233,9 +233,9 @@ describe("[D12] 100 moves, 10 joins, 10 leaves and a rolling restart under const
     "execute each call once and in order, and lose no answered one (seed %i)",
     async (seed) => {
       const history = new History(seed, weathers[seed % weathers.length]!)
-      const { town } = history
-      await town.form(...FIRST)
-      await town.get("a", (logs) => Effect.forEach(NAMES, (name) => logs.register(name, typeOf(name), {})))
+      const { cluster } = history
+      await cluster.form(...FIRST)
+      await cluster.get("a", (logs) => Effect.forEach(NAMES, (name) => logs.register(name, typeOf(name), {})))
       for (const id of FIRST) history.callFrom(id)
       await history.happen()
       await history.restartAll()

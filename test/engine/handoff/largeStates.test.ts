@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Placement, Process, Sworm, type SwormError } from "@sworm/sworm"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 const MIB = 1024 * 1024
@@ -56,21 +56,21 @@ const layer = Layer.provide(
   })
 )
 
-type Blobbing = Town<Blobs, Sworm.SwormClient<typeof Blob>>
+type Blobbing = TestCluster<Blobs, Sworm.SwormClient<typeof Blob>>
 
-const townOf = (options: TownOptions = {}): Blobbing => new Town({ service: Blobs, layer }, options)
+const clusterOf = (options: TestClusterOptions = {}): Blobbing => new TestCluster({ service: Blobs, layer }, options)
 
 const NEW = sumOf("new")
 
 /** Registers a process on "a" with a state of this size. */
-const grown = async (town: Blobbing, bytes: number, name = "one@a"): Promise<string> => {
-  await town.get("a", (blobs) => blobs.register(name, Blob, { text: "new" }))
-  await town.get("a", (blobs) => blobs.client(Blob, name).Grow({ bytes }))
+const grown = async (cluster: Blobbing, bytes: number, name = "one@a"): Promise<string> => {
+  await cluster.get("a", (blobs) => blobs.register(name, Blob, { text: "new" }))
+  await cluster.get("a", (blobs) => blobs.client(Blob, name).Grow({ bytes }))
   return sumOf(textOf(bytes))
 }
 
-const sum = (town: Blobbing, id: string, name = "one@a"): Promise<string> =>
-  town.get(id, (blobs) => blobs.client(Blob, name).Sum())
+const sum = (cluster: Blobbing, id: string, name = "one@a"): Promise<string> =>
+  cluster.get(id, (blobs) => blobs.client(Blob, name).Sum())
 
 const reasonOf = (exit: Exit.Exit<unknown, unknown>): string | undefined => {
   const error = Option.getOrUndefined(Exit.findErrorOption(exit)) as SwormError.HandoffError | undefined
@@ -87,74 +87,74 @@ const rough = {
 
 describe("[R6] a state that is larger than a frame", () => {
   it("moves in frames of the size of a chunk at most", async () => {
-    const town = townOf()
-    await town.form("a", "b")
-    const before = await grown(town, 5 * MIB)
+    const cluster = clusterOf()
+    await cluster.form("a", "b")
+    const before = await grown(cluster, 5 * MIB)
     let largest = 0
-    town.world.network.trace(({ body }) => void (largest = Math.max(largest, body.byteLength)))
-    const moved = await town.ended(town.moving("one@a", "b", "b"))
+    cluster.world.network.trace(({ body }) => void (largest = Math.max(largest, body.byteLength)))
+    const moved = await cluster.ended(cluster.moving("one@a", "b", "b"))
     assert.isTrue(Exit.isSuccess(moved), String(moved))
     assert.isAbove(largest, 100 * 1024)
     assert.isBelow(largest, 160 * 1024)
-    assert.deepStrictEqual(town.running(), ["one@a on b"])
-    assert.strictEqual(await sum(town, "a"), before)
+    assert.deepStrictEqual(cluster.running(), ["one@a on b"])
+    assert.strictEqual(await sum(cluster, "a"), before)
   }, TIMEOUT_MS)
 
   it.each([1, 2, 3, 4])("moves also if chunks are lost, repeated and overtaken (seed %i)", async (seed) => {
-    const town = townOf({ seed })
-    await town.form("a", "b")
-    const before = await grown(town, 5 * MIB)
-    town.world.network.change(rough)
-    const moved = await town.ended(town.moving("one@a", "b", "a"))
-    town.world.network.change(FAIR)
+    const cluster = clusterOf({ seed })
+    await cluster.form("a", "b")
+    const before = await grown(cluster, 5 * MIB)
+    cluster.world.network.change(rough)
+    const moved = await cluster.ended(cluster.moving("one@a", "b", "a"))
+    cluster.world.network.change(FAIR)
     assert.isTrue(Exit.isSuccess(moved), String(moved))
-    await town.until("one copy is there", () => town.running().join() === "one@a on b")
-    assert.strictEqual(await sum(town, "b"), before)
+    await cluster.until("one copy is there", () => cluster.running().join() === "one@a on b")
+    assert.strictEqual(await sum(cluster, "b"), before)
   }, TIMEOUT_MS)
 
   it("moves together with others, large and small, when its node leaves", async () => {
-    const town = townOf()
-    await town.form("a", "b")
+    const cluster = clusterOf()
+    await cluster.form("a", "b")
     const names = Array.from({ length: 12 }, (_, i) => `n${10 + i}@a`)
     const sums = new Map<string, string>()
     for (const [i, name] of names.entries()) {
-      sums.set(name, await grown(town, i % 2 === 0 ? 2 * MIB + i : 100 + i, name))
+      sums.set(name, await grown(cluster, i % 2 === 0 ? 2 * MIB + i : 100 + i, name))
     }
-    await town.leave("a")
-    assert.deepStrictEqual(town.running("b"), names.map((name) => `${name} on b`))
-    for (const name of names) assert.strictEqual(await sum(town, "b", name), sums.get(name))
+    await cluster.leave("a")
+    assert.deepStrictEqual(cluster.running("b"), names.map((name) => `${name} on b`))
+    for (const name of names) assert.strictEqual(await sum(cluster, "b", name), sums.get(name))
   }, TIMEOUT_MS)
 
   it("stays with its process if the target dies during the transfer", async () => {
-    const town = townOf()
-    await town.form("a", "b", "c")
-    const before = await grown(town, 5 * MIB)
-    town.world.network.change({ delay: { minMs: 20, maxMs: 20 } })
-    const moving = town.moving("one@a", "b", "a")
-    await town.pass(150)
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c")
+    const before = await grown(cluster, 5 * MIB)
+    cluster.world.network.change({ delay: { minMs: 20, maxMs: 20 } })
+    const moving = cluster.moving("one@a", "b", "a")
+    await cluster.pass(150)
     assert.isUndefined(moving.exit)
-    town.world.crash("b")
-    const exit = await town.ended(moving)
+    cluster.world.crash("b")
+    const exit = await cluster.ended(moving)
     assert.strictEqual(reasonOf(exit), "Unreachable")
-    await town.until("it goes on", () => town.running().join() === "one@a on a")
-    assert.strictEqual(await sum(town, "c"), before)
+    await cluster.until("it goes on", () => cluster.running().join() === "one@a on a")
+    assert.strictEqual(await sum(cluster, "c"), before)
     // and nothing is left of the first attempt that would be in the way of another
-    const again = await town.ended(town.moving("one@a", "c", "a"))
+    const again = await cluster.ended(cluster.moving("one@a", "c", "a"))
     assert.isTrue(Exit.isSuccess(again), String(again))
-    assert.strictEqual(await sum(town, "c"), before)
+    assert.strictEqual(await sum(cluster, "c"), before)
   }, TIMEOUT_MS)
 
   it("is lost only with its node: the chunks that had arrived start nothing", async () => {
-    const town = townOf()
-    await town.form("a", "b", "c")
-    await grown(town, 5 * MIB)
-    town.world.network.change({ delay: { minMs: 20, maxMs: 20 } })
-    const moving = town.moving("one@a", "b", "a")
-    await town.pass(150)
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c")
+    await grown(cluster, 5 * MIB)
+    cluster.world.network.change({ delay: { minMs: 20, maxMs: 20 } })
+    const moving = cluster.moving("one@a", "b", "a")
+    await cluster.pass(150)
     assert.isUndefined(moving.exit)
-    town.world.crash("a")
-    await town.untilLasting("one copy runs", () => town.running().length === 1)
-    assert.strictEqual(await sum(town, "c"), NEW)
+    cluster.world.crash("a")
+    await cluster.untilLasting("one copy runs", () => cluster.running().length === 1)
+    assert.strictEqual(await sum(cluster, "c"), NEW)
   }, TIMEOUT_MS)
 })
 
@@ -164,50 +164,50 @@ describe("a state above maxStateBytes", () => {
   it.each(["a", "b"])(
     "doesn't move when that is asked for on %s: that is reported, and the process continues",
     async (asked) => {
-      const town = townOf({ settings })
-      await town.form("a", "b")
-      const before = await grown(town, 2 * MIB + 1)
-      const exit = await town.ended(town.moving("one@a", "b", asked))
+      const cluster = clusterOf({ settings })
+      await cluster.form("a", "b")
+      const before = await grown(cluster, 2 * MIB + 1)
+      const exit = await cluster.ended(cluster.moving("one@a", "b", asked))
       assert.strictEqual(reasonOf(exit), "StateTooLarge", String(exit))
       assert.include(String(exit), `${2 * MIB}`)
-      assert.deepStrictEqual(town.running(), ["one@a on a"])
-      assert.strictEqual(await sum(town, "b"), before)
+      assert.deepStrictEqual(cluster.running(), ["one@a on a"])
+      assert.strictEqual(await sum(cluster, "b"), before)
       // a state at the limit moves
-      await town.get("b", (blobs) => blobs.client(Blob, "one@a").Grow({ bytes: 2 * MIB - 16 }))
-      const moved = await town.ended(town.moving("one@a", "b", asked))
+      await cluster.get("b", (blobs) => blobs.client(Blob, "one@a").Grow({ bytes: 2 * MIB - 16 }))
+      const moved = await cluster.ended(cluster.moving("one@a", "b", asked))
       assert.isTrue(Exit.isSuccess(moved), String(moved))
     },
     TIMEOUT_MS
   )
 
   it("is refused by a target with a lower limit, and the process continues", async () => {
-    const town = townOf({ settings: (id) => id === "b" ? { maxStateBytes: MIB / 2 } : {} })
-    await town.form("a", "b")
-    const before = await grown(town, 2 * MIB)
-    const exit = await town.ended(town.moving("one@a", "b", "a"))
+    const cluster = clusterOf({ settings: (id) => id === "b" ? { maxStateBytes: MIB / 2 } : {} })
+    await cluster.form("a", "b")
+    const before = await grown(cluster, 2 * MIB)
+    const exit = await cluster.ended(cluster.moving("one@a", "b", "a"))
     assert.strictEqual(reasonOf(exit), "StateTooLarge", String(exit))
-    assert.deepStrictEqual(town.running(), ["one@a on a"])
-    assert.strictEqual(await sum(town, "b"), before)
+    assert.deepStrictEqual(cluster.running(), ["one@a on a"])
+    assert.strictEqual(await sum(cluster, "b"), before)
   }, TIMEOUT_MS)
 
   it("is replaced by a start from args when its node leaves, which doesn't wait for it", async () => {
-    const town = townOf({ settings })
-    await town.form("a", "b")
-    await grown(town, 2 * MIB + 1)
-    const kept = await grown(town, MIB, "two@a")
-    const since = town.nowMs
-    await town.leave("a")
-    assert.isBelow(town.nowMs - since, 2000)
-    await town.until("both run", () => town.running("b").length === 2)
-    assert.strictEqual(await sum(town, "b", "one@a"), NEW)
-    assert.strictEqual(await sum(town, "b", "two@a"), kept)
+    const cluster = clusterOf({ settings })
+    await cluster.form("a", "b")
+    await grown(cluster, 2 * MIB + 1)
+    const kept = await grown(cluster, MIB, "two@a")
+    const since = cluster.nowMs
+    await cluster.leave("a")
+    assert.isBelow(cluster.nowMs - since, 2000)
+    await cluster.until("both run", () => cluster.running("b").length === 2)
+    assert.strictEqual(await sum(cluster, "b", "one@a"), NEW)
+    assert.strictEqual(await sum(cluster, "b", "two@a"), kept)
   }, TIMEOUT_MS)
 
   it("doesn't move with all others either", async () => {
-    const town = townOf({ settings })
-    await town.form("a", "b")
-    await grown(town, 2 * MIB + 1)
-    const drained = await town.get(
+    const cluster = clusterOf({ settings })
+    await cluster.form("a", "b")
+    await grown(cluster, 2 * MIB + 1)
+    const drained = await cluster.get(
       "a",
       () => Effect.flatMap(Handoff.Handoff, ({ drain }) => Stream.runLast(drain({ deadline: "3 seconds" })))
     )
@@ -217,35 +217,35 @@ describe("a state above maxStateBytes", () => {
 
 describe("[R7] two copies after a split, one with a state that is larger than a frame", () => {
   it.each([1, 2])("merge, and nothing of either is lost (seed %i)", async (seed) => {
-    const town = townOf({ seed })
-    await town.form("a", "b")
-    await town.part(["a"], ["b"])
+    const cluster = clusterOf({ seed })
+    await cluster.form("a", "b")
+    await cluster.part(["a"], ["b"])
     for (const [id, bytes] of [["a", 3 * MIB], ["b", 3 * MIB + 7]] as const) {
-      await town.get(id, (blobs) => blobs.register("one", Blob, { text: "new" }))
-      await town.get(id, (blobs) => blobs.client(Blob, "one").Grow({ bytes }))
+      await cluster.get(id, (blobs) => blobs.register("one", Blob, { text: "new" }))
+      await cluster.get(id, (blobs) => blobs.client(Blob, "one").Grow({ bytes }))
     }
-    if (seed === 2) town.world.network.change(rough)
-    town.world.network.heal()
-    const isOneLeft = (): boolean => town.running().length === 1 && town.isAgreed()
-    await town.untilLasting("one is left", isOneLeft)
-    town.world.network.change(FAIR)
+    if (seed === 2) cluster.world.network.change(rough)
+    cluster.world.network.heal()
+    const isOneLeft = (): boolean => cluster.running().length === 1 && cluster.isAgreed()
+    await cluster.untilLasting("one is left", isOneLeft)
+    cluster.world.network.change(FAIR)
     // a copy whose merge is pending doesn't run, so the wait is longer than the interval of its requests
-    await town.untilLasting("one is left", isOneLeft, 15_000)
+    await cluster.untilLasting("one is left", isOneLeft, 15_000)
     const [mine, theirs] = [textOf(3 * MIB), textOf(3 * MIB + 7)]
-    assert.strictEqual(await sum(town, "a", "one"), sumOf(theirs + mine))
+    assert.strictEqual(await sum(cluster, "a", "one"), sumOf(theirs + mine))
   }, TIMEOUT_MS)
 
   it("merge through a third node if they can't connect", async () => {
-    const town = townOf()
-    await town.form("a", "b", "c")
-    await town.part(["a"], ["b", "c"])
-    await town.get("a", (blobs) => blobs.register("one@b", Blob, { text: "new" }))
-    await town.get("a", (blobs) => blobs.client(Blob, "one@b").Grow({ bytes: 3 * MIB }))
-    await town.get("b", (blobs) => blobs.register("one@b", Blob, { text: "new" }))
-    await town.get("b", (blobs) => blobs.client(Blob, "one@b").Grow({ bytes: 3 * MIB + 7 }))
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c")
+    await cluster.part(["a"], ["b", "c"])
+    await cluster.get("a", (blobs) => blobs.register("one@b", Blob, { text: "new" }))
+    await cluster.get("a", (blobs) => blobs.client(Blob, "one@b").Grow({ bytes: 3 * MIB }))
+    await cluster.get("b", (blobs) => blobs.register("one@b", Blob, { text: "new" }))
+    await cluster.get("b", (blobs) => blobs.client(Blob, "one@b").Grow({ bytes: 3 * MIB + 7 }))
     // a and b are connected through c only
-    town.world.network.heal("a", "c")
-    await town.untilLasting("one is left", () => town.running().length === 1 && town.isAgreed(), 8000)
-    assert.strictEqual(await sum(town, "c", "one@b"), sumOf(textOf(3 * MIB + 7) + textOf(3 * MIB)))
+    cluster.world.network.heal("a", "c")
+    await cluster.untilLasting("one is left", () => cluster.running().length === 1 && cluster.isAgreed(), 8000)
+    assert.strictEqual(await sum(cluster, "c", "one@b"), sumOf(textOf(3 * MIB + 7) + textOf(3 * MIB)))
   }, TIMEOUT_MS)
 })

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 interface Rooms {
@@ -48,55 +48,55 @@ type Client = Context.Service.Shape<typeof earlier.service>
 const first = { title: "one", owner: { name: "ada", phone: "12" }, topic: "fish" }
 
 /** The process has come from "new" to "old1". */
-const moved = async (): Promise<Town<Rooms, Client>> => {
-  const town = new Town<Rooms, Client>((id) => (id.startsWith("new") ? later : earlier) as typeof earlier)
-  await town.form("new", "old1", "old2")
-  await town.get("new", (rooms) => rooms.register("r@new", earlier.Room, { state: first }))
-  await town.ended(town.moving("r@new", "old1", "new"))
-  assert.deepStrictEqual(town.running(), ["r@new on old1"])
-  return town
+const moved = async (): Promise<TestCluster<Rooms, Client>> => {
+  const cluster = new TestCluster<Rooms, Client>((id) => (id.startsWith("new") ? later : earlier) as typeof earlier)
+  await cluster.form("new", "old1", "old2")
+  await cluster.get("new", (rooms) => rooms.register("r@new", earlier.Room, { state: first }))
+  await cluster.ended(cluster.moving("r@new", "old1", "new"))
+  assert.deepStrictEqual(cluster.running(), ["r@new on old1"])
+  return cluster
 }
 
-const rename = (town: Town<Rooms, Client>, node: string, title: string) =>
-  town.get(node, (rooms) => rooms.client(earlier.Room, "r@new").Rename({ title }))
+const rename = (cluster: TestCluster<Rooms, Client>, node: string, title: string) =>
+  cluster.get(node, (rooms) => rooms.client(earlier.Room, "r@new").Rename({ title }))
 
-const backOnNew = async (town: Town<Rooms, Client>): Promise<unknown> => {
-  await town.ended(town.moving("r@new", "new", "new"))
-  assert.deepStrictEqual(town.running(), ["r@new on new"])
-  return town.get("new", (rooms) => rooms.client(earlier.Room, "r@new").Get())
+const backOnNew = async (cluster: TestCluster<Rooms, Client>): Promise<unknown> => {
+  await cluster.ended(cluster.moving("r@new", "new", "new"))
+  assert.deepStrictEqual(cluster.running(), ["r@new on new"])
+  return cluster.get("new", (rooms) => rooms.client(earlier.Room, "r@new").Get())
 }
 
 describe("fields of a state that the node of a process doesn't know", { timeout: TIMEOUT_MS }, () => {
   it("survive a move to that node and back", async () => {
-    const town = await moved()
-    assert.deepStrictEqual(await town.get("old1", (rooms) => rooms.client(earlier.Room, "r@new").Get()), {
+    const cluster = await moved()
+    assert.deepStrictEqual(await cluster.get("old1", (rooms) => rooms.client(earlier.Room, "r@new").Get()), {
       title: "one",
       owner: { name: "ada" }
     })
-    await rename(town, "old1", "two")
-    assert.deepStrictEqual(await backOnNew(town), { ...first, title: "two" })
+    await rename(cluster, "old1", "two")
+    assert.deepStrictEqual(await backOnNew(cluster), { ...first, title: "two" })
   })
 
   it("are in its snapshots, and survive a crash of the node", async () => {
-    const town = await moved()
-    await rename(town, "old1", "two")
-    town.world.crash("old1")
-    await town.until("it runs again", () => town.running().length === 1)
-    await rename(town, town.whereis("new", "r@new")!, "three")
-    if (town.whereis("new", "r@new") === "new") await town.ended(town.moving("r@new", "old2", "new"))
-    assert.deepStrictEqual(await backOnNew(town), { ...first, title: "three" })
+    const cluster = await moved()
+    await rename(cluster, "old1", "two")
+    cluster.world.crash("old1")
+    await cluster.until("it runs again", () => cluster.running().length === 1)
+    await rename(cluster, cluster.whereis("new", "r@new")!, "three")
+    if (cluster.whereis("new", "r@new") === "new") await cluster.ended(cluster.moving("r@new", "old2", "new"))
+    assert.deepStrictEqual(await backOnNew(cluster), { ...first, title: "three" })
   })
 
   it("are merged if both sides of a partition had the process", async () => {
-    const town = await moved()
-    await town.leave("new")
-    await town.part(["old1"], ["old2"])
-    await town.until("each side has it", () => town.running().length === 2)
-    await rename(town, "old1", "a")
-    await rename(town, "old2", "b")
-    await town.heal()
-    await town.until("one copy is left", () => town.running().length === 1)
-    await town.form("new")
-    assert.deepStrictEqual(await backOnNew(town), { ...first, title: "a and b" })
+    const cluster = await moved()
+    await cluster.leave("new")
+    await cluster.part(["old1"], ["old2"])
+    await cluster.until("each side has it", () => cluster.running().length === 2)
+    await rename(cluster, "old1", "a")
+    await rename(cluster, "old2", "b")
+    await cluster.heal()
+    await cluster.until("one copy is left", () => cluster.running().length === 1)
+    await cluster.form("new")
+    assert.deepStrictEqual(await backOnNew(cluster), { ...first, title: "a and b" })
   })
 })

@@ -2,29 +2,29 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
-import { type NodeSettings, Town } from "../testCluster.ts"
+import { type NodeSettings, TestCluster } from "../testCluster.ts"
 import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const names = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i}@a`)
 
 /** Starts two nodes. One runs all processes, and needs `stopMs` to close each. */
-const townOf = async (count: number, stopMs: number, settings: NodeSettings = {}) => {
+const clusterOf = async (count: number, stopMs: number, settings: NodeSettings = {}) => {
   const stage = new Stage()
-  const town = new Town(thingsOf(stage, { stop: () => Effect.sleep(stopMs) }), { settings })
-  await town.form("a", "b")
-  await town.get(
+  const cluster = new TestCluster(thingsOf(stage, { stop: () => Effect.sleep(stopMs) }), { settings })
+  await cluster.form("a", "b")
+  await cluster.get(
     "a",
     (things) => Effect.forEach(names(count), (name) => things.register(name, Thing, { start: 0 }), { concurrency: 100 })
   )
-  await town.get(
+  await cluster.get(
     "a",
     (things) => Effect.forEach(names(count), (name) => things.client(Thing, name).Add({ by: 7 }), { concurrency: 100 })
   )
-  return { stage, town }
+  return { stage, cluster }
 }
 
-const statesOn = (town: Awaited<ReturnType<typeof townOf>>["town"], count: number) =>
-  town.get(
+const statesOn = (cluster: Awaited<ReturnType<typeof clusterOf>>["cluster"], count: number) =>
+  cluster.get(
     "b",
     (things) => Effect.forEach(names(count), (name) => things.client(Thing, name).Get(), { concurrency: 100 })
   )
@@ -46,58 +46,58 @@ const boxesOf = (order: Array<string>) => {
 describe("a node that leaves", () => {
   it("waits while processes are still moving, and loses nothing", { timeout: TIMEOUT_MS }, async () => {
     const count = 3000
-    const { town } = await townOf(count, 4000, { shutdownTimeout: undefined })
-    const since = town.nowMs
-    await town.leave("a")
-    assert.isAbove(town.nowMs - since, 10_000, "or this shows nothing")
-    assert.isBelow(town.nowMs - since, 25_000)
-    assert.deepStrictEqual(new Set(await statesOn(town, count)), new Set([7]))
+    const { cluster } = await clusterOf(count, 4000, { shutdownTimeout: undefined })
+    const since = cluster.nowMs
+    await cluster.leave("a")
+    assert.isAbove(cluster.nowMs - since, 10_000, "or this shows nothing")
+    assert.isBelow(cluster.nowMs - since, 25_000)
+    assert.deepStrictEqual(new Set(await statesOn(cluster, count)), new Set([7]))
   })
 
   it("ends before it would be killed, however much is left", { timeout: TIMEOUT_MS }, async () => {
-    const { town } = await townOf(7000, 4000, { shutdownTimeout: undefined })
-    const since = town.nowMs
-    await town.leave("a")
-    assert.isAbove(town.nowMs - since, 20_000, "or this shows nothing")
-    assert.isBelow(town.nowMs - since, 30_000, "which is what Kubernetes gives it")
+    const { cluster } = await clusterOf(7000, 4000, { shutdownTimeout: undefined })
+    const since = cluster.nowMs
+    await cluster.leave("a")
+    assert.isAbove(cluster.nowMs - since, 20_000, "or this shows nothing")
+    assert.isBelow(cluster.nowMs - since, 30_000, "which is what Kubernetes gives it")
   })
 
   it("doesn't wait for processes that can't move", { timeout: TIMEOUT_MS }, async () => {
     const stage = new Stage()
-    const town = new Town(thingsOf(stage), { settings: { shutdownTimeout: undefined } })
-    await town.form("a", "b")
-    await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
-    town.begin("a", (things) => things.client(Thing, "one@a").Pass({ door: "never", then: "nothing" }))
-    await town.until("it is busy", () => stage.count("at never") === 1)
-    const since = town.nowMs
-    await town.leave("a")
-    assert.isBelow(town.nowMs - since, 20_000)
+    const cluster = new TestCluster(thingsOf(stage), { settings: { shutdownTimeout: undefined } })
+    await cluster.form("a", "b")
+    await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+    cluster.begin("a", (things) => things.client(Thing, "one@a").Pass({ door: "never", then: "nothing" }))
+    await cluster.until("it is busy", () => stage.count("at never") === 1)
+    const since = cluster.nowMs
+    await cluster.leave("a")
+    assert.isBelow(cluster.nowMs - since, 20_000)
   })
 
   it("ends at once if many changes of another node arrive meanwhile", { timeout: TIMEOUT_MS }, async () => {
-    const town = new Town(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
-    await town.form("a", "b")
+    const cluster = new TestCluster(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
+    await cluster.form("a", "b")
     // too many for one turn: the node that leaves merges them on a timer, and the acknowledgement of its last write follows them
     const many = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}@b`, args: { start: 0 } }))
-    town.world.hold("a", true)
-    town.begin("b", (things) => things.registerAll(Thing, many))
-    await town.until("b has started its share", () => town.names("b").length > 256)
-    town.world.hold("a", false)
-    const since = town.nowMs
-    await town.leave("a")
-    assert.isBelow(town.nowMs - since, 1000)
+    cluster.world.hold("a", true)
+    cluster.begin("b", (things) => things.registerAll(Thing, many))
+    await cluster.until("b has started its share", () => cluster.names("b").length > 256)
+    cluster.world.hold("a", false)
+    const since = cluster.nowMs
+    await cluster.leave("a")
+    assert.isBelow(cluster.nowMs - since, 1000)
   })
 
   it("hands over first what exists nowhere else", { timeout: TIMEOUT_MS }, async () => {
     const order: Array<string> = []
-    const town = new Town({ service: Boxes, layer: boxesOf(order) })
-    await town.form("a", "b")
+    const cluster = new TestCluster({ service: Boxes, layer: boxesOf(order) })
+    await cluster.form("a", "b")
     const all = [Kept, Saved, Only].flatMap((type) => names(100).map((name) => [type, `${type.name} ${name}`] as const))
-    await town.get(
+    await cluster.get(
       "a",
       (boxes) => Effect.forEach(all, ([type, name]) => boxes.register(name, type, {}), { concurrency: 100 })
     )
-    await town.leave("a")
+    await cluster.leave("a")
     const first = (of: string): number => order.indexOf(of)
     assert.strictEqual(order.length, 300)
     assert.isTrue(first("Only") < first("Saved") && first("Saved") < first("Kept"))

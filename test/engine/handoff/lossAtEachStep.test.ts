@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Option, Ref, Schedule, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 const protocol = [
@@ -48,9 +48,9 @@ interface Journey {
 }
 
 /** Sends numbered calls one after the other. Continues when a call is answered, or when its outcome is unknown. */
-const keepCalling = (town: Town<Journeys, Client>, id: string, type: Type, acknowledged: Array<string>) => {
+const keepCalling = (cluster: TestCluster<Journeys, Client>, id: string, type: Type, acknowledged: Array<string>) => {
   let isDone = false
-  const calls = town.begin(id, (journeys) =>
+  const calls = cluster.begin(id, (journeys) =>
     Effect.gen(function* () {
       for (let n = 0; !isDone; n++) {
         const op = `${id}${String(n).padStart(4, "0")}`
@@ -66,42 +66,43 @@ const keepCalling = (town: Town<Journeys, Client>, id: string, type: Type, ackno
 }
 
 /** Whether the process runs on this node, as the node reports it. */
-const serves = (town: Town<Journeys, Client>, id: string): boolean => {
+const serves = (cluster: TestCluster<Journeys, Client>, id: string): boolean => {
   const explain = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Journeys", "one"))
   const runs = Effect.map(explain, ({ holder, status }) => status === "running" && holder?.node === id)
-  return town.look(id, runs, false)
+  return cluster.look(id, runs, false)
 }
 
 /** Moves a process under load, and kills nodes this long after the start of the move. */
 const journey = async (type: Type, lost: ReadonlyArray<"source" | "target">, afterMs: number): Promise<Journey> => {
-  const town = new Town<Journeys, Client>({ service: Journeys, layer }, {
+  const cluster = new TestCluster<Journeys, Client>({ service: Journeys, layer }, {
     seed: 12,
     weather: { delay: { minMs: 1, maxMs: 3 } }
   })
-  await town.form(...IDS)
-  await town.get("a", (journeys) => journeys.register("one", type as typeof Kept, {}))
-  const source = town.whereis("a", "one")!
+  await cluster.form(...IDS)
+  await cluster.get("a", (journeys) => journeys.register("one", type as typeof Kept, {}))
+  const source = cluster.whereis("a", "one")!
   const [target, ...others] = IDS.filter((id) => id !== source)
-  await town.until("all know where it is", () => IDS.every((id) => town.whereis(id, "one") === source))
+  await cluster.until("all know where it is", () => IDS.every((id) => cluster.whereis(id, "one") === source))
   const acknowledged: Array<string> = []
-  const callers = others.slice(0, 2).map((id) => keepCalling(town, id, type, acknowledged))
-  await town.pass(20)
-  const began = town.nowMs
-  const move = town.moving("one", target!, source)
-  await town.world.timeline.pass(town.nowMs + afterMs, () => lost.length === 0 && move.exit !== undefined)
-  const movedMs = move.exit === undefined ? undefined : town.nowMs - began
-  const served = serves(town, target!)
-  for (const one of lost) town.world.crash(one === "source" ? source : target!)
+  const callers = others.slice(0, 2).map((id) => keepCalling(cluster, id, type, acknowledged))
+  await cluster.pass(20)
+  const began = cluster.nowMs
+  const move = cluster.moving("one", target!, source)
+  await cluster.world.timeline.pass(cluster.nowMs + afterMs, () => lost.length === 0 && move.exit !== undefined)
+  const movedMs = move.exit === undefined ? undefined : cluster.nowMs - began
+  const served = serves(cluster, target!)
+  for (const one of lost) cluster.world.crash(one === "source" ? source : target!)
   const asked = others[0]!
   const gone = lost.map((one) => one === "source" ? source : target!)
-  await town.untilLasting(
+  await cluster.untilLasting(
     "one copy runs",
-    () => town.running().length === 1 && town.isAgreed() && !gone.includes(town.whereis(asked, "one") ?? gone[0]!),
+    () =>
+      cluster.running().length === 1 && cluster.isAgreed() && !gone.includes(cluster.whereis(asked, "one") ?? gone[0]!),
     500
   )
-  for (const stop of callers) await town.ended(Effect.runSync(stop))
-  const ops = await town.get(asked, (journeys) => journeys.call(type as typeof Kept, "one", "Get", undefined))
-  return { movedMs, served, acknowledged, ops, running: town.running() }
+  for (const stop of callers) await cluster.ended(Effect.runSync(stop))
+  const ops = await cluster.get(asked, (journeys) => journeys.call(type as typeof Kept, "one", "Get", undefined))
+  return { movedMs, served, acknowledged, ops, running: cluster.running() }
 }
 
 const check = ({ acknowledged, ops, running }: Journey, isComplete: boolean): void => {
@@ -127,27 +128,27 @@ describe("[D6] a move under load", { timeout: TIMEOUT_MS }, () => {
 
 describe("[D6] a move whose caller gives up", { timeout: TIMEOUT_MS }, () => {
   it("leaves one copy with the state at each step, and it can move again", async () => {
-    const town = new Town<Journeys, Client>({ service: Journeys, layer }, {
+    const cluster = new TestCluster<Journeys, Client>({ service: Journeys, layer }, {
       weather: { delay: { minMs: 1, maxMs: 3 } }
     })
-    await town.form("a", "b")
-    await town.get("a", (journeys) => journeys.register("one", Plain, {}))
-    const holder = (): string => town.running().join().replace("one on ", "")
+    await cluster.form("a", "b")
+    await cluster.get("a", (journeys) => journeys.register("one", Plain, {}))
+    const holder = (): string => cluster.running().join().replace("one on ", "")
     const move = (to: string) => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.move("Journeys", "one", to))
     const ops: Array<string> = []
     const moved = new Set<boolean>()
     for (const afterMs of STEPS_MS) {
       const source = holder()
       const target = source === "a" ? "b" : "a"
-      moved.add(Option.isSome(await town.get(source, () => Effect.timeoutOption(move(target), afterMs))))
+      moved.add(Option.isSome(await cluster.get(source, () => Effect.timeoutOption(move(target), afterMs))))
       ops.push(`after ${afterMs}`)
-      await town.get("a", (journeys) => journeys.call(Plain, "one", "Add", { op: ops.at(-1)! }))
-      await town.until("one copy runs", () => holder().length === 1, 100)
+      await cluster.get("a", (journeys) => journeys.call(Plain, "one", "Add", { op: ops.at(-1)! }))
+      await cluster.until("one copy runs", () => holder().length === 1, 100)
       const next = holder() === "a" ? "b" : "a"
       // a copy that was prepared for nothing has to close first
-      await town.get(holder(), () => Effect.retry(move(next), { schedule: Schedule.spaced(10), times: 10 }))
-      await town.until("it has moved", () => holder() === next, 100)
-      assert.deepStrictEqual(await town.get("a", (journeys) => journeys.call(Plain, "one", "Get", undefined)), ops)
+      await cluster.get(holder(), () => Effect.retry(move(next), { schedule: Schedule.spaced(10), times: 10 }))
+      await cluster.until("it has moved", () => holder() === next, 100)
+      assert.deepStrictEqual(await cluster.get("a", (journeys) => journeys.call(Plain, "one", "Get", undefined)), ops)
     }
     assert.strictEqual(moved.size, 2, "the steps cover all of it")
   })

@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Placement, Supervisor } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const SOURCE = "a"
@@ -12,40 +12,40 @@ const TARGET = "c"
 const OTHERS = ["d", "e"]
 
 /** Whether the node has a copy, serving or not, that it has not released. */
-const isAt = (town: Town<Things>, id: string): boolean => {
+const isAt = (cluster: TestCluster<Things>, id: string): boolean => {
   const which = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.which("Things", id))
-  return town.look(id, Effect.map(which, (all) => all.length > 0), false)
+  return cluster.look(id, Effect.map(which, (all) => all.length > 0), false)
 }
 
-const add = (town: Town<Things>, by: number): Promise<number> =>
-  town.get(SOURCE, (things) => things.client(Thing, "one@a").Add({ by }))
+const add = (cluster: TestCluster<Things>, by: number): Promise<number> =>
+  cluster.get(SOURCE, (things) => things.client(Thing, "one@a").Add({ by }))
 
 /**
  * Leaves a prepared copy on a node that doesn't learn that its source has resumed. `isHeard`: whether the others learn
  * it.
  */
-const takeBack = async (town: Town<Things>, stage: Stage, isHeard: boolean): Promise<void> => {
-  const { network } = town.world
-  const offered = town.moving("one@a", LATE, SOURCE)
-  await town.until("the offer is there", () => stage.count("at init") === 1)
+const takeBack = async (cluster: TestCluster<Things>, stage: Stage, isHeard: boolean): Promise<void> => {
+  const { network } = cluster.world
+  const offered = cluster.moving("one@a", LATE, SOURCE)
+  await cluster.until("the offer is there", () => stage.count("at init") === 1)
   for (const id of [SOURCE, TARGET, ...OTHERS]) {
     network.cut(id, LATE)
     if (!isHeard) network.cut(LATE, id)
   }
-  assert.isTrue(Exit.isFailure(await town.ended(offered)))
-  assert.strictEqual(await add(town, 4), 7)
+  assert.isTrue(Exit.isFailure(await cluster.ended(offered)))
+  assert.strictEqual(await add(cluster, 4), 7)
   Effect.runSync(stage.open("init"))
-  await town.until("it is prepared", () => isAt(town, LATE))
+  await cluster.until("it is prepared", () => isAt(cluster, LATE))
 }
 
 /** Moves the process on to a node that is lost after the source has released the name, and before the target serves. */
-const loseTarget = async (town: Town<Things>): Promise<void> => {
-  town.moving("one@a", TARGET, SOURCE)
-  await town.world.timeline.pass(town.nowMs + 1000, () => !isAt(town, SOURCE))
-  assert.isTrue(isAt(town, TARGET))
-  assert.deepStrictEqual(town.running(), [], "it has been let go of, and doesn't serve yet")
-  town.world.crash(TARGET)
-  await town.until("that is known", () => town.status(SOURCE, TARGET) === "dead")
+const loseTarget = async (cluster: TestCluster<Things>): Promise<void> => {
+  cluster.moving("one@a", TARGET, SOURCE)
+  await cluster.world.timeline.pass(cluster.nowMs + 1000, () => !isAt(cluster, SOURCE))
+  assert.isTrue(isAt(cluster, TARGET))
+  assert.deepStrictEqual(cluster.running(), [], "it has been let go of, and doesn't serve yet")
+  cluster.world.crash(TARGET)
+  await cluster.until("that is known", () => cluster.status(SOURCE, TARGET) === "dead")
 }
 
 // with a quorum, a source that has withdrawn an offer doesn't raise its epoch above it
@@ -61,25 +61,28 @@ describe.each([
     const stage = new Stage()
     const init = ({ handoff }: { readonly handoff: number | undefined }) =>
       handoff === undefined ? Effect.void : stage.pass("init")
-    const town = new Town<Things>(thingsOf(stage, { redistribution: "passive", placement, init }), {
+    const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", placement, init }), {
       settings: { handoffTimeout: "300 millis" },
       weather: { delay: { minMs: 1, maxMs: 3 } }
     })
-    await town.form(SOURCE, LATE, TARGET, ...OTHERS)
-    await town.get(SOURCE, (things) => things.register("one@a", Thing, { start: 0 }))
-    assert.strictEqual(await add(town, 3), 3)
-    await town.until("all know it", () => [LATE, TARGET, ...OTHERS].every((id) => town.whereis(id, "one@a") === SOURCE))
-    await takeBack(town, stage, isHeard)
-    await town.pass(20)
-    await loseTarget(town)
-    if (isTaken) await town.until("it runs again", () => town.running().join() === "one@a on a")
-    else assert.deepStrictEqual(town.running(), [])
-    assert.notStrictEqual(town.status(LATE, SOURCE), "dead", "it was not cut off for long enough for that")
-    town.world.network.heal()
-    await town.untilLasting("one copy runs", () => town.running().length === 1 && town.isAgreed(), 1000)
-    assert.isFalse(isAt(town, LATE))
+    await cluster.form(SOURCE, LATE, TARGET, ...OTHERS)
+    await cluster.get(SOURCE, (things) => things.register("one@a", Thing, { start: 0 }))
+    assert.strictEqual(await add(cluster, 3), 3)
+    await cluster.until(
+      "all know it",
+      () => [LATE, TARGET, ...OTHERS].every((id) => cluster.whereis(id, "one@a") === SOURCE)
+    )
+    await takeBack(cluster, stage, isHeard)
+    await cluster.pass(20)
+    await loseTarget(cluster)
+    if (isTaken) await cluster.until("it runs again", () => cluster.running().join() === "one@a on a")
+    else assert.deepStrictEqual(cluster.running(), [])
+    assert.notStrictEqual(cluster.status(LATE, SOURCE), "dead", "it was not cut off for long enough for that")
+    cluster.world.network.heal()
+    await cluster.untilLasting("one copy runs", () => cluster.running().length === 1 && cluster.isAgreed(), 1000)
+    assert.isFalse(isAt(cluster, LATE))
     for (const id of [SOURCE, LATE]) {
-      assert.strictEqual(await town.get(id, (things) => things.client(Thing, "one@a").Get()), 7)
+      assert.strictEqual(await cluster.get(id, (things) => things.client(Thing, "one@a").Get()), 7)
     }
   }, TIMEOUT_MS)
 })

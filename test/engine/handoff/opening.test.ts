@@ -3,9 +3,9 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Ref } from "effect"
 import { type Process, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { Camera, type Client, KeptCamera, Street, town } from "../cameras.ts"
-import { Town } from "../testCluster.ts"
-import { type App, cluster, Stage, steer, TIMEOUT_MS, until } from "../support.ts"
+import { Camera, CameraRack, type Client, cluster, KeptCamera } from "../cameras.ts"
+import { TestCluster } from "../testCluster.ts"
+import { type App, Stage, startCluster, steer, TIMEOUT_MS, until } from "../support.ts"
 
 const handlers = {
   Count: (_: unknown, { state }: Process.Self<number>) => Ref.get(state),
@@ -16,8 +16,8 @@ const handlers = {
 /** Cameras that move to the node in their name as soon as it joins. */
 class Roaming extends Sworm.Service<Roaming>()("Cameras", { processes: [Camera], placement: steer }) {}
 
-const roamingOn = (street: Street, node: string): App<Roaming, Client> => {
-  const implementation = Roaming.toLayer(Camera, ({ args }) => street.connect(args.address, node), {
+const roamingOn = (rack: CameraRack, node: string): App<Roaming, Client> => {
+  const implementation = Roaming.toLayer(Camera, ({ args }) => rack.connect(args.address, node), {
     init: ({ handoff }) => Effect.succeed(handoff ?? 0),
     handlers: { ...handlers, Snap: (_, { held }) => held.snap }
   })
@@ -28,17 +28,17 @@ itVirtual(
   "a process whose resource can't be opened on its new node continues on a third one",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a, b, c } = yield* town(street, ["a", "b", "c"])
+      const rack = new CameraRack()
+      const { a, b, c } = yield* cluster(rack, ["a", "b", "c"])
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       yield* a.things.client(Camera, "cam@a").Snap()
-      street.shut.add("b")
+      rack.shut.add("b")
       yield* a.handoff.cordon("a")
       yield* a.handoff.move("Cameras", "cam@a", "b")
       assert.strictEqual(yield* b.things.client(Camera, "cam@a").Snap(), "garden by c")
       assert.strictEqual(yield* c.things.client(Camera, "cam@a").Count(), 2)
       // once more after the first has refused it
-      assert.strictEqual(street.stage.count("garden shut to b"), 2)
+      assert.strictEqual(rack.stage.count("garden shut to b"), 2)
     }).pipe(Effect.scoped)
 )
 
@@ -46,11 +46,11 @@ itVirtual(
   "a node that leaves hands over a process that is still opening its resource, with its state",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a, b } = yield* town(street, ["a", "b"])
+      const rack = new CameraRack()
+      const { a, b } = yield* cluster(rack, ["a", "b"])
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       yield* a.things.client(Camera, "cam@a").Snap()
-      street.slowMs.set("b", 1500)
+      rack.slowMs.set("b", 1500)
       yield* a.handoff.move("Cameras", "cam@a", "b")
       yield* b.stop
       assert.strictEqual(yield* a.things.client(Camera, "cam@a").Count(), 1)
@@ -61,14 +61,14 @@ itVirtual(
   "a name that ends while its resource is opened is closed before the next one opens",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a } = yield* town(street, ["a", "b"])
+      const rack = new CameraRack()
+      const { a } = yield* cluster(rack, ["a", "b"])
       yield* a.things.register("cam@a", Camera, { address: "garden" })
-      street.slowMs.set("b", 300)
+      rack.slowMs.set("b", 300)
       yield* a.handoff.move("Cameras", "cam@a", "b")
       yield* a.things.unregister("cam@a")
       yield* a.things.register("cam@a", Camera, { address: "garden" })
-      assert.deepStrictEqual(street.stage.lines, [
+      assert.deepStrictEqual(rack.stage.lines, [
         "garden open on a",
         "garden Moved: garden by a",
         "garden closed on a",
@@ -83,11 +83,11 @@ itVirtual(
   "the state of a process that was opening its resource survives its node, also after its previous node has left",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a, b, c } = yield* town(street, ["a", "b", "c"])
+      const rack = new CameraRack()
+      const { a, b, c } = yield* cluster(rack, ["a", "b", "c"])
       yield* a.things.register("cam@a", KeptCamera, { address: "garden" })
       yield* a.things.client(KeptCamera, "cam@a").Snap()
-      street.slowMs.set("b", 5000)
+      rack.slowMs.set("b", 5000)
       yield* a.handoff.move("Cameras", "cam@a", "b")
       yield* a.stop
       const keptBy = Effect.map(c.supervisor.explain("Cameras", "cam@a"), (explained) => explained.keptBy.join())
@@ -101,19 +101,19 @@ itVirtual(
   "a process that its home could not open stays where it is, whatever nodes join",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      street.shut.add("b")
-      const { add, nodes, together } = yield* cluster(roamingOn(street, "a"), ["a"])
+      const rack = new CameraRack()
+      rack.shut.add("b")
+      const { add, nodes, together } = yield* startCluster(roamingOn(rack, "a"), ["a"])
       const { things } = nodes[0]!
       yield* things.register("cam@b", Camera, { address: "garden" })
       yield* things.register("cam@c", Camera, { address: "street" })
-      yield* add("b", roamingOn(street, "b"))
-      yield* until("it is back", Effect.sync(() => street.stage.count("garden open on a") === 2))
-      yield* add("c", roamingOn(street, "c"))
+      yield* add("b", roamingOn(rack, "b"))
+      yield* until("it is back", Effect.sync(() => rack.stage.count("garden open on a") === 2))
+      yield* add("c", roamingOn(rack, "c"))
       yield* together
-      yield* until("the other has moved", Effect.sync(() => street.stage.count("street open on c") === 1))
+      yield* until("the other has moved", Effect.sync(() => rack.stage.count("street open on c") === 1))
       assert.strictEqual(yield* things.client(Camera, "cam@b").Snap(), "garden by a")
-      assert.strictEqual(street.stage.count("garden shut to b"), 1)
+      assert.strictEqual(rack.stage.count("garden shut to b"), 1)
     }).pipe(Effect.scoped)
 )
 
@@ -127,7 +127,7 @@ itVirtual("`stop` isn't called for a process that is still opening its resource"
       stop: (reason) => stage.note(`stop ${reason}`)
     })
     const app: App<Slow, Client> = { service: Slow, layer: Layer.provide(Slow.layer, implementation) }
-    const { a } = yield* cluster(app, ["a"])
+    const { a } = yield* startCluster(app, ["a"])
     yield* Effect.forkScoped(Effect.ignore(a.things.register("cam@a", Camera, { address: "garden" })))
     yield* stage.happened("at opening")
     // the node doesn't wait for ever
@@ -143,14 +143,17 @@ it("a resource that opens at once is open when the process serves, without a war
       init: ({ handoff }) => Effect.succeed(handoff ?? 0),
       handlers: { ...handlers, Snap: () => Effect.succeed("") }
     })
-    const town = new Town<Roaming, Client>({ service: Roaming, layer: Layer.provide(Roaming.layer, implementation) }, {
+    const cluster = new TestCluster<Roaming, Client>({
+      service: Roaming,
+      layer: Layer.provide(Roaming.layer, implementation)
+    }, {
       seed,
       weather: { delay: { minMs: 0, maxMs: 5 }, loss: 0.02 }
     })
-    await town.form("a", "b")
-    await town.get("a", (cameras) => cameras.register("cam@a", Camera, { address: "garden" }))
-    await town.ended(town.moving("cam@a", "b", "a"))
-    await town.until("it has moved", () => opened > 1)
-    assert.deepStrictEqual([...town.world.nodes.values()].flatMap(({ machine }) => machine.warnings), [])
+    await cluster.form("a", "b")
+    await cluster.get("a", (cameras) => cameras.register("cam@a", Camera, { address: "garden" }))
+    await cluster.ended(cluster.moving("cam@a", "b", "a"))
+    await cluster.until("it has moved", () => opened > 1)
+    assert.deepStrictEqual([...cluster.world.nodes.values()].flatMap(({ machine }) => machine.warnings), [])
   }
 }, TIMEOUT_MS)

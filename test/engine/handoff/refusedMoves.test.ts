@@ -3,7 +3,7 @@ import { Effect, Exit, Layer, Option, Ref, Schema, Semaphore } from "effect"
 import { Rpc } from "effect/rpc"
 import { assert, describe, it } from "vitest"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer } from "../support.ts"
 
 const Worker = Process.make("Worker", { state: Schema.Int, protocol: [Rpc.make("Get", { success: Schema.Int })] })
@@ -31,12 +31,12 @@ const started = async ({ ask, atEnd = () => Effect.void, lock }: Code) => {
       Effect.onInterrupt(lock?.withPermit(Effect.never) ?? Effect.never, () => (seen.interrupted++, atEnd(state))),
     beginHandoff: (self) => Effect.suspend(() => (seen.asked++, ask(self.state)))
   })
-  const town = new Town({ service: Workers, layer: Layer.provide(Workers.layer, layer) })
-  await town.form("a", "b")
-  await town.get("a", (workers) => workers.register("one@a", Worker, {}))
-  const move = async () => Exit.isSuccess(await town.ended(town.moving("one@a", "b", "a")))
-  const get = () => town.get("b", (workers) => workers.client(Worker, "one@a").Get())
-  return { town, seen, move, get }
+  const cluster = new TestCluster({ service: Workers, layer: Layer.provide(Workers.layer, layer) })
+  await cluster.form("a", "b")
+  await cluster.get("a", (workers) => workers.register("one@a", Worker, {}))
+  const move = async () => Exit.isSuccess(await cluster.ended(cluster.moving("one@a", "b", "a")))
+  const get = () => cluster.get("b", (workers) => workers.client(Worker, "one@a").Get())
+  return { cluster, seen, move, get }
 }
 
 const resume = (state: State) => Effect.map(Ref.get(state), Handoff.resume)
@@ -73,11 +73,11 @@ describe("a process with run and beginHandoff", () => {
   })
 
   it("moves without its state if beginHandoff asks for a restart", async () => {
-    const { get, move, town } = await started({
+    const { get, move, cluster } = await started({
       ask: (state) => Effect.as(Ref.set(state, 2), Handoff.restart)
     })
     assert.isTrue(await move())
-    const ref = await town.get("b", (workers) => workers.whereis("one@a"))
+    const ref = await cluster.get("b", (workers) => workers.whereis("one@a"))
     assert.deepStrictEqual([Option.getOrThrow(ref).node, await get()], ["b", 1])
   })
 
@@ -88,9 +88,9 @@ describe("a process with run and beginHandoff", () => {
   })
 
   it("is asked again, without run, when its node leaves", async () => {
-    const { get, move, town } = await started({ ask: whileBusy, atEnd: (state) => Ref.set(state, 2) })
+    const { get, move, cluster } = await started({ ask: whileBusy, atEnd: (state) => Ref.set(state, 2) })
     assert.isFalse(await move())
-    await town.leave("a")
+    await cluster.leave("a")
     assert.strictEqual(await get(), 2)
   })
 })

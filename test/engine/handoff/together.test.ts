@@ -10,7 +10,7 @@ import { Method } from "../../../src/requests/table.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { numbersFrom } from "../../../src/protocol/rules/numbering.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const List = Process.make("List", {
@@ -48,9 +48,9 @@ const refusing = (refused: string, times: number) => {
 const NAMES = Array.from({ length: 40 }, (_, i) => `list-${i}@${i % 2 === 0 ? "a" : "d"}`)
 
 /** Adds to the lists in turn, and records acknowledged operations. */
-const keepAdding = (town: Town<Lists, Client>, id: string, acknowledged: Map<string, Array<string>>) => {
+const keepAdding = (cluster: TestCluster<Lists, Client>, id: string, acknowledged: Map<string, Array<string>>) => {
   let isOver = false
-  const adding = town.begin(id, (lists) =>
+  const adding = cluster.begin(id, (lists) =>
     Effect.gen(function* () {
       for (let n = 0; !isOver; n++) {
         const name = NAMES[n % NAMES.length]!
@@ -61,39 +61,43 @@ const keepAdding = (town: Town<Lists, Client>, id: string, acknowledged: Map<str
     }))
   return () => {
     isOver = true
-    return town.ended(adding)
+    return cluster.ended(adding)
   }
 }
 
 /** Lets a leave under load, and kills `lost` this long after that began. */
 const leaving = async (lost: string | undefined, afterMs: number) => {
-  const town = new Town<Lists, Client>({ service: Lists, layer }, {
+  const cluster = new TestCluster<Lists, Client>({ service: Lists, layer }, {
     seed: 1 + afterMs,
     weather: { delay: { minMs: 1, maxMs: 3 } }
   })
-  await town.form("a", "b", "c", "e")
+  await cluster.form("a", "b", "c", "e")
   const offered: Array<number> = []
-  town.world.network.trace(({ body, channel, from }) => {
+  cluster.world.network.trace(({ body, channel, from }) => {
     if (channel !== Channel.request || from !== "a") return
     for (const message of (msgpack.decode(body) as ReadonlyArray<unknown>).slice(1)) {
       const [, , method, all] = message as ReadonlyArray<unknown>
       if (method === Method.offerAll.number) offered.push((all as ReadonlyArray<unknown>).length)
     }
   })
-  await town.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
-  await town.until("all run on a", () => town.running("a").length === NAMES.length)
+  await cluster.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
+  await cluster.until("all run on a", () => cluster.running("a").length === NAMES.length)
   const acknowledged = new Map(NAMES.map((name) => [name, new Array<string>()]))
-  const adding = ["c", "e"].map((id) => keepAdding(town, id, acknowledged))
-  await town.pass(20)
-  const left = town.world.leave("a")!
-  await town.pass(afterMs)
-  if (lost !== undefined) town.world.crash(lost)
-  if (lost !== "a") await town.until("it has left", () => left.exit !== undefined)
-  await town.untilLasting("each runs once", () => town.running().length === NAMES.length && town.isAgreed(), 500)
+  const adding = ["c", "e"].map((id) => keepAdding(cluster, id, acknowledged))
+  await cluster.pass(20)
+  const left = cluster.world.leave("a")!
+  await cluster.pass(afterMs)
+  if (lost !== undefined) cluster.world.crash(lost)
+  if (lost !== "a") await cluster.until("it has left", () => left.exit !== undefined)
+  await cluster.untilLasting(
+    "each runs once",
+    () => cluster.running().length === NAMES.length && cluster.isAgreed(),
+    500
+  )
   for (const stop of adding) await stop()
-  assert.strictEqual(new Set(town.running().map((one) => one.split(" on ")[0])).size, NAMES.length)
+  assert.strictEqual(new Set(cluster.running().map((one) => one.split(" on ")[0])).size, NAMES.length)
   for (const name of NAMES) {
-    const ops = await town.get("e", (lists) => lists.client(List, name).Get())
+    const ops = await cluster.get("e", (lists) => lists.client(List, name).Get())
     assert.strictEqual(new Set(ops).size, ops.length, "each call was done at most once")
     assert.deepStrictEqual(acknowledged.get(name)!.filter((op) => !ops.includes(op)), [], "all that was acknowledged")
     for (const caller of ["c", "e"]) {
@@ -105,9 +109,9 @@ const leaving = async (lost: string | undefined, afterMs: number) => {
 }
 
 /** Returns how the present holder treats a late copy of the nth call from "c". */
-const lateCopy = (town: Town<Lists, Client>, name: string, nth: number) => {
-  const { boot } = Context.get(town.world.nodes.get("c")!.services!, Node.Node)
-  const holder = town.world.nodes.get(town.whereis("c", name)!)!
+const lateCopy = (cluster: TestCluster<Lists, Client>, name: string, nth: number) => {
+  const { boot } = Context.get(cluster.world.nodes.get("c")!.services!, Node.Node)
+  const holder = cluster.world.nodes.get(cluster.whereis("c", name)!)!
   const { calls } = Context.get(holder.services!, Dispatch) as LocalDispatch
   return calls.receive(`${boot}/c`, numbersFrom(boot) + nth, `Lists\n${name}`, Infinity)
 }
@@ -124,46 +128,52 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
   })
 
   it("[H21] moves the answers of its processes along, so that late copies of calls aren't executed", async () => {
-    const town = new Town<Lists, Client>({ service: Lists, layer })
-    await town.form("a", "b", "c")
+    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer })
+    await cluster.form("a", "b", "c")
     const names = NAMES.filter((name) => name.endsWith("@a"))
-    await town.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
+    await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
     // "c" has no other call in flight, so it may repeat the last call to each list
-    for (const name of names) await town.get("c", (lists) => lists.client(List, name).Add({ op: "once" }))
-    town.world.leave("a")
-    await town.until("all have gone", () => town.running("a").length === 0 && town.running().length === names.length)
+    for (const name of names) await cluster.get("c", (lists) => lists.client(List, name).Add({ op: "once" }))
+    cluster.world.leave("a")
+    await cluster.until(
+      "all have gone",
+      () => cluster.running("a").length === 0 && cluster.running().length === names.length
+    )
     const last = names.at(-1)!
-    assert.strictEqual(lateCopy(town, last, names.length)?._tag, "Answered")
+    assert.strictEqual(lateCopy(cluster, last, names.length)?._tag, "Answered")
   })
 
   it("[H21] moves the callers' floors along, also if the first process of a group is refused", async () => {
     const names = NAMES.filter((name) => name.endsWith("@a"))
-    const town = new Town<Lists, Client>({ service: Lists, layer: refusing(names[0]!, 1) })
-    await town.form("a", "b", "c")
-    await town.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
-    for (const name of names) await town.get("c", (lists) => lists.client(List, name).Add({ op: "once" }))
-    town.world.leave("a")
-    await town.until("all have gone", () => town.running("a").length === 0 && town.running().length === names.length)
-    assert.strictEqual(lateCopy(town, names[1]!, 2)?._tag, "Settled")
+    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, 1) })
+    await cluster.form("a", "b", "c")
+    await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
+    for (const name of names) await cluster.get("c", (lists) => lists.client(List, name).Add({ op: "once" }))
+    cluster.world.leave("a")
+    await cluster.until(
+      "all have gone",
+      () => cluster.running("a").length === 0 && cluster.running().length === names.length
+    )
+    assert.strictEqual(lateCopy(cluster, names[1]!, 2)?._tag, "Settled")
   })
 
   it("serves refused processes again at once, whether the others are committed or not", async () => {
     const names = NAMES.filter((name) => name.endsWith("@a"))
-    const town = new Town<Lists, Client>({ service: Lists, layer: refusing(names[0]!, Infinity) })
-    await town.form("a", "b")
-    await town.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
+    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, Infinity) })
+    await cluster.form("a", "b")
+    await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
     let isCommitted = false
-    town.world.network.trace(({ body, channel, from }) => {
+    cluster.world.network.trace(({ body, channel, from }) => {
       if (channel !== Channel.request || from !== "a" || isCommitted) return
       const messages = (msgpack.decode(body) as ReadonlyArray<ReadonlyArray<unknown>>).slice(1)
       if (!messages.some(([, , method]) => method === Method.commitAll.number)) return
       isCommitted = true
       // loses the response
-      town.world.network.cut("b", "a")
+      cluster.world.network.cut("b", "a")
     })
-    town.begin("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => Stream.runDrain(handoff.drain())))
-    await town.until("the others are committed", () => isCommitted)
-    await town.until("it serves", () => town.running("a").length === 1, 100)
+    cluster.begin("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => Stream.runDrain(handoff.drain())))
+    await cluster.until("the others are committed", () => isCommitted)
+    await cluster.until("it serves", () => cluster.running("a").length === 1, 100)
   })
 
   it("isn't delayed by a process whose init never ends on the target", async () => {
@@ -173,11 +183,11 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
         Effect.suspend(() => name === stuck && handoff !== undefined ? Effect.never : Effect.succeed([])),
       handlers: { Add: () => Effect.succeed(0), Get: (_, { state }) => Ref.get(state) }
     })
-    const town = new Town<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, slowly) })
-    await town.form("a", "b")
-    await town.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
-    town.world.leave("a")
-    await town.until("the others have gone", () => town.running("b").length >= NAMES.length - 1, 2000)
+    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, slowly) })
+    await cluster.form("a", "b")
+    await cluster.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
+    cluster.world.leave("a")
+    await cluster.until("the others have gone", () => cluster.running("b").length >= NAMES.length - 1, 2000)
   })
 })
 
@@ -189,12 +199,18 @@ describe("[R6] a node that joins", { timeout: TIMEOUT_MS }, () => {
       init: () => Effect.succeed([]),
       handlers: { Add: () => Effect.never, Get: (_, { state }) => Ref.get(state) }
     })
-    const town = new Town<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, working) })
-    await town.form("a")
-    await town.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
-    for (const name of busy) town.begin("a", (lists) => lists.client(List, name, { timeout: "1 hour" }).Add({ op: "" }))
-    town.start("b")
-    await town.until("the others are at home", () => town.running("b").length === names.length - busy.length, 3000)
+    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, working) })
+    await cluster.form("a")
+    await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
+    for (const name of busy) {
+      cluster.begin("a", (lists) => lists.client(List, name, { timeout: "1 hour" }).Add({ op: "" }))
+    }
+    cluster.start("b")
+    await cluster.until(
+      "the others are at home",
+      () => cluster.running("b").length === names.length - busy.length,
+      3000
+    )
   })
 
   it("gets no more processes at a time than concurrentMoves allows", async () => {
@@ -203,17 +219,17 @@ describe("[R6] a node that joins", { timeout: TIMEOUT_MS }, () => {
       init: ({ name }) => Effect.succeed(name.endsWith("0@b") ? ["x".repeat(600_000)] : []),
       handlers: { Add: () => Effect.as(Effect.sleep(300), 0), Get: (_, { state }) => Ref.get(state) }
     })
-    const town = new Town<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, working) }, {
+    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, working) }, {
       settings: { concurrentMoves: 2 }
     })
-    await town.form("a")
-    await town.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
-    for (const name of names.slice(1, 9)) town.begin("a", (lists) => lists.client(List, name).Add({ op: "" }))
-    town.start("b")
+    await cluster.form("a")
+    await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
+    for (const name of names.slice(1, 9)) cluster.begin("a", (lists) => lists.client(List, name).Add({ op: "" }))
+    cluster.start("b")
     let most = 0
-    while (town.running("b").length < names.length) {
-      await town.pass(1)
-      most = Math.max(most, names.length - new Set(town.running().map((one) => one.split(" on ")[0])).size)
+    while (cluster.running("b").length < names.length) {
+      await cluster.pass(1)
+      most = Math.max(most, names.length - new Set(cluster.running().map((one) => one.split(" on ")[0])).size)
     }
     assert.isAbove(most, 0)
     assert.isAtMost(most, 2)

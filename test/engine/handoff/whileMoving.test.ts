@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Exit, Fiber, Option } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, nodeOf, Stage, type TestNode, Thing, type ThingsClient, thingsOf, until } from "../support.ts"
+import { nodeOf, Stage, startCluster, type TestNode, Thing, type ThingsClient, thingsOf, until } from "../support.ts"
 
 const isMoving = ({ id, supervisor }: TestNode<ThingsClient>): Effect.Effect<boolean> =>
   Effect.map(supervisor.which("Things", id), (children) => children[0]?.status === "moving")
@@ -11,7 +11,7 @@ const isMoving = ({ id, supervisor }: TestNode<ThingsClient>): Effect.Effect<boo
 const freezing = (stage: Stage, then: "timer" | "stop") =>
   Effect.gen(function* () {
     // passive: where it was moved to it stays
-    const { a, b } = yield* cluster(thingsOf(stage, { redistribution: "passive" }), ["a", "b"])
+    const { a, b } = yield* startCluster(thingsOf(stage, { redistribution: "passive" }), ["a", "b"])
     yield* a.things.register("one@a", Thing, { start: 0 })
     const call = yield* Effect.forkScoped(
       a.things.client(Thing, "one@a", { timeout: "20 seconds" }).Pass({ door: "handler", then })
@@ -59,7 +59,7 @@ describe("a process that is moved", () => {
       stop: () => stage.count("at closing") === 0 ? stage.pass("closing") : Effect.void
     })
     const test = Effect.gen(function* () {
-      const { a, b } = yield* cluster(app, ["a", "b"], { a: { handoffTimeout: "20 seconds" } })
+      const { a, b } = yield* startCluster(app, ["a", "b"], { a: { handoffTimeout: "20 seconds" } })
       yield* a.things.register("other@a", Thing, { start: 0 }, { idleTimeout: "1 hour" })
       yield* a.things.register("one@a", Thing, { start: 5 })
       yield* stage.happened("at closing")
@@ -83,7 +83,7 @@ describe("a process that is moved", () => {
 
   itVirtual("starts afresh on the new node if it was registered with `handoff: false`", () => {
     const test = Effect.gen(function* () {
-      const { a } = yield* cluster(thingsOf(new Stage(), { redistribution: "passive" }), ["a", "b"])
+      const { a } = yield* startCluster(thingsOf(new Stage(), { redistribution: "passive" }), ["a", "b"])
       for (const [name, handoff] of [["kept@a", true], ["anew@a", false]] as const) {
         yield* a.things.register(name, Thing, { start: 1 }, { handoff })
         yield* a.things.client(Thing, name).Add({ by: 2 })
@@ -97,7 +97,7 @@ describe("a process that is moved", () => {
 
   itVirtual("refuses messages at once if it was adopted", () => {
     const test = Effect.gen(function* () {
-      const { a, b } = yield* cluster(thingsOf(new Stage()), ["a", "b"])
+      const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       yield* a.things.adopt("by hand")
       for (const { things } of [a, b]) {
         yield* until("it is known", Effect.map(things.whereis("by hand"), Option.isSome))

@@ -5,14 +5,14 @@ import { Supervisor } from "@sworm/sworm"
 import { heapInUse, oldSpaceLimit } from "../../../adapters/websocket/memory.ts"
 import { Memory } from "../../../src/node/memory.ts"
 import type { MemoryUse } from "../../../src/util/memory.ts"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const MIB = 2 ** 20
 
 /** Starts a cluster whose nodes use this much of 100 MiB. The values may change while it runs. */
-const townOf = (used: Record<string, number>, options: TownOptions = {}) =>
-  new Town(thingsOf(new Stage()), {
+const clusterOf = (used: Record<string, number>, options: TestClusterOptions = {}) =>
+  new TestCluster(thingsOf(new Stage()), {
     ...options,
     memory: (id) => () => [{ of: "heap", usedBytes: (used[id] ?? 10) * MIB, limitBytes: 100 * MIB }]
   })
@@ -22,34 +22,34 @@ const NAMES = Array.from({ length: 12 }, (_, n) => `${n}@b`)
 describe("a node with little free memory", () => {
   it("gets no new names, which are refused if no node has room", async () => {
     const used: Record<string, number> = { b: 90 }
-    const town = townOf(used)
-    await town.form("a", "b", "c")
-    const ref = await town.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
+    const cluster = clusterOf(used)
+    await cluster.form("a", "b", "c")
+    const ref = await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
     assert.notStrictEqual(ref.node, "b")
     Object.assign(used, { a: 90, c: 90 })
-    await town.pass(1000)
-    const exit = await town.ask("a", (things) => things.register("two@b", Thing, { start: 1 }))
+    await cluster.pass(1000)
+    const exit = await cluster.ask("a", (things) => things.register("two@b", Thing, { start: 1 }))
     const error = Option.getOrThrow(Exit.findErrorOption(exit))
     assert.strictEqual(error._tag, "TooManyProcesses")
     assert.include(error.message, "has little memory left")
     // running processes continue
-    assert.deepStrictEqual(await town.ask("b", (things) => things.client(Thing, "one@b").Get()), Exit.succeed(1))
+    assert.deepStrictEqual(await cluster.ask("b", (things) => things.client(Thing, "one@b").Get()), Exit.succeed(1))
   }, TIMEOUT_MS)
 
   it("takes no processes of a leaving node, which go to another with their states", async () => {
     const used: Record<string, number> = {}
-    const town = townOf(used)
-    await town.form("a", "b", "c")
-    await town.get(
+    const cluster = clusterOf(used)
+    await cluster.form("a", "b", "c")
+    await cluster.get(
       "a",
       (things) =>
         Effect.forEach(NAMES, (name) => things.register(name, Thing, { start: 7 }), { concurrency: "unbounded" })
     )
     used["a"] = 90
-    await town.leave("b")
-    assert.strictEqual(town.running("c").length, NAMES.length)
-    assert.strictEqual(town.running("a").length, 0)
-    assert.deepStrictEqual(await town.ask("a", (things) => things.client(Thing, NAMES[0]!).Get()), Exit.succeed(7))
+    await cluster.leave("b")
+    assert.strictEqual(cluster.running("c").length, NAMES.length)
+    assert.strictEqual(cluster.running("a").length, 0)
+    assert.deepStrictEqual(await cluster.ask("a", (things) => things.client(Thing, NAMES[0]!).Get()), Exit.succeed(7))
   }, TIMEOUT_MS)
 
   it(
@@ -57,21 +57,21 @@ describe("a node with little free memory", () => {
     async () => {
       const most: Array<number> = []
       for (const usedMiB of [10, 80]) {
-        const town = townOf({ b: usedMiB }, { settings: { shutdownTimeout: "20 seconds" } })
-        await town.form("a", "b", "c")
+        const cluster = clusterOf({ b: usedMiB }, { settings: { shutdownTimeout: "20 seconds" } })
+        await cluster.form("a", "b", "c")
         const names = Array.from({ length: 400 }, (_, n) => ({ name: `${n}@b`, args: { start: 1 } }))
-        await town.get("b", (things) => things.registerAll(Thing, names))
+        await cluster.get("b", (things) => things.registerAll(Thing, names))
         // each round of moves takes a second
-        town.world.network.change({ delay: { minMs: 240, maxMs: 250 } })
-        const leaving = town.world.leave("b")!
+        cluster.world.network.change({ delay: { minMs: 240, maxMs: 250 } })
+        const leaving = cluster.world.leave("b")!
         const moving = Effect.flatMap(Supervisor.Supervisor, ({ which }) => which("Things", "b"))
         let highest = 0
-        await town.until("it has left", () => {
-          const frozen = town.look("b", moving, []).filter(({ status }) => status === "moving").length
+        await cluster.until("it has left", () => {
+          const frozen = cluster.look("b", moving, []).filter(({ status }) => status === "moving").length
           highest = Math.max(highest, frozen)
           return leaving.exit !== undefined
         })
-        assert.strictEqual(town.running("a", "c").length, names.length)
+        assert.strictEqual(cluster.running("a", "c").length, names.length)
         most.push(highest)
       }
       assert.isAbove(most[0]!, 64)
@@ -83,16 +83,16 @@ describe("a node with little free memory", () => {
   it("gets processes of a leaving node once it has room again, and states that nobody took are reported", async () => {
     for (const roomAfterMs of [1500, Infinity]) {
       const used: Record<string, number> = {}
-      const town = townOf(used, { settings: { shutdownTimeout: "5 seconds" } })
-      await town.form("a", "b", "c")
-      await town.get(
+      const cluster = clusterOf(used, { settings: { shutdownTimeout: "5 seconds" } })
+      await cluster.form("a", "b", "c")
+      await cluster.get(
         "a",
         (things) =>
           Effect.forEach(NAMES, (name) => things.register(name, Thing, { start: 7 }), { concurrency: "unbounded" })
       )
       Object.assign(used, { a: 90, c: 90 })
       const lost: Array<string> = []
-      town.begin(
+      cluster.begin(
         "b",
         () =>
           Effect.flatMap(
@@ -102,15 +102,15 @@ describe("a node with little free memory", () => {
                 Effect.sync(() => event._tag === "StateLost" && lost.push(event.ref.name)))
           )
       )
-      await town.pass(100)
-      const leaving = town.world.leave("b")!
+      await cluster.pass(100)
+      const leaving = cluster.world.leave("b")!
       if (roomAfterMs < Infinity) {
-        await town.pass(roomAfterMs)
+        await cluster.pass(roomAfterMs)
         Object.assign(used, { a: 10, c: 10 })
       }
-      await town.until("it has left", () => leaving.exit !== undefined)
+      await cluster.until("it has left", () => leaving.exit !== undefined)
       assert.strictEqual(lost.length, roomAfterMs < Infinity ? 0 : NAMES.length)
-      if (roomAfterMs < Infinity) assert.strictEqual(town.running("a", "c").length, NAMES.length)
+      if (roomAfterMs < Infinity) assert.strictEqual(cluster.running("a", "c").length, NAMES.length)
     }
   }, TIMEOUT_MS)
 })

@@ -2,73 +2,73 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Placement } from "@sworm/sworm"
-import { failureOf, Town, type TownOptions } from "../testCluster.ts"
+import { failureOf, TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const townOf = (quorum: number, options: TownOptions = {}, stage = new Stage()): Town<Things> =>
-  new Town(thingsOf(stage, { placement: Placement.quorum(quorum, steer) }), options)
+const clusterOf = (quorum: number, options: TestClusterOptions = {}, stage = new Stage()): TestCluster<Things> =>
+  new TestCluster(thingsOf(stage, { placement: Placement.quorum(quorum, steer) }), options)
 
 const names = ["one@a", "two@b", "three@c", "four@d", "five@e"]
 
-const fill = async (town: Town<Things>): Promise<void> => {
-  await town.get("a", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 1 })))
+const fill = async (cluster: TestCluster<Things>): Promise<void> => {
+  await cluster.get("a", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 1 })))
 }
 
 describe("a quorum of three out of five", () => {
   it("[D3] is not reached by two survivors after the others have died one by one and are forgotten", async () => {
-    const town = townOf(3, { settings: { forgetAfter: "5 seconds" } })
-    await town.form("a", "b", "c", "d", "e")
-    await fill(town)
+    const cluster = clusterOf(3, { settings: { forgetAfter: "5 seconds" } })
+    await cluster.form("a", "b", "c", "d", "e")
+    await fill(cluster)
     for (const [id, left] of [["e", 5], ["d", 5], ["c", 0]] as const) {
-      town.world.crash(id)
-      await town.until(
+      cluster.world.crash(id)
+      await cluster.until(
         "it is forgotten",
-        () => town.status("a", id) === undefined && town.status("b", id) === undefined
+        () => cluster.status("a", id) === undefined && cluster.status("b", id) === undefined
       )
-      await town.until(`${left} run`, () => town.running().length === left)
+      await cluster.until(`${left} run`, () => cluster.running().length === left)
     }
-    await town.always("two run nothing", () => town.running().length === 0, 20_000)
+    await cluster.always("two run nothing", () => cluster.running().length === 0, 20_000)
     assert.strictEqual(
-      failureOf(await town.ask("a", (things) => things.register("six", Thing, { start: 0 }))),
+      failureOf(await cluster.ask("a", (things) => things.register("six", Thing, { start: 0 }))),
       "Unavailable"
     )
-    await town.form("c")
-    await town.until("three run all", () => town.running().length === 5)
+    await cluster.form("c")
+    await cluster.until("three run all", () => cluster.running().length === 5)
   }, TIMEOUT_MS)
 
   it("[D3] is reached by no side of a split into two, two and one, and by two when a third joins them", async () => {
-    const town = townOf(3)
+    const cluster = clusterOf(3)
     const ids = ["a", "b", "c", "d", "e"]
-    await town.form(...ids)
-    await fill(town)
+    await cluster.form(...ids)
+    await fill(cluster)
     const [one, other, last] = [["a", "b"], ["c", "d"], ["e"]]
-    for (const [x, y] of [[one, other], [one, last], [other, last]] as const) town.world.network.partition(x!, y!)
-    await town.until("all have stopped", () => town.running().length === 0)
-    for (const a of ["c", "d"]) town.world.network.heal(a, "e")
-    await town.until("three run all", () => town.running("c", "d", "e").length === 5)
-    await town.always("the two run nothing", () => town.running("a", "b").length === 0, 5000)
-    await town.heal()
-    await town.until("all run once", () => town.running().length === 5 && town.isAgreed())
+    for (const [x, y] of [[one, other], [one, last], [other, last]] as const) cluster.world.network.partition(x!, y!)
+    await cluster.until("all have stopped", () => cluster.running().length === 0)
+    for (const a of ["c", "d"]) cluster.world.network.heal(a, "e")
+    await cluster.until("three run all", () => cluster.running("c", "d", "e").length === 5)
+    await cluster.always("the two run nothing", () => cluster.running("a", "b").length === 0, 5000)
+    await cluster.heal()
+    await cluster.until("all run once", () => cluster.running().length === 5 && cluster.isAgreed())
   }, TIMEOUT_MS)
 
   it(
     "[T5] starts everything when the third node is there, however slowly nodes start",
     async () => {
       const stage = new Stage()
-      const town = townOf(3, {}, stage)
-      await town.form("a")
-      await town.pass(10_000)
-      await town.form("b")
-      await town.pass(10_000)
+      const cluster = clusterOf(3, {}, stage)
+      await cluster.form("a")
+      await cluster.pass(10_000)
+      await cluster.form("b")
+      await cluster.pass(10_000)
       assert.strictEqual(
-        failureOf(await town.ask("b", (things) => things.register("one@a", Thing, { start: 0 }))),
+        failureOf(await cluster.ask("b", (things) => things.register("one@a", Thing, { start: 0 }))),
         "Unavailable"
       )
-      await town.form("c")
-      await town.get("b", (things) => things.register("one@a", Thing, { start: 0 }))
-      await town.form("d")
-      await town.form("e")
-      await town.always("it runs", () => town.running().join() === "one@a on a", 5000)
+      await cluster.form("c")
+      await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }))
+      await cluster.form("d")
+      await cluster.form("e")
+      await cluster.always("it runs", () => cluster.running().join() === "one@a on a", 5000)
       assert.deepStrictEqual(stage.lines, ["init one@a"])
     },
     TIMEOUT_MS
@@ -76,15 +76,18 @@ describe("a quorum of three out of five", () => {
 
   it("[T6] can be lost and regained repeatedly", async () => {
     const stage = new Stage()
-    const town = townOf(2, {}, stage)
-    await town.form("a", "b")
-    await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+    const cluster = clusterOf(2, {}, stage)
+    await cluster.form("a", "b")
+    await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
     for (let round = 1; round <= 3; round++) {
-      await town.part(["a"], ["b"])
-      await town.until("it has stopped", () => town.running().length === 0)
-      await town.until("and closed", () => stage.lines.filter((line) => line.startsWith("stopped ")).length === round)
-      await town.heal()
-      await town.until("it runs again", () => town.running().length === 1 && town.isAgreed())
+      await cluster.part(["a"], ["b"])
+      await cluster.until("it has stopped", () => cluster.running().length === 0)
+      await cluster.until(
+        "and closed",
+        () => stage.lines.filter((line) => line.startsWith("stopped ")).length === round
+      )
+      await cluster.heal()
+      await cluster.until("it runs again", () => cluster.running().length === 1 && cluster.isAgreed())
       assert.strictEqual(stage.count("init one@a"), round + 1)
     }
   }, TIMEOUT_MS)

@@ -3,7 +3,7 @@ import { assert, describe } from "@effect/vitest"
 import { Effect, Exit, Fiber, Option } from "effect"
 import { Placement } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { allAre, cluster, nodeOf, running, Stage, steer, Thing, thingsOf, until } from "../support.ts"
+import { allAre, nodeOf, running, Stage, startCluster, steer, Thing, thingsOf, until } from "../support.ts"
 
 const placement = Placement.quorum(2, steer)
 
@@ -13,7 +13,7 @@ describe("a quorum", () => {
     const stop = () => stage.count("at closing") === 0 ? stage.pass("closing") : Effect.void
     const test = Effect.gen(function* () {
       const app = thingsOf(stage, { placement, stop, shutdownTimeout: "20 seconds" })
-      const { a, b, network, nodes } = yield* cluster(app, ["a", "b"])
+      const { a, b, network, nodes } = yield* startCluster(app, ["a", "b"])
       yield* a.things.register("one@a", Thing, { start: 1 })
       network.partition(["a"], ["b"])
       yield* stage.happened("at closing")
@@ -40,7 +40,10 @@ describe("a quorum", () => {
   itVirtual("that is lost while a process starts prevents it from serving", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
-      const { a, add, b } = yield* cluster(thingsOf(stage, { placement, init: () => stage.pass("init") }), ["a", "b"])
+      const { a, add, b } = yield* startCluster(thingsOf(stage, { placement, init: () => stage.pass("init") }), [
+        "a",
+        "b"
+      ])
       const start = yield* Effect.forkScoped(Effect.exit(a.things.register("one@a", Thing, { start: 1 })))
       yield* stage.happened("at init")
       yield* b.kill
@@ -61,7 +64,7 @@ describe("a quorum", () => {
 
   itVirtual("that is lost frees no name or alias", () => {
     const test = Effect.gen(function* () {
-      const { a, add, b } = yield* cluster(thingsOf(new Stage(), { placement }), ["a", "b"])
+      const { a, add, b } = yield* startCluster(thingsOf(new Stage(), { placement }), ["a", "b"])
       yield* a.things.register("one@a", Thing, { start: 1 })
       yield* a.things.alias("other", "one@a")
       yield* b.stop

@@ -3,14 +3,14 @@ import { assert, describe } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import { Placement, SwormError } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, nodeOf, running, Stage, Thing, thingsOf, until } from "../support.ts"
+import { nodeOf, running, Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 
 describe("a full node", () => {
   itVirtual("isn't tried again and again: processes without room there continue where they are", () => {
     const stage = new Stage()
     const homeless = ["one@b", "two@b", "three@b"]
     const test = Effect.gen(function* () {
-      const { a, add } = yield* cluster(thingsOf(stage), ["a"])
+      const { a, add } = yield* startCluster(thingsOf(stage), ["a"])
       for (const name of [...homeless, "mark@c", "mark@d", "mark@e"]) {
         yield* a.things.register(name, Thing, { start: 1 })
       }
@@ -41,7 +41,7 @@ describe("a full node", () => {
     const placement = Placement.leastLoaded
     const names = Array.from({ length: 12 }, (_, i) => `thing-${i}`)
     const test = Effect.gen(function* () {
-      const { a: b, add, b: c, together } = yield* cluster(thingsOf(stage, { placement }), ["b", "c"])
+      const { a: b, add, b: c, together } = yield* startCluster(thingsOf(stage, { placement }), ["b", "c"])
       // the home of some of the names, by hashing
       const a = yield* add("a", thingsOf(stage, { placement, maxChildren: 1 }))
       yield* together
@@ -67,7 +67,7 @@ describe("a lost node with many processes", () => {
       const stage = new Stage()
       const names = Array.from({ length: 2000 }, (_, i) => `thing-${i}@${["a", "b", "b", "b"][i % 4]!}`)
       const test = Effect.gen(function* () {
-        const { a, b, together } = yield* cluster(thingsOf(stage), ["a", "b", "c"])
+        const { a, b, together } = yield* startCluster(thingsOf(stage), ["a", "b", "c"])
         yield* together
         yield* Effect.forEach(names, (name) => a.things.register(name, Thing, { start: 1 }), { concurrency: 50 })
         const before = (yield* a.things.registered).filter(({ node }) => node === "a")
@@ -90,7 +90,7 @@ describe("ensure", () => {
   itVirtual("runs a handler once that fails because nobody has another name", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
-      const { a } = yield* cluster(thingsOf(stage), ["a", "b"])
+      const { a } = yield* startCluster(thingsOf(stage), ["a", "b"])
       for (const [times, name] of ["one@a", "two@b"].entries()) {
         const error = yield* Effect.flip(a.things.ensure(Thing, name, { start: 0 }).Ask({ other: "nobody" }))
         assert.instanceOf(error, SwormError.CallError)

@@ -2,26 +2,26 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Placement } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const ids = ["a", "b", "c", "d", "e"]
 const names = ids.map((id) => `one@${id}`)
 
-const townOf = (placement: Placement.Placement) => new Town(thingsOf(new Stage(), { placement }), { seed: 5 })
+const clusterOf = (placement: Placement.Placement) => new TestCluster(thingsOf(new Stage(), { placement }), { seed: 5 })
 
 /** All five host one name each, then the cluster falls apart. */
 const parted = async (placement: Placement.Placement, ...sides: ReadonlyArray<ReadonlyArray<string>>) => {
-  const town = townOf(placement)
+  const cluster = clusterOf(placement)
   // starts the nodes in order, so that a is the oldest
   for (const id of ids) {
-    town.start(id)
-    await town.until(`${id} is one of them`, () => town.isTogether())
+    cluster.start(id)
+    await cluster.until(`${id} is one of them`, () => cluster.isTogether())
   }
-  for (const name of names) await town.get("a", (things) => things.register(name, Thing, { start: 1 }))
-  await town.until("each runs one", () => ids.every((id) => town.running(id).length === 1))
-  for (const [at, side] of sides.entries()) town.world.network.partition(side, sides.slice(at + 1).flat())
-  return town
+  for (const name of names) await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))
+  await cluster.until("each runs one", () => ids.every((id) => cluster.running(id).length === 1))
+  for (const [at, side] of sides.entries()) cluster.world.network.partition(side, sides.slice(at + 1).flat())
+  return cluster
 }
 
 const policies: ReadonlyArray<
@@ -43,24 +43,24 @@ const policies: ReadonlyArray<
 
 describe("[H20] a split with", () => {
   it.each(policies)("%s: leaves the right side running", async (_, placement, sides, goesOn) => {
-    const town = await parted(placement, ...sides)
+    const cluster = await parted(placement, ...sides)
     const never = (): void => {
       for (const name of names) {
-        const at = town.running().filter((line) => line.startsWith(`${name} on`))
+        const at = cluster.running().filter((line) => line.startsWith(`${name} on`))
         assert.isAtMost(at.length, 1, at.join(" and "))
       }
     }
     const wanted = goesOn.length === 0 ? 0 : names.length
-    await town.until("the side that goes on has all, the others nothing", () => {
+    await cluster.until("the side that goes on has all, the others nothing", () => {
       never()
-      return town.running().length === wanted &&
-        ids.every((id) => goesOn.includes(id) || town.running(id).length === 0)
+      return cluster.running().length === wanted &&
+        ids.every((id) => goesOn.includes(id) || cluster.running(id).length === 0)
     })
-    await town.always("it stays so", () => town.running().length === wanted, 10_000)
-    town.world.network.heal()
-    await town.until("all run, once", () => {
+    await cluster.always("it stays so", () => cluster.running().length === wanted, 10_000)
+    cluster.world.network.heal()
+    await cluster.until("all run, once", () => {
       never()
-      return town.running().length === names.length && town.isAgreed()
+      return cluster.running().length === names.length && cluster.isAgreed()
     })
   }, TIMEOUT_MS)
 
@@ -86,20 +86,20 @@ describe("[H20] a split with", () => {
   })
 
   it("a suspended node: it handles no message after the others have continued", async () => {
-    const town = await parted(Placement.quorum(3, steer))
-    town.world.hold("e", true)
-    await town.until("the others have it", () => town.running("a", "b", "c", "d").length === names.length)
-    town.world.hold("e", false)
-    const asked = town.begin(
+    const cluster = await parted(Placement.quorum(3, steer))
+    cluster.world.hold("e", true)
+    await cluster.until("the others have it", () => cluster.running("a", "b", "c", "d").length === names.length)
+    cluster.world.hold("e", false)
+    const asked = cluster.begin(
       "e",
       (things) => Effect.exit(things.client(Thing, "one@e", { timeout: 500 }).Add({ by: 1 }))
     )
-    await town.until("it is settled", () => town.running().length === names.length && town.isAgreed())
-    const exit = await town.ended(asked)
+    await cluster.until("it is settled", () => cluster.running().length === names.length && cluster.isAgreed())
+    const exit = await cluster.ended(asked)
     assert.strictEqual(exit._tag, "Success")
-    await town.until("it is home again", () => town.running("e").length === 1)
+    await cluster.until("it is home again", () => cluster.running("e").length === 1)
     // the call counts only if the surviving copy has handled it
-    const value = await town.get("a", (things) => things.client(Thing, "one@e").Get())
+    const value = await cluster.get("a", (things) => things.client(Thing, "one@e").Get())
     assert.include([1, 2], value)
   }, TIMEOUT_MS)
 })

@@ -2,14 +2,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Option } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { Town } from "../testCluster.ts"
-import { cluster, nodeOf, Stage, Thing, type Things, thingsOf, TIMEOUT_MS, until, within } from "../support.ts"
+import { TestCluster } from "../testCluster.ts"
+import { nodeOf, Stage, startCluster, Thing, type Things, thingsOf, TIMEOUT_MS, until, within } from "../support.ts"
 
 describe("a process that closes", () => {
   itVirtual("doesn't keep a leaving node beyond the node's own limit, though its limit is infinite", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
-      const { a, b } = yield* cluster(thingsOf(stage, { stop: () => Effect.never }), ["a", "b"])
+      const { a, b } = yield* startCluster(thingsOf(stage, { stop: () => Effect.never }), ["a", "b"])
       yield* a.things.register("one@b", Thing, { start: 1 }, { shutdownTimeout: "infinite" })
       yield* within("b has left", b.stop)
       assert.isTrue(stage.lines.some((line) => line.startsWith("stop ")))
@@ -22,7 +22,7 @@ describe("a process that closes", () => {
   itVirtual("doesn't keep the last node either", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
-      const { a } = yield* cluster(thingsOf(stage, { stop: () => Effect.never }), ["a"])
+      const { a } = yield* startCluster(thingsOf(stage, { stop: () => Effect.never }), ["a"])
       yield* a.things.register("one@a", Thing, { start: 1 }, { shutdownTimeout: "infinite" })
       yield* within("a has left", a.stop)
       assert.strictEqual(stage.count("stop Shutdown"), 1)
@@ -34,7 +34,7 @@ describe("a process that closes", () => {
     const stage = new Stage()
     const stop = (reason: string) => reason === "Crashed" ? stage.pass("closing") : Effect.void
     const test = Effect.gen(function* () {
-      const { a } = yield* cluster(thingsOf(stage, { stop, shutdownTimeout: "20 seconds" }), ["a"])
+      const { a } = yield* startCluster(thingsOf(stage, { stop, shutdownTimeout: "20 seconds" }), ["a"])
       yield* a.things.register("one@a", Thing, { start: 1 })
       yield* Effect.flip(a.things.client(Thing, "one@a").Crash({ bytes: 4 }))
       yield* stage.happened("at closing")
@@ -57,19 +57,21 @@ describe("a process that closes", () => {
     async () => {
       const stage = new Stage()
       const stop = (reason: string) => reason === "Crashed" ? stage.pass("closing") : Effect.void
-      const town = new Town<Things>(thingsOf(stage, { stop, shutdownTimeout: "20 seconds", redistribution: "passive" }))
-      await town.form("a", "b")
-      await town.get("a", (things) => things.register("one@b", Thing, { start: 1 }, { restart: "temporary" }))
-      await town.get("a", (things) => Effect.flip(things.client(Thing, "one@b").Crash({ bytes: 4 })))
-      await town.until("it closes", () => stage.count("at closing") === 1)
-      const ensured = town.begin(
+      const cluster = new TestCluster<Things>(
+        thingsOf(stage, { stop, shutdownTimeout: "20 seconds", redistribution: "passive" })
+      )
+      await cluster.form("a", "b")
+      await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }, { restart: "temporary" }))
+      await cluster.get("a", (things) => Effect.flip(things.client(Thing, "one@b").Crash({ bytes: 4 })))
+      await cluster.until("it closes", () => stage.count("at closing") === 1)
+      const ensured = cluster.begin(
         "a",
         (things) => things.ensure(Thing, "one@b", { start: 2 }, { timeout: "20 seconds" }).Get()
       )
       // the request is sent again meanwhile, because it has no response
-      await town.pass(1200)
+      await cluster.pass(1200)
       Effect.runSync(stage.open("closing"))
-      assert.deepStrictEqual(await town.ended(ensured), Exit.succeed(2))
+      assert.deepStrictEqual(await cluster.ended(ensured), Exit.succeed(2))
     },
     TIMEOUT_MS
   )
@@ -77,7 +79,7 @@ describe("a process that closes", () => {
   itVirtual("that its handler has stopped before it crashed is restarted, and continues", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
-      const { a } = yield* cluster(thingsOf(stage), ["a", "b"])
+      const { a } = yield* startCluster(thingsOf(stage), ["a", "b"])
       for (const name of ["one@a", "two@b"]) {
         yield* a.things.register(name, Thing, { start: 1 }, { restart: "transient" })
         const error = yield* Effect.flip(a.things.client(Thing, name).StopAndCrash())
@@ -96,7 +98,7 @@ describe("a process that closes", () => {
     let mayStart = true
     const init = () => Effect.suspend(() => mayStart ? Effect.void : Effect.die("not here"))
     const test = Effect.gen(function* () {
-      const { a, b } = yield* cluster(thingsOf(stage, { init }), ["a", "b"])
+      const { a, b } = yield* startCluster(thingsOf(stage, { init }), ["a", "b"])
       yield* a.things.register("one@b", Thing, { start: 1 })
       mayStart = false
       yield* b.kill

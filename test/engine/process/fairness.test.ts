@@ -4,8 +4,8 @@ import { Effect, Exit, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Tellers from "../sends/tellers.ts"
-import { Town } from "../testCluster.ts"
-import { Account, Books, Plain } from "./turns/accounts.ts"
+import { TestCluster } from "../testCluster.ts"
+import { Account, AccountCluster, Plain } from "./turns/accounts.ts"
 
 const loops = <E>(callers: number, rounds: number, call: (caller: number) => Effect.Effect<unknown, E>) =>
   Effect.forEach(
@@ -21,14 +21,14 @@ describe.each([[2, 50], [100, 4]])("%i callers in a loop", (callers, rounds) => 
   it.each([["no", Plain], ["eachCall", Account]] as const)(
     "take turns with a remote call and a timer, with %s snapshots",
     async (_, type) => {
-      const books = await new Books().open(type)
+      const books = await new AccountCluster().open(type)
       await books.done("a", "after 50 +timer")
-      const looping = books.town.begin(
+      const looping = books.cluster.begin(
         "a",
         (bank) => loops(callers, rounds, (caller) => books.client(bank).Do({ steps: ["sleep 5", `+${caller}`] }))
       )
       await books.done("b", "+remote")
-      assert.deepStrictEqual(await books.town.ended(looping), Exit.void)
+      assert.deepStrictEqual(await books.cluster.ended(looping), Exit.void)
       const lines = await books.lines("a")
       assert.includeMembers(lines.slice(0, callers + 20), ["timer", "remote"])
       const order = lines.map(Number).filter(Number.isInteger)
@@ -42,12 +42,12 @@ describe.each([[2, 50], [100, 4]])("%i callers in a loop", (callers, rounds) => 
   it("take turns with a send", async () => {
     const { Account, ADA, BO, openBank } = Tellers
     const bank = await openBank()
-    const looping = bank.town.begin(
+    const looping = bank.cluster.begin(
       "a",
       (names) => loops(callers, rounds, () => names.client(Account, ADA).Do({ steps: ["sleep 5", "+call"] }))
     )
     await bank.done("b", BO, `>${ADA} +send`)
-    await bank.town.ended(looping)
+    await bank.cluster.ended(looping)
     assert.include((await bank.lines("a", ADA)).slice(0, 2 * callers + 20), "send")
   })
 })
@@ -59,24 +59,27 @@ describe("callers in a loop", () => {
   const handlers = { Slow: () => Effect.sleep(5), Quick: () => Effect.void }
   const layer = Layer.provide(Desks.layer, Desks.toLayer(Desk, { init: () => Effect.void, handlers }))
   const open = async () => {
-    const town = new Town<Desks, Desks["Service"]>({ service: Desks, layer })
-    await town.form("a")
-    const desk = await town.get("a", (desks) => Effect.as(desks.register("one", Desk, {}), desks.client(Desk, "one")))
-    return { town, desk }
+    const cluster = new TestCluster<Desks, Desks["Service"]>({ service: Desks, layer })
+    await cluster.form("a")
+    const desk = await cluster.get(
+      "a",
+      (desks) => Effect.as(desks.register("one", Desk, {}), desks.client(Desk, "one"))
+    )
+    return { cluster, desk }
   }
 
   it("are not refused while one is served and the others fit the mailbox", async () => {
-    const { desk, town } = await open()
-    await town.get("a", () => loops(CAPACITY + 1, 10, () => desk.Slow()))
-    assert.match(String(await town.ask("a", () => loops(CAPACITY + 2, 10, () => desk.Slow()))), /MailboxFull/)
+    const { desk, cluster } = await open()
+    await cluster.get("a", () => loops(CAPACITY + 1, 10, () => desk.Slow()))
+    assert.match(String(await cluster.ask("a", () => loops(CAPACITY + 2, 10, () => desk.Slow()))), /MailboxFull/)
   })
 
   it("that once queued for a synchronous handler let other tasks run", async () => {
-    const { desk, town } = await open()
+    const { desk, cluster } = await open()
     let calls = 0
     const bystander = desk.Slow().pipe(Effect.andThen(Effect.yieldNow), Effect.map(() => calls))
     const looping = loops(3, 5000, () => (calls++, desk.Quick()))
-    const [before] = await town.get("a", () => Effect.all([bystander, looping], { concurrency: 2 }))
+    const [before] = await cluster.get("a", () => Effect.all([bystander, looping], { concurrency: 2 }))
     assert.isBelow(before, 5000)
   })
 })

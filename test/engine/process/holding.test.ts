@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { Camera, type Client, Street, town } from "../cameras.ts"
+import { Camera, CameraRack, type Client, cluster } from "../cameras.ts"
 import { type TestNode, until } from "../support.ts"
 
 const holder = (node: TestNode<Client>) =>
@@ -10,14 +10,14 @@ const holder = (node: TestNode<Client>) =>
 
 itVirtual("handlers, init and stop get the args and the acquired resource", () =>
   Effect.gen(function* () {
-    const street = new Street()
-    const { a, b } = yield* town(street, ["a", "b"])
+    const rack = new CameraRack()
+    const { a, b } = yield* cluster(rack, ["a", "b"])
     yield* a.things.register("cam@a", Camera, { address: "garden" })
     const camera = b.things.client(Camera, "cam@a")
     assert.strictEqual(yield* camera.Snap(), "garden by a")
     assert.strictEqual(yield* camera.Args(), "garden")
     yield* a.things.unregister("cam@a")
-    assert.deepStrictEqual(street.stage.lines, [
+    assert.deepStrictEqual(rack.stage.lines, [
       "garden open on a",
       "garden Unregistered: garden by a",
       "garden closed on a"
@@ -28,15 +28,15 @@ itVirtual(
   "a move closes the resource on the old node before it opens on the new one, with the state, while callers wait",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a, b } = yield* town(street, ["a", "b"])
+      const rack = new CameraRack()
+      const { a, b } = yield* cluster(rack, ["a", "b"])
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       const camera = a.things.client(Camera, "cam@a")
       yield* camera.Snap()
       yield* a.handoff.move("Cameras", "cam@a", "b")
       assert.strictEqual(yield* camera.Snap(), "garden by b")
       assert.strictEqual(yield* b.things.client(Camera, "cam@a").Count(), 2)
-      assert.deepStrictEqual(street.stage.lines, [
+      assert.deepStrictEqual(rack.stage.lines, [
         "garden open on a",
         "garden Moved: garden by a",
         "garden closed on a",
@@ -49,9 +49,9 @@ itVirtual(
   "a process whose resource can't be acquired on the new node continues on the old one with its state",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a, b } = yield* town(street, ["a", "b"])
-      street.shut.add("b")
+      const rack = new CameraRack()
+      const { a, b } = yield* cluster(rack, ["a", "b"])
+      rack.shut.add("b")
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       const camera = b.things.client(Camera, "cam@a")
       yield* camera.Snap()
@@ -66,11 +66,11 @@ itVirtual(
   "a process whose resource can be acquired on neither continues on a third node",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a, b, c } = yield* town(street, ["a", "b", "c"])
+      const rack = new CameraRack()
+      const { a, b, c } = yield* cluster(rack, ["a", "b", "c"])
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       yield* a.things.client(Camera, "cam@a").Snap()
-      street.shut.add("a").add("b")
+      rack.shut.add("a").add("b")
       yield* a.handoff.move("Cameras", "cam@a", "b")
       assert.strictEqual(yield* b.things.client(Camera, "cam@a").Snap(), "garden by c")
       assert.strictEqual(yield* c.things.client(Camera, "cam@a").Count(), 2)
@@ -81,10 +81,10 @@ itVirtual(
   "a process whose resource no node can acquire follows its restart policy, and is given up",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a, b } = yield* town(street, ["a", "b"])
+      const rack = new CameraRack()
+      const { a, b } = yield* cluster(rack, ["a", "b"])
       yield* a.things.register("cam@a", Camera, { address: "garden" })
-      street.shut.add("a").add("b")
+      rack.shut.add("a").add("b")
       yield* a.handoff.move("Cameras", "cam@a", "b")
       yield* until(
         "it is given up",
@@ -97,18 +97,18 @@ itVirtual(
   "a start fails if it can't acquire the resource, and a restart acquires it again",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a } = yield* town(street, ["a"])
-      street.shut.add("a")
+      const rack = new CameraRack()
+      const { a } = yield* cluster(rack, ["a"])
+      rack.shut.add("a")
       const failed = yield* Effect.flip(a.things.register("cam@a", Camera, { address: "garden" }))
       assert.strictEqual(failed._tag, "StartFailed")
       assert.include(failed.message, "no way from a")
-      street.shut.clear()
+      rack.shut.clear()
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       yield* Effect.ignore(a.things.client(Camera, "cam@a").Break())
       assert.strictEqual(yield* a.things.client(Camera, "cam@a").Snap(), "garden by a")
-      assert.strictEqual(street.stage.count("garden open on a"), 2)
-      assert.strictEqual(street.stage.count("garden closed on a"), 1)
+      assert.strictEqual(rack.stage.count("garden open on a"), 2)
+      assert.strictEqual(rack.stage.count("garden closed on a"), 1)
     }).pipe(Effect.scoped)
 )
 
@@ -116,14 +116,14 @@ itVirtual(
   "[D1] a split ends no process: the side that can't open the other side's resource waits",
   () =>
     Effect.gen(function* () {
-      const street = new Street()
-      const { a, b, network } = yield* town(street, ["a", "b"])
+      const rack = new CameraRack()
+      const { a, b, network } = yield* cluster(rack, ["a", "b"])
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       const camera = a.things.client(Camera, "cam@a")
       yield* camera.Snap()
       network.partition(["a"], ["b"])
       yield* until("b is alone", Effect.map(b.statusOf("a"), (status) => status === "dead"))
-      yield* until("b has tried again", Effect.sync(() => street.stage.count("garden busy for b") > 1))
+      yield* until("b has tried again", Effect.sync(() => rack.stage.count("garden busy for b") > 1))
       assert.strictEqual(yield* camera.Snap(), "garden by a")
       network.heal()
       yield* until("they meet", Effect.map(b.statusOf("a"), (status) => status === "alive"))

@@ -6,7 +6,7 @@ import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/swo
 import { withoutEffect } from "../../../src/process/annotations.ts"
 import { checkOptions, resolveOptions } from "../../../src/process/options.ts"
 import { lastWarnings } from "../../../src/util/log.ts"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { type App, steer, TIMEOUT_MS } from "../support.ts"
 
 class User extends Context.Service<User, string>()("User") {}
@@ -61,20 +61,21 @@ const appOf = (type: typeof Account, names?: "durable"): App<Books, Client> => {
 const ONE = "one@a"
 const MINUTE_MS = 60_000
 
-const form = async (typeOn: (id: string) => typeof Account = () => Account, options: TownOptions = {}) => {
-  const town = new Town<Books, Client>((id) => appOf(typeOn(id), options.names && "durable"), options)
-  await town.form("a", "b")
-  await town.get("b", (books) => books.register(ONE, typeOn("b"), {}))
+const form = async (typeOn: (id: string) => typeof Account = () => Account, options: TestClusterOptions = {}) => {
+  const cluster = new TestCluster<Books, Client>((id) => appOf(typeOn(id), options.names && "durable"), options)
+  await cluster.form("a", "b")
+  await cluster.get("b", (books) => books.register(ONE, typeOn("b"), {}))
   const client = (books: Client, on: string) => books.client(typeOn(on), ONE, { timeout: "20 seconds" })
   const paying = (on: string, user: string, cents: number, notes = {}) => (books: Client) =>
     RpcClient.withHeaders(client(books, on).Pay({ id: "key", cents, notes }), { user })
   return {
-    town,
-    pay: (...call: Parameters<typeof paying>) => town.get(call[0], paying(...call)),
-    refused: (...call: Parameters<typeof paying>) => town.get(call[0], (books) => Effect.flip(paying(...call)(books))),
-    all: (on: string) => town.get(on, (books) => client(books, on).All()),
+    cluster,
+    pay: (...call: Parameters<typeof paying>) => cluster.get(call[0], paying(...call)),
+    refused: (...call: Parameters<typeof paying>) =>
+      cluster.get(call[0], (books) => Effect.flip(paying(...call)(books))),
+    all: (on: string) => cluster.get(on, (books) => client(books, on).All()),
     move: async (from: string, to: string) =>
-      assert.isTrue(Exit.isSuccess(await town.ended(town.moving(ONE, to, from))))
+      assert.isTrue(Exit.isSuccess(await cluster.ended(cluster.moving(ONE, to, from))))
   }
 }
 
@@ -86,7 +87,7 @@ const warnings = (): string => lastWarnings().filter((one) => !earlier.has(one))
 
 describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
   it("is executed once for each, also after a move and a takeover", async () => {
-    const { all, move, pay, refused, town } = await form()
+    const { all, move, pay, refused, cluster } = await form()
     const check = async (on: string) => {
       assert.deepStrictEqual([await pay(on, "ada", 10), await pay(on, "bob", 20), await pay(on, "", 30)], [1, 2, 3])
       assert.instanceOf(await refused(on, "bob", 10), SwormError.KeyReused)
@@ -94,17 +95,17 @@ describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
     await check("a")
     await move("a", "b")
     await check("a")
-    town.world.crash("b")
+    cluster.world.crash("b")
     await check("a")
     assert.deepStrictEqual(await all("a"), [10, 20, 30])
   })
 
   it("is refused if nobody names the caller, and the process goes on", async () => {
-    const { all, pay, town } = await form()
+    const { all, pay, cluster } = await form()
     await pay("a", "ada", 10)
     for (const on of ["a", "b"]) {
       // the caller's own services don't count
-      const unnamed = await town.get(
+      const unnamed = await cluster.get(
         on,
         (books) =>
           Effect.flip(Effect.provideService(books.client(Account, ONE).Unnamed({ id: "key", cents: 1 }), User, "ada"))
@@ -113,7 +114,10 @@ describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
         unnamed.message,
         /Crashed.*KeyPerCaller of "Unnamed" names no caller, and the handler has not run.*User/s
       )
-      const noText = await town.get(on, (books) => Effect.flip(books.client(Account, ONE).Pay({ id: "key", cents: 1 })))
+      const noText = await cluster.get(
+        on,
+        (books) => Effect.flip(books.client(Account, ONE).Pay({ id: "key", cents: 1 }))
+      )
       assert.match(noText.message, /it gave a value of type undefined/)
     }
     assert.deepStrictEqual(await all("b"), [10])
@@ -160,13 +164,13 @@ describe("a key that demands the same payload", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("is refused as a cast, and the log says so", async () => {
-    const { all, pay, town } = await form()
+    const { all, pay, cluster } = await form()
     await pay("a", "ada", 10)
-    await town.get(
+    await cluster.get(
       "b",
       (books) => RpcClient.withHeaders(books.cast(Account, ONE, "Pay", { id: "key", cents: 11 }), { user: "ada" })
     )
-    await town.until(
+    await cluster.until(
       "it is logged",
       () => /The cast .{0,60} was refused: its key was used before/.test(warnings()),
       1000
@@ -177,17 +181,17 @@ describe("a key that demands the same payload", { timeout: TIMEOUT_MS }, () => {
 
 describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
   it("keeps answers for its time: in memory, over a move, a merge and a takeover", async () => {
-    const { all, move, pay, town } = await form()
-    await town.part(["a"], ["b"])
-    await town.until("both sides run it", () => town.running().length === 2)
+    const { all, move, pay, cluster } = await form()
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both sides run it", () => cluster.running().length === 2)
     await pay("a", "ada", 10)
     await pay("b", "bob", 20)
-    await town.pass(11 * MINUTE_MS)
-    await town.heal()
-    await town.until("one copy is left", () => town.running().length === 1 && town.isAgreed())
-    const [from, to] = town.whereis("a", ONE) === "a" ? ["a", "b"] as const : ["b", "a"] as const
+    await cluster.pass(11 * MINUTE_MS)
+    await cluster.heal()
+    await cluster.until("one copy is left", () => cluster.running().length === 1 && cluster.isAgreed())
+    const [from, to] = cluster.whereis("a", ONE) === "a" ? ["a", "b"] as const : ["b", "a"] as const
     await move(from, to)
-    town.world.crash(to)
+    cluster.world.crash(to)
     await pay(from, "ada", 10)
     await pay(from, "bob", 20)
     assert.sameMembers([...await all(from)], [10, 20])
@@ -196,11 +200,11 @@ describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
   it("keeps the answers of a name that sleeps in a store, and no longer than its time", async () => {
     const Brief = { ...Account, options: { ...Account.options, rememberKeys: "20 seconds" } } as const
     const stores = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
-    const { pay, refused, town } = await form(() => Brief, stores)
+    const { pay, refused, cluster } = await form(() => Brief, stores)
     assert.strictEqual(await pay("b", "ada", 10), 1)
-    await town.until("it has left memory", () => town.running().length === 0 && town.names("b").length === 0)
+    await cluster.until("it has left memory", () => cluster.running().length === 0 && cluster.names("b").length === 0)
     assert.instanceOf(await refused("b", "ada", 11), SwormError.KeyReused)
-    await town.pass(20_000)
+    await cluster.pass(20_000)
     assert.strictEqual(await pay("b", "ada", 11), 2)
   })
 
@@ -217,16 +221,16 @@ describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
 
 describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
   it("end with their process: ensure executes a repeated call again", async () => {
-    const { town } = await form()
+    const { cluster } = await form()
     const close = (books: Client) =>
       RpcClient.withHeaders(books.ensure(Account, ONE, {}).Pay({ id: "close", cents: 0 }), { user: "ada" })
-    await town.get(
+    await cluster.get(
       "a",
       (books) => RpcClient.withHeaders(books.client(Account, ONE).Pay({ id: "x", cents: 1 }), { user: "ada" })
     )
-    assert.strictEqual(await town.get("a", close), 2)
-    await town.until("it has ended", () => town.whereis("a", ONE) === undefined)
-    assert.strictEqual(await town.get("a", close), 1)
+    assert.strictEqual(await cluster.get("a", close), 2)
+    await cluster.until("it has ended", () => cluster.whereis("a", ONE) === undefined)
+    assert.strictEqual(await cluster.get("a", close), 1)
   })
 })
 

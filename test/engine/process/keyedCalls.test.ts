@@ -6,7 +6,7 @@ import { TestClock } from "effect/testing"
 import { Memory, Process, Sworm, SwormError } from "@sworm/sworm"
 import { lastWarnings } from "../../../src/util/log.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, type NodeSettings, Stage, steer, TIMEOUT_MS, until } from "../support.ts"
+import { type NodeSettings, Stage, startCluster, steer, TIMEOUT_MS, until } from "../support.ts"
 
 class Denied extends Schema.TaggedError<Denied>()("Denied", {}) {}
 class NoMoney extends Schema.TaggedError<NoMoney>()("NoMoney", { missing: Schema.Int }) {}
@@ -92,7 +92,7 @@ const app = (stage: Stage) => {
 const start = (settings: NodeSettings = {}) =>
   Effect.gen(function* () {
     const stage = new Stage()
-    const { a, b } = yield* cluster(app(stage), ["a", "b"], { a: settings, b: settings })
+    const { a, b } = yield* startCluster(app(stage), ["a", "b"], { a: settings, b: settings })
     yield* a.things.register("ada@a", Account, {})
     const [here, there] = [a, b].map(({ things }) => things.client(Account, "ada@a", { timeout: "20 seconds" }))
     return { a, b, here: here!, there: there!, stage }

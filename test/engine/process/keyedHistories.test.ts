@@ -5,7 +5,7 @@ import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const Account = Process.make("Account", {
@@ -39,18 +39,18 @@ describe("a message with a key that is repeated until it is answered", { timeout
   it.each(Array.from({ length: 12 }, (_, n) => n + 1))("is executed once, whatever happens (seed %i)", async (seed) => {
     const random = seededRandom(seed)
     const pick = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
-    const town = new Town<Accounts, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 5 } } })
-    await town.form(...IDS)
-    await town.get("a", (accounts) => accounts.register("ada@a", Account, {}))
-    const up = () => town.world.ready.map(({ id }) => id)
+    const cluster = new TestCluster<Accounts, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 5 } } })
+    await cluster.form(...IDS)
+    await cluster.get("a", (accounts) => accounts.register("ada@a", Account, {}))
+    const up = () => cluster.world.ready.map(({ id }) => id)
     const answers = new Map<number, Set<number>>()
     let failures = 0
     const pay = async (order: number): Promise<void> => {
       while (true) {
         const id = pick(up())
         const timeout = pick([20, 60, 5000])
-        const call = town.begin(id, (accounts) => accounts.client(Account, "ada@a", { timeout }).Pay({ order }))
-        while (call.exit === undefined && up().includes(id)) await town.pass(5)
+        const call = cluster.begin(id, (accounts) => accounts.client(Account, "ada@a", { timeout }).Pay({ order }))
+        while (call.exit === undefined && up().includes(id)) await cluster.pass(5)
         const { exit } = call
         if (exit !== undefined && Exit.isSuccess(exit)) {
           answers.set(order, (answers.get(order) ?? new Set()).add(exit.value))
@@ -62,19 +62,19 @@ describe("a message with a key that is repeated until it is answered", { timeout
     for (let round = 0; round < 6; round++) {
       const orders = Array.from({ length: 8 }, (_, at) => round * 8 + at)
       const paid = Promise.all([...orders, ...orders].map(pay))
-      await town.pass(pick([0, 10, 50]))
-      const holder = town.whereis(up()[0]!, "ada@a")
+      await cluster.pass(pick([0, 10, 50]))
+      const holder = cluster.whereis(up()[0]!, "ada@a")
       if (round % 2 === 0 && holder !== undefined) {
-        town.world.crash(holder)
+        cluster.world.crash(holder)
         await paid
-        await town.form(holder)
+        await cluster.form(holder)
       } else {
         const to = pick(up().filter((id) => id !== holder))
-        town.moving("ada@a", to, to)
+        cluster.moving("ada@a", to, to)
         await paid
       }
     }
-    const orders = await town.get("b", (accounts) => accounts.client(Account, "ada@a").Orders())
+    const orders = await cluster.get("b", (accounts) => accounts.client(Account, "ada@a").Orders())
     assert.deepStrictEqual([...orders].sort((a, b) => a - b), Array.from({ length: 48 }, (_, order) => order))
     for (const [order, given] of answers) assert.deepStrictEqual([...given], [orders.indexOf(order) + 1])
     assert.isAbove(failures, 0)

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { type App, steer, TIMEOUT_MS } from "../support.ts"
 
 const state = Schema.Array(Schema.String)
@@ -63,91 +63,91 @@ const ONE = "one@a"
 type Type = typeof Kept | typeof Lost | typeof Merged | typeof Gate | typeof Forgetful
 
 /** A cluster with one process. */
-const form = async (type: Type, options: TownOptions = {}) => {
+const form = async (type: Type, options: TestClusterOptions = {}) => {
   till.length = 0
-  const town = new Town<Books, Client>(appOf(options.names === undefined ? Books : DurableBooks), options)
-  await town.form("a", "b", "c")
-  await town.get("b", (books) => books.register(ONE, type as typeof Kept, {}))
+  const cluster = new TestCluster<Books, Client>(appOf(options.names === undefined ? Books : DurableBooks), options)
+  await cluster.form("a", "b", "c")
+  await cluster.get("b", (books) => books.register(ONE, type as typeof Kept, {}))
   const client = (books: Client) => books.client(type as typeof Kept, ONE, { timeout: "20 seconds" })
   return {
-    town,
-    pay: (on: string, id: string) => town.get(on, (books) => client(books).Pay({ id })),
-    all: (on: string) => town.get(on, (books) => client(books).All())
+    cluster,
+    pay: (on: string, id: string) => cluster.get(on, (books) => client(books).Pay({ id })),
+    all: (on: string) => cluster.get(on, (books) => client(books).All())
   }
 }
 
 describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
   it("survive a takeover together with the state", async () => {
-    const { all, pay, town } = await form(Kept)
+    const { all, pay, cluster } = await form(Kept)
     assert.deepStrictEqual([await pay("b", "x"), await pay("a", "y")], [1, 2])
-    town.world.crash("a")
+    cluster.world.crash("a")
     assert.deepStrictEqual([await pay("b", "x"), await pay("c", "y"), await pay("c", "z")], [1, 2, 3])
     assert.deepStrictEqual(await all("b"), ["x", "y", "z"])
   })
 
   it("are lost together with the state", async () => {
-    const { all, pay, town } = await form(Lost)
+    const { all, pay, cluster } = await form(Lost)
     assert.deepStrictEqual([await pay("b", "x"), await pay("b", "y")], [1, 2])
-    town.world.crash("a")
-    await town.until("it runs again", () => town.running().length === 1)
+    cluster.world.crash("a")
+    await cluster.until("it runs again", () => cluster.running().length === 1)
     assert.deepStrictEqual([await pay("b", "y"), await pay("c", "x"), await pay("c", "y")], [1, 2, 1])
     assert.deepStrictEqual(await all("b"), ["y", "x"])
   })
 
   it("survive a takeover, a move and a crash without a state", async () => {
-    const { all, pay, town } = await form(Gate)
+    const { all, pay, cluster } = await form(Gate)
     assert.deepStrictEqual([await pay("b", "x"), await pay("a", "y")], [1, 2])
-    town.world.crash("a")
+    cluster.world.crash("a")
     assert.deepStrictEqual([await pay("b", "x"), await pay("c", "y")], [1, 2])
-    const [from, to] = town.whereis("b", ONE) === "b" ? ["b", "c"] : ["c", "b"]
-    await town.ended(town.moving(ONE, to!, from!))
+    const [from, to] = cluster.whereis("b", ONE) === "b" ? ["b", "c"] : ["c", "b"]
+    await cluster.ended(cluster.moving(ONE, to!, from!))
     assert.deepStrictEqual([await pay("b", "x"), await pay("c", "z")], [1, 3])
-    town.world.crash(to!)
+    cluster.world.crash(to!)
     assert.deepStrictEqual([await pay(from!, "x"), await pay(from!, "z")], [1, 3])
     assert.deepStrictEqual(await all(from!), ["x", "y", "z"])
   })
 
   it("survive the loss of all nodes with a store", async () => {
-    const { all, pay, town } = await form(Kept, { store: SnapshotStore.makeMemory() })
+    const { all, pay, cluster } = await form(Kept, { store: SnapshotStore.makeMemory() })
     for (const round of [1, 2, 3]) {
       assert.strictEqual(await pay("b", "x"), 1)
       assert.strictEqual(await pay("c", `in round ${round}`), round + 1)
       assert.strictEqual((await all("a")).length, round + 1)
-      for (const { id } of [...town.world.running]) town.world.crash(id)
-      await town.form("a", "b", "c")
-      await town.get("b", (books) => books.register(ONE, Kept, {}))
+      for (const { id } of [...cluster.world.running]) cluster.world.crash(id)
+      await cluster.form("a", "b", "c")
+      await cluster.get("b", (books) => books.register(ONE, Kept, {}))
     }
   })
 
   it("survive the sleep of a durable name", async () => {
     const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
-    const { all, pay, town } = await form(Kept, options)
+    const { all, pay, cluster } = await form(Kept, options)
     assert.strictEqual(await pay("b", "x"), 1)
-    await town.until("it has left memory", () => town.running().length === 0 && town.names("b").length === 0)
+    await cluster.until("it has left memory", () => cluster.running().length === 0 && cluster.names("b").length === 0)
     assert.deepStrictEqual([await pay("b", "x"), await pay("c", "y")], [1, 2])
     assert.deepStrictEqual(await all("b"), ["x", "y"])
   })
 
   it("keep a durable name without a snapshot in memory until they expire", async () => {
     const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
-    const { pay, town } = await form(Forgetful, options)
+    const { pay, cluster } = await form(Forgetful, options)
     assert.strictEqual(await pay("b", "x"), 1)
-    await town.pass(9 * 60_000)
+    await cluster.pass(9 * 60_000)
     assert.strictEqual(await pay("c", "x"), 1)
-    await town.until("it has left memory", () => town.names("b").length === 0, 3 * 60_000)
+    await cluster.until("it has left memory", () => cluster.names("b").length === 0, 3 * 60_000)
     assert.strictEqual(await pay("c", "x"), 2)
   })
 
   for (const type of [Kept, Merged, Lost] as const) {
     const how = type === Merged ? "of both copies are merged with their states" : "stay with the state that survives"
     it(`${how} after a split (${type.name})`, async () => {
-      const { all, pay, town } = await form(type)
+      const { all, pay, cluster } = await form(type)
       await pay("b", "before")
-      await town.part(["a"], ["b", "c"])
-      await town.until("both sides run it", () => town.running().length === 2)
+      await cluster.part(["a"], ["b", "c"])
+      await cluster.until("both sides run it", () => cluster.running().length === 2)
       await Promise.all([pay("a", "on a"), pay("b", "on b")])
-      await town.heal()
-      await town.until("one copy is left", () => town.running().length === 1 && town.isAgreed())
+      await cluster.heal()
+      await cluster.until("one copy is left", () => cluster.running().length === 1 && cluster.isAgreed())
       const paid = await all("c")
       if (type === Merged) assert.sameMembers([...paid], ["before", "on a", "on b"])
       for (const id of paid) assert.isAtMost(await pay("c", id), 3)
@@ -160,17 +160,17 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
 
   it("are not given by a copy whose changes the store refuses", async () => {
     const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
-    const { all, pay, town } = await form(Kept, options)
+    const { all, pay, cluster } = await form(Kept, options)
     await pay("b", "before")
-    await town.part(["a"], ["b", "c"])
-    await town.until("both sides run it", () => town.running().length === 2)
+    await cluster.part(["a"], ["b", "c"])
+    await cluster.until("both sides run it", () => cluster.running().length === 2)
     await pay("b", "on b")
     for (const call of ["first", "repeated"]) {
-      const exit = await town.ask("a", (books) => books.client(Kept, ONE).Pay({ id: "on a" }))
+      const exit = await cluster.ask("a", (books) => books.client(Kept, ONE).Pay({ id: "on a" }))
       assert.match(String(exit), /OutcomeUnknown/, call)
     }
-    await town.heal()
-    await town.until("one copy is left", () => town.running().length === 1 && town.isAgreed())
+    await cluster.heal()
+    await cluster.until("one copy is left", () => cluster.running().length === 1 && cluster.isAgreed())
     assert.strictEqual(await pay("a", "on a"), 3)
     assert.deepStrictEqual(await all("c"), ["before", "on b", "on a"])
   })
@@ -179,14 +179,14 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
     const store = SnapshotStore.makeMemory()
     let isAway = false
     const put: SnapshotStore.SnapshotStore["put"] = (...args) => isAway ? Effect.never : store.put(...args)
-    const { all, pay, town } = await form(Kept, { store: { get: store.get, remove: store.remove, put } })
+    const { all, pay, cluster } = await form(Kept, { store: { get: store.get, remove: store.remove, put } })
     assert.strictEqual(await pay("b", "x"), 1)
     isAway = true
-    const late = await town.ask("b", (books) => books.client(Kept, ONE, { timeout: "1 second" }).Pay({ id: "y" }))
+    const late = await cluster.ask("b", (books) => books.client(Kept, ONE, { timeout: "1 second" }).Pay({ id: "y" }))
     assert.isTrue(Exit.isFailure(late))
     isAway = false
     // the next write waits until the hanging one is given up
-    await town.pass(30_000)
+    await cluster.pass(30_000)
     assert.strictEqual(await pay("b", "y"), 2)
     assert.deepStrictEqual(await all("c"), ["x", "y"])
   })

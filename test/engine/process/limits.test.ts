@@ -2,9 +2,19 @@
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Option } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, nodeOf, Stage, type TestNode, Thing, type ThingsClient, thingsOf, until, within } from "../support.ts"
+import {
+  nodeOf,
+  Stage,
+  startCluster,
+  type TestNode,
+  Thing,
+  type ThingsClient,
+  thingsOf,
+  until,
+  within
+} from "../support.ts"
 
-const pair = Effect.suspend(() => cluster(thingsOf(new Stage()), ["a", "b"]))
+const pair = Effect.suspend(() => startCluster(thingsOf(new Stage()), ["a", "b"]))
 
 /** Checks that a registration of one node still reaches the other. */
 const replicates = (from: TestNode<ThingsClient>, to: TestNode<ThingsClient>, name: string) =>

@@ -4,7 +4,7 @@ import { Effect, Fiber, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, Stage, steer, until } from "../support.ts"
+import { Stage, startCluster, steer, until } from "../support.ts"
 
 const Counter = Process.make("Counter", {
   state: Schema.Int,
@@ -46,7 +46,7 @@ describe("a message that only reads", () => {
   itVirtual("does not wait for a slow one, and sees the state before it", () =>
     Effect.gen(function* () {
       const stage = new Stage()
-      const { a, b } = yield* cluster(app(stage), ["a", "b"])
+      const { a, b } = yield* startCluster(app(stage), ["a", "b"])
       yield* a.things.register("one@a", Counter, {})
       const counter = a.things.client(Counter, "one@a")
       assert.strictEqual(yield* counter.Add({ door: "" }), 1)
@@ -67,7 +67,7 @@ describe("a message that only reads", () => {
   itVirtual("does not delay others, and is read again where its process has moved", () =>
     Effect.gen(function* () {
       const stage = new Stage()
-      const { a, b } = yield* cluster(app(stage), ["a", "b"])
+      const { a, b } = yield* startCluster(app(stage), ["a", "b"])
       yield* a.things.register("one@a", Counter, {})
       const looking = yield* Effect.forkScoped(Effect.all(
         [a, b].map(({ things }) => things.client(Counter, "one@a", { timeout: "20 seconds" }).Look()),
@@ -82,7 +82,7 @@ describe("a message that only reads", () => {
   itVirtual("is read again after a crash of its process", () =>
     Effect.gen(function* () {
       const stage = new Stage()
-      const { a, b } = yield* cluster(app(stage), ["a", "b"])
+      const { a, b } = yield* startCluster(app(stage), ["a", "b"])
       yield* a.things.register("one@a", Counter, {})
       const look = ({ things }: typeof a) => things.client(Counter, "one@a", { timeout: "20 seconds" }).Look()
       const looking = yield* Effect.forkScoped(Effect.all([look(a), look(b)], { concurrency: "unbounded" }))

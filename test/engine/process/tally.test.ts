@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm, Tally } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 const Visits = Process.make("Visits", {
@@ -27,17 +27,17 @@ const PagesLayer = Pages.toLayer(Visits, {
 const layer = Layer.provide(Pages.layer, PagesLayer)
 
 it("a tally has one entry for each node, however often its process moves, and another after a crash", async () => {
-  const town = new Town<Pages, Context.Service.Shape<typeof Pages>>({ service: Pages, layer })
-  await town.form("a", "b")
-  const count = () => town.get("a", (pages) => pages.ensure(Visits, "home", {}).Count())
-  const entries = async () => Object.values(await town.get("a", (pages) => pages.client(Visits, "home").Get()))
+  const cluster = new TestCluster<Pages, Context.Service.Shape<typeof Pages>>({ service: Pages, layer })
+  await cluster.form("a", "b")
+  const count = () => cluster.get("a", (pages) => pages.ensure(Visits, "home", {}).Count())
+  const entries = async () => Object.values(await cluster.get("a", (pages) => pages.client(Visits, "home").Get()))
   await count()
   for (let move = 0; move < 10; move++) {
-    await town.ended(town.moving("home", town.whereis("a", "home") === "a" ? "b" : "a", "a"))
+    await cluster.ended(cluster.moving("home", cluster.whereis("a", "home") === "a" ? "b" : "a", "a"))
     await count()
   }
   assert.deepStrictEqual((await entries()).map(([added]) => added).sort(), [5, 6])
-  await town.ask("a", (pages) => pages.client(Visits, "home").Crash())
+  await cluster.ask("a", (pages) => pages.client(Visits, "home").Crash())
   assert.strictEqual(await count(), 1)
   assert.lengthOf(await entries(), 1)
 }, TIMEOUT_MS)
@@ -54,22 +54,22 @@ it("a tally counts each visit once after a split with moves on one side", async 
       Crash: () => Effect.die("asked to")
     }
   })
-  const town = new Town<KeptPages, Context.Service.Shape<typeof KeptPages>>({
+  const cluster = new TestCluster<KeptPages, Context.Service.Shape<typeof KeptPages>>({
     service: KeptPages,
     layer: Layer.provide(KeptPages.layer, KeptLayer)
   })
-  await town.form("a", "b", "c", "d")
-  const count = (id: string) => town.get(id, (pages) => pages.client(Kept, "home").Count())
-  await town.get("a", (pages) => pages.register("home", Kept, {}))
-  if (town.whereis("a", "home") !== "a") await town.ended(town.moving("home", "a", "a"))
+  await cluster.form("a", "b", "c", "d")
+  const count = (id: string) => cluster.get(id, (pages) => pages.client(Kept, "home").Count())
+  await cluster.get("a", (pages) => pages.register("home", Kept, {}))
+  if (cluster.whereis("a", "home") !== "a") await cluster.ended(cluster.moving("home", "a", "a"))
   for (let visit = 0; visit < 3; visit++) await count("a")
-  await town.part(["a", "c"], ["b", "d"])
-  await town.until("each side has it", () => town.running("b", "d").length === 1)
+  await cluster.part(["a", "c"], ["b", "d"])
+  await cluster.until("each side has it", () => cluster.running("b", "d").length === 1)
   for (let visit = 0; visit < 3; visit++) await count("a")
   await count("b")
-  await town.ended(town.moving("home", "c", "a"))
-  assert.strictEqual(town.whereis("a", "home"), "c")
-  await town.heal()
-  await town.until("one copy is left", () => town.running().length === 1 && town.isAgreed())
+  await cluster.ended(cluster.moving("home", "c", "a"))
+  assert.strictEqual(cluster.whereis("a", "home"), "c")
+  await cluster.heal()
+  await cluster.until("one copy is left", () => cluster.running().length === 1 && cluster.isAgreed())
   assert.strictEqual(await count("b"), 8)
 }, TIMEOUT_MS)

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, steer, TIMEOUT_MS } from "../support.ts"
 
 const Poller = Process.make("Poller", {
@@ -28,7 +28,7 @@ type Client = Sworm.SwormClient<typeof Poller>
 
 const NAME = "one@a"
 
-const townOf = async (initMs = 0, idleTimeout?: number) => {
+const clusterOf = async (initMs = 0, idleTimeout?: number) => {
   const stage = new Stage()
   class Service extends Sworm.Service<Pollers>()("Pollers", {
     processes: [Poller],
@@ -48,53 +48,56 @@ const townOf = async (initMs = 0, idleTimeout?: number) => {
       Ping: () => Effect.void
     }
   })
-  const town = new Town<Pollers, Client>({ service: Service, layer: Layer.provide(Service.layer, implementation) })
-  await town.form("a", "b")
-  await town.get("a", (pollers) => pollers.register(NAME, Poller, {}))
+  const cluster = new TestCluster<Pollers, Client>({
+    service: Service,
+    layer: Layer.provide(Service.layer, implementation)
+  })
+  await cluster.form("a", "b")
+  await cluster.get("a", (pollers) => pollers.register(NAME, Poller, {}))
   const ask = <A, E>(what: (client: ReturnType<typeof poller>) => Effect.Effect<A, E>) =>
-    town.get("a", (pollers) => what(poller(pollers)))
+    cluster.get("a", (pollers) => what(poller(pollers)))
   /** How long the process takes to answer, at most, asked now and then. */
   const slowest = async (times: number): Promise<number> => {
     let slowest = 0
     for (let i = 0; i < times; i++) {
-      await town.pass(997)
-      const sinceMs = town.nowMs
+      await cluster.pass(997)
+      const sinceMs = cluster.nowMs
       await ask((client) => client.Ping())
-      slowest = Math.max(slowest, town.nowMs - sinceMs)
+      slowest = Math.max(slowest, cluster.nowMs - sinceMs)
     }
     return slowest
   }
-  return { ask, slowest, stage, town }
+  return { ask, slowest, stage, cluster }
 }
 
 const poller = (pollers: Client) => pollers.client(Poller, NAME, { timeout: "1 minute" })
 
 describe("a repeated timer whose handler takes longer than its period", () => {
   it("leaves time for other messages, since it never has two waiting", async () => {
-    const { ask, slowest, stage } = await townOf()
+    const { ask, slowest, stage } = await clusterOf()
     await ask((client) => client.Start({ everyMs: 20, forMs: 100 }))
     assert.isAtMost(await slowest(5), 110)
     assert.isAtLeast(stage.count("poll"), 30, "it goes on")
   }, TIMEOUT_MS)
 
   it("does the same after a crash and a move with a waiting message", async () => {
-    const { ask, slowest, stage, town } = await townOf()
+    const { ask, slowest, stage, cluster } = await clusterOf()
     await ask((client) => client.Start({ everyMs: 20, forMs: 100 }))
     await ask((client) => Effect.ignore(client.Crash()))
     assert.isAtMost(await slowest(3), 110)
-    for (const to of ["b", "a", "b"]) assert.isTrue(Exit.isSuccess(await town.ended(town.moving(NAME, to, "a"))))
+    for (const to of ["b", "a", "b"]) assert.isTrue(Exit.isSuccess(await cluster.ended(cluster.moving(NAME, to, "a"))))
     assert.isAtMost(await slowest(3), 110)
     assert.isAtLeast(stage.count("poll"), 30, "it goes on")
   }, TIMEOUT_MS)
 
   it("wakes its process with one message, however long that takes", async () => {
-    const { ask, stage, town } = await townOf(500, 50)
+    const { ask, stage, cluster } = await clusterOf(500, 50)
     await ask((client) => client.Start({ everyMs: 200, forMs: 0 }))
     const polls = stage.count("poll")
-    await town.until("it is woken", () => stage.count("init") >= 2)
+    await cluster.until("it is woken", () => stage.count("init") >= 2)
     assert.strictEqual(stage.count("poll"), polls)
-    await town.until("it polls", () => stage.count("poll") > polls)
-    await town.pass(100)
+    await cluster.until("it polls", () => stage.count("poll") > polls)
+    await cluster.pass(100)
     assert.strictEqual(stage.count("poll"), polls + 1)
   }, TIMEOUT_MS)
 })
@@ -107,19 +110,19 @@ describe("a message that waits when its timer is cancelled is not handled", () =
     ["of a timer that fires once, on another node", true, true]
   ] as const
   it.each(cases)("%s", async (_, isOnce, isMoved) => {
-    const { ask, stage, town } = await townOf()
+    const { ask, stage, cluster } = await clusterOf()
     if (isOnce) await ask((client) => client.Once({ afterMs: 50 }))
     else await ask((client) => client.Start({ everyMs: 50, forMs: 0 }))
-    town.begin("a", (pollers) => poller(pollers).Pass({ door: "busy" }))
-    await town.until("it is busy", () => stage.count("at busy") === 1)
-    const cancelled = town.begin("a", (pollers) => poller(pollers).Cancel())
-    await town.pass(200)
-    const moving = isMoved ? town.moving(NAME, "b", "a") : undefined
-    await town.pass(10)
+    cluster.begin("a", (pollers) => poller(pollers).Pass({ door: "busy" }))
+    await cluster.until("it is busy", () => stage.count("at busy") === 1)
+    const cancelled = cluster.begin("a", (pollers) => poller(pollers).Cancel())
+    await cluster.pass(200)
+    const moving = isMoved ? cluster.moving(NAME, "b", "a") : undefined
+    await cluster.pass(10)
     Effect.runSync(stage.open("busy"))
-    if (moving !== undefined) assert.isTrue(Exit.isSuccess(await town.ended(moving)))
-    assert.isTrue(Exit.isSuccess(await town.ended(cancelled)))
-    await town.pass(500)
+    if (moving !== undefined) assert.isTrue(Exit.isSuccess(await cluster.ended(moving)))
+    assert.isTrue(Exit.isSuccess(await cluster.ended(cancelled)))
+    await cluster.pass(500)
     assert.strictEqual(stage.count("poll"), 0)
   }, TIMEOUT_MS)
 })

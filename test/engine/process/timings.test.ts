@@ -8,7 +8,7 @@ import { Timings } from "../../../src/process/callLatency.ts"
 import { nodeTimesOf, receivedTimes } from "../../../src/inspection/callTimes.ts"
 import * as Reports from "../../../src/requests/messages/reports.ts"
 import { lookInside } from "../../../src/inspection/inside.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const messageOf = (tag: string): Message => ({ type: "Room", tag, untimed: 0, timedEvery: 1 }) as Message
@@ -171,11 +171,11 @@ it("include the messages of timers", async () => {
       handlers: { Settle: () => Effect.sleep("500 millis") }
     })
   )
-  const town = new Town<Auctions, Sworm.SwormClient<typeof Auction>>({ service: Auctions, layer })
-  await town.form("a")
-  await town.get("a", (auctions) => auctions.register("one", Auction, {}))
-  await town.pass(10_900)
-  const inside = town.look("a", Effect.map(Membership.Membership, lookInside), undefined)!
+  const cluster = new TestCluster<Auctions, Sworm.SwormClient<typeof Auction>>({ service: Auctions, layer })
+  await cluster.form("a")
+  await cluster.get("a", (auctions) => auctions.register("one", Auction, {}))
+  await cluster.pass(10_900)
+  const inside = cluster.look("a", Effect.map(Membership.Membership, lookInside), undefined)!
   const listed = inside.times().messages.map((
     { calls, message, mostly, ms }
   ) => [message, calls, Math.round(ms), mostly])
@@ -205,16 +205,16 @@ it("are divided into waiting, handler, replicas and store", async () => {
       }
     })
   )
-  const town = new Town<Rooms, Sworm.SwormClient<typeof Room>>({ service: Rooms, layer }, {
+  const cluster = new TestCluster<Rooms, Sworm.SwormClient<typeof Room>>({ service: Rooms, layer }, {
     store,
     weather: { delay: { minMs: 15, maxMs: 15 } }
   })
-  await town.form("a", "b")
-  await town.get("a", (rooms) => rooms.register("one@b", Room, {}))
-  const post = () => town.begin("a", (rooms) => rooms.client(Room, "one@b").Post({ takesMs: 100 }))
+  await cluster.form("a", "b")
+  await cluster.get("a", (rooms) => rooms.register("one@b", Room, {}))
+  const post = () => cluster.begin("a", (rooms) => rooms.client(Room, "one@b").Post({ takesMs: 100 }))
   const calls = [post(), post()]
-  await town.until("both are answered", () => calls.every(({ exit }) => exit?._tag === "Success"))
-  const times = town.look("b", Effect.map(Membership.Membership, (membership) => lookInside(membership)!.times()), {
+  await cluster.until("both are answered", () => calls.every(({ exit }) => exit?._tag === "Success"))
+  const times = cluster.look("b", Effect.map(Membership.Membership, (membership) => lookInside(membership)!.times()), {
     forMs: 0,
     messages: [],
     processes: []

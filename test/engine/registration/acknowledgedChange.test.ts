@@ -1,34 +1,41 @@
 // An acknowledged change is stored on a second node, however many changes there are.
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, thingsOf } from "../support.ts"
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])("an acknowledged change of metadata survives its holder (seed %i)", async (seed) => {
-  const town = new Town(thingsOf(new Stage(), { redistribution: "passive" }), { seed })
-  await town.form("a", "b", "c")
-  await town.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { metadata: "first" }))
-  await town.pass(5000)
-  await town.get("c", (things) => things.setMetadata("one@a", "second"))
-  town.world.crash("a")
-  await town.until("it runs elsewhere", () => town.running("b", "c").length === 1)
-  await town.pass(5000)
+  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed })
+  await cluster.form("a", "b", "c")
+  await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { metadata: "first" }))
+  await cluster.pass(5000)
+  await cluster.get("c", (things) => things.setMetadata("one@a", "second"))
+  cluster.world.crash("a")
+  await cluster.until("it runs elsewhere", () => cluster.running("b", "c").length === 1)
+  await cluster.pass(5000)
   for (const id of ["b", "c"]) {
-    assert.strictEqual(Option.getOrThrow(await town.get(id, (things) => things.entry("one@a"))).metadata, "second", id)
+    assert.strictEqual(
+      Option.getOrThrow(await cluster.get(id, (things) => things.entry("one@a"))).metadata,
+      "second",
+      id
+    )
   }
 })
 
 it("many changes at once over a slow link are acknowledged while they keep arriving, with one log line", async () => {
   const weather = { delay: { minMs: 300, maxMs: 300 } }
-  const town = new Town(thingsOf(new Stage(), { redistribution: "passive" }), { weather, settings: { preset: "wan" } })
-  await town.form("a", "b")
+  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+    weather,
+    settings: { preset: "wan" }
+  })
+  await cluster.form("a", "b")
   let bytes = 0
-  town.world.network.trace(({ body, from }) => {
+  cluster.world.network.trace(({ body, from }) => {
     if (from === "a") bytes += body.byteLength
   })
   const names = Array.from({ length: 250 }, (_, i) => `${i}@a`)
   const options = { metadata: "x".repeat(100_000) }
-  const registered = await town.ask(
+  const registered = await cluster.ask(
     "a",
     (things) =>
       Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 }, options), { concurrency: "unbounded" })

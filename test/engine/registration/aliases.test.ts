@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, nodeOf, Stage, Thing, thingsOf, until } from "../support.ts"
+import { nodeOf, Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 
 describe("an alias", () => {
   itVirtual("lets calls wait if the node of its process is dead, as the name does", () => {
@@ -10,7 +10,7 @@ describe("an alias", () => {
     let isTakenOver = false
     const init = () => Effect.suspend(() => isTakenOver ? stage.pass("takeover") : Effect.void)
     const test = Effect.gen(function* () {
-      const { a, b } = yield* cluster(thingsOf(stage, { init }), ["a", "b"])
+      const { a, b } = yield* startCluster(thingsOf(stage, { init }), ["a", "b"])
       yield* a.things.register("one@b", Thing, { start: 1 })
       const names = ["one@b", "other", "third"]
       for (const alias of names.slice(1)) {
@@ -43,7 +43,7 @@ describe("an alias", () => {
 
   itVirtual("can stand for a process in a link", () => {
     const test = Effect.gen(function* () {
-      const { a } = yield* cluster(thingsOf(new Stage()), ["a", "b"])
+      const { a } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       for (const name of ["one@a", "two@b"]) yield* a.things.register(name, Thing, { start: 0 })
       yield* a.things.alias("first", "one@a")
       yield* a.things.link({ strategy: "one_for_all", names: ["first", "two@b"] })

@@ -4,64 +4,65 @@ import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sworm, SwormError } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { failureOf, Town } from "../testCluster.ts"
+import { failureOf, TestCluster } from "../testCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
 
-const townOf = (stage: Stage, options: ThingsOptions = {}): Town<Things> => new Town(thingsOf(stage, options))
+const clusterOf = (stage: Stage, options: ThingsOptions = {}): TestCluster<Things> =>
+  new TestCluster(thingsOf(stage, options))
 
 const start = (things: Sworm.SwormClient<typeof Thing>) => things.register("one@a", Thing, { start: 0 })
 
 describe("[R2] while a process closes after its registration has ended", () => {
   it("the name is free if its node dies", async () => {
     const stage = new Stage()
-    const town = townOf(stage, { stop: () => stage.pass("the end"), shutdownTimeout: "1 hour" })
-    await town.form("a", "b", "c")
-    await town.get("b", start)
-    await town.get("b", (things) => things.unregister("one@a"))
-    const next = town.begin("b", start)
-    await town.pass(20_000)
+    const cluster = clusterOf(stage, { stop: () => stage.pass("the end"), shutdownTimeout: "1 hour" })
+    await cluster.form("a", "b", "c")
+    await cluster.get("b", start)
+    await cluster.get("b", (things) => things.unregister("one@a"))
+    const next = cluster.begin("b", start)
+    await cluster.pass(20_000)
     assert.strictEqual(stage.count("init one@a"), 1, "copies while the first one closes")
     assert.isUndefined(next.exit)
-    town.world.crash("a")
-    const took = await town.until("the next one runs elsewhere", () => town.running().length === 1)
+    cluster.world.crash("a")
+    const took = await cluster.until("the next one runs elsewhere", () => cluster.running().length === 1)
     assert.isBelow(took, 5000)
-    assert.isTrue(Exit.isSuccess(await town.ended(next)))
+    assert.isTrue(Exit.isSuccess(await cluster.ended(next)))
   }, TIMEOUT_MS)
 
   it("a new registration of the name waits, and fails with the reason when its time is over", async () => {
     const stage = new Stage()
-    const town = townOf(stage, { stop: () => stage.pass("the end"), shutdownTimeout: "infinite" })
-    await town.form("a", "b")
-    await town.get("b", start)
-    await town.get("b", (things) => things.unregister("one@a"))
-    const exit = await town.ask("b", start)
+    const cluster = clusterOf(stage, { stop: () => stage.pass("the end"), shutdownTimeout: "infinite" })
+    await cluster.form("a", "b")
+    await cluster.get("b", start)
+    await cluster.get("b", (things) => things.unregister("one@a"))
+    const exit = await cluster.ask("b", start)
     assert.include(String(Option.getOrThrow(Exit.findErrorOption(exit))), `is still closing on "a"`)
-    await town.get("a", () => stage.open("the end"))
-    await town.get("b", start)
+    await cluster.get("a", () => stage.open("the end"))
+    await cluster.get("b", start)
     assert.strictEqual(stage.count("init one@a"), 2)
   }, TIMEOUT_MS)
 
   it("the process has as long as its type allows, and no longer", async () => {
     const stage = new Stage()
-    const town = townOf(stage, { stop: () => Effect.never, shutdownTimeout: "3 seconds" })
-    await town.form("a", "b")
-    await town.get("b", start)
-    const sinceMs = town.nowMs
-    await town.get("b", (things) => things.unregister("one@a"))
-    assert.isBelow(town.nowMs - sinceMs, 2500, "unregister does not wait for all of it")
-    await town.get("b", start)
-    assert.isAtLeast(town.nowMs - sinceMs, 3000)
-    assert.isBelow(town.nowMs - sinceMs, 3500)
+    const cluster = clusterOf(stage, { stop: () => Effect.never, shutdownTimeout: "3 seconds" })
+    await cluster.form("a", "b")
+    await cluster.get("b", start)
+    const sinceMs = cluster.nowMs
+    await cluster.get("b", (things) => things.unregister("one@a"))
+    assert.isBelow(cluster.nowMs - sinceMs, 2500, "unregister does not wait for all of it")
+    await cluster.get("b", start)
+    assert.isAtLeast(cluster.nowMs - sinceMs, 3000)
+    assert.isBelow(cluster.nowMs - sinceMs, 3500)
   }, TIMEOUT_MS)
 
   it("its node waits for it before it leaves", async () => {
     const stage = new Stage()
-    const town = townOf(stage, { stop: () => Effect.sleep("2 seconds") })
-    await town.form("a", "b")
-    await town.get("b", start)
-    town.begin("a", (things) => things.unregister("one@a"))
-    await town.until("it closes", () => stage.lines.includes("stop Unregistered"))
-    await town.leave("a")
+    const cluster = clusterOf(stage, { stop: () => Effect.sleep("2 seconds") })
+    await cluster.form("a", "b")
+    await cluster.get("b", start)
+    cluster.begin("a", (things) => things.unregister("one@a"))
+    await cluster.until("it closes", () => stage.lines.includes("stop Unregistered"))
+    await cluster.leave("a")
     assert.include(stage.lines, "stopped Unregistered")
   }, TIMEOUT_MS)
 })
@@ -71,7 +72,7 @@ it(
   async () => {
     const stage = new Stage()
     let isBroken = false
-    const town = townOf(stage, {
+    const cluster = clusterOf(stage, {
       init: () =>
         Effect.andThen(
           Effect.acquireRelease(Effect.void, () => isBroken ? Effect.never : Effect.void),
@@ -79,14 +80,14 @@ it(
         ),
       shutdownTimeout: "1 second"
     })
-    await town.form("a", "b")
-    await town.get("b", start)
+    await cluster.form("a", "b")
+    await cluster.get("b", start)
     isBroken = true
-    await town.ask("b", (things) => things.client(Thing, "one@a").Crash({ bytes: 1 }))
-    const took = await town.until("it is given up", () => town.names("b").length === 0)
+    await cluster.ask("b", (things) => things.client(Thing, "one@a").Crash({ bytes: 1 }))
+    const took = await cluster.until("it is given up", () => cluster.names("b").length === 0)
     assert.isBelow(took, 8000)
     isBroken = false
-    await town.get("b", start)
+    await cluster.get("b", start)
   },
   TIMEOUT_MS
 )
@@ -172,43 +173,43 @@ describe("a process that saves its state and ends when it is idle", () => {
           if (reason === "Idle") yield* stop
         })
     })))
-    const town = new Town<Pages, Sworm.SwormClient<typeof Page>>({ service: Pages, layer })
-    await town.form("a", "b")
+    const cluster = new TestCluster<Pages, Sworm.SwormClient<typeof Page>>({ service: Pages, layer })
+    await cluster.form("a", "b")
     for (let visit = 1; visit <= 40; visit++) {
       const id = "ab"[visit % 2]!
-      assert.strictEqual(await town.get(id, (pages) => pages.ensure(Page, "home", {}).Visit()), visit)
+      assert.strictEqual(await cluster.get(id, (pages) => pages.ensure(Page, "home", {}).Visit()), visit)
       // the pauses cover all cases: before the process is idle, while it closes, and after that
-      await town.pass(visit * 47)
+      await cluster.pass(visit * 47)
     }
     assert.isAbove(ends.length, 10)
-    await town.until("nothing is left of it", () => town.names("a").length === 0)
+    await cluster.until("nothing is left of it", () => cluster.names("a").length === 0)
   }, TIMEOUT_MS)
 })
 
 describe("a call by ensure that no process has handled", () => {
   it("starts the process again: each call is executed once, though each handler ends the process", async () => {
     const done: Array<number> = []
-    const town = new Town<Workers, Sworm.SwormClient<typeof Worker>>(workersOf(done).app)
-    await town.form("a", "b", "c")
+    const cluster = new TestCluster<Workers, Sworm.SwormClient<typeof Worker>>(workersOf(done).app)
+    await cluster.form("a", "b", "c")
     const jobs = Array.from({ length: 30 }, (_, job) => job)
     const calls = jobs.map((job) =>
-      town.begin("abc"[job % 3]!, (workers) => workers.ensure(Worker, "one", {}).Do({ job }))
+      cluster.begin("abc"[job % 3]!, (workers) => workers.ensure(Worker, "one", {}).Do({ job }))
     )
-    for (const [job, call] of calls.entries()) assert.deepStrictEqual(await town.ended(call), Exit.succeed(job))
+    for (const [job, call] of calls.entries()) assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(job))
     assert.deepStrictEqual(done.sort((a, b) => a - b), jobs)
   }, TIMEOUT_MS)
 
   it("fails in time, after few starts, if the process ends itself each time", async () => {
     const workers = workersOf([], true)
-    const town = new Town<Workers, Sworm.SwormClient<typeof Worker>>(workers.app)
-    await town.form("a", "b")
-    const sinceMs = town.nowMs
-    const exit = await town.ask(
+    const cluster = new TestCluster<Workers, Sworm.SwormClient<typeof Worker>>(workers.app)
+    await cluster.form("a", "b")
+    const sinceMs = cluster.nowMs
+    const exit = await cluster.ask(
       "a",
       (workers) => workers.ensure(Worker, "one", {}, { timeout: "3 seconds" }).Do({ job: 1 })
     )
     assert.strictEqual(failureOf(exit), "CallError")
-    assert.isBelow(town.nowMs - sinceMs, 3500)
+    assert.isBelow(cluster.nowMs - sinceMs, 3500)
     assert.isBelow(workers.starts(), 40)
   }, TIMEOUT_MS)
 
@@ -233,10 +234,10 @@ describe("a call by ensure that no process has handled", () => {
       })),
       Layer.provide(workersOf([]).app.layer)
     )
-    const town = new Town<Fronts, Sworm.SwormClient<typeof Front>>({ service: Fronts, layer })
-    await town.form("a", "b")
+    const cluster = new TestCluster<Fronts, Sworm.SwormClient<typeof Front>>({ service: Fronts, layer })
+    await cluster.form("a", "b")
     for (const id of ["a", "a", "b", "b"]) {
-      const exit = await town.ask(id, (fronts) => fronts.ensure(Front, "one@a", {}).Ask())
+      const exit = await cluster.ask(id, (fronts) => fronts.ensure(Front, "one@a", {}).Ask())
       const error = Option.getOrThrow(Exit.findErrorOption(exit))
       assert.strictEqual(error._tag === "CallError" && error.reason, "NotRegistered")
     }

@@ -5,7 +5,7 @@ import { Membership, Placement } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import {
   nodeOf,
   Stage,
@@ -51,7 +51,7 @@ const newsNetwork = Effect.map(VirtualNetwork.make(), (network) => {
 type Node = TestNode<ThingsClient>
 
 /** Nodes `a`, `b` and `c`, of which some host the things. */
-const town = (hosts: string, options: ThingsOptions = {}) =>
+const cluster = (hosts: string, options: ThingsOptions = {}) =>
   Effect.gen(function* () {
     const { deafen, network, whileDeaf } = yield* newsNetwork
     const app = thingsOf(new Stage(), { redistribution: "passive", ...options })
@@ -94,7 +94,7 @@ describe("a node with outdated information", () => {
   test(
     "about the hosts of a sworm can register a name of it",
     Effect.gen(function* () {
-      const { c, deafen, host, whileDeaf } = yield* town("")
+      const { c, deafen, host, whileDeaf } = yield* cluster("")
       const name = yield* nameAt(c, "a")
       deafen("a")
       yield* host(c)
@@ -106,7 +106,7 @@ describe("a node with outdated information", () => {
   test(
     "about a quorum that has been reached can register a name",
     Effect.gen(function* () {
-      const { c, deafen, host, whileDeaf } = yield* town("a", { placement: Placement.quorum(2) })
+      const { c, deafen, host, whileDeaf } = yield* cluster("a", { placement: Placement.quorum(2) })
       const name = yield* nameAt(c, "a")
       deafen("a")
       yield* host(c)
@@ -118,7 +118,7 @@ describe("a node with outdated information", () => {
   test(
     "about other hosts of a sworm shows where a name of it belongs",
     Effect.gen(function* () {
-      const { c, deafen, host, whileDeaf } = yield* town("b", { placement: Placement.pin(() => "c") })
+      const { c, deafen, host, whileDeaf } = yield* cluster("b", { placement: Placement.pin(() => "c") })
       const name = yield* nameAt(c, "a")
       deafen("b")
       yield* host(c)
@@ -130,7 +130,7 @@ describe("a node with outdated information", () => {
   test(
     "about a full node starts a refused process on the next one",
     Effect.gen(function* () {
-      const { b, c, deafen, whileDeaf } = yield* town("abc", { maxChildren: 2 })
+      const { b, c, deafen, whileDeaf } = yield* cluster("abc", { maxChildren: 2 })
       const name = yield* nameAt(c, "a", "@b")
       deafen("a")
       for (const ending of ["-1@b", "-2@b"]) {
@@ -144,7 +144,7 @@ describe("a node with outdated information", () => {
   test(
     "about a full node hands a refused process to the next one when it leaves, with its state",
     Effect.gen(function* () {
-      const { a, b, c, deafen, whileDeaf } = yield* town("abc", { maxChildren: 2 })
+      const { a, b, c, deafen, whileDeaf } = yield* cluster("abc", { maxChildren: 2 })
       yield* b.things.register("one@a", Thing, { start: 1 })
       yield* c.things.client(Thing, "one@a").Add({ by: 1 })
       deafen("a")
@@ -160,7 +160,7 @@ describe("a node with outdated information", () => {
   test(
     "about an alias that a process has given up can give it to the next",
     Effect.gen(function* () {
-      const { b, c, deafen, whileDeaf } = yield* town("b")
+      const { b, c, deafen, whileDeaf } = yield* cluster("b")
       const alias = yield* nameAt(c, "a")
       yield* c.things.register("first", Thing, { start: 1 })
       yield* c.things.alias(alias, "first")
@@ -175,7 +175,7 @@ describe("a node with outdated information", () => {
   test(
     "about a process that has ended can start the next of its name",
     Effect.gen(function* () {
-      const { a, c, agree, deafen, host, whileDeaf } = yield* town("ab")
+      const { a, c, agree, deafen, host, whileDeaf } = yield* cluster("ab")
       const name = yield* nameAt(a, "a", "@c")
       yield* a.things.register(name, Thing, { start: 1 })
       yield* host(c)
@@ -207,11 +207,13 @@ describe("a node that has just joined", () => {
       )
       // registers before the node knows any other
       const eager = Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(registering)), layer)
-      const town = new Town((id) => ({ service, layer: id === "c" ? eager : service.layerClient }), { weather })
-      town.start("a", "b")
-      await town.until("they are one cluster", () => ["a", "b"].every((id) => town.syncedOn(id).length === 2))
-      town.start("c")
-      await town.until("all have ended", () => ends.length === names.length)
+      const cluster = new TestCluster((id) => ({ service, layer: id === "c" ? eager : service.layerClient }), {
+        weather
+      })
+      cluster.start("a", "b")
+      await cluster.until("they are one cluster", () => ["a", "b"].every((id) => cluster.syncedOn(id).length === 2))
+      cluster.start("c")
+      await cluster.until("all have ended", () => ends.length === names.length)
       assert.deepStrictEqual([...new Set(ends)], ["registered"])
     }
   }, TIMEOUT_MS)
@@ -219,16 +221,16 @@ describe("a node that has just joined", () => {
 
 describe("a node that has no connection to another yet", () => {
   it("moves a process there if a node asks that has one", async () => {
-    const town = new Town(thingsOf(new Stage()), { settings: { preset: "wan" } })
-    await town.form("a", "b")
-    await town.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
-    town.world.network.partition(["b"], ["c"])
-    town.start("c")
-    await town.until("a knows c", () => town.syncedOn("a").includes("c"))
-    assert.strictEqual(town.status("b", "c"), undefined)
-    const moving = town.moving("one@b", "c", "a")
-    await town.until("b has heard of c", () => town.status("b", "c") !== undefined)
-    town.world.network.heal()
-    assert.isTrue(Exit.isSuccess(await town.ended(moving)))
+    const cluster = new TestCluster(thingsOf(new Stage()), { settings: { preset: "wan" } })
+    await cluster.form("a", "b")
+    await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
+    cluster.world.network.partition(["b"], ["c"])
+    cluster.start("c")
+    await cluster.until("a knows c", () => cluster.syncedOn("a").includes("c"))
+    assert.strictEqual(cluster.status("b", "c"), undefined)
+    const moving = cluster.moving("one@b", "c", "a")
+    await cluster.until("b has heard of c", () => cluster.status("b", "c") !== undefined)
+    cluster.world.network.heal()
+    assert.isTrue(Exit.isSuccess(await cluster.ended(moving)))
   }, TIMEOUT_MS)
 })

@@ -2,33 +2,43 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Placement } from "@sworm/sworm"
-import { failureOf, Town, type TownOptions } from "../testCluster.ts"
+import { failureOf, TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const townOf = (options: TownOptions = {}, stage = new Stage(), placement?: Placement.Placement): Town<Things> =>
-  new Town(thingsOf(stage, { redistribution: "passive", ...(placement === undefined ? {} : { placement }) }), options)
+const clusterOf = (
+  options: TestClusterOptions = {},
+  stage = new Stage(),
+  placement?: Placement.Placement
+): TestCluster<Things> =>
+  new TestCluster(
+    thingsOf(stage, { redistribution: "passive", ...(placement === undefined ? {} : { placement }) }),
+    options
+  )
 
 describe("[H12] a repeated registration request", () => {
   it("[H12] fails with Unregistered if the name has ended meanwhile, and doesn't start it again", async () => {
     const stage = new Stage()
-    const town = new Town<Things>(
+    const cluster = new TestCluster<Things>(
       thingsOf(stage, { redistribution: "passive", init: () => stage.pass("the door") }),
       { weather: { delay: { minMs: 1, maxMs: 3 } } }
     )
-    await town.form("a", "b", "c")
-    const name = town.nameAt("b", (n) => `one ${n}@a`)
-    const asking = town.begin("c", (things) => things.register(name, Thing, { start: 0 }))
-    await town.until("it is being started", () => stage.count(`init ${name}`) === 1)
-    town.world.network.partition(["c"], ["a", "b"])
-    await town.pass(100)
+    await cluster.form("a", "b", "c")
+    const name = cluster.nameAt("b", (n) => `one ${n}@a`)
+    const asking = cluster.begin("c", (things) => things.register(name, Thing, { start: 0 }))
+    await cluster.until("it is being started", () => stage.count(`init ${name}`) === 1)
+    cluster.world.network.partition(["c"], ["a", "b"])
+    await cluster.pass(100)
     Effect.runSync(stage.open("the door"))
-    await town.until("it runs", () => town.running("a").length === 1 && town.whereis("b", name) === "a")
-    await town.get("b", (things) => things.unregister(name))
-    await town.until("they think c dead", () => town.status("a", "c") === "dead" && town.status("b", "c") === "dead")
-    await town.heal()
-    const exit = await town.ended(asking)
+    await cluster.until("it runs", () => cluster.running("a").length === 1 && cluster.whereis("b", name) === "a")
+    await cluster.get("b", (things) => things.unregister(name))
+    await cluster.until(
+      "they think c dead",
+      () => cluster.status("a", "c") === "dead" && cluster.status("b", "c") === "dead"
+    )
+    await cluster.heal()
+    const exit = await cluster.ended(asking)
     assert.strictEqual(failureOf(exit), "Unregistered")
-    await town.always("it stays ended", () => town.running().length === 0, 3000)
+    await cluster.always("it stays ended", () => cluster.running().length === 0, 3000)
     assert.strictEqual(stage.count(`init ${name}`), 1)
   }, TIMEOUT_MS)
 })
@@ -43,27 +53,27 @@ describe("[H15] a former registrar", () => {
       (_, candidates, context) => candidates.find(({ id }) => id === (context?.caller === "c" ? "b" : "a"))
     )
     const app = thingsOf(stage, { redistribution: "passive", placement, init: () => stage.pass("the door") })
-    const town = new Town<Things>(app, { seed })
-    await town.form("a", "b", "c")
+    const cluster = new TestCluster<Things>(app, { seed })
+    await cluster.form("a", "b", "c")
     // c can send to all nodes, and receives nothing
-    for (const id of ["a", "b", "d"]) town.world.network.cut(id, "c")
-    town.start("d")
-    await town.until("d takes part", () => ["a", "b", "d"].every((id) => town.candidates(id).includes("d")))
+    for (const id of ["a", "b", "d"]) cluster.world.network.cut(id, "c")
+    cluster.start("d")
+    await cluster.until("d takes part", () => ["a", "b", "d"].every((id) => cluster.candidates(id).includes("d")))
     const names = Array.from({ length: 200 }, (_, i) => `n${i}`)
-      .filter((name) => town.registrar("c", name) === "b" && town.registrar("a", name) === "d")
+      .filter((name) => cluster.registrar("c", name) === "b" && cluster.registrar("a", name) === "d")
       .slice(0, 10)
     assert.isNotEmpty(names)
     const register = (id: string) =>
-      names.map((name) => town.begin(id, (things) => things.register(name, Thing, { start: 0 })))
+      names.map((name) => cluster.begin(id, (things) => things.register(name, Thing, { start: 0 })))
     const first = register("a")
-    await town.until("they are being started", () => names.every((name) => stage.count(`init ${name}`) === 1))
+    await cluster.until("they are being started", () => names.every((name) => stage.count(`init ${name}`) === 1))
     const second = register("c")
-    await town.pass(200)
+    await cluster.pass(200)
     for (const name of names) assert.strictEqual(stage.count(`init ${name}`), 1, name)
-    town.world.network.heal()
+    cluster.world.network.heal()
     Effect.runSync(stage.open("the door"))
     for (const [i, name] of names.entries()) {
-      const pair = [await town.ended(first[i]!), await town.ended(second[i]!)]
+      const pair = [await cluster.ended(first[i]!), await cluster.ended(second[i]!)]
       assert.strictEqual(pair.filter(Exit.isSuccess).length, 1, name)
       assert.strictEqual(stage.count(`init ${name}`), 1, name)
     }
@@ -71,18 +81,18 @@ describe("[H15] a former registrar", () => {
 
   it("[H15] that doesn't know the end of a name lets the next registration have it", async () => {
     const placement = Placement.make("on a", (_, candidates) => candidates.find(({ id }) => id === "a"))
-    const town = townOf({}, new Stage(), placement)
-    await town.form("a", "b", "c")
-    const names = Array.from({ length: 200 }, (_, i) => `n${i}`).filter((name) => town.registrar("a", name) === "b")
-    for (const name of names) await town.get("a", (things) => things.register(name, Thing, { start: 0 }))
-    await town.form("d")
-    const passed = names.filter((name) => town.registrar("a", name) === "d").slice(0, 5)
+    const cluster = clusterOf({}, new Stage(), placement)
+    await cluster.form("a", "b", "c")
+    const names = Array.from({ length: 200 }, (_, i) => `n${i}`).filter((name) => cluster.registrar("a", name) === "b")
+    for (const name of names) await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))
+    await cluster.form("d")
+    const passed = names.filter((name) => cluster.registrar("a", name) === "d").slice(0, 5)
     assert.isNotEmpty(passed)
-    town.world.network.cut("a", "b")
+    cluster.world.network.cut("a", "b")
     for (const name of passed) {
-      await town.get("a", (things) => things.unregister(name))
-      assert.strictEqual(town.whereis("b", name), "a", "it has not heard of it")
-      await town.get("c", (things) => things.register(name, Thing, { start: 1 }))
+      await cluster.get("a", (things) => things.unregister(name))
+      assert.strictEqual(cluster.whereis("b", name), "a", "it has not heard of it")
+      await cluster.get("c", (things) => things.register(name, Thing, { start: 1 }))
     }
   }, TIMEOUT_MS)
 })
@@ -94,20 +104,20 @@ describe("[H14] a registrar that doesn't see its own registration yet", () => {
     async (seed) => {
       const stage = new Stage()
       // far too short for anybody to be thought dead
-      const town = townOf({ seed, settings: { preset: "wan" } }, stage, Placement.leastLoaded)
-      await town.form("a", "b", "c")
-      town.world.network.change({ delay: { minMs: 1, maxMs: 60 }, loss: 0.25, reordering: 0.3 })
+      const cluster = clusterOf({ seed, settings: { preset: "wan" } }, stage, Placement.leastLoaded)
+      await cluster.form("a", "b", "c")
+      cluster.world.network.change({ delay: { minMs: 1, maxMs: 60 }, loss: 0.25, reordering: 0.3 })
       const names = Array.from({ length: 100 }, (_, i) => `n${i}`)
       const asking = []
       for (const name of names) {
-        const ask = (id: string) => town.begin(id, (things) => things.register(name, Thing, { start: 0 }))
+        const ask = (id: string) => cluster.begin(id, (things) => things.register(name, Thing, { start: 0 }))
         asking.push([ask("a"), ask("b"), ask("c"), ask("a"), ask("b"), ask("c")])
-        await town.pass(20)
+        await cluster.pass(20)
       }
-      town.world.network.change({ delay: { minMs: 1, maxMs: 5 } })
+      cluster.world.network.change({ delay: { minMs: 1, maxMs: 5 } })
       for (const [i, name] of names.entries()) {
         const exits = []
-        for (const one of asking[i]!) exits.push(await town.ended(one))
+        for (const one of asking[i]!) exits.push(await cluster.ended(one))
         assert.isAtMost(exits.filter(Exit.isSuccess).length, 1, name)
         assert.isAtMost(stage.count(`init ${name}`), 1, name)
       }

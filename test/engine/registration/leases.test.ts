@@ -6,25 +6,25 @@ import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { NO_EXTRAS } from "../../../src/protocol/rules/claimExtras.ts"
 import { Leases } from "../../../src/registration/leases.ts"
 import { claim } from "../../protocol/support.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Where a name was taken over it stays. */
-const townOf = (): Town<Things> => new Town(thingsOf(new Stage(), { redistribution: "passive" }))
+const clusterOf = (): TestCluster<Things> => new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
 
 /** Registers it on a, with a lease, and gives it a state that its start has not. */
-const leased = async (town: Town<Things>, leaseMs: number): Promise<void> => {
-  await town.form("a", "b", "c")
-  await town.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { lease: leaseMs }))
-  await town.get("b", (things) => things.client(Thing, "one@a").Add({ by: 5 }))
+const leased = async (cluster: TestCluster<Things>, leaseMs: number): Promise<void> => {
+  await cluster.form("a", "b", "c")
+  await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { lease: leaseMs }))
+  await cluster.get("b", (things) => things.client(Thing, "one@a").Add({ by: 5 }))
 }
 
 /** Renews the name on this node until that fails. */
-const renewing = (town: Town<Things>, id: string): Simulation.Running<never, unknown> =>
-  town.begin(id, (things) => Effect.forever(Effect.andThen(things.renew("one@a"), Effect.sleep(300))))
+const renewing = (cluster: TestCluster<Things>, id: string): Simulation.Running<never, unknown> =>
+  cluster.begin(id, (things) => Effect.forever(Effect.andThen(things.renew("one@a"), Effect.sleep(300))))
 
-const state = (town: Town<Things>, id: string): Promise<number> =>
-  town.get(id, (things) => things.client(Thing, "one@a").Get())
+const state = (cluster: TestCluster<Things>, id: string): Promise<number> =>
+  cluster.get(id, (things) => things.client(Thing, "one@a").Get())
 
 describe("the end of a lease", () => {
   const held = claim(1, ["1/1/a"], { merged: ["1@1/b"], extras: { ...NO_EXTRAS, leaseMs: 100 } })
@@ -52,73 +52,76 @@ describe("the end of a lease", () => {
 
 describe("a lease that is renewed in time", () => {
   it("[R3] continues on one side of a split if it has lapsed on the other", async () => {
-    const town = townOf()
-    await leased(town, 2000)
-    const renewals = renewing(town, "b")
-    await town.part(["a", "b"], ["c"])
-    await town.until("the other side has taken it over", () => town.running("c").length === 1)
-    await town.until("there nobody renews it", () => town.running("c").length === 0)
-    await town.heal()
-    await town.untilLasting(
+    const cluster = clusterOf()
+    await leased(cluster, 2000)
+    const renewals = renewing(cluster, "b")
+    await cluster.part(["a", "b"], ["c"])
+    await cluster.until("the other side has taken it over", () => cluster.running("c").length === 1)
+    await cluster.until("there nobody renews it", () => cluster.running("c").length === 0)
+    await cluster.heal()
+    await cluster.untilLasting(
       "all see it where it was",
-      () => ["a", "b", "c"].every((id) => town.whereis(id, "one@a") === "a")
+      () => ["a", "b", "c"].every((id) => cluster.whereis(id, "one@a") === "a")
     )
     assert.isUndefined(renewals.exit, "it could be renewed all the while")
-    assert.strictEqual(await state(town, "c"), 5)
+    assert.strictEqual(await state(cluster, "c"), 5)
   }, TIMEOUT_MS)
 
   it("[R3] continues if a node that was suspended finds its own copy of it lapsed", async () => {
-    const town = townOf()
-    await leased(town, 2000)
-    town.world.hold("a", true)
-    const renewals = renewing(town, "c")
-    await town.until("another has taken it over", () => town.running("b", "c").length === 1)
-    await town.pass(1000)
-    town.world.hold("a", false)
-    await town.until("they are one cluster", () => town.isTogether())
-    await town.untilLasting("one copy is left", () => town.running().length === 1 && town.isAgreed())
+    const cluster = clusterOf()
+    await leased(cluster, 2000)
+    cluster.world.hold("a", true)
+    const renewals = renewing(cluster, "c")
+    await cluster.until("another has taken it over", () => cluster.running("b", "c").length === 1)
+    await cluster.pass(1000)
+    cluster.world.hold("a", false)
+    await cluster.until("they are one cluster", () => cluster.isTogether())
+    await cluster.untilLasting("one copy is left", () => cluster.running().length === 1 && cluster.isAgreed())
     assert.isUndefined(renewals.exit, "it could be renewed all the while")
   }, TIMEOUT_MS)
 
   it("[R7] starts again when two copies have merged, since either may have been renewed", async () => {
-    const town = townOf()
+    const cluster = clusterOf()
     const leaseMs = 30_000
-    await leased(town, leaseMs)
-    await town.part(["a", "b"], ["c"])
-    await town.until("the other side has taken it over", () => town.running("c").length === 1)
-    await town.pass(leaseMs - 6000)
-    await town.get("b", (things) => things.renew("one@a"))
-    await town.heal()
-    await town.until("one copy is left, the one that nobody has renewed", () => town.running().join() === "one@a on c")
-    await town.always("it is there", () => town.whereis("a", "one@a") === "c", leaseMs - 10_000)
-    await town.until("and ends, for nobody renews it any more", () => town.running().length === 0)
+    await leased(cluster, leaseMs)
+    await cluster.part(["a", "b"], ["c"])
+    await cluster.until("the other side has taken it over", () => cluster.running("c").length === 1)
+    await cluster.pass(leaseMs - 6000)
+    await cluster.get("b", (things) => things.renew("one@a"))
+    await cluster.heal()
+    await cluster.until(
+      "one copy is left, the one that nobody has renewed",
+      () => cluster.running().join() === "one@a on c"
+    )
+    await cluster.always("it is there", () => cluster.whereis("a", "one@a") === "c", leaseMs - 10_000)
+    await cluster.until("and ends, for nobody renews it any more", () => cluster.running().length === 0)
   }, TIMEOUT_MS)
 })
 
 it("a lease that nobody renews ends, also on a node that is suspended again and again", async () => {
-  const town = townOf()
-  await leased(town, 10_000)
+  const cluster = clusterOf()
+  await leased(cluster, 10_000)
   for (let i = 0; i < 6; i++) {
-    town.world.hold("a", true)
-    await town.pass(1200)
-    town.world.hold("a", false)
-    await town.pass(3000)
+    cluster.world.hold("a", true)
+    await cluster.pass(1200)
+    cluster.world.hold("a", false)
+    await cluster.pass(3000)
   }
-  assert.deepStrictEqual(town.running(), [])
+  assert.deepStrictEqual(cluster.running(), [])
 }, TIMEOUT_MS)
 
 it(
   "[R3] [H12] a name that was unregistered on the other side of a split ends, whether it was renewed or not",
   async () => {
-    const town = townOf()
-    await leased(town, 2000)
-    const renewals = renewing(town, "b")
-    await town.part(["a", "b"], ["c"])
-    await town.until("the other side has taken it over", () => town.running("c").length === 1)
-    await town.get("c", (things) => things.unregister("one@a"))
-    await town.heal()
-    await town.until("it has ended", () => town.running().length === 0 && town.names("b").length === 0)
-    await town.until("nor can it be renewed", () => renewals.exit !== undefined)
+    const cluster = clusterOf()
+    await leased(cluster, 2000)
+    const renewals = renewing(cluster, "b")
+    await cluster.part(["a", "b"], ["c"])
+    await cluster.until("the other side has taken it over", () => cluster.running("c").length === 1)
+    await cluster.get("c", (things) => things.unregister("one@a"))
+    await cluster.heal()
+    await cluster.until("it has ended", () => cluster.running().length === 0 && cluster.names("b").length === 0)
+    await cluster.until("nor can it be renewed", () => renewals.exit !== undefined)
   },
   TIMEOUT_MS
 )

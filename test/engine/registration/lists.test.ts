@@ -6,7 +6,7 @@ import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Method } from "../../../src/requests/table.ts"
 import { beginEach } from "../../../src/util/beginEach.ts"
 import { countProcess } from "../../../src/util/effectInternals.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const NAMES = Array.from({ length: 60 }, (_, i) => `${i}@${i % 2 === 0 ? "b" : "c"}`)
@@ -20,11 +20,11 @@ const ABOUT_NAMES: ReadonlySet<number> = new Set([
   Method.ended.number
 ])
 
-const townOf = async () => {
-  const town = new Town(thingsOf(new Stage(), { redistribution: "passive" }))
-  await town.form("a", "b", "c")
+const clusterOf = async () => {
+  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+  await cluster.form("a", "b", "c")
   let asked: Array<number> = []
-  town.world.network.trace(({ body, channel, from }) => {
+  cluster.world.network.trace(({ body, channel, from }) => {
     if (channel !== Channel.request || from !== "a") return
     for (const message of (msgpack.decode(body) as ReadonlyArray<unknown>).slice(1)) {
       const [kind, , method] = message as ReadonlyArray<unknown>
@@ -37,17 +37,17 @@ const townOf = async () => {
     asked = []
     return now.sort((x, y) => x - y)
   }
-  return { newlyAsked, town }
+  return { newlyAsked, cluster }
 }
 
 describe("a request about many names", { timeout: TIMEOUT_MS }, () => {
   it("is sent once to each node", async () => {
-    const { newlyAsked, town } = await townOf()
-    const registered = await town.get("a", (things) => things.registerAll(Thing, wanted))
+    const { newlyAsked, cluster } = await clusterOf()
+    const registered = await cluster.get("a", (things) => things.registerAll(Thing, wanted))
     assert.isTrue(registered.every(({ exit }) => Exit.isSuccess(exit)))
     assert.deepStrictEqual(newlyAsked(), [Method.registerAll.number, Method.registerAll.number])
-    await town.until("all know all", () => town.isAgreed())
-    const ended = await town.get("a", (things) => things.unregisterAll(NAMES))
+    await cluster.until("all know all", () => cluster.isAgreed())
+    const ended = await cluster.get("a", (things) => things.unregisterAll(NAMES))
     assert.isTrue(ended.every(({ exit }) => Exit.isSuccess(exit)))
     const asked = newlyAsked()
     assert.deepStrictEqual(asked.filter((method) => method !== Method.ended.number), [
@@ -58,26 +58,26 @@ describe("a request about many names", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("has the form that all releases know if it is about one name", async () => {
-    const { newlyAsked, town } = await townOf()
-    const one = town.nameAt("b", (n) => `one ${n}@b`)
-    await town.get("a", (things) => things.registerAll(Thing, [{ name: one, args: { start: 0 } }]))
-    await town.until("all know it", () => town.isAgreed())
-    await town.get("a", (things) => things.unregisterAll([one]))
+    const { newlyAsked, cluster } = await clusterOf()
+    const one = cluster.nameAt("b", (n) => `one ${n}@b`)
+    await cluster.get("a", (things) => things.registerAll(Thing, [{ name: one, args: { start: 0 } }]))
+    await cluster.until("all know it", () => cluster.isAgreed())
+    await cluster.get("a", (things) => things.unregisterAll([one]))
     assert.deepStrictEqual(newlyAsked(), [Method.register.number, Method.unregister.number])
   })
 
   it("ends the current registration of a name whose change the caller doesn't know yet", async () => {
-    const { town } = await townOf()
-    const name = town.nameAt("b", (n) => `one ${n}@b`)
-    await town.get("b", (things) => things.register(name, Thing, { start: 0 }))
-    await town.until("all know it", () => town.isAgreed())
+    const { cluster } = await clusterOf()
+    const name = cluster.nameAt("b", (n) => `one ${n}@b`)
+    await cluster.get("b", (things) => things.register(name, Thing, { start: 0 }))
+    await cluster.until("all know it", () => cluster.isAgreed())
     // changes of b reach a late
-    town.world.network.change({ delay: { minMs: 40, maxMs: 40 } })
-    await town.get("b", (things) => things.unregister(name))
-    await town.get("b", (things) => things.register(name, Thing, { start: 1 }))
-    const [outcome] = await town.get("a", (things) => things.unregisterAll([name]))
+    cluster.world.network.change({ delay: { minMs: 40, maxMs: 40 } })
+    await cluster.get("b", (things) => things.unregister(name))
+    await cluster.get("b", (things) => things.register(name, Thing, { start: 1 }))
+    const [outcome] = await cluster.get("a", (things) => things.unregisterAll([name]))
     assert.isTrue(Exit.isSuccess(outcome!.exit))
-    await town.until("nobody has it", () => town.running().length === 0 && town.isAgreed())
+    await cluster.until("nobody has it", () => cluster.running().length === 0 && cluster.isAgreed())
   })
 })
 

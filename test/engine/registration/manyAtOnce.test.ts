@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, nodeOf, Stage, Thing, thingsOf, until } from "../support.ts"
+import { nodeOf, Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 
 const NAMES = Array.from({ length: 300 }, (_, at) => `${at % 10 === 0 ? "watched" : "thing"}-${at}@a`)
 const WATCHED = NAMES.filter((name) => name.startsWith("watched"))
@@ -19,7 +19,7 @@ const collect = <A, E, R>(stream: Stream.Stream<A, E, R>) =>
 describe("many names at once", () => {
   itVirtual("are counted, found, told to watchers, called, changed and taken over", () =>
     Effect.gen(function* () {
-      const { a, add, b, network } = yield* cluster(thingsOf(new Stage()), ["a", "b"])
+      const { a, add, b, network } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       const changes = yield* collect(b.registry.changes)
       const watched = yield* collect(b.things.watch({ prefix: "watched" }))
       const monitored = yield* collect(b.things.monitor("thing-7@a"))

@@ -2,12 +2,12 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, Stage, Thing, thingsOf, until } from "../support.ts"
+import { Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 
 describe("a process", () => {
   itVirtual("can be in many groups and have many names, and exceeding the limit fails without further effect", () => {
     const test = Effect.gen(function* () {
-      const { a, b } = yield* cluster(thingsOf(new Stage()), ["a", "b"])
+      const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       yield* a.things.register("one@a", Thing, { start: 1 })
       const long = (i: number): string => `${i}-`.padEnd(512, "x")
       const fill = (add: (text: string) => Effect.Effect<unknown, unknown>) =>

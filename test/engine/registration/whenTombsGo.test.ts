@@ -8,54 +8,55 @@ import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { decodeSync, encodeSync } from "../../../adapters/gossip/frames.ts"
 import type { Peer, Transport } from "../../../src/Transport.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const townOf = (): Town<Things> =>
-  new Town(thingsOf(new Stage(), { redistribution: "passive" }), { settings: { tombAge: "1 second" } })
+const clusterOf = (): TestCluster<Things> =>
+  new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), { settings: { tombAge: "1 second" } })
 
-const tombsAt = (town: Town<Things>, id: string) =>
-  town.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)?.tombs
+const tombsAt = (cluster: TestCluster<Things>, id: string) =>
+  cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)?.tombs
 
 describe("a tombstone", () => {
   it("[R10] [H4] is kept, however old, until all nodes have it, also those that are declared dead", async () => {
-    const town = townOf()
-    await town.form("a", "b", "c")
-    await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
-    await town.until("all know it", () => ["b", "c"].every((id) => town.whereis(id, "one@a") === "a"))
-    await town.part(["a", "b"], ["c"])
-    await town.until("c runs it too", () => town.running("c").length === 1)
-    await town.get("a", (things) => things.unregister("one@a"))
-    await town.pass(60_000)
-    await town.heal()
-    const isGone = () => town.running().length === 0 && ["a", "b", "c"].every((id) => town.names(id).length === 0)
-    await town.until("c's copy ends", isGone)
-    await town.always("nobody has it any more", isGone, 5000)
-    await town.until("then it goes", () => ["a", "b", "c"].every((id) => tombsAt(town, id) === 0))
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c")
+    await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+    await cluster.until("all know it", () => ["b", "c"].every((id) => cluster.whereis(id, "one@a") === "a"))
+    await cluster.part(["a", "b"], ["c"])
+    await cluster.until("c runs it too", () => cluster.running("c").length === 1)
+    await cluster.get("a", (things) => things.unregister("one@a"))
+    await cluster.pass(60_000)
+    await cluster.heal()
+    const isGone = () => cluster.running().length === 0 && ["a", "b", "c"].every((id) => cluster.names(id).length === 0)
+    await cluster.until("c's copy ends", isGone)
+    await cluster.always("nobody has it any more", isGone, 5000)
+    await cluster.until("then it goes", () => ["a", "b", "c"].every((id) => tombsAt(cluster, id) === 0))
   }, TIMEOUT_MS)
 
   it("[R10] [H5] leaves its epoch when it is dropped: the next process of its name has a higher one", async () => {
-    const town = townOf()
-    await town.form("a", "b")
-    const register = async () => (await town.get("b", (things) => things.register("one@a", Thing, { start: 0 }))).epoch
+    const cluster = clusterOf()
+    await cluster.form("a", "b")
+    const register = async () =>
+      (await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }))).epoch
     const first = await register()
-    await town.ask("b", (things) => things.client(Thing, "one@a").Crash({ bytes: 1 }))
-    await town.until("it has been restarted", () => (town.epoch("b", "one@a") ?? 0) > first)
-    const last = town.epoch("b", "one@a")!
-    await town.get("a", (things) => things.unregister("one@a"))
-    await town.until("nothing of it is left", () => ["a", "b"].every((id) => tombsAt(town, id) === 0))
+    await cluster.ask("b", (things) => things.client(Thing, "one@a").Crash({ bytes: 1 }))
+    await cluster.until("it has been restarted", () => (cluster.epoch("b", "one@a") ?? 0) > first)
+    const last = cluster.epoch("b", "one@a")!
+    await cluster.get("a", (things) => things.unregister("one@a"))
+    await cluster.until("nothing of it is left", () => ["a", "b"].every((id) => tombsAt(cluster, id) === 0))
     assert.isAbove(await register(), last)
   }, TIMEOUT_MS)
 
   it("[R10] is dropped with thousands of others, which take several slices", async () => {
-    const town = townOf()
-    await town.form("a", "b")
+    const cluster = clusterOf()
+    await cluster.form("a", "b")
     const names = Array.from({ length: 2000 }, (_, at) => `thing-${at}@a`)
-    await town.get("a", (things) => things.registerAll(Thing, names.map((name) => ({ name, args: { start: 0 } }))))
-    await town.get("a", (things) => things.unregisterAll(names))
-    assert.strictEqual(tombsAt(town, "a"), names.length)
-    await town.until("none is left", () => ["a", "b"].every((id) => tombsAt(town, id) === 0))
-    assert.deepStrictEqual(town.running(), [])
+    await cluster.get("a", (things) => things.registerAll(Thing, names.map((name) => ({ name, args: { start: 0 } }))))
+    await cluster.get("a", (things) => things.unregisterAll(names))
+    assert.strictEqual(tombsAt(cluster, "a"), names.length)
+    await cluster.until("none is left", () => ["a", "b"].every((id) => tombsAt(cluster, id) === 0))
+    assert.deepStrictEqual(cluster.running(), [])
   }, TIMEOUT_MS)
 })
 

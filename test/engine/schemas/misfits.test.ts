@@ -5,7 +5,7 @@ import { Effect, Exit, Layer, Logger, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm, type SwormError } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, steer, until } from "../support.ts"
+import { startCluster, steer, until } from "../support.ts"
 
 const Desk = Process.make("Desk", {
   state: Schema.Int,
@@ -55,7 +55,7 @@ const app = { service: Service, layer: Layer.provide(Service.layer, implementati
 const office = Effect.gen(function* () {
   const log: Array<string> = []
   const logger = Logger.make(({ message }) => void log.push(String(message)))
-  const { a, b } = yield* Effect.provide(cluster(app, ["a", "b"]), Logger.layer([logger]))
+  const { a, b } = yield* Effect.provide(startCluster(app, ["a", "b"]), Logger.layer([logger]))
   yield* a.things.register("desk@b", Desk, {})
   return { here: b.things.client(Desk, "desk@b"), there: a.things.client(Desk, "desk@b"), a, log }
 })

@@ -8,7 +8,7 @@ import { plainCodec } from "../../../src/schemas/plainCodec.ts"
 import { plainSchema } from "../../../src/schemas/plainSchema.ts"
 import { makeKeys } from "../../../src/calls/keys.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, steer } from "../support.ts"
+import { startCluster, steer } from "../support.ts"
 
 const Id = Schema.Struct({ id: Schema.Int })
 const Named = Schema.Struct({ id: Schema.Int, name: Schema.String })
@@ -204,7 +204,7 @@ describe("unions with similar members", () => {
     const app = { service: Benches, layer: Layer.provide(Benches.layer, implementation) }
     const named = (id: number) => ({ id, name: `part ${id}` })
     const test = Effect.gen(function* () {
-      const { a, b } = yield* cluster(app, ["a", "b"])
+      const { a, b } = yield* startCluster(app, ["a", "b"])
       yield* a.things.register("bench@b", Bench, { first: named(1) })
       const there = a.things.client(Bench, "bench@b")
       const here = b.things.client(Bench, "bench@b")

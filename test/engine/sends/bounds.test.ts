@@ -20,7 +20,7 @@ describe("a full outbox", () => {
   it("undoes the turn of a call with Overloaded, and of a cast with a warning, and crashes nobody", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `1000* >${BO} wait door`)
-    await bank.town.get("a", (names) => names.cast(Account, ADA, "Do", { steps: ["+debit", `>${CY} +1`] }))
+    await bank.cluster.get("a", (names) => names.cast(Account, ADA, "Do", { steps: ["+debit", `>${CY} +1`] }))
     await bank.warns("a", 'A turn of "ada@a" of "Bank" is undone')
     assert.match(textOf(await bank.do("a", ADA, "+debit", `>${CY} +1`)), /Overloaded.*1000 pending sends/s)
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.told("Crashed")], [[], 0])
@@ -29,7 +29,7 @@ describe("a full outbox", () => {
   it("leaves no answer of a keyed call whose handler has gone on", async () => {
     const bank = await filled({ run: () => Effect.never })
     const pay = () =>
-      bank.town.ask("a", (names) => names.client(Account, ADA).Pay({ steps: [`try >${CY} ${padding(4)}`] }))
+      bank.cluster.ask("a", (names) => names.client(Account, ADA).Pay({ steps: [`try >${CY} ${padding(4)}`] }))
     assert.match(textOf(await pay()), /Overloaded/)
     assert.match(textOf(await pay()), /Overloaded/)
   })
@@ -69,7 +69,7 @@ describe("a turn with more sends than any outbox holds", () => {
   it("fails with Encoding, and changes nothing", async () => {
     const bank = await openAlone()
     for (const sends of [`1001* >${BO} +1`, `5* >${BO} ${padding(250)}`]) {
-      const error = await bank.town.get(
+      const error = await bank.cluster.get(
         "a",
         (names) => Effect.flip(names.client(Account, ADA).Do({ steps: ["+debit", sends] }))
       )
@@ -122,7 +122,7 @@ describe("a receiver with 1,000 senders on record", () => {
       }))
     await bank.done("a", BO, "code crowd")
     await bank.done("a", ADA, `>${BO} +1`)
-    await bank.town.always("it waits", () => bank.count("+1") === 0, 20)
+    await bank.cluster.always("it waits", () => bank.count("+1") === 0, 20)
     await bank.begins("+1")
   })
 })
@@ -132,7 +132,7 @@ describe.each(backends)("on %s", (backend) => {
     const bank = await openAlone(backend)
     const transfer = async (): Promise<void> => {
       await bank.done("a", ADA, `>${BO} sleep 0`)
-      await bank.town.pass(500)
+      await bank.cluster.pass(500)
     }
     await transfer()
     bank.written.length = 0
@@ -146,7 +146,7 @@ describe.each(backends)("on %s", (backend) => {
     const writesOf = async (sendsNothing: boolean) => {
       const bank = await openAlone(backend, { sendsNothing })
       for (const name of [ADA, BO, ADA]) await bank.done("a", name, "+line")
-      await bank.town.pass(10_000)
+      await bank.cluster.pass(10_000)
       assert.notInclude(new TextDecoder().decode(bank.snapshot(ADA)), "sends")
       return bank.written
     }
@@ -160,9 +160,9 @@ it("both ends lose their marks when a transfer is settled, and write no more", a
   const bank = await openAlone()
   const dueOf = () => Effect.runSync(bank.stores.names.read("Bank", [ADA, BO])).map((one) => one?.dueMs !== undefined)
   await bank.done("a", ADA, `>${BO} +1`)
-  await bank.town.until("both are marked", () => dueOf().every((is) => is))
+  await bank.cluster.until("both are marked", () => dueOf().every((is) => is))
   await bank.settled()
-  await bank.town.until("none is marked", () => dueOf().every((is) => !is))
+  await bank.cluster.until("none is marked", () => dueOf().every((is) => !is))
   const before = bank.written.length
-  await bank.town.always("nothing is written", () => bank.written.length === before, 10_000)
+  await bank.cluster.always("nothing is written", () => bank.written.length === before, 10_000)
 })

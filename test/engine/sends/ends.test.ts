@@ -6,25 +6,25 @@ import { textOf } from "../process/turns/accounts.ts"
 import { Account, ADA, backends, type Bank, BO, CY, openAlone, Tellers } from "./tellers.ts"
 
 const gone = (bank: Tellers, name: string): Promise<void> =>
-  bank.until(`"${name}" has ended`, () => !bank.town.isRegistered("a", name))
+  bank.until(`"${name}" has ended`, () => !bank.cluster.isRegistered("a", name))
 
 /** The ways in which "ada" ends while the send in these steps is pending. */
 const ends = {
   stop: async (bank: Tellers, step: string): Promise<void> => {
-    await bank.town.get("a", (names) => names.register(ADA, Account, {}))
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}))
     await bank.done("a", ADA, step, "stop")
   },
   unregister: async (bank: Tellers, step: string): Promise<void> => {
-    await bank.town.get("a", (names) => names.register(ADA, Account, {}))
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}))
     await bank.done("a", ADA, step)
-    await bank.town.get("a", (names) => names.unregister(ADA))
+    await bank.cluster.get("a", (names) => names.unregister(ADA))
   },
   lease: async (bank: Tellers, step: string): Promise<void> => {
-    await bank.town.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
     await bank.done("a", ADA, step)
   },
   crash: async (bank: Tellers, step: string): Promise<void> => {
-    await bank.town.get("a", (names) => names.register(ADA, Account, {}, { restart: "temporary" }))
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { restart: "temporary" }))
     await bank.done("a", ADA, step)
     await bank.do("a", ADA, "die")
   }
@@ -59,7 +59,7 @@ describe("a sender that is ending", () => {
 
   it("refuses calls and sends meanwhile, and ends after the loss of all nodes", async () => {
     const bank = await openAlone()
-    await bank.town.get("a", (names) => names.register(CY, Account, {}))
+    await bank.cluster.get("a", (names) => names.register(CY, Account, {}))
     await bank.done("a", ADA, `>${BO} wait door;+1`, "stop")
     await bank.restart("a")
     assert.isNotEmpty(textOf(await bank.do("a", ADA, "+late")))
@@ -74,11 +74,11 @@ describe("a sender that is ending", () => {
   it("goes on as before if unregister fails, and keeps its refunds", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} sleep 500;fail`, `>${BO} wait door`)
-    assert.match(textOf(await bank.town.ask("a", (names) => names.unregister(ADA))), /has pending sends/)
+    assert.match(textOf(await bank.cluster.ask("a", (names) => names.unregister(ADA))), /has pending sends/)
     bank.opened.add("door")
     await bank.settled()
     assert.deepStrictEqual(await bank.lines("a", ADA), ["Failed: sleep 500;fail"])
-    await bank.town.get("a", (names) => names.unregister(ADA))
+    await bank.cluster.get("a", (names) => names.unregister(ADA))
     assert.strictEqual(bank.told("SendsDropped"), 0)
   })
 })
@@ -86,22 +86,22 @@ describe("a sender that is ending", () => {
 describe("a sender whose lease has expired", () => {
   it("refuses calls while it waits for its sends, and serves again if the lease is renewed", async () => {
     const bank = await new Tellers("gossip").open(["a"], BO)
-    await bank.town.get("a", (names) => names.register(ADA, Account, {}, { lease: 5000 }))
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 5000 }))
     await bank.done("a", ADA, `>${BO} wait door`)
-    await bank.town.pass(5200)
+    await bank.cluster.pass(5200)
     assert.isNotEmpty(textOf(await bank.do("a", ADA, "+refused")))
-    await bank.town.get("a", (names) => names.renew(ADA))
+    await bank.cluster.get("a", (names) => names.renew(ADA))
     const served = (names: Bank["Service"]) => names.client(Account, ADA).Do({ steps: ["+served"] })
-    await bank.town.get("a", (names) => Effect.retry(served(names), { schedule: Schedule.spaced(250), times: 8 }))
+    await bank.cluster.get("a", (names) => Effect.retry(served(names), { schedule: Schedule.spaced(250), times: 8 }))
     assert.deepStrictEqual(await bank.lines("a", ADA), ["served"])
   })
 
   it("ends although calls that send go on", async () => {
     const bank = await new Tellers("gossip").open(["a"], BO)
-    await bank.town.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
     const call = (names: Bank["Service"]) => Effect.exit(names.client(Account, ADA).Do({ steps: [`>${BO} +1`] }))
-    bank.town.begin("a", (names) => Effect.forever(Effect.andThen(Effect.forkChild(call(names)), Effect.sleep(20))))
-    await bank.until("it has ended", () => !bank.town.isRegistered("a", ADA), 2000)
+    bank.cluster.begin("a", (names) => Effect.forever(Effect.andThen(Effect.forkChild(call(names)), Effect.sleep(20))))
+    await bank.until("it has ended", () => !bank.cluster.isRegistered("a", ADA), 2000)
     assert.strictEqual(bank.count("+1"), bank.count(`>${BO} +1`))
   })
 })
@@ -110,8 +110,8 @@ describe("a receiver", () => {
   it("ends only when its senders are done, so that its name can be registered again", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} +old`)
-    await bank.town.until("it is handled", () => bank.ledger(BO).senders.length > 0)
-    await bank.town.get("a", (names) => Effect.andThen(names.unregister(BO), names.register(BO, Account, {})))
+    await bank.cluster.until("it is handled", () => bank.ledger(BO).senders.length > 0)
+    await bank.cluster.get("a", (names) => Effect.andThen(names.unregister(BO), names.register(BO, Account, {})))
     await bank.restart("c")
     await bank.done("c", ADA, `>${BO} +new`)
     await bank.settled()
@@ -120,15 +120,15 @@ describe("a receiver", () => {
 })
 
 describe("reset with dropState", () => {
-  const drop = (bank: Tellers, id: string) => bank.town.get(id, (names) => names.reset(ADA, { dropState: true }))
+  const drop = (bank: Tellers, id: string) => bank.cluster.get(id, (names) => names.reset(ADA, { dropState: true }))
 
   it("drops the pending sends of a running process, and reports those without a receipt", async () => {
     const bank = await new Tellers("gossip").open(["a"], ADA, BO, CY)
     await bank.done("a", ADA, `>${BO} wait door`, `>${CY} +delivered`)
-    await bank.town.until("it is handled", () => bank.ledger(CY).senders.length > 0)
-    await bank.town.pass(100)
+    await bank.cluster.until("it is handled", () => bank.ledger(CY).senders.length > 0)
+    await bank.cluster.pass(100)
     await drop(bank, "a")
-    await bank.town.get("a", (names) => names.unregister(ADA))
+    await bank.cluster.get("a", (names) => names.unregister(ADA))
     assert.deepStrictEqual(bank.details("SendsDropped"), ["its state was reset, with 1 pending send"])
   })
 
@@ -137,9 +137,9 @@ describe("reset with dropState", () => {
     await bank.done("a", ADA, `2* >${BO} wait door`)
     bank.refusesStates = true
     await bank.restart("c")
-    await bank.town.until("its start has failed", () => bank.told("StartFailed") > 0)
+    await bank.cluster.until("its start has failed", () => bank.told("StartFailed") > 0)
     await drop(bank, "c")
-    await bank.town.get("c", (names) => names.unregister(ADA))
+    await bank.cluster.get("c", (names) => names.unregister(ADA))
     assert.deepStrictEqual(bank.details("SendsDropped"), ["its state was reset, with 2 pending sends"])
   })
 
@@ -149,8 +149,8 @@ describe("reset with dropState", () => {
       const bank = await openAlone("gossip", { releases: { c: "otherState" } })
       await bank.done("a", ADA, "+debit", `>${BO} wait door`)
       await bank.restart("c")
-      await bank.town.until("its start has failed", () => bank.told("StartFailed") > 0)
-      await bank.town.get("c", (names) => names.reset(ADA, { dropState }))
+      await bank.cluster.until("its start has failed", () => bank.told("StartFailed") > 0)
+      await bank.cluster.get("c", (names) => names.reset(ADA, { dropState }))
       await bank.until("it is reported", () => bank.told("SendsDropped") > 0)
       assert.deepStrictEqual(bank.details("SendsDropped"), ["its state was reset, and may have had pending sends"])
     }
@@ -167,25 +167,25 @@ describe("a receiver whose node is lost while it removes its mark", () => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
     await bank.do("a", ADA, `>${BO} +credit`)
     // by then it has forgotten its sender, and keeps the mark for five more seconds
-    await bank.town.pass(7000)
+    await bank.cluster.pass(7000)
     bank.stores.cut.add("b")
-    await bank.town.pass(5000)
+    await bank.cluster.pass(5000)
     assert.isTrue(await isMarked(bank))
-    bank.town.world.crash("b")
+    bank.cluster.world.crash("b")
     await bank.lines("a", BO)
     return bank
   }
 
   it("ends without a report of dropped sends", async () => {
     const bank = await lost()
-    await bank.town.get("a", (names) => names.unregister(BO))
-    await bank.town.pass(1000)
-    assert.deepStrictEqual([bank.town.whereis("a", BO), bank.told("SendsDropped")], [undefined, 0])
+    await bank.cluster.get("a", (names) => names.unregister(BO))
+    await bank.cluster.pass(1000)
+    assert.deepStrictEqual([bank.cluster.whereis("a", BO), bank.told("SendsDropped")], [undefined, 0])
   })
 
   it("removes the mark from its record on the next node", async () => {
     const bank = await lost()
-    await bank.town.pass(10_000)
+    await bank.cluster.pass(10_000)
     assert.isFalse(await isMarked(bank))
   })
 })

@@ -13,8 +13,8 @@ describe.each(backends)("on %s, sends", (backend) => {
     for (const line of numbers(8)) {
       await bank.done("c", ADA, `>${BO} sleep 20;+${line}`, `>${BO} +${line};fail`)
       const moves = [[ADA], [BO], [ADA, BO]][Number(line) % 3]!
-        .map((name) => bank.town.moving(name, "abc".replace(bank.town.whereis("c", name)!, "")[0]!, "c"))
-      for (const move of moves) assert.strictEqual((await bank.town.ended(move))._tag, "Success")
+        .map((name) => bank.cluster.moving(name, "abc".replace(bank.cluster.whereis("c", name)!, "")[0]!, "c"))
+      for (const move of moves) assert.strictEqual((await bank.cluster.ended(move))._tag, "Success")
     }
     await bank.settled()
     assert.deepStrictEqual(await bank.lines("c", BO), numbers(8))
@@ -23,11 +23,14 @@ describe.each(backends)("on %s, sends", (backend) => {
 
   it("follow an alias that is made while their turn runs", async () => {
     const bank = await open()
-    const call = bank.town.begin("a", (names) => names.client(Account, ADA).Do({ steps: [">robert +1", "wait door"] }))
-    await bank.town.get("c", (names) => names.alias("robert", BO))
-    await bank.town.until("the alias is known", () => bank.town.whereis("a", "robert") === "b")
+    const call = bank.cluster.begin(
+      "a",
+      (names) => names.client(Account, ADA).Do({ steps: [">robert +1", "wait door"] })
+    )
+    await bank.cluster.get("c", (names) => names.alias("robert", BO))
+    await bank.cluster.until("the alias is known", () => bank.cluster.whereis("a", "robert") === "b")
     bank.opened.add("door")
-    await bank.town.ended(call)
+    await bank.cluster.ended(call)
     await bank.done("c", ADA, ">robert +2")
     await bank.settled()
     assert.deepStrictEqual([await bank.lines("c", BO), await bank.lines("c", ADA)], [["1", "2"], []])
@@ -37,7 +40,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     const bank = await open()
     bank.stores.cut.add("all")
     await bank.do("c", ADA, "+1", `>${BO} +credit`)
-    await bank.town.always("nothing leaves", () => bank.count("+credit") === 0, 10_000)
+    await bank.cluster.always("nothing leaves", () => bank.count("+credit") === 0, 10_000)
     bank.stores.cut.clear()
     await bank.begins("+credit")
     await bank.settled()
@@ -47,13 +50,13 @@ describe.each(backends)("on %s, sends", (backend) => {
   it.each([0, 6, 20])("are not delivered again by a copy that was frozen %i ms after its turn", async (afterMs) => {
     const bank = await open(afterMs + 1)
     await bank.done("a", ADA, `>${BO} +1`, `>${CY} +early`)
-    await bank.town.pass(afterMs)
-    bank.town.world.hold("a", true)
-    await bank.until("another copy runs", () => !["a", undefined].includes(bank.town.whereis("c", ADA)))
+    await bank.cluster.pass(afterMs)
+    bank.cluster.world.hold("a", true)
+    await bank.until("another copy runs", () => !["a", undefined].includes(bank.cluster.whereis("c", ADA)))
     await bank.settled()
-    await bank.town.get("c", (names) => names.register(CY, Account, {}))
-    bank.town.world.hold("a", false)
-    await bank.town.pass(15_000)
+    await bank.cluster.get("c", (names) => names.register(CY, Account, {}))
+    bank.cluster.world.hold("a", false)
+    await bank.cluster.pass(15_000)
     const all = [await bank.lines("c", ADA), await bank.lines("c", BO), await bank.lines("c", CY)]
     assert.deepStrictEqual(all, [["NotRegistered: +early"], ["1"], []])
   })
@@ -63,22 +66,22 @@ describe.each(backends)("on %s, sends", (backend) => {
     async (seed) => {
       const bank = await new Tellers(backend, seed).open(["a", "b", "c", "d"], ADA, BO)
       const transfer = (id: string, from: string, to: string, line: string) =>
-        bank.town.begin(
+        bank.cluster.begin(
           id,
           (names) => Effect.exit(names.client(Account, from).Do({ steps: [`+out ${line}`, `>${to} +in ${line}`] }))
         )
       for (const line of numbers(16)) {
         if (line === "2") {
-          bank.town.world.network.partition(["a", "c"], ["b", "d"])
+          bank.cluster.world.network.partition(["a", "c"], ["b", "d"])
         }
         for (const id of ["a", "b"]) {
           transfer(id, ADA, BO, `${line}${id}`)
           transfer(id, BO, ADA, `${line}${id}`)
         }
-        await bank.town.pass(line === "1" ? seed * 7 : 1000)
+        await bank.cluster.pass(line === "1" ? seed * 7 : 1000)
       }
-      await bank.town.heal()
-      await bank.town.pass(15_000)
+      await bank.cluster.heal()
+      await bank.cluster.pass(15_000)
       await bank.settled()
       const [ada, bo] = [await bank.lines("a", ADA), await bank.lines("a", BO)]
       const only = (lines: ReadonlyArray<string>, kind: string) =>
@@ -94,11 +97,13 @@ describe.each(backends)("on %s, sends", (backend) => {
     const padding = `0* ${"x".repeat(250 * 1024)}`
     bank.onReturn = () => ["+back"]
     const fill = (from: string, to: string) =>
-      bank.town.begin("a", (names) => {
+      bank.cluster.begin("a", (names) => {
         const steps = [`4* >${to} +handled;>${from} ${padding}`, "sleep 100"]
         return names.client(Account, from).Do({ steps })
       })
-    for (const call of [fill(ADA, BO), fill(BO, ADA)]) assert.strictEqual((await bank.town.ended(call))._tag, "Success")
+    for (const call of [fill(ADA, BO), fill(BO, ADA)]) {
+      assert.strictEqual((await bank.cluster.ended(call))._tag, "Success")
+    }
     await bank.settled([ADA, BO], 300_000)
     const lines = [...await bank.lines("a", ADA), ...await bank.lines("a", BO)]
     assert.lengthOf(lines, 8)
@@ -108,15 +113,15 @@ describe.each(backends)("on %s, sends", (backend) => {
   it("of two processes that stop don't wait for each other", async () => {
     const bank = await open()
     for (const [from, to] of [[ADA, BO], [BO, ADA]] as const) {
-      bank.town.begin("c", (names) => names.client(Account, from).Do({ steps: [`>>${to} +1`, "sleep 100", "stop"] }))
+      bank.cluster.begin("c", (names) => names.client(Account, from).Do({ steps: [`>>${to} +1`, "sleep 100", "stop"] }))
     }
-    await bank.town.until("both are settled", () => bank.count("+1") + bank.told("SendReturned") === 2)
-    await bank.town.until("both have ended", () => bank.told("Stopped") === 2)
+    await bank.cluster.until("both are settled", () => bank.count("+1") + bank.told("SendReturned") === 2)
+    await bank.cluster.until("both have ended", () => bank.told("Stopped") === 2)
   })
 
   it("stay with a permanent process that stops, and come back to its new state", async () => {
     const bank = await new Tellers(backend).open(["a", "b"], BO)
-    await bank.town.get("a", (names) => names.register(ADA, Account, {}, { restart: "permanent" }))
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { restart: "permanent" }))
     await bank.done("a", ADA, "+old", `>${BO} +1`, `>${BO} fail`, "stop")
     await bank.settled()
     assert.deepStrictEqual([await bank.lines("a", ADA), await bank.lines("a", BO)], [["Failed: fail"], ["1"]])
@@ -134,9 +139,9 @@ describe.each(backends)("on %s, sends", (backend) => {
   it("wake a receiver that has left memory, and their sender stays until they are settled", async () => {
     const bank = await new Tellers(backend).open(["a", "b"])
     for (const name of [ADA, BO]) {
-      await bank.town.get("a", (names) => names.register(name, Account, {}, { idleTimeout: 1000 }))
+      await bank.cluster.get("a", (names) => names.register(name, Account, {}, { idleTimeout: 1000 }))
     }
-    await bank.town.pass(10_000)
+    await bank.cluster.pass(10_000)
     await bank.done("a", ADA, `>${BO} sleep 8000;+1`, `>${BO} fail`)
     await bank.settled()
     assert.deepStrictEqual([await bank.lines("a", ADA), await bank.lines("a", BO)], [["Failed: fail"], ["1"]])

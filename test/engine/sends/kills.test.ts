@@ -9,19 +9,20 @@ const ABSENT = JSON.stringify([[], []])
 
 const opened = (backend: Backend, seed: number) => new Tellers(backend, seed).open(["a", "b"], ADA, BO)
 
-const begin = (bank: Tellers) => bank.town.begin("a", (names) => Effect.exit(names.client(Account, ADA).Do({ steps })))
+const begin = (bank: Tellers) =>
+  bank.cluster.begin("a", (names) => Effect.exit(names.client(Account, ADA).Do({ steps })))
 
 /** Kills a node or all, and returns what both accounts have in the end. */
 const outcomeAfter = async (bank: Tellers, lost: string): Promise<string> => {
   if (lost === "all") await bank.restart("c")
-  else bank.town.world.crash(lost)
-  const left = bank.town.world.running[0]!.id
+  else bank.cluster.world.crash(lost)
+  const left = bank.cluster.world.running[0]!.id
   // a replica may have a turn that the store lacks
   await bank.until(
     "no claim of a dead node is left",
-    () => [ADA, BO].every((name) => !bank.town.isRegistered(left, name) || bank.town.whereis(left, name) === left)
+    () => [ADA, BO].every((name) => !bank.cluster.isRegistered(left, name) || bank.cluster.whereis(left, name) === left)
   )
-  await bank.town.pass(500)
+  await bank.cluster.pass(500)
   await bank.settled()
   return JSON.stringify([await bank.lines(left, BO), await bank.lines(left, ADA)])
 }
@@ -31,7 +32,7 @@ describe.each(backends)("on %s, a transfer", (backend) => {
     const calm = await opened(backend, 1)
     const first = calm.written.length
     begin(calm)
-    await calm.town.pass(20_000)
+    await calm.cluster.pass(20_000)
     const count = calm.written.length - first
     assert.isAtLeast(count, 6)
     const outcomes = new Set<string>()
@@ -45,7 +46,7 @@ describe.each(backends)("on %s, a transfer", (backend) => {
             Effect.suspend(() => (reached = write, Effect.never))
           )
         const call = begin(bank)
-        await bank.town.world.timeline.pass(bank.town.nowMs + 20_000, () => reached !== undefined)
+        await bank.cluster.world.timeline.pass(bank.cluster.nowMs + 20_000, () => reached !== undefined)
         const isAcknowledged = call.exit?._tag === "Success" && call.exit.value._tag === "Success"
         const outcome = await outcomeAfter(bank, isAll ? "all" : reached!.node)
         assert.oneOf(outcome, isAcknowledged ? [WHOLE] : [WHOLE, ABSENT], `write ${at}: ${JSON.stringify(reached)}`)
@@ -61,7 +62,7 @@ describe.each(backends)("on %s, a transfer", (backend) => {
     for (let atMs = 0; atMs < 100; atMs += 11) {
       const bank = await opened(backend, atMs + 1)
       begin(bank)
-      await bank.town.pass(atMs)
+      await bank.cluster.pass(atMs)
       outcomes.add(await outcomeAfter(bank, lost))
     }
     outcomes.delete(ABSENT)

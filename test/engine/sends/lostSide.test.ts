@@ -8,9 +8,9 @@ const split = async (): Promise<Tellers> => {
   const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
   await bank.done("a", ADA, "+before")
   // the first audit takes that call for a use
-  await bank.town.pass(35_000)
-  await bank.town.part(["a"], ["b"])
-  await bank.until("b runs both accounts", () => bank.town.running("b").length === 2)
+  await bank.cluster.pass(35_000)
+  await bank.cluster.part(["a"], ["b"])
+  await bank.until("b runs both accounts", () => bank.cluster.running("b").length === 2)
   return bank
 }
 
@@ -19,7 +19,7 @@ describe("an idle copy whose rival is lost", () => {
     const bank = await split()
     await bank.done("b", ADA, `>${BO} wait door;+paid`)
     await bank.begins("wait door")
-    bank.town.world.crash("b")
+    bank.cluster.world.crash("b")
     bank.opened.add("door")
     await bank.settled([ADA, BO], 300_000)
     assert.deepStrictEqual(await bank.lines("a", BO), ["paid"])
@@ -28,7 +28,7 @@ describe("an idle copy whose rival is lost", () => {
   it("fires the timers that the rival has stored", async () => {
     const bank = await split()
     await bank.done("b", ADA, "after 20000 +rang")
-    bank.town.world.crash("b")
+    bank.cluster.world.crash("b")
     await bank.until("the timer has fired", () => bank.count("+rang") > 0, 300_000)
     await bank.until("its turn is stored", () => new TextDecoder().decode(bank.snapshot(ADA)).includes("rang"))
     assert.deepStrictEqual(await bank.lines("a", ADA), ["before", "rang"])
@@ -37,39 +37,41 @@ describe("an idle copy whose rival is lost", () => {
   it("catches up if it is only read", async () => {
     const bank = await split()
     await bank.done("b", ADA, "+there")
-    bank.town.world.crash("b")
-    const sinceMs = bank.town.nowMs
-    while ((await bank.lines("a", ADA)).length === 1 && bank.town.nowMs < sinceMs + 90_000) await bank.town.pass(5000)
+    bank.cluster.world.crash("b")
+    const sinceMs = bank.cluster.nowMs
+    while ((await bank.lines("a", ADA)).length === 1 && bank.cluster.nowMs < sinceMs + 90_000) {
+      await bank.cluster.pass(5000)
+    }
     assert.deepStrictEqual(await bank.lines("a", ADA), ["before", "there"])
   })
 
   it("catches up unasked, once the rival's node has started again", async () => {
     const bank = await split()
     await bank.done("b", ADA, "+there")
-    const epoch = bank.town.epoch("b", ADA)!
-    bank.town.world.crash("b")
-    bank.town.world.network.heal()
-    await bank.town.form("b")
-    await bank.until("its epoch is above the rival's", () => bank.town.epoch("a", ADA)! > epoch)
-    await bank.town.pass(1000)
+    const epoch = bank.cluster.epoch("b", ADA)!
+    bank.cluster.world.crash("b")
+    bank.cluster.world.network.heal()
+    await bank.cluster.form("b")
+    await bank.until("its epoch is above the rival's", () => bank.cluster.epoch("a", ADA)! > epoch)
+    await bank.cluster.pass(1000)
     assert.deepStrictEqual(await bank.lines("a", ADA), ["before", "there"])
   })
 
   it("ends, if the rival has ended the name", async () => {
     const bank = await split()
-    await bank.town.get("b", (accounts) => accounts.unregister(ADA))
-    bank.town.world.crash("b")
-    await bank.until("it has ended", () => !bank.town.isRegistered("a", ADA))
+    await bank.cluster.get("b", (accounts) => accounts.unregister(ADA))
+    bank.cluster.world.crash("b")
+    await bank.until("it has ended", () => !bank.cluster.isRegistered("a", ADA))
   })
 })
 
 it("two idle copies in a split leave each other alone", async () => {
   const bank = await new Tellers("gossip").open(["a", "b"], CY)
-  await bank.town.get("a", (accounts) => accounts.client(Account, CY).Do({ steps: ["+before"] }))
-  await bank.town.pass(35_000)
-  await bank.town.part(["a"], ["b"])
-  await bank.until("both run it", () => bank.town.running().length === 2)
-  const epochs = (): string => `${bank.town.epoch("a", CY)} ${bank.town.epoch("b", CY)}`
+  await bank.cluster.get("a", (accounts) => accounts.client(Account, CY).Do({ steps: ["+before"] }))
+  await bank.cluster.pass(35_000)
+  await bank.cluster.part(["a"], ["b"])
+  await bank.until("both run it", () => bank.cluster.running().length === 2)
+  const epochs = (): string => `${bank.cluster.epoch("a", CY)} ${bank.cluster.epoch("b", CY)}`
   const first = epochs()
-  await bank.town.always("the epochs stay", () => epochs() === first, 100_000)
+  await bank.cluster.always("the epochs stay", () => epochs() === first, 100_000)
 })

@@ -9,10 +9,10 @@ import { backends, Tellers } from "./tellers.ts"
 
 const [ADA, BO] = ["ada@a", "bo@b"]
 
-const inside = async <A>({ town }: Tellers, id: string, use: (inside: Inside) => Effect.Effect<A>): Promise<A> => {
+const inside = async <A>({ cluster }: Tellers, id: string, use: (inside: Inside) => Effect.Effect<A>): Promise<A> => {
   // answers are cached for a moment
-  await town.pass(1000)
-  return town.get(id, () => Effect.flatMap(Membership.Membership, (membership) => use(lookInside(membership)!)))
+  await cluster.pass(1000)
+  return cluster.get(id, () => Effect.flatMap(Membership.Membership, (membership) => use(lookInside(membership)!)))
 }
 
 const waiting = async (bank: Tellers, id: string): Promise<string> => {
@@ -40,12 +40,12 @@ describe.each(backends)("on %s, another node", (backend) => {
     assert.strictEqual(await waiting(bank, "c"), "")
     assert.match(await verdict(bank, "c"), /is not safe now: ".*" of "Bank" and at least 1 more have sends/)
 
-    await bank.town.pass(8000)
+    await bank.cluster.pass(8000)
     assert.match(
       await waiting(bank, "c"),
       /^The send "Do" of "ada@a" of "Bank" to "bo@b" of "Bank" has been pending for 1\d s: .*Timeout.*\(and 59 more/
     )
-    await bank.town.pass(60_000)
+    await bank.cluster.pass(60_000)
     assert.strictEqual(await waiting(bank, "c"), "")
     assert.match(await verdict(bank, "c"), /is safe now/)
   })
@@ -59,7 +59,7 @@ describe("going back", () => {
     const bank = await new Tellers("gossip").open(["a"], ADA, "plain")
     await bank.do("a", ADA, `>${ADA} +own`)
     const [plain, marked] = await Effect.runPromise(bank.stores.names.read("Bank", ["plain", ADA]))
-    await bank.town.pass(60_000)
+    await bank.cluster.pass(60_000)
     assert.match(await verdict(bank, "a"), /is safe now/)
     // the search for due names has passed their time
     await Effect.runPromise(bank.stores.names.write(records(plain!, marked!).map((one) => ({ ...one, revision: 1 }))))
@@ -70,7 +70,7 @@ describe("going back", () => {
 
   it("is not safe while only the store has a marked name, also behind other due ones", async () => {
     const bank = await withRecords((plain, marked) => [...due(plain, 600), { ...marked, name: "stored" }])
-    assert.isFalse(bank.town.isRegistered("a", "stored"))
+    assert.isFalse(bank.cluster.isRegistered("a", "stored"))
     assert.match(await verdict(bank, "a"), /is not safe now: "stored" of "Bank" has sends/)
   })
 

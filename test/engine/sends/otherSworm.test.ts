@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm } from "@sworm/sworm"
-import { Stores, townOptions } from "../durableNames/rooms.ts"
-import { Town } from "../testCluster.ts"
+import { clusterOptions, Stores } from "../durableNames/rooms.ts"
+import { TestCluster } from "../testCluster.ts"
 import { type Backend, backends } from "./tellers.ts"
 
 const Lines = Schema.Array(Schema.String)
@@ -58,31 +58,31 @@ const buyers = Buyers.layer.pipe(Layer.provide(Buyers.toLayer(Sends.from(Buyer, 
 /** Nodes whose ids begin with "s" host the shops, and the others the buyers. */
 const open = async (backend: Backend) => {
   const appOf = (id: string) => id[0] === "s" ? { service: Shops, layer: shops } : { service: Buyers, layer: buyers }
-  const town = new Town<never, Buyers["Service"] & Shops["Service"]>(appOf as never, {
-    ...townOptions(new Stores(), 1),
+  const cluster = new TestCluster<never, Buyers["Service"] & Shops["Service"]>(appOf as never, {
+    ...clusterOptions(new Stores(), 1),
     ...backend === "strict" ? { strict: () => ({}) } : {}
   })
-  await town.form("b", "s")
-  await town.get("b", (names: Buyers["Service"]) => names.register("ada", Buyer, {}))
+  await cluster.form("b", "s")
+  await cluster.get("b", (names: Buyers["Service"]) => names.register("ada", Buyer, {}))
   return {
-    town,
+    cluster,
     buy: (shop: number, count: bigint, opens = false) =>
-      town.get("b", (names: Buyers["Service"]) => names.client(Buyer, "ada").Buy({ shop, count, opens })),
-    returned: () => town.get("b", (names: Buyers["Service"]) => names.client(Buyer, "ada").Read()),
+      cluster.get("b", (names: Buyers["Service"]) => names.client(Buyer, "ada").Buy({ shop, count, opens })),
+    returned: () => cluster.get("b", (names: Buyers["Service"]) => names.client(Buyer, "ada").Read()),
     orders: (id: string, number: number) =>
-      town.get(id, (names: Shops["Service"]) => names.client(Shop, { number }).Read())
+      cluster.get(id, (names: Shops["Service"]) => names.client(Shop, { number }).Read())
   }
 }
 
 describe.each(backends)("on %s, a send to another sworm", (backend) => {
   it("starts its receiver with args, and comes back with a typed name and error", async () => {
-    const { buy, orders, returned, town } = await open(backend)
+    const { buy, orders, returned, cluster } = await open(backend)
     await buy(7, 1n, true)
     await buy(7, 10n)
     await buy(7, 2n, true)
     await buy(8, 3n)
     await buy(13, 4n, true)
-    await town.pass(30_000)
+    await cluster.pass(30_000)
     assert.deepStrictEqual(await orders("s", 7), ["opened 7", "1", "2"])
     assert.sameMembers(
       [...await returned()],
@@ -91,16 +91,16 @@ describe.each(backends)("on %s, a send to another sworm", (backend) => {
   })
 
   it("waits for a receiver that is away for an hour, whose last receipt was not stored", async () => {
-    const { buy, orders, returned, town } = await open(backend)
+    const { buy, orders, returned, cluster } = await open(backend)
     await buy(7, 1n, true)
-    await town.pass(1000)
-    for (const id of ["b", "s"]) town.world.crash(id)
-    await town.form("b")
+    await cluster.pass(1000)
+    for (const id of ["b", "s"]) cluster.world.crash(id)
+    await cluster.form("b")
     await buy(7, 2n)
     await buy(8, 3n, true)
-    await town.pass(3_600_000)
-    await town.form("s2")
-    await town.pass(15_000)
+    await cluster.pass(3_600_000)
+    await cluster.form("s2")
+    await cluster.pass(15_000)
     assert.deepStrictEqual([await orders("s2", 7), await orders("s2", 8)], [["opened 7", "1", "2"], ["opened 8", "3"]])
     assert.deepStrictEqual(await returned(), [])
   })

@@ -14,7 +14,7 @@ const deliveryOf = (send: StoredSend, proof?: Proof): SendBatch => {
 /** Sends, and waits until the receiver has stored that. The sender stores its receipt only seconds later. */
 const delivered = async (bank: Tellers, step: string): Promise<StoredSend> => {
   await bank.done("a", ADA, step)
-  await bank.town.until("it is handled", () => bank.ledger(BO).senders.length > 0)
+  await bank.cluster.until("it is handled", () => bank.ledger(BO).senders.length > 0)
   return bank.ledger(ADA).pending.at(-1)!
 }
 
@@ -44,14 +44,14 @@ describe("a send whose receipt is not stored", () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
     holdWrites(bank, (name) => name === ADA)
-    await bank.town.always("it is on record", () => bank.ledger(BO).senders.length === 1, 15_000)
+    await bank.cluster.always("it is on record", () => bank.ledger(BO).senders.length === 1, 15_000)
   })
 
   it("is not repeated to another process to which its alias has passed", async () => {
     const bank = await new Tellers("gossip").open(["a"], ADA, BO, CY)
-    await bank.town.get("a", (names) => names.alias("robert", BO))
+    await bank.cluster.get("a", (names) => names.alias("robert", BO))
     await delivered(bank, ">robert +credit")
-    await bank.town.get("a", (names) => Effect.andThen(names.unregister("robert"), names.alias("robert", CY)))
+    await bank.cluster.get("a", (names) => Effect.andThen(names.unregister("robert"), names.alias("robert", CY)))
     assert.lengthOf(bank.ledger(ADA).pending, 1)
     await bank.restart("c")
     await bank.settled()
@@ -63,8 +63,8 @@ describe("a send whose receipt is not stored", () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
     await bank.restart("z")
-    await bank.town.get("z", (names) => names.unregister(BO))
-    await bank.town.form("c")
+    await bank.cluster.get("z", (names) => names.unregister(BO))
+    await bank.cluster.form("c")
     await bank.settled([ADA])
     assert.deepStrictEqual(await bank.lines("c", ADA), ["OutcomeUnknown: +credit"])
   })
@@ -78,7 +78,7 @@ describe("a sender", () => {
     let losses = 2
     const lost = Effect.fail(new SwormError.SnapshotStoreError({ detail: "no answer" })) as Effect.Effect<never>
     bank.onWrite = (_, apply) => losses-- > 0 ? Effect.andThen(apply, lost) : apply
-    await bank.town.get("z", (names) => names.unregister(ADA))
+    await bank.cluster.get("z", (names) => names.unregister(ADA))
     assert.strictEqual(bank.told("SendsDropped"), 1)
   })
 
@@ -96,7 +96,7 @@ describe("a sender", () => {
     holdWrites(bank, (name) => isHeld && name === ADA && bank.count("die") > 0)
     await bank.done("a", ADA, `>${BO} die`)
     await bank.begins("die")
-    await bank.town.always("it is not repeated", () => bank.count("die") === 1, 3000)
+    await bank.cluster.always("it is not repeated", () => bank.count("die") === 1, 3000)
     isHeld = false
     await bank.begins("die", 2)
   })
@@ -127,11 +127,11 @@ describe("a sender", () => {
     await bank.settled()
     const backup = bank.snapshot(ADA)!
     await delivered(bank, `>${BO} +2`)
-    bank.town.world.crash("a")
+    bank.cluster.world.crash("a")
     Effect.runSync(bank.stores.snapshots.put("Bank", ADA, backup))
-    bank.town.start("c")
-    bank.town.world.nodes.get("c")!.machine.jump(-60_000)
-    await bank.town.together()
+    bank.cluster.start("c")
+    bank.cluster.world.nodes.get("c")!.machine.jump(-60_000)
+    await bank.cluster.together()
     await bank.done("c", ADA, `>${BO} +3`)
     await bank.settled([ADA])
     assert.deepStrictEqual(await bank.lines("c", BO), ["1", "2", "3"])
@@ -139,12 +139,12 @@ describe("a sender", () => {
 
   it("reuses no number when its state is dropped, or its name is registered again", async () => {
     const bank = await openAlone()
-    const goBack = () => bank.town.world.nodes.get("a")!.machine.jump(-60_000)
+    const goBack = () => bank.cluster.world.nodes.get("a")!.machine.jump(-60_000)
     await delivered(bank, `>${BO} +1`)
-    await bank.town.get("a", (names) => names.reset(ADA, { dropState: true }))
+    await bank.cluster.get("a", (names) => names.reset(ADA, { dropState: true }))
     goBack()
     await bank.done("a", ADA, `>${BO} +2`)
-    await bank.town.get("a", (names) => Effect.andThen(names.unregister(ADA), names.register(ADA, Account, {})))
+    await bank.cluster.get("a", (names) => Effect.andThen(names.unregister(ADA), names.register(ADA, Account, {})))
     goBack()
     await bank.done("a", ADA, `>${BO} +3`)
     await bank.settled()
@@ -178,7 +178,7 @@ describe("a release that can't decode a pending send", () => {
     const bank = await openBank("gossip", { releases: { b: "otherPayload" } })
     await bank.done("a", ADA, `>${BO} +1`, `>${BO} +2`)
     await bank.warns("a", "can't read the send")
-    await bank.town.leave("b")
+    await bank.cluster.leave("b")
     await bank.settled([ADA])
     assert.deepStrictEqual([await bank.lines("a", BO), await bank.lines("a", ADA)], [["1", "2"], []])
   })

@@ -50,7 +50,7 @@ describe("a send", () => {
   it("is made once by a keyed call that is repeated, also after the loss of all nodes", async () => {
     const bank = await openAlone()
     const pay = (id: string) =>
-      bank.town.get(id, (names) => names.client(Account, ADA).Pay({ steps: ["+debit", `>${BO} +credit`] }))
+      bank.cluster.get(id, (names) => names.client(Account, ADA).Pay({ steps: ["+debit", `>${BO} +credit`] }))
     await pay("a")
     await pay("a")
     await bank.restart("c")
@@ -110,7 +110,7 @@ describe("a send", () => {
         )
     )
     await bank.done("a", ADA, "code fork")
-    await bank.town.until("it has tried", () => text !== undefined)
+    await bank.cluster.until("it has tried", () => text !== undefined)
     assert.match(text!, /only until it ends/)
   })
 })

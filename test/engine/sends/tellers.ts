@@ -9,8 +9,8 @@ import { unpack } from "../../../src/image/packedState.ts"
 import { EMPTY_LEDGER, isInUse, type Ledger } from "../../../src/protocol/rules/sends.ts"
 import { decodeSnapshot } from "../../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
-import { Stores, townOptions } from "../durableNames/rooms.ts"
-import { Town } from "../testCluster.ts"
+import { clusterOptions, Stores } from "../durableNames/rooms.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer } from "../support.ts"
 
 const Lines = Schema.Array(Schema.String)
@@ -82,7 +82,7 @@ export interface TellersOptions {
 
 export class Tellers {
   readonly stores: Stores
-  readonly town: Town<Bank, Bank["Service"]>
+  readonly cluster: TestCluster<Bank, Bank["Service"]>
   /** Each step that a handler has begun, also in turns that did not commit. */
   readonly begun: Array<string> = []
   readonly events: Array<Supervisor.SupervisorEvent> = []
@@ -98,7 +98,7 @@ export class Tellers {
 
   constructor(backend: Backend, seed = 1, options: TellersOptions = {}) {
     const stores = this.stores = new Stores(seed)
-    const usual = townOptions(stores, seed)
+    const usual = clusterOptions(stores, seed)
     const fenced = usual.store!.fenced!
     const write = <A, E>(one: Write, apply: () => Effect.Effect<A, E>): Effect.Effect<A, E> =>
       Effect.suspend(() => (this.written.push(one), this.onWrite(one, Effect.suspend(apply))))
@@ -127,7 +127,7 @@ export class Tellers {
         }
       }
     }
-    this.town = new Town((id) => ({ service: Bank, layer: this.#layerOf(id, options) }), {
+    this.cluster = new TestCluster((id) => ({ service: Bank, layer: this.#layerOf(id, options) }), {
       ...usual,
       store,
       names,
@@ -198,34 +198,37 @@ export class Tellers {
   }
 
   async open(ids: ReadonlyArray<string>, ...names: ReadonlyArray<string>): Promise<this> {
-    await this.town.form(...ids)
-    for (const name of names) await this.town.get(ids[0]!, (bank) => bank.register(name, Account, {}))
+    await this.cluster.form(...ids)
+    for (const name of names) await this.cluster.get(ids[0]!, (bank) => bank.register(name, Account, {}))
     return this
   }
 
   /** Kills all nodes, and starts these. */
   async restart(...ids: ReadonlyArray<string>): Promise<void> {
-    for (const { id } of [...this.town.world.running]) this.town.world.crash(id)
-    await this.town.form(...ids)
+    for (const { id } of [...this.cluster.world.running]) this.cluster.world.crash(id)
+    await this.cluster.form(...ids)
   }
 
   do(id: string, name: string, ...steps: ReadonlyArray<string>) {
-    return this.town.ask(id, (bank) => bank.client(Account, name).Do({ steps }))
+    return this.cluster.ask(id, (bank) => bank.client(Account, name).Do({ steps }))
   }
 
   /** Like `do`, and fails the test if the call fails. */
   done(id: string, name: string, ...steps: ReadonlyArray<string>): Promise<void> {
-    return this.town.get(id, (bank) => bank.client(Account, name).Do({ steps }))
+    return this.cluster.get(id, (bank) => bank.client(Account, name).Do({ steps }))
   }
 
   lines(id: string, name: string): Promise<ReadonlyArray<string>> {
-    return this.town.get(id, (bank) => bank.client(Account, name, { timeout: 30_000 }).Read())
+    return this.cluster.get(id, (bank) => bank.client(Account, name, { timeout: 30_000 }).Read())
   }
 
   /** Makes an internal call, as one that the network has delayed, or that of another copy. */
   internal<Payload, Reply>(id: string, name: string, message: LedgerMessage<Payload, Reply>, payload: Payload) {
     const callee = { sworm: "Bank", name, timeoutMs: 5000 }
-    return this.town.get(id, () => Effect.flatMap(Dispatch, ({ call }) => call(callee, message, payload))) as Promise<
+    return this.cluster.get(
+      id,
+      () => Effect.flatMap(Dispatch, ({ call }) => call(callee, message, payload))
+    ) as Promise<
       Reply
     >
   }
@@ -256,8 +259,8 @@ export class Tellers {
 
   /** Like `until` of the town, in larger steps: for conditions that take seconds. */
   async until(what: string, holds: () => boolean, withinMs = 60_000): Promise<void> {
-    for (const untilMs = this.town.nowMs + withinMs; !holds(); await this.town.pass(250)) {
-      if (this.town.nowMs > untilMs) throw new Error(`not within ${withinMs} ms: ${what}`)
+    for (const untilMs = this.cluster.nowMs + withinMs; !holds(); await this.cluster.pass(250)) {
+      if (this.cluster.nowMs > untilMs) throw new Error(`not within ${withinMs} ms: ${what}`)
     }
   }
 
@@ -285,7 +288,7 @@ export class Tellers {
   }
 
   #warnings(id: string): string {
-    return this.town.world.nodes.get(id)!.machine.warnings.join("\n")
+    return this.cluster.world.nodes.get(id)!.machine.warnings.join("\n")
   }
 }
 

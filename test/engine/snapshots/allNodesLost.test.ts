@@ -8,7 +8,7 @@ import { join } from "node:path"
 import { Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import * as Snapshots from "@sworm/sworm/snapshots"
 import { inSimulatedTime } from "../disk.ts"
-import { failureOf, Town } from "../testCluster.ts"
+import { failureOf, TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const protocol = [
@@ -96,37 +96,37 @@ class Fickle implements Store {
   readonly remove: Store["remove"] = (sworm, name) => this.#do("remove", sworm, this.#store.remove(sworm, name))
 }
 
-const form = async (store: Store, ...ids: ReadonlyArray<string>): Promise<Town<Books, Client>> => {
-  const town = new Town<Books, Client>({ service: Books, layer }, { store })
-  await town.form(...ids)
-  return town
+const form = async (store: Store, ...ids: ReadonlyArray<string>): Promise<TestCluster<Books, Client>> => {
+  const cluster = new TestCluster<Books, Client>({ service: Books, layer }, { store })
+  await cluster.form(...ids)
+  return cluster
 }
 
 const ONE = "one@a"
-type Town_ = Town<Books, Client>
+type TestCluster_ = TestCluster<Books, Client>
 type Type = typeof Ledger | typeof Sketch | typeof Plain
 
-const register = (town: Town_, id: string, type: Type = Ledger) =>
-  town.ask(id, (books) => books.register(ONE, type as typeof Ledger, {}))
-const add = (town: Town_, id: string, op: string, type: Type = Ledger) =>
-  town.ask(id, (books) => books.client(type as typeof Ledger, ONE).Add({ op }))
-const get = (town: Town_, id: string, type: Type = Ledger) =>
-  town.get(id, (books) => books.client(type as typeof Ledger, ONE).Get())
+const register = (cluster: TestCluster_, id: string, type: Type = Ledger) =>
+  cluster.ask(id, (books) => books.register(ONE, type as typeof Ledger, {}))
+const add = (cluster: TestCluster_, id: string, op: string, type: Type = Ledger) =>
+  cluster.ask(id, (books) => books.client(type as typeof Ledger, ONE).Add({ op }))
+const get = (cluster: TestCluster_, id: string, type: Type = Ledger) =>
+  cluster.get(id, (books) => books.client(type as typeof Ledger, ONE).Get())
 
-const added = async (town: Town_, id: string, op: string, type?: Type): Promise<void> => {
-  const exit = await add(town, id, op, type)
+const added = async (cluster: TestCluster_, id: string, op: string, type?: Type): Promise<void> => {
+  const exit = await add(cluster, id, op, type)
   assert.isTrue(Exit.isSuccess(exit), `${op}: ${JSON.stringify(exit)}`)
 }
 
 /** Starts the nodes an hour later, with clocks that are set an hour back: new epochs would begin below the old ones. */
-const setBack = <S, C>(town: Town<S, C>, ...ids: ReadonlyArray<string>): Promise<void> => {
-  town.start(...ids)
-  for (const id of ids) town.world.nodes.get(id)!.machine.jump(-3_600_000)
-  return town.together().then(() => {})
+const setBack = <S, C>(cluster: TestCluster<S, C>, ...ids: ReadonlyArray<string>): Promise<void> => {
+  cluster.start(...ids)
+  for (const id of ids) cluster.world.nodes.get(id)!.machine.jump(-3_600_000)
+  return cluster.together().then(() => {})
 }
 
-const crashAll = (town: Town<Books, Client>): void => {
-  for (const { id } of [...town.world.running]) town.world.crash(id)
+const crashAll = (cluster: TestCluster<Books, Client>): void => {
+  for (const { id } of [...cluster.world.running]) cluster.world.crash(id)
 }
 
 const memory = async () => new Fickle(await build(SnapshotStore.layerMemory))
@@ -139,7 +139,7 @@ describe("[H23] a cluster that loses every node, with snapshots in files", { tim
       const expected = new Map<string, Array<string>>(names.map((name) => [name, []]))
       for (let round = 1; round <= 3; round++) {
         // a new cluster in each round, which has only the files of the last one
-        const town: Town<Books, Client> = new Town<Books, Client>({ service: Books, layer }, {
+        const cluster: TestCluster<Books, Client> = new TestCluster<Books, Client>({ service: Books, layer }, {
           seed: seed * 10 + round,
           store: {
             put: (...args) => store.put(...args),
@@ -147,23 +147,23 @@ describe("[H23] a cluster that loses every node, with snapshots in files", { tim
             remove: (...args) => store.remove(...args)
           }
         })
-        const store = inSimulatedTime(await build(Snapshots.layerFileSystem({ directory })), town.world.timeline)
-        await town.form("a", "b", "c")
+        const store = inSimulatedTime(await build(Snapshots.layerFileSystem({ directory })), cluster.world.timeline)
+        await cluster.form("a", "b", "c")
         for (const name of names) {
-          await town.get("b", (books) => books.register(name, Ledger, {}))
+          await cluster.get("b", (books) => books.register(name, Ledger, {}))
           const ledger = (books: Client) => books.client(Ledger, name)
-          assert.deepStrictEqual(await town.get("c", (books) => ledger(books).Get()), expected.get(name)!)
+          assert.deepStrictEqual(await cluster.get("c", (books) => ledger(books).Get()), expected.get(name)!)
           for (const id of ["a", "b", "c"]) {
             const op = `${round}${id}`
-            await town.get(id, (books) => ledger(books).Add({ op }))
+            await cluster.get(id, (books) => ledger(books).Add({ op }))
             expected.get(name)!.push(op)
           }
         }
-        await town.get("a", (books) => books.unregister("gone@b"))
+        await cluster.get("a", (books) => books.unregister("gone@b"))
         expected.set("gone@b", [])
-        await town.until("its file is gone", () => town.names("a").length === names.length - 1)
-        await town.pass(1000)
-        crashAll(town)
+        await cluster.until("its file is gone", () => cluster.names("a").length === names.length - 1)
+        await cluster.pass(1000)
+        crashAll(cluster)
       }
       const left = await readdir(directory, { recursive: true })
       // a file for each name, and the mark of the cluster
@@ -180,132 +180,132 @@ describe("[H23] a snapshot store that fails", { timeout: TIMEOUT_MS }, () => {
     const how = isRude ? "with an exception" : "with an error"
     it(`${how} on a write: nothing is acknowledged that it doesn't have`, async () => {
       const store = await memory()
-      const town = await form(store, "a", "b")
-      await register(town, "a")
-      await added(town, "b", "x")
+      const cluster = await form(store, "a", "b")
+      await register(cluster, "a")
+      await added(cluster, "b", "x")
       store.isRude = isRude
       store.failing = ["put"]
-      assert.strictEqual(failureOf(await add(town, "b", "y")), "CallError")
+      assert.strictEqual(failureOf(await add(cluster, "b", "y")), "CallError")
       store.failing = []
-      await added(town, "b", "z")
-      crashAll(town)
-      await town.form("a", "b")
-      await register(town, "b")
-      const ops = await get(town, "a")
+      await added(cluster, "b", "z")
+      crashAll(cluster)
+      await cluster.form("a", "b")
+      await register(cluster, "b")
+      const ops = await get(cluster, "a")
       assert.includeMembers([...ops], ["x", "z"])
     })
 
     it(`${how} on a read: nothing newer in it is overwritten`, async () => {
       const store = await memory()
-      const town = await form(store, "a", "b")
-      await register(town, "a")
-      await added(town, "b", "x")
+      const cluster = await form(store, "a", "b")
+      await register(cluster, "a")
+      await added(cluster, "b", "x")
       store.isRude = isRude
       store.failing = ["get"]
-      assert.strictEqual(failureOf(await add(town, "b", "y")), "CallError")
+      assert.strictEqual(failureOf(await add(cluster, "b", "y")), "CallError")
       store.failing = []
-      await added(town, "b", "z")
+      await added(cluster, "b", "z")
     })
 
     it(`${how} on the registration of a name: that fails, and succeeds when the store works again`, async () => {
       const store = await memory()
-      const town = await form(store, "a", "b")
-      await register(town, "a")
-      await added(town, "b", "x")
-      crashAll(town)
+      const cluster = await form(store, "a", "b")
+      await register(cluster, "a")
+      await added(cluster, "b", "x")
+      crashAll(cluster)
       store.isRude = isRude
       store.failing = ["get"]
-      await town.form("a", "b")
-      assert.strictEqual(failureOf(await register(town, "b")), "Unavailable")
-      assert.isTrue(Exit.isSuccess(await town.ask("b", (books) => books.register("other@b", Plain, {}))))
+      await cluster.form("a", "b")
+      assert.strictEqual(failureOf(await register(cluster, "b")), "Unavailable")
+      assert.isTrue(Exit.isSuccess(await cluster.ask("b", (books) => books.register("other@b", Plain, {}))))
       store.failing = []
-      await register(town, "b")
-      assert.deepStrictEqual(await get(town, "a"), ["x"])
+      await register(cluster, "b")
+      assert.deepStrictEqual(await get(cluster, "a"), ["x"])
     })
   }
 
   it("for a while, after all nodes with a state were lost: the process waits for it", async () => {
     const store = await memory()
-    const town = await form(store, "a", "b", "c")
-    await register(town, "a")
-    await added(town, "b", "x")
+    const cluster = await form(store, "a", "b", "c")
+    await register(cluster, "a")
+    await added(cluster, "b", "x")
     store.failing = ["get"]
-    town.world.crash("a")
+    cluster.world.crash("a")
     const kept = ["b", "c"]
     for (const id of kept) {
-      town.world.crash(id)
-      await town.form(id)
-      await town.until("it has forgotten nothing of the name", () => town.isRegistered(id, ONE))
+      cluster.world.crash(id)
+      await cluster.form(id)
+      await cluster.until("it has forgotten nothing of the name", () => cluster.isRegistered(id, ONE))
     }
-    await town.pass(3000)
+    await cluster.pass(3000)
     store.failing = []
-    await town.until("it runs", () => town.running().length === 1)
-    assert.deepStrictEqual(await get(town, "b"), ["x"])
+    await cluster.until("it runs", () => cluster.running().length === 1)
+    assert.deepStrictEqual(await get(cluster, "b"), ["x"])
   })
 
   it("to delete a state: a new registration doesn't continue from it", async () => {
     const store = await memory()
-    const town = await form(store, "a", "b")
-    await register(town, "a")
-    await added(town, "b", "x")
+    const cluster = await form(store, "a", "b")
+    await register(cluster, "a")
+    await added(cluster, "b", "x")
     store.failing = ["remove"]
-    await town.get("b", (books) => books.unregister(ONE))
-    await register(town, "b")
-    assert.deepStrictEqual(await get(town, "a"), [])
-    await added(town, "a", "new")
-    crashAll(town)
-    await town.form("a", "b")
-    await register(town, "b")
-    assert.deepStrictEqual(await get(town, "a"), ["new"])
+    await cluster.get("b", (books) => books.unregister(ONE))
+    await register(cluster, "b")
+    assert.deepStrictEqual(await get(cluster, "a"), [])
+    await added(cluster, "a", "new")
+    crashAll(cluster)
+    await cluster.form("a", "b")
+    await register(cluster, "b")
+    assert.deepStrictEqual(await get(cluster, "a"), ["new"])
   })
 })
 
 describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
   it("is deleted with its name, also before anything new was stored", async () => {
     const store = await memory()
-    const town = await form(store, "a", "b")
-    await register(town, "a", Sketch)
-    await added(town, "b", "x", Sketch)
-    await town.until("it is stored", () => store.asked.includes("put"))
-    crashAll(town)
-    await town.form("a", "b")
-    await register(town, "b", Sketch)
-    assert.deepStrictEqual(await get(town, "a", Sketch), ["x"])
-    await town.get("b", (books) => books.unregister(ONE))
-    await town.until("it is forgotten", () => store.asked.includes("remove"))
-    await town.pass(100)
-    crashAll(town)
-    await town.form("a", "b")
-    await register(town, "b", Sketch)
-    assert.deepStrictEqual(await get(town, "a", Sketch), [])
+    const cluster = await form(store, "a", "b")
+    await register(cluster, "a", Sketch)
+    await added(cluster, "b", "x", Sketch)
+    await cluster.until("it is stored", () => store.asked.includes("put"))
+    crashAll(cluster)
+    await cluster.form("a", "b")
+    await register(cluster, "b", Sketch)
+    assert.deepStrictEqual(await get(cluster, "a", Sketch), ["x"])
+    await cluster.get("b", (books) => books.unregister(ONE))
+    await cluster.until("it is forgotten", () => store.asked.includes("remove"))
+    await cluster.pass(100)
+    crashAll(cluster)
+    await cluster.form("a", "b")
+    await register(cluster, "b", Sketch)
+    assert.deepStrictEqual(await get(cluster, "a", Sketch), [])
   })
 
   it("isn't requested for processes without snapshots", async () => {
     const store = await memory()
-    const town = await form(store, "a", "b")
-    await register(town, "a", Plain)
-    await added(town, "b", "x", Plain)
-    await town.get("b", (books) => books.unregister(ONE))
-    await town.pass(1000)
+    const cluster = await form(store, "a", "b")
+    await register(cluster, "a", Plain)
+    await added(cluster, "b", "x", Plain)
+    await cluster.get("b", (books) => books.unregister(ONE))
+    await cluster.pass(1000)
     assert.deepStrictEqual(store.asked, [])
   })
 
   it("of another process type is replaced by a start from args, and new states are stored", async () => {
     const store = await memory()
-    const town = await form(store, "a", "b")
-    await register(town, "a", Sketch)
-    await added(town, "b", "x", Sketch)
-    await town.until("it is stored", () => store.asked.includes("put"))
-    await town.pass(100)
-    crashAll(town)
-    await setBack(town, "a", "b")
-    await register(town, "b")
-    assert.deepStrictEqual(await get(town, "a"), [])
-    await added(town, "a", "y")
-    crashAll(town)
-    await town.form("a", "b")
-    await register(town, "b")
-    assert.deepStrictEqual(await get(town, "a"), ["y"])
+    const cluster = await form(store, "a", "b")
+    await register(cluster, "a", Sketch)
+    await added(cluster, "b", "x", Sketch)
+    await cluster.until("it is stored", () => store.asked.includes("put"))
+    await cluster.pass(100)
+    crashAll(cluster)
+    await setBack(cluster, "a", "b")
+    await register(cluster, "b")
+    assert.deepStrictEqual(await get(cluster, "a"), [])
+    await added(cluster, "a", "y")
+    crashAll(cluster)
+    await cluster.form("a", "b")
+    await register(cluster, "b")
+    assert.deepStrictEqual(await get(cluster, "a"), ["y"])
   })
 
   it.each([[[1, 2, 3]], [[]]])(
@@ -313,8 +313,8 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     async (bytes) => {
       const store = await memory()
       await Effect.runPromise(store.put("Books", ONE, Uint8Array.from(bytes)))
-      const town = await form(store, "a", "b")
-      const refused = await town.ask("b", (books) => books.register(ONE, Ledger, {}))
+      const cluster = await form(store, "a", "b")
+      const refused = await cluster.ask("b", (books) => books.register(ONE, Ledger, {}))
       assert.match(String(Exit.isFailure(refused) && refused.cause), /something else than a snapshot.*remove it/s)
       assert.deepStrictEqual(await Effect.runPromise(store.get("Books", ONE)), Uint8Array.from(bytes))
     }
@@ -325,47 +325,47 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     const before = await form(store, "a", "b")
     await register(before, "a")
     await added(before, "b", "x")
-    const town = new Town({ service: NewBooks, layer: newLayer }, { store })
-    await setBack(town, "a", "b")
-    const refused = await town.ask("a", (books) => books.register(ONE, Changed, {}))
+    const cluster = new TestCluster({ service: NewBooks, layer: newLayer }, { store })
+    await setBack(cluster, "a", "b")
+    const refused = await cluster.ask("a", (books) => books.register(ONE, Changed, {}))
     assert.strictEqual(failureOf(refused), "Unavailable")
     assert.match(String(refused), /can't be read here.*Expected object.*remove it/s)
     await Effect.runPromise(store.remove("Books", ONE))
-    await town.get("a", (books) => books.register(ONE, Changed, {}))
-    assert.strictEqual(await town.get("b", (books) => books.client(Changed, ONE).Add({ op: "y" })), 1)
+    await cluster.get("a", (books) => books.register(ONE, Changed, {}))
+    assert.strictEqual(await cluster.get("b", (books) => books.client(Changed, ONE).Add({ op: "y" })), 1)
   })
 
   it("that is ahead of all clocks: a registration has a higher epoch, and continues from it", async () => {
     const store = await memory()
-    const town = await form(store, "a", "b")
-    await register(town, "a")
-    await added(town, "b", "x")
-    const epoch = town.epoch("a", ONE)!
-    crashAll(town)
-    await setBack(town, "a", "b")
-    await register(town, "b")
-    assert.isAbove(town.epoch("a", ONE)!, epoch)
-    assert.deepStrictEqual(await get(town, "b"), ["x"])
-    await added(town, "b", "y")
+    const cluster = await form(store, "a", "b")
+    await register(cluster, "a")
+    await added(cluster, "b", "x")
+    const epoch = cluster.epoch("a", ONE)!
+    crashAll(cluster)
+    await setBack(cluster, "a", "b")
+    await register(cluster, "b")
+    assert.isAbove(cluster.epoch("a", ONE)!, epoch)
+    assert.deepStrictEqual(await get(cluster, "b"), ["x"])
+    await added(cluster, "b", "y")
   })
 
   it("of several copies after a split is the latest one's: no other copy acknowledges anything from then on", async () => {
     const store = await memory()
-    const town = await form(store, "a", "b", "c")
-    await register(town, "a")
-    await added(town, "b", "x")
-    town.world.network.partition(["a"], ["b", "c"])
-    town.world.network.partition(["b"], ["c"])
-    await town.until("all run it", () => town.running().length === 3)
+    const cluster = await form(store, "a", "b", "c")
+    await register(cluster, "a")
+    await added(cluster, "b", "x")
+    cluster.world.network.partition(["a"], ["b", "c"])
+    cluster.world.network.partition(["b"], ["c"])
+    await cluster.until("all run it", () => cluster.running().length === 3)
     const acknowledged = ["x"]
     for (const op of ["1", "2", "3", "4"]) {
-      for (const id of ["b", "c"]) if (Exit.isSuccess(await add(town, id, op + id))) acknowledged.push(op + id)
+      for (const id of ["b", "c"]) if (Exit.isSuccess(await add(cluster, id, op + id))) acknowledged.push(op + id)
     }
     assert.isAtLeast(acknowledged.length, 5)
-    crashAll(town)
-    town.world.network.heal()
-    await town.form("a", "b", "c")
-    await register(town, "b")
-    assert.includeMembers([...await get(town, "a")], acknowledged)
+    crashAll(cluster)
+    cluster.world.network.heal()
+    await cluster.form("a", "b", "c")
+    await register(cluster, "b")
+    assert.includeMembers([...await get(cluster, "a")], acknowledged)
   })
 })

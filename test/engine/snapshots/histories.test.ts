@@ -4,16 +4,16 @@ import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
 import { Placement } from "@sworm/sworm"
 import {
+  clusterOf,
   get,
   isSafe,
   keepCalling,
   keptOn,
+  type LedgerCluster,
   type LedgerOptions,
-  type LedgerTown,
   type Load,
   Once,
   register,
-  townOf,
   Twice,
   type Type
 } from "../ledgers.ts"
@@ -33,14 +33,14 @@ const randomOf = (seed: number): () => number => {
 
 class History {
   readonly told: Array<string> = []
-  readonly town: LedgerTown
+  readonly cluster: LedgerCluster
   readonly #random: () => number
   readonly #names: ReadonlyArray<readonly [string, Type, number]>
   readonly acknowledged = new Map<string, Array<string>>()
   readonly failed: Array<string> = []
 
-  constructor(town: LedgerTown, seed: number, names: ReadonlyArray<readonly [string, Type, number]>) {
-    this.town = town
+  constructor(cluster: LedgerCluster, seed: number, names: ReadonlyArray<readonly [string, Type, number]>) {
+    this.cluster = cluster
     this.#random = randomOf(seed)
     this.#names = names
     for (const [name] of names) this.acknowledged.set(name, [])
@@ -59,30 +59,30 @@ class History {
   }
 
   tell(what: string): void {
-    this.told.push(`${this.town.nowMs} ${what}`)
+    this.told.push(`${this.cluster.nowMs} ${what}`)
   }
 
   get up(): ReadonlyArray<string> {
-    return this.town.world.ready.map(({ id }) => id)
+    return this.cluster.world.ready.map(({ id }) => id)
   }
 
   /** Faults of one round: no more nodes are lost in it than each state is kept by. */
   async round(faults: ReadonlyArray<string>, losses: number): Promise<void> {
-    const { town } = this
+    const { cluster } = this
     const loads: Array<readonly [string, Load]> = []
     const lost = new Set<string>()
     for (const [name, type] of this.#names) {
-      for (const id of this.shuffled(this.up).slice(0, 3)) loads.push([name, keepCalling(town, id, type, name)])
+      for (const id of this.shuffled(this.up).slice(0, 3)) loads.push([name, keepCalling(cluster, id, type, name)])
     }
-    await town.pass(20)
+    await cluster.pass(20)
     for (let n = 1 + this.below(4); n > 0; n--) {
       this.#befall(this.pick(faults), lost, losses)
-      await town.pass(this.pick([0, 1, 2, 5, 10, 30, 100, 400, 1500, 4000]))
+      await cluster.pass(this.pick([0, 1, 2, 5, 10, 30, 100, 400, 1500, 4000]))
     }
     await this.#mend()
     for (const [name, load] of loads) {
       const calls = load.stop()
-      if (!lost.has(calls.node)) await town.ended(calls)
+      if (!lost.has(calls.node)) await cluster.ended(calls)
       this.acknowledged.get(name)!.push(...load.acknowledged)
       this.failed.push(...load.failed)
     }
@@ -90,28 +90,28 @@ class History {
   }
 
   #befall(fault: string, lost: Set<string>, losses: number): void {
-    const { town } = this
-    const { network } = town.world
+    const { cluster } = this
+    const { network } = cluster.world
     const id = this.pick(this.up)
     switch (fault) {
       case "crash": {
         if (lost.size >= losses || this.up.length < 3) return
         lost.add(id)
         this.tell(`crash ${id}`)
-        return town.world.crash(id)
+        return cluster.world.crash(id)
       }
       case "leave": {
         if (this.up.length < 4 || lost.has(id)) return
         lost.add(id)
         this.tell(`leave ${id}`)
-        return void town.world.leave(id)
+        return void cluster.world.leave(id)
       }
       case "hold": {
         this.tell(`hold ${id}`)
-        return town.world.hold(id, true)
+        return cluster.world.hold(id, true)
       }
       case "release": {
-        for (const one of this.up) town.world.hold(one, false)
+        for (const one of this.up) cluster.world.hold(one, false)
         return this.tell("release")
       }
       case "cut": {
@@ -132,36 +132,37 @@ class History {
       case "move": {
         const [name] = this.pick(this.#names)
         this.tell(`move ${name} to ${id}`)
-        return void town.moving(name, id, this.pick(this.up))
+        return void cluster.moving(name, id, this.pick(this.up))
       }
       case "process": {
         const [name, type] = this.pick(this.#names)
         this.tell(`crash of ${name}`)
-        return void town.begin(id, (ledgers) => ledgers.call(type as typeof Once, name, "Crash", undefined))
+        return void cluster.begin(id, (ledgers) => ledgers.call(type as typeof Once, name, "Crash", undefined))
       }
       case "start": {
-        const down = IDS.filter((one) => town.world.running.every((node) => node.id !== one))
+        const down = IDS.filter((one) => cluster.world.running.every((node) => node.id !== one))
         if (down.length === 0) return
         const one = this.pick(down)
         this.tell(`start ${one}`)
-        return town.start(one)
+        return cluster.start(one)
       }
     }
   }
 
   async #mend(): Promise<void> {
-    const { town } = this
+    const { cluster } = this
     this.tell("mend")
-    for (const id of IDS) town.world.hold(id, false)
-    town.world.network.heal()
-    await town.until(
+    for (const id of IDS) cluster.world.hold(id, false)
+    cluster.world.network.heal()
+    await cluster.until(
       "those that leave have left",
-      () => [...town.world.nodes.values()].every(({ leaving }) => leaving === undefined || leaving.exit !== undefined)
+      () =>
+        [...cluster.world.nodes.values()].every(({ leaving }) => leaving === undefined || leaving.exit !== undefined)
     )
-    for (const id of IDS) if (town.world.running.every((node) => node.id !== id)) town.start(id)
-    await town.untilLasting(
+    for (const id of IDS) if (cluster.world.running.every((node) => node.id !== id)) cluster.start(id)
+    await cluster.untilLasting(
       `all is well: ${this.told.join("; ")}`,
-      () => this.#names.every(([name, , replicas]) => isSafe(town, name, replicas)),
+      () => this.#names.every(([name, , replicas]) => isSafe(cluster, name, replicas)),
       1000
     )
     this.tell("well")
@@ -169,7 +170,7 @@ class History {
 
   async #check(): Promise<void> {
     for (const [name, type] of this.#names) {
-      const exit = await this.town.ask(this.up[0]!, get(type, name))
+      const exit = await this.cluster.ask(this.up[0]!, get(type, name))
       if (Exit.isFailure(exit)) throw new Error(`"${name}" does not answer: ${String(exit.cause)}`)
       const ops = exit.value
       const lost = this.acknowledged.get(name)!.filter((op) => !ops.includes(op))
@@ -194,14 +195,14 @@ const play = async (
   faults: ReadonlyArray<string>,
   { ledger, losses = 1, names = BOTH }: Play = {}
 ): Promise<History> => {
-  const town = await townOf(IDS, { seed }, ledger)
-  for (const [name, type] of names) await town.get("a", register(type, name))
-  const history = new History(town, seed, names)
+  const cluster = await clusterOf(IDS, { seed }, ledger)
+  for (const [name, type] of names) await cluster.get("a", register(type, name))
+  const history = new History(cluster, seed, names)
   for (let round = 0; round < 2; round++) await history.round(faults, losses)
-  for (const [name] of names) await town.get("a", (ledgers) => ledgers.unregister(name))
-  await town.until(
+  for (const [name] of names) await cluster.get("a", (ledgers) => ledgers.unregister(name))
+  await cluster.until(
     `nothing is kept any more: ${history.told.join("; ")}`,
-    () => IDS.every((id) => keptOn(town, id) === 0)
+    () => IDS.every((id) => keptOn(cluster, id) === 0)
   )
   assert.isAbove(history.acknowledged.get(names[0]![0])!.length, 0)
   return history

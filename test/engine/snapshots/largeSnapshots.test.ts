@@ -7,7 +7,7 @@ import { Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
 import type { Requests } from "../../../src/requests/requests.ts"
 import { SnapshotSender } from "../../../src/snapshots/sending.ts"
 import { sectionId } from "../../../src/protocol/rules/ids.ts"
-import { Town, type TownOptions } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const Book = Process.make("Book", {
@@ -32,64 +32,64 @@ const layer = Books.layer.pipe(Layer.provide(Books.toLayer(Book, {
 
 const NAME = "diary@a"
 
-const filled = async (lines: number, others: ReadonlyArray<string> = ["b"], options: TownOptions = {}) => {
-  const town = new Town({ service: Books, layer }, options)
-  await town.form("a", ...others)
-  await town.get("a", (books) => books.register(NAME, Book, {}))
-  await town.get("a", (books) => books.client(Book, NAME, { timeout: "30 seconds" }).Fill({ lines }))
-  return town
+const filled = async (lines: number, others: ReadonlyArray<string> = ["b"], options: TestClusterOptions = {}) => {
+  const cluster = new TestCluster({ service: Books, layer }, options)
+  await cluster.form("a", ...others)
+  await cluster.get("a", (books) => books.register(NAME, Book, {}))
+  await cluster.get("a", (books) => books.client(Book, NAME, { timeout: "30 seconds" }).Fill({ lines }))
+  return cluster
 }
 type Shop = Awaited<ReturnType<typeof filled>>
 
 /** How many bytes all nodes send while it is written. */
-const writing = async (town: Shop, at: number, line: string): Promise<number> => {
+const writing = async (cluster: Shop, at: number, line: string): Promise<number> => {
   let bytes = 0
   let isOn = true
-  town.world.network.trace(({ body }) => void (isOn && (bytes += body.byteLength)))
-  await town.get("a", (books) => books.client(Book, NAME).Write({ at, line }))
+  cluster.world.network.trace(({ body }) => void (isOn && (bytes += body.byteLength)))
+  await cluster.get("a", (books) => books.client(Book, NAME).Write({ at, line }))
   isOn = false
   return bytes
 }
-const sum = (town: Shop, id: string) => town.get(id, (books) => books.client(Book, NAME).Sum())
+const sum = (cluster: Shop, id: string) => cluster.get(id, (books) => books.client(Book, NAME).Sum())
 
 describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT_MS }, () => {
   it("sends little for a small change, wherever that is, and its next holder has all of it", async () => {
-    const town = await filled(20_000)
+    const cluster = await filled(20_000)
     for (const at of [0, 10_000, 19_999, 20_000]) {
-      assert.isBelow(await writing(town, at, `changed ${at}`), 10_000, `at ${at}, of some 4 MB`)
+      assert.isBelow(await writing(cluster, at, `changed ${at}`), 10_000, `at ${at}, of some 4 MB`)
     }
-    const before = await sum(town, "a")
+    const before = await sum(cluster, "a")
     assert.match(before, /^20001 \d{7} changed 20000$/)
-    town.world.crash("a")
-    await town.until("b goes on", () => town.running().join() === `${NAME} on b`)
-    assert.strictEqual(await sum(town, "b"), before)
+    cluster.world.crash("a")
+    await cluster.until("b goes on", () => cluster.running().join() === `${NAME} on b`)
+    assert.strictEqual(await sum(cluster, "b"), before)
   })
 
   it("is sent completely to a new replica", async () => {
-    const town = await filled(5000)
-    town.start("c")
-    await town.together()
-    town.world.crash("b")
-    await town.until("that is known", () => town.status("a", "b") === "dead")
-    await writing(town, 10, "after b")
-    const before = await sum(town, "a")
-    town.world.crash("a")
-    await town.until("c goes on", () => town.running().join() === `${NAME} on c`)
-    assert.strictEqual(await sum(town, "c"), before)
+    const cluster = await filled(5000)
+    cluster.start("c")
+    await cluster.together()
+    cluster.world.crash("b")
+    await cluster.until("that is known", () => cluster.status("a", "b") === "dead")
+    await writing(cluster, 10, "after b")
+    const before = await sum(cluster, "a")
+    cluster.world.crash("a")
+    await cluster.until("c goes on", () => cluster.running().join() === `${NAME} on c`)
+    assert.strictEqual(await sum(cluster, "c"), before)
   })
 
   it("is fetched by a next holder that is far from the replica", async () => {
-    const town = await filled(20_000, ["b", "c"], { weather: { delay: { minMs: 150, maxMs: 151 } } })
-    const before = await sum(town, "a")
+    const cluster = await filled(20_000, ["b", "c"], { weather: { delay: { minMs: 150, maxMs: 151 } } })
+    const before = await sum(cluster, "a")
     const explained = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Books", NAME))
-    const [keeper] = town.look("a", Effect.map(explained, ({ keptBy }) => keptBy), [])
+    const [keeper] = cluster.look("a", Effect.map(explained, ({ keptBy }) => keptBy), [])
     // cordons the replica, which would otherwise continue from its own copy
-    await town.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon(keeper)))
-    await town.pass(1000)
-    town.world.crash("a")
-    await town.until("the third goes on", () => town.running().length === 1)
-    assert.notInclude(town.running(), `${NAME} on ${keeper}`)
-    assert.strictEqual(await sum(town, keeper!), before)
+    await cluster.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon(keeper)))
+    await cluster.pass(1000)
+    cluster.world.crash("a")
+    await cluster.until("the third goes on", () => cluster.running().length === 1)
+    assert.notInclude(cluster.running(), `${NAME} on ${keeper}`)
+    assert.strictEqual(await sum(cluster, keeper!), before)
   })
 })
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
-import { failureOf, Town } from "../testCluster.ts"
+import { failureOf, TestCluster } from "../testCluster.ts"
 import { countOf, TIMEOUT_MS } from "../support.ts"
 
 const protocol = [
@@ -71,12 +71,15 @@ const IDS = ["a", "b", "c", "d", "e"]
 
 type Books_ = Context.Service.Shape<typeof Books>
 
-const form = async (seed: number, ids: ReadonlyArray<string> = IDS): Promise<Town<Books, Books_>> => {
+const form = async (seed: number, ids: ReadonlyArray<string> = IDS): Promise<TestCluster<Books, Books_>> => {
   runs.clear()
   ages.length = 0
-  const town = new Town<Books, Books_>({ service: Books, layer }, { seed, weather: { delay: { minMs: 1, maxMs: 5 } } })
-  await town.form(...ids)
-  return town
+  const cluster = new TestCluster<Books, Books_>({ service: Books, layer }, {
+    seed,
+    weather: { delay: { minMs: 1, maxMs: 5 } }
+  })
+  await cluster.form(...ids)
+  return cluster
 }
 
 const add = (type: typeof Ledger | typeof Twice | typeof Sketch, name: string, op: string) => (books: Books_) =>
@@ -86,22 +89,24 @@ const get = (type: typeof Ledger | typeof Twice | typeof Sketch, name: string) =
   books.call(type as typeof Ledger, name, "Get", undefined)
 
 /** The events of all nodes that run, from now on. */
-const events = (town: Town<Books, Books_>): ReadonlyArray<Supervisor.SupervisorEvent & { readonly at: string }> => {
+const events = (
+  cluster: TestCluster<Books, Books_>
+): ReadonlyArray<Supervisor.SupervisorEvent & { readonly at: string }> => {
   const seen: Array<Supervisor.SupervisorEvent & { readonly at: string }> = []
-  for (const { id } of town.world.ready) {
-    const services = town.world.nodes.get(id)!.services!
+  for (const { id } of cluster.world.ready) {
+    const services = cluster.world.nodes.get(id)!.services!
     const take = (event: Supervisor.SupervisorEvent) => Effect.sync(() => void seen.push({ ...event, at: id }))
-    town.world.run(id, Stream.runForEach(Context.get(services, Supervisor.Supervisor).events, take))
+    cluster.world.run(id, Stream.runForEach(Context.get(services, Supervisor.Supervisor).events, take))
   }
   return seen
 }
 
-const other = (town: Town<Books, Books_>, ...not: ReadonlyArray<string | undefined>): string =>
-  town.world.ready.map(({ id }) => id).find((id) => !not.includes(id))!
+const other = (cluster: TestCluster<Books, Books_>, ...not: ReadonlyArray<string | undefined>): string =>
+  cluster.world.ready.map(({ id }) => id).find((id) => !not.includes(id))!
 
-const home = async (town: Town<Books, Books_>, asked: string, name: string): Promise<string> => {
-  await town.until(`"${name}" is somewhere`, () => town.whereis(asked, name) !== undefined)
-  return town.whereis(asked, name)!
+const home = async (cluster: TestCluster<Books, Books_>, asked: string, name: string): Promise<string> => {
+  await cluster.until(`"${name}" is somewhere`, () => cluster.whereis(asked, name) !== undefined)
+  return cluster.whereis(asked, name)!
 }
 
 /** Snapshots that all nodes of this program have sent so far. */
@@ -111,8 +116,8 @@ const sent = (): { readonly snapshots: number; readonly bytes: number } => ({
 })
 
 /** Nodes that keep the state of a name, by its claim. */
-const replicas = (town: Town<Books, Books_>, id: string, name: string): ReadonlyArray<string> =>
-  town.look(
+const replicas = (cluster: TestCluster<Books, Books_>, id: string, name: string): ReadonlyArray<string> =>
+  cluster.look(
     id,
     Effect.flatMap(
       Supervisor.Supervisor,
@@ -123,39 +128,41 @@ const replicas = (town: Town<Books, Books_>, id: string, name: string): Readonly
 
 describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS }, () => {
   it("is stored on a cordoned node if there is no other", async () => {
-    const town = await form(1, ["a", "b"])
-    await town.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon("b")))
-    await town.get("a", (books) => books.register("book", Ledger, { first: "1" }))
-    assert.strictEqual(await home(town, "a", "book"), "a")
-    await town.get("b", add(Ledger, "book", "2"))
-    assert.deepStrictEqual(replicas(town, "a", "book"), ["b"])
-    town.world.crash("a")
-    await town.until("it runs there", () => town.whereis("b", "book") === "b")
-    assert.deepStrictEqual(await town.get("b", get(Ledger, "book")), ["1", "2"])
+    const cluster = await form(1, ["a", "b"])
+    await cluster.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon("b")))
+    await cluster.get("a", (books) => books.register("book", Ledger, { first: "1" }))
+    assert.strictEqual(await home(cluster, "a", "book"), "a")
+    await cluster.get("b", add(Ledger, "book", "2"))
+    assert.deepStrictEqual(replicas(cluster, "a", "book"), ["b"])
+    cluster.world.crash("a")
+    await cluster.until("it runs there", () => cluster.whereis("b", "book") === "b")
+    assert.deepStrictEqual(await cluster.get("b", get(Ledger, "book")), ["1", "2"])
   })
 
   it.each([1, 2, 3, 4, 5, 6])(
     "survives the loss of one node after the other, with everything acknowledged (seed %i)",
     async (seed) => {
-      const town = await form(seed)
-      await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+      const cluster = await form(seed)
+      await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
       const acknowledged = ["0"]
       for (let round = 1; round <= 4; round++) {
-        const holder = await home(town, town.world.ready[0]!.id, "one")
-        const caller = other(town, holder)
+        const holder = await home(cluster, cluster.world.ready[0]!.id, "one")
+        const caller = other(cluster, holder)
         for (let n = 0; n < 3; n++) {
           const op = `${round}.${n}`
-          await town.get(caller, add(Ledger, "one", op))
+          await cluster.get(caller, add(Ledger, "one", op))
           acknowledged.push(op)
         }
-        town.world.crash(holder)
-        await town.until("it runs again", () => (town.whereis(caller, "one") ?? holder) !== holder)
-        assert.deepStrictEqual(await town.get(caller, get(Ledger, "one")), acknowledged)
+        cluster.world.crash(holder)
+        await cluster.until("it runs again", () => (cluster.whereis(caller, "one") ?? holder) !== holder)
+        assert.deepStrictEqual(await cluster.get(caller, get(Ledger, "one")), acknowledged)
         // the next one dies when this one has a replica again
-        await town.until("its state is kept elsewhere", () => {
-          const kept = replicas(town, caller, "one")
-          return kept.length === Math.min(1, town.world.ready.length - 1) &&
-            kept.every((id) => id !== town.whereis(caller, "one") && town.world.ready.some((node) => node.id === id))
+        await cluster.until("its state is kept elsewhere", () => {
+          const kept = replicas(cluster, caller, "one")
+          return kept.length === Math.min(1, cluster.world.ready.length - 1) &&
+            kept.every((id) =>
+              id !== cluster.whereis(caller, "one") && cluster.world.ready.some((node) => node.id === id)
+            )
         })
       }
       assert.deepStrictEqual([...runs.values()].filter((count) => count !== 1), [])
@@ -165,113 +172,113 @@ describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS },
   it.each([1, 2, 3, 4, 5, 6])(
     "lets the next copy answer calls in flight when its node is lost, each executed once (seed %i)",
     async (seed) => {
-      const town = await form(seed)
-      await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
-      const holder = await home(town, "a", "one")
+      const cluster = await form(seed)
+      await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+      const holder = await home(cluster, "a", "one")
       const callers = IDS.filter((id) => id !== holder)
-      const calls = Array.from({ length: 24 }, (_, n) => town.begin(callers[n % 4]!, add(Ledger, "one", `op${n}`)))
-      await town.pass(1 + seed * 2)
-      town.world.crash(holder)
-      for (const call of calls) assert.isTrue(Exit.isSuccess(await town.ended(call)), JSON.stringify(call.exit))
-      const ops = await town.get(callers[0]!, get(Ledger, "one"))
+      const calls = Array.from({ length: 24 }, (_, n) => cluster.begin(callers[n % 4]!, add(Ledger, "one", `op${n}`)))
+      await cluster.pass(1 + seed * 2)
+      cluster.world.crash(holder)
+      for (const call of calls) assert.isTrue(Exit.isSuccess(await cluster.ended(call)), JSON.stringify(call.exit))
+      const ops = await cluster.get(callers[0]!, get(Ledger, "one"))
       assert.deepStrictEqual([...ops].sort(), ["0", ...calls.map((_, n) => `op${n}`)].sort())
     }
   )
 
   it("is on as many nodes as configured, so that two may be lost at once", async () => {
-    const town = await form(7)
-    await town.get("a", (books) => books.register("two", Twice, { first: "0" }))
-    const holder = await home(town, "a", "two")
-    const caller = other(town, holder)
-    await town.get(caller, add(Twice, "two", "x"))
-    const kept = replicas(town, holder, "two")
+    const cluster = await form(7)
+    await cluster.get("a", (books) => books.register("two", Twice, { first: "0" }))
+    const holder = await home(cluster, "a", "two")
+    const caller = other(cluster, holder)
+    await cluster.get(caller, add(Twice, "two", "x"))
+    const kept = replicas(cluster, holder, "two")
     assert.lengthOf(kept, 2)
-    town.world.crash(holder)
-    town.world.crash(kept[0]!)
-    const survivor = other(town, holder, kept[0])
-    await town.until("it runs again", () => ![holder, kept[0], undefined].includes(town.whereis(survivor, "two")))
-    assert.deepStrictEqual(await town.get(survivor, get(Twice, "two")), ["0", "x"])
+    cluster.world.crash(holder)
+    cluster.world.crash(kept[0]!)
+    const survivor = other(cluster, holder, kept[0])
+    await cluster.until("it runs again", () => ![holder, kept[0], undefined].includes(cluster.whereis(survivor, "two")))
+    assert.deepStrictEqual(await cluster.get(survivor, get(Twice, "two")), ["0", "x"])
   })
 
   it("is counted for each replica and call that changes it, not for reads", async () => {
-    const town = await form(16)
-    await town.get("a", (books) => books.register("two", Twice, { first: "0" }))
-    const caller = other(town, await home(town, "a", "two"))
-    await town.get(caller, add(Twice, "two", "x"))
+    const cluster = await form(16)
+    await cluster.get("a", (books) => books.register("two", Twice, { first: "0" }))
+    const caller = other(cluster, await home(cluster, "a", "two"))
+    await cluster.get(caller, add(Twice, "two", "x"))
     const before = sent()
-    await town.get(caller, add(Twice, "two", "y"))
+    await cluster.get(caller, add(Twice, "two", "y"))
     assert.strictEqual(sent().snapshots - before.snapshots, 2)
     assert.isAbove(sent().bytes, before.bytes)
     const after = sent()
-    await town.get(caller, get(Twice, "two"))
+    await cluster.get(caller, get(Twice, "two"))
     assert.deepStrictEqual(sent(), after)
   })
 
   it("gets a new replica when one is lost, without any call", async () => {
-    const town = await form(8)
-    await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
-    const holder = await home(town, "a", "one")
-    await town.get(other(town, holder), add(Ledger, "one", "x"))
-    const [replica] = replicas(town, holder, "one")
-    town.world.crash(replica!)
-    const survivor = other(town, holder, replica)
-    await town.until("another has it", () => ![replica, undefined].includes(replicas(town, survivor, "one")[0]))
-    town.world.crash(holder)
-    await town.until("it runs again", () => ![holder, undefined].includes(town.whereis(survivor, "one")))
-    assert.deepStrictEqual(await town.get(survivor, get(Ledger, "one")), ["0", "x"])
+    const cluster = await form(8)
+    await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+    const holder = await home(cluster, "a", "one")
+    await cluster.get(other(cluster, holder), add(Ledger, "one", "x"))
+    const [replica] = replicas(cluster, holder, "one")
+    cluster.world.crash(replica!)
+    const survivor = other(cluster, holder, replica)
+    await cluster.until("another has it", () => ![replica, undefined].includes(replicas(cluster, survivor, "one")[0]))
+    cluster.world.crash(holder)
+    await cluster.until("it runs again", () => ![holder, undefined].includes(cluster.whereis(survivor, "one")))
+    assert.deepStrictEqual(await cluster.get(survivor, get(Ledger, "one")), ["0", "x"])
   })
 
   it.each([1, 2, 3])("survives a move to its replica, and the immediate loss of that node (seed %i)", async (seed) => {
-    const town = await form(seed, ["a", "b", "c"])
-    await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
-    const holder = await home(town, "a", "one")
-    const caller = other(town, holder)
-    await town.get(caller, add(Ledger, "one", "x"))
-    const [replica] = replicas(town, holder, "one")
-    const moved = await town.ended(town.moving("one", replica!, holder))
+    const cluster = await form(seed, ["a", "b", "c"])
+    await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+    const holder = await home(cluster, "a", "one")
+    const caller = other(cluster, holder)
+    await cluster.get(caller, add(Ledger, "one", "x"))
+    const [replica] = replicas(cluster, holder, "one")
+    const moved = await cluster.ended(cluster.moving("one", replica!, holder))
     assert.isTrue(Exit.isSuccess(moved))
-    town.world.crash(replica!)
-    const survivor = other(town, replica)
-    await town.until("it runs again", () => ![replica, undefined].includes(town.whereis(survivor, "one")))
-    assert.deepStrictEqual(await town.get(survivor, get(Ledger, "one")), ["0", "x"])
+    cluster.world.crash(replica!)
+    const survivor = other(cluster, replica)
+    await cluster.until("it runs again", () => ![replica, undefined].includes(cluster.whereis(survivor, "one")))
+    assert.deepStrictEqual(await cluster.get(survivor, get(Ledger, "one")), ["0", "x"])
   })
 
   it("is restored after a crash, without the changes of the message that caused it", async () => {
-    const town = await form(9, ["a", "b"])
-    await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
-    await town.get("a", add(Ledger, "one", "x"))
-    const crashed = await town.ask("b", (books) => books.call(Ledger, "one", "Spoil", undefined))
+    const cluster = await form(9, ["a", "b"])
+    await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+    await cluster.get("a", add(Ledger, "one", "x"))
+    const crashed = await cluster.ask("b", (books) => books.call(Ledger, "one", "Spoil", undefined))
     assert.strictEqual(failureOf(crashed), "CallError")
-    assert.deepStrictEqual(await town.get("a", get(Ledger, "one")), ["0", "x"])
+    assert.deepStrictEqual(await cluster.get("a", get(Ledger, "one")), ["0", "x"])
   })
 
   it("is deleted with its registration: a new one starts from its args", async () => {
-    const town = await form(10, ["a", "b", "c"])
-    await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
-    await town.get("a", add(Ledger, "one", "x"))
-    await town.get("b", (books) => books.unregister("one"))
-    await town.get("c", (books) => books.register("one", Ledger, { first: "1" }))
-    const holder = await home(town, "a", "one")
-    town.world.crash(holder)
-    const survivor = other(town, holder)
-    await town.until("it runs again", () => ![holder, undefined].includes(town.whereis(survivor, "one")))
-    assert.deepStrictEqual(await town.get(survivor, get(Ledger, "one")), ["1"])
+    const cluster = await form(10, ["a", "b", "c"])
+    await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+    await cluster.get("a", add(Ledger, "one", "x"))
+    await cluster.get("b", (books) => books.unregister("one"))
+    await cluster.get("c", (books) => books.register("one", Ledger, { first: "1" }))
+    const holder = await home(cluster, "a", "one")
+    cluster.world.crash(holder)
+    const survivor = other(cluster, holder)
+    await cluster.until("it runs again", () => ![holder, undefined].includes(cluster.whereis(survivor, "one")))
+    assert.deepStrictEqual(await cluster.get(survivor, get(Ledger, "one")), ["1"])
   })
 
   it("is reported as unreachable when no replica is left, and the process starts from its args", async () => {
-    const town = await form(11)
-    await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
-    const holder = await home(town, "a", "one")
-    await town.get(other(town, holder), add(Ledger, "one", "x"))
-    const seen = events(town)
-    const [replica] = replicas(town, holder, "one")
-    const survivor = other(town, holder, replica)
-    await town.until("others know who keeps it", () => replicas(town, survivor, "one").includes(replica!))
+    const cluster = await form(11)
+    await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+    const holder = await home(cluster, "a", "one")
+    await cluster.get(other(cluster, holder), add(Ledger, "one", "x"))
+    const seen = events(cluster)
+    const [replica] = replicas(cluster, holder, "one")
+    const survivor = other(cluster, holder, replica)
+    await cluster.until("others know who keeps it", () => replicas(cluster, survivor, "one").includes(replica!))
     failures = 2
-    town.world.crash(holder)
-    town.world.crash(replica!)
-    await town.until("it runs again", () => ![holder, replica, undefined].includes(town.whereis(survivor, "one")))
-    assert.deepStrictEqual(await town.get(survivor, get(Ledger, "one")), ["0"])
+    cluster.world.crash(holder)
+    cluster.world.crash(replica!)
+    await cluster.until("it runs again", () => ![holder, replica, undefined].includes(cluster.whereis(survivor, "one")))
+    assert.deepStrictEqual(await cluster.get(survivor, get(Ledger, "one")), ["0"])
     assert.lengthOf(seen.filter(({ _tag }) => _tag === "StartFailed"), 2)
     const lost = seen.flatMap((event) => event._tag === "StateUnreachable" ? [event.detail] : [])
     assert.lengthOf(lost, 1, "not before it has started without")
@@ -281,22 +288,24 @@ describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS },
   it.each([1, 2, 3, 4])(
     "[D7] is merged after a split without losing anything acknowledged on either side (seed %i)",
     async (seed) => {
-      const town = await form(seed)
-      await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+      const cluster = await form(seed)
+      await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
       const [left, right] = [["a", "b"], ["c", "d", "e"]] as const
-      await town.part(left, right)
-      for (const id of ["a", "c"]) await town.until("both sides have it", () => town.whereis(id, "one") !== undefined)
-      await town.get("a", add(Ledger, "one", "left"))
-      await town.get("c", add(Ledger, "one", "right"))
-      await town.heal()
+      await cluster.part(left, right)
+      for (const id of ["a", "c"]) {
+        await cluster.until("both sides have it", () => cluster.whereis(id, "one") !== undefined)
+      }
+      await cluster.get("a", add(Ledger, "one", "left"))
+      await cluster.get("c", add(Ledger, "one", "right"))
+      await cluster.heal()
       // while its state is on its way, the other copy is not counted
-      await town.untilLasting("one stays", () => town.running().length === 1 && town.isAgreed())
-      const winner = town.whereis("a", "one")!
-      assert.includeMembers([...await town.get(winner, get(Ledger, "one"))], ["left", "right"])
-      town.world.crash(winner)
-      const survivor = other(town, winner)
-      await town.until("it runs again", () => ![winner, undefined].includes(town.whereis(survivor, "one")))
-      const ops = await town.get(survivor, get(Ledger, "one"))
+      await cluster.untilLasting("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
+      const winner = cluster.whereis("a", "one")!
+      assert.includeMembers([...await cluster.get(winner, get(Ledger, "one"))], ["left", "right"])
+      cluster.world.crash(winner)
+      const survivor = other(cluster, winner)
+      await cluster.until("it runs again", () => ![winner, undefined].includes(cluster.whereis(survivor, "one")))
+      const ops = await cluster.get(survivor, get(Ledger, "one"))
       assert.includeMembers([...ops], ["left", "right"])
     }
   )
@@ -304,34 +313,34 @@ describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS },
 
 describe("[H23] a state that is stored periodically", { timeout: TIMEOUT_MS }, () => {
   it("is restored as it was at most one period earlier, and its process learns how old it is", async () => {
-    const town = await form(12, ["a", "b", "c"])
-    await town.get("a", (books) => books.register("one", Sketch, { first: "0" }))
-    const holder = await home(town, "a", "one")
-    const caller = other(town, holder)
-    await town.get(caller, add(Sketch, "one", "x"))
-    await town.until("it is kept", () => replicas(town, caller, "one").length === 1)
-    await town.get(caller, add(Sketch, "one", "lost"))
-    const seen = events(town)
-    town.world.crash(holder)
-    await town.until("it runs again", () => ![holder, undefined].includes(town.whereis(caller, "one")))
-    assert.deepStrictEqual(await town.get(caller, get(Sketch, "one")), ["0", "x"])
+    const cluster = await form(12, ["a", "b", "c"])
+    await cluster.get("a", (books) => books.register("one", Sketch, { first: "0" }))
+    const holder = await home(cluster, "a", "one")
+    const caller = other(cluster, holder)
+    await cluster.get(caller, add(Sketch, "one", "x"))
+    await cluster.until("it is kept", () => replicas(cluster, caller, "one").length === 1)
+    await cluster.get(caller, add(Sketch, "one", "lost"))
+    const seen = events(cluster)
+    cluster.world.crash(holder)
+    await cluster.until("it runs again", () => ![holder, undefined].includes(cluster.whereis(caller, "one")))
+    assert.deepStrictEqual(await cluster.get(caller, get(Sketch, "one")), ["0", "x"])
     assert.isAbove(ages.at(-1) ?? 0, 0)
     assert.isTrue(seen.some((event) => event._tag === "Restored" && event.ref.name === "one" && event.ageMs > 0))
   })
 
   it("makes a call in flight at the loss of its node fail with an unknown outcome", async () => {
-    const town = await form(13, ["a", "b", "c"])
-    await town.get("a", (books) => books.register("one", Sketch, { first: "0" }))
-    const holder = await home(town, "a", "one")
-    const caller = other(town, holder)
-    await town.get(caller, add(Sketch, "one", "x"))
-    await town.until("it is kept", () => replicas(town, caller, "one").length === 1)
-    town.world.network.cut(holder, caller)
-    const call = town.begin(caller, add(Sketch, "one", "y"))
-    await town.until("it was executed", () => runs.get("y") === 1)
-    town.world.crash(holder)
-    town.world.network.heal()
-    const exit = await town.ended(call)
+    const cluster = await form(13, ["a", "b", "c"])
+    await cluster.get("a", (books) => books.register("one", Sketch, { first: "0" }))
+    const holder = await home(cluster, "a", "one")
+    const caller = other(cluster, holder)
+    await cluster.get(caller, add(Sketch, "one", "x"))
+    await cluster.until("it is kept", () => replicas(cluster, caller, "one").length === 1)
+    cluster.world.network.cut(holder, caller)
+    const call = cluster.begin(caller, add(Sketch, "one", "y"))
+    await cluster.until("it was executed", () => runs.get("y") === 1)
+    cluster.world.crash(holder)
+    cluster.world.network.heal()
+    const exit = await cluster.ended(call)
     assert.strictEqual(failureOf(exit), "CallError")
   })
 })
@@ -341,30 +350,30 @@ describe("a snapshot store", { timeout: TIMEOUT_MS }, () => {
     runs.clear()
     const built = await Effect.runPromise(Effect.scoped(Layer.build(SnapshotStore.layerMemory)))
     const store = Context.get(built, SnapshotStore.SnapshotStore)
-    const town = new Town<Books, Books_>({ service: Books, layer }, { seed, store })
-    await town.form("a", "b")
-    return town
+    const cluster = new TestCluster<Books, Books_>({ service: Books, layer }, { seed, store })
+    await cluster.form("a", "b")
+    return cluster
   }
 
   it("restores states after the whole cluster was down, above all earlier epochs", async () => {
-    const town = await stored(14)
-    await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
-    await town.get("a", add(Ledger, "one", "x"))
-    const before = town.epoch("a", "one")!
-    town.world.crash("a")
-    town.world.crash("b")
-    await town.form("a", "b")
-    const ref = await town.get("b", (books) => books.register("one", Ledger, { first: "again" }))
+    const cluster = await stored(14)
+    await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+    await cluster.get("a", add(Ledger, "one", "x"))
+    const before = cluster.epoch("a", "one")!
+    cluster.world.crash("a")
+    cluster.world.crash("b")
+    await cluster.form("a", "b")
+    const ref = await cluster.get("b", (books) => books.register("one", Ledger, { first: "again" }))
     assert.isAbove(ref.epoch, before)
-    assert.deepStrictEqual(await town.get("a", get(Ledger, "one")), ["0", "x"])
+    assert.deepStrictEqual(await cluster.get("a", get(Ledger, "one")), ["0", "x"])
   })
 
   it("deletes the state of a name that is unregistered", async () => {
-    const town = await stored(15)
-    await town.get("a", (books) => books.register("one", Ledger, { first: "0" }))
-    await town.get("a", add(Ledger, "one", "x"))
-    await town.get("b", (books) => books.unregister("one"))
-    await town.get("b", (books) => books.register("one", Ledger, { first: "1" }))
-    assert.deepStrictEqual(await town.get("a", get(Ledger, "one")), ["1"])
+    const cluster = await stored(15)
+    await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
+    await cluster.get("a", add(Ledger, "one", "x"))
+    await cluster.get("b", (books) => books.unregister("one"))
+    await cluster.get("b", (books) => books.register("one", Ledger, { first: "1" }))
+    assert.deepStrictEqual(await cluster.get("a", get(Ledger, "one")), ["1"])
   })
 })

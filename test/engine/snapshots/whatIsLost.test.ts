@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 const state = Schema.Array(Schema.String)
@@ -65,7 +65,7 @@ const NONE: ReadonlyArray<string> = []
 
 /** Runs a process on one of five nodes, applies a fault, and reads its state afterwards. */
 class Story {
-  readonly town: Town<Ledgers, Client>
+  readonly cluster: TestCluster<Ledgers, Client>
   readonly type: Type
   source = ""
   /** Nodes that keep its state. */
@@ -75,73 +75,77 @@ class Story {
   /** The calling node, which has no faults. */
   asked = ""
 
-  private constructor(town: Town<Ledgers, Client>, type: Type) {
-    this.town = town
+  private constructor(cluster: TestCluster<Ledgers, Client>, type: Type) {
+    this.cluster = cluster
     this.type = type
   }
 
   static async of(type: Type, seed: number, store?: SnapshotStore.SnapshotStore): Promise<Story> {
     const weather = { delay: { minMs: 1, maxMs: 3 } }
-    const town = new Town<Ledgers, Client>({ service: Ledgers, layer }, { seed, weather, ...(store && { store }) })
-    await town.form(...IDS)
-    const story = new Story(town, type)
+    const cluster = new TestCluster<Ledgers, Client>({ service: Ledgers, layer }, {
+      seed,
+      weather,
+      ...(store && { store })
+    })
+    await cluster.form(...IDS)
+    const story = new Story(cluster, type)
     await story.begin()
     return story
   }
 
   async begin(): Promise<void> {
-    const { town, type } = this
+    const { cluster, type } = this
     await this.register()
-    this.source = town.whereis("a", "one")!
+    this.source = cluster.whereis("a", "one")!
     await this.#add("kept")
-    if (type !== Anew && type !== Plain) await town.until("it is kept", () => this.#keptBy().length === 1)
+    if (type !== Anew && type !== Plain) await cluster.until("it is kept", () => this.#keptBy().length === 1)
     this.replicas = this.#keptBy()
     const [target, asked] = IDS.filter((id) => id !== this.source && !this.replicas.includes(id))
     this.target = target!
     this.asked = asked!
-    await town.until("all know where it is", () => IDS.every((id) => town.whereis(id, "one") === this.source))
+    await cluster.until("all know where it is", () => IDS.every((id) => cluster.whereis(id, "one") === this.source))
     await this.#add("since")
   }
 
   register(): Promise<unknown> {
     const options = this.type === Anew ? { handoff: false } : {}
-    return this.town.get("a", (ledgers) => ledgers.register("one", any(this.type), {}, options))
+    return this.cluster.get("a", (ledgers) => ledgers.register("one", any(this.type), {}, options))
   }
 
   #add(op: string): Promise<unknown> {
-    return this.town.get(this.source, (ledgers) => ledgers.call(any(this.type), "one", "Add", { op }))
+    return this.cluster.get(this.source, (ledgers) => ledgers.call(any(this.type), "one", "Add", { op }))
   }
 
   /** Whether the process runs on this node, as the node reports it. */
   serves(id: string): boolean {
     const explain = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Ledgers", "one"))
     const runs = Effect.map(explain, ({ holder, status }) => status === "running" && holder?.node === id)
-    return this.town.look(id, runs, false)
+    return this.cluster.look(id, runs, false)
   }
 
   #keptBy(): ReadonlyArray<string> {
     const explain = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Ledgers", "one"))
-    return this.town.look("a", Effect.map(explain, ({ keptBy }) => keptBy), [])
+    return this.cluster.look("a", Effect.map(explain, ({ keptBy }) => keptBy), [])
   }
 
   /** Waits until a single copy runs; returns its state. */
   async left(): Promise<ReadonlyArray<string>> {
-    const { asked, town } = this
-    const up = (): ReadonlyArray<string> => town.world.running.map(({ id }) => id)
-    await town.untilLasting(
+    const { asked, cluster } = this
+    const up = (): ReadonlyArray<string> => cluster.world.running.map(({ id }) => id)
+    await cluster.untilLasting(
       "one copy runs",
-      () => town.running().length === 1 && town.isAgreed() && up().includes(town.whereis(asked, "one") ?? ""),
+      () => cluster.running().length === 1 && cluster.isAgreed() && up().includes(cluster.whereis(asked, "one") ?? ""),
       500
     )
-    return town.get(asked, (ledgers) => ledgers.call(any(this.type), "one", "Get", undefined))
+    return cluster.get(asked, (ledgers) => ledgers.call(any(this.type), "one", "Get", undefined))
   }
 
   move() {
-    return this.town.moving("one", this.target, this.source)
+    return this.cluster.moving("one", this.target, this.source)
   }
 
   crash(...ids: ReadonlyArray<string>): void {
-    for (const id of ids) this.town.world.crash(id)
+    for (const id of ids) this.cluster.world.crash(id)
   }
 }
 
@@ -155,40 +159,40 @@ interface Row {
 const rows: ReadonlyArray<Row> = [
   {
     what: "a move",
-    happens: async (story) => assert.isTrue(Exit.isSuccess(await story.town.ended(story.move()))),
+    happens: async (story) => assert.isTrue(Exit.isSuccess(await story.cluster.ended(story.move()))),
     left: [NONE, ALL, ALL, ALL]
   },
   {
     what: "a leave, as of SIGTERM",
-    happens: ({ source, town }) => town.leave(source),
+    happens: ({ source, cluster }) => cluster.leave(source),
     left: [NONE, ALL, ALL, ALL]
   },
   {
     what: "a drain",
-    happens: async ({ source, town }) => {
+    happens: async ({ source, cluster }) => {
       const drain = Effect.flatMap(Handoff.Handoff, (handoff) => Stream.runDrain(handoff.drain()))
-      await town.get(source, () => drain)
+      await cluster.get(source, () => drain)
     },
     left: [NONE, ALL, ALL, ALL]
   },
   {
     what: "a leave that a handler holds up beyond shutdownTimeout",
-    happens: async ({ source, town, type }) => {
-      town.begin(
+    happens: async ({ source, cluster, type }) => {
+      cluster.begin(
         source,
         (ledgers) => ledgers.client(any(type), "one", { timeout: "1 minute" }).Slow({ millis: 60_000 })
       )
-      await town.pass(100)
-      await town.leave(source)
+      await cluster.pass(100)
+      await cluster.leave(source)
     },
     left: [NONE, NONE, KEPT, ALL]
   },
   {
     what: "a move whose source is lost before its target is prepared",
     happens: async (story) => {
-      story.town.world.network.cut(story.source, story.target)
+      story.cluster.world.network.cut(story.source, story.target)
       story.move()
-      await story.town.pass(20)
+      await story.cluster.pass(20)
       story.crash(story.source)
     },
     left: [NONE, NONE, KEPT, ALL]
@@ -197,15 +201,15 @@ const rows: ReadonlyArray<Row> = [
     what: "a move whose source and target are lost meanwhile",
     happens: async (story) => {
       story.move()
-      await story.town.pass(2)
+      await story.cluster.pass(2)
       story.crash(story.source, story.target)
     },
     left: [NONE, NONE, KEPT, ALL]
   },
   {
     what: "a crash of the process",
-    happens: async ({ source, town, type }) => {
-      await town.ask(source, (ledgers) => ledgers.call(any(type), "one", "Crash", undefined))
+    happens: async ({ source, cluster, type }) => {
+      await cluster.ask(source, (ledgers) => ledgers.call(any(type), "one", "Crash", undefined))
     },
     left: [NONE, NONE, KEPT, ALL]
   },
@@ -223,7 +227,7 @@ const rows: ReadonlyArray<Row> = [
     what: "the loss of every node",
     happens: async (story) => {
       story.crash(...IDS)
-      await story.town.form(...IDS)
+      await story.cluster.form(...IDS)
       await story.register()
     },
     left: [NONE, NONE, NONE, NONE]
@@ -250,7 +254,7 @@ describe("[D6] the loss of state", { timeout: TIMEOUT_MS }, () => {
       for (let afterMs = 0; afterMs < 36; afterMs += 2) {
         const story = await Story.of(type, 1 + afterMs)
         const move = story.move()
-        await story.town.pass(afterMs)
+        await story.cluster.pass(afterMs)
         const serves = move.exit !== undefined || story.serves(story.target)
         story.crash(story.target)
         const left = await story.left()
@@ -267,7 +271,7 @@ describe("[D6] the loss of state", { timeout: TIMEOUT_MS }, () => {
       const built = await Effect.runPromise(Effect.scoped(Layer.build(SnapshotStore.layerMemory)))
       const story = await Story.of(type, 1, Context.get(built, SnapshotStore.SnapshotStore))
       story.crash(...IDS)
-      await story.town.form(...IDS)
+      await story.cluster.form(...IDS)
       await story.register()
       assert.deepStrictEqual(await story.left(), left)
     }
@@ -277,11 +281,11 @@ describe("[D6] the loss of state", { timeout: TIMEOUT_MS }, () => {
     "of a call in flight at the loss of its node: %s",
     async (_, type) => {
       const story = await Story.of(type, 1)
-      const { asked, source, town } = story
-      const call = town.begin(asked, (ledgers) => ledgers.call(any(type), "one", "Slow", { millis: 200 }))
-      await town.pass(100)
+      const { asked, source, cluster } = story
+      const call = cluster.begin(asked, (ledgers) => ledgers.call(any(type), "one", "Slow", { millis: 200 }))
+      await cluster.pass(100)
       story.crash(source)
-      const exit = await town.ended(call)
+      const exit = await cluster.ended(call)
       if (type === Always) {
         assert.deepStrictEqual(exit, Exit.succeed(3))
         return assert.deepStrictEqual(await story.left(), [...ALL, "slow"])
@@ -295,15 +299,15 @@ describe("[D6] the loss of state", { timeout: TIMEOUT_MS }, () => {
     "with a split is what resolveConflict leaves out: %s",
     async (_, type) => {
       const story = await Story.of(type, 1)
-      const { replicas, source, target, town } = story
+      const { replicas, source, target, cluster } = story
       const others = IDS.filter((id) => id !== source)
-      await town.part([source], others)
-      await town.until("both sides have it", () => town.running().length === 2)
+      await cluster.part([source], others)
+      await cluster.until("both sides have it", () => cluster.running().length === 2)
       assert.deepStrictEqual(
-        await town.get(target, (ledgers) => ledgers.call(any(type), "one", "Add", { op: "theirs" })),
+        await cluster.get(target, (ledgers) => ledgers.call(any(type), "one", "Add", { op: "theirs" })),
         replicas.length === 0 ? 1 : type === Often ? 2 : 3
       )
-      await town.heal()
+      await cluster.heal()
       const left = await story.left()
       // without a merge: the surviving copy has continued from all that the other had acknowledged
       if (type !== Always) assert.strictEqual(left.at(-1), "resolved")

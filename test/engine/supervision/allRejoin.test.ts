@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Supervisor } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const ids = ["a", "b", "c"]
@@ -11,19 +11,19 @@ const names = ids.map((id) => `one@${id}`)
 /** Returns the names that run in the end, and the nodes that have rejoined. */
 const history = async (seed: number) => {
   const settings = { maxTombs: 1, tombAge: "1 second", onReturn: "stop" } as const
-  const town = new Town<Things>(thingsOf(new Stage()), { seed, settings })
+  const cluster = new TestCluster<Things>(thingsOf(new Stage()), { seed, settings })
   const returned = new Set<string>()
   /** Ends names, whose tombstones make a node evict dead ones. */
   const churn = (id: string) =>
-    town.get(id, (things) =>
+    cluster.get(id, (things) =>
       Effect.forEach([1, 2, 3, 4], (n) => {
-        const name = `${n} at ${town.nowMs}@${id}`
+        const name = `${n} at ${cluster.nowMs}@${id}`
         return Effect.andThen(things.register(name, Thing, { start: 0 }), things.unregister(name))
       }))
-  await town.form(...ids)
-  for (const name of names) await town.get("a", (things) => things.register(name, Thing, { start: 0 }))
+  await cluster.form(...ids)
+  for (const name of names) await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))
   for (const id of ids) {
-    town.begin(
+    cluster.begin(
       id,
       () =>
         Effect.flatMap(
@@ -34,15 +34,15 @@ const history = async (seed: number) => {
     )
   }
   // "a" is the smaller side, and evicts nobody
-  await town.part(["a"], ["b", "c"])
+  await cluster.part(["a"], ["b", "c"])
   await churn("b")
-  await town.pass(10_000)
-  await town.part(["b"], ["c"])
+  await cluster.pass(10_000)
+  await cluster.part(["b"], ["c"])
   for (const id of ["b", "c"]) await churn(id)
-  await town.pass(10_000 + seed * 137 % 2000)
-  await town.heal()
-  await town.pass(5000)
-  return { running: town.running().map((one) => one.split(" on ")[0]), returned: [...returned].sort() }
+  await cluster.pass(10_000 + seed * 137 % 2000)
+  await cluster.heal()
+  await cluster.pass(5000)
+  return { running: cluster.running().map((one) => one.split(" on ")[0]), returned: [...returned].sort() }
 }
 
 // all nodes rejoin in about one history in thirty, and the first one loses a name unless the last node keeps it;

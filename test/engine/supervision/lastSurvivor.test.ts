@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const SEEDS = Number(process.env["SWORM_SEEDS"] ?? 40)
@@ -12,24 +12,27 @@ const FROM = Number(process.env["SWORM_FROM"] ?? 1)
 const history = async (seed: number): Promise<ReadonlyArray<string>> => {
   const random = seededRandom(seed)
   const others = seed % 2 === 0 ? ["b"] : ["b", "c"]
-  const town = new Town(thingsOf(new Stage()), { seed, weather: { delay: { minMs: 1, maxMs: 1 + 40 * random() } } })
-  await town.form("a", ...others)
+  const cluster = new TestCluster(thingsOf(new Stage()), {
+    seed,
+    weather: { delay: { minMs: 1, maxMs: 1 + 40 * random() } }
+  })
+  await cluster.form("a", ...others)
   const names = ["a", ...others].map((id) => `one@${id}`)
-  await town.get("b", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))
-  await town.until("all know all", () => town.isAgreed())
+  await cluster.get("b", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))
+  await cluster.until("all know all", () => cluster.isAgreed())
 
   const isStall = random() < 0.7
-  if (isStall) town.world.hold("a", true)
-  else town.world.network.partition(["a"], others)
-  await town.until("a is dead", () => others.some((other) => town.status(other, "a") === "dead"))
-  await town.pass(random() < 0.5 ? 0 : 3000 * random())
-  if (isStall) town.world.hold("a", false)
-  else town.world.network.heal()
+  if (isStall) cluster.world.hold("a", true)
+  else cluster.world.network.partition(["a"], others)
+  await cluster.until("a is dead", () => others.some((other) => cluster.status(other, "a") === "dead"))
+  await cluster.pass(random() < 0.5 ? 0 : 3000 * random())
+  if (isStall) cluster.world.hold("a", false)
+  else cluster.world.network.heal()
 
-  await town.pass(random() < 0.5 ? 300 * random() : 10_000 * random())
-  for (const other of others) town.world.crash(other)
-  const missing = (): Array<string> => names.filter((name) => !town.running("a").includes(`${name} on a`))
-  await town.until("a runs all", () => missing().length === 0).catch(() => {})
+  await cluster.pass(random() < 0.5 ? 300 * random() : 10_000 * random())
+  for (const other of others) cluster.world.crash(other)
+  const missing = (): Array<string> => names.filter((name) => !cluster.running("a").includes(`${name} on a`))
+  await cluster.until("a runs all", () => missing().length === 0).catch(() => {})
   return missing()
 }
 

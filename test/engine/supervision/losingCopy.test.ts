@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Supervisor, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 /** A process with a state of any given size. */
@@ -32,19 +32,22 @@ const layer = Layer.provide(
 
 /** Two sides that each have the name, with a state of its own. */
 const twice = async (seed: number) => {
-  const town = new Town({ service: Blobs, layer }, {
+  const cluster = new TestCluster({ service: Blobs, layer }, {
     seed,
     settings: { settleTimeout: "3 seconds", maxStateBytes: 1024 * 1024 }
   })
-  await town.form("a", "b", "c")
-  town.world.network.partition(["a"], ["b", "c"])
-  await town.until("they are apart", () => town.status("a", "b") === "dead" && town.status("b", "a") === "dead")
-  await town.get("a", (blobs) => blobs.register("one", Blob, { text: "from a" }))
-  await town.get("b", (blobs) => blobs.register("one", Blob, { text: "from b" }))
+  await cluster.form("a", "b", "c")
+  cluster.world.network.partition(["a"], ["b", "c"])
+  await cluster.until(
+    "they are apart",
+    () => cluster.status("a", "b") === "dead" && cluster.status("b", "a") === "dead"
+  )
+  await cluster.get("a", (blobs) => blobs.register("one", Blob, { text: "from a" }))
+  await cluster.get("b", (blobs) => blobs.register("one", Blob, { text: "from b" }))
   const lost: Array<string> = []
   for (const id of ["a", "b", "c"]) {
-    const services = town.world.nodes.get(id)!.services!
-    town.world.run(
+    const services = cluster.world.nodes.get(id)!.services!
+    cluster.world.run(
       id,
       Stream.runForEach(
         Context.get(services, Supervisor.Supervisor).events,
@@ -53,21 +56,21 @@ const twice = async (seed: number) => {
       )
     )
   }
-  return { town, lost }
+  return { cluster, lost }
 }
 
 describe("[H18] the copy that ends after a split", () => {
   it.each([1, 2, 3])(
     "hands its state over through a third node if it can't connect (seed %i)",
     async (seed) => {
-      const { lost, town } = await twice(seed)
+      const { lost, cluster } = await twice(seed)
       // restores the links of c to a and b, but not the one between the two copies
-      const at = town.whereis("b", "one") === "b" ? "b" : "c"
+      const at = cluster.whereis("b", "one") === "b" ? "b" : "c"
       const between = at === "b" ? "c" : "b"
-      town.world.network.heal("a", between)
+      cluster.world.network.heal("a", between)
       // the one that ends is frozen at first
-      await town.untilLasting("one is left", () => town.running().length === 1 && town.isAgreed(), 8000)
-      const value = await town.get(between, (blobs) => blobs.client(Blob, "one").Get())
+      await cluster.untilLasting("one is left", () => cluster.running().length === 1 && cluster.isAgreed(), 8000)
+      const value = await cluster.get(between, (blobs) => blobs.client(Blob, "one").Get())
       assert.sameMembers(value.split("+"), ["from a", "from b"])
       assert.deepStrictEqual(lost, [])
     },
@@ -75,13 +78,13 @@ describe("[H18] the copy that ends after a split", () => {
   )
 
   it("ends without that after settleTimeout if the state exceeds maxStateBytes, and an event reports it", async () => {
-    const { lost, town } = await twice(4)
+    const { lost, cluster } = await twice(4)
     for (const id of ["a", "b"]) {
-      await town.get(id, (blobs) => blobs.client(Blob, "one").Grow({ bytes: 2 * 1024 * 1024 }))
+      await cluster.get(id, (blobs) => blobs.client(Blob, "one").Grow({ bytes: 2 * 1024 * 1024 }))
     }
-    town.world.network.heal()
+    cluster.world.network.heal()
     // the one that ends is frozen at first
-    await town.untilLasting("one is left", () => town.running().length === 1 && town.isAgreed(), 8000)
+    await cluster.untilLasting("one is left", () => cluster.running().length === 1 && cluster.isAgreed(), 8000)
     assert.strictEqual(lost.length, 1)
     assert.include(["one at a", "one at b", "one at c"], lost[0])
   }, TIMEOUT_MS)

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const Ledger = Process.make("Ledger", {
@@ -24,29 +24,32 @@ it("[R7] [H18] a state whose merge is requested again after a lost response is m
     resolveConflict: (mine, theirs) => {
       merges++
       // loses the response, and the replicated claim
-      town.world.network.cut("a", "b")
-      town.world.network.cut("a", "c")
+      cluster.world.network.cut("a", "b")
+      cluster.world.network.cut("a", "c")
       return mine + theirs
     },
     handlers: { Get: (_, { state }) => Ref.get(state) }
   })
   const app = { service: Ledgers, layer: Layer.provide(Ledgers.layer, implementation) }
-  const town: Town<Ledgers, Sworm.SwormClient<typeof Ledger>> = new Town(app, {
+  const cluster: TestCluster<Ledgers, Sworm.SwormClient<typeof Ledger>> = new TestCluster(app, {
     settings: { handoffTimeout: "500 millis" }
   })
-  for (const id of ["a", "b", "c"]) town.ids.add(id)
-  town.world.network.partition(["a"], ["b", "c"])
-  town.start("a", "b", "c")
-  await town.until("they are two", () => town.candidates("b").length === 2 && town.candidates("a").length === 1)
-  await town.get("a", (ledgers) => ledgers.register("one", Ledger, { start: 10 }))
-  await town.pass(50)
-  await town.get("b", (ledgers) => ledgers.register("one", Ledger, { start: 1 }))
-  town.world.network.heal()
-  await town.until("it has merged", () => merges > 0)
+  for (const id of ["a", "b", "c"]) cluster.ids.add(id)
+  cluster.world.network.partition(["a"], ["b", "c"])
+  cluster.start("a", "b", "c")
+  await cluster.until(
+    "they are two",
+    () => cluster.candidates("b").length === 2 && cluster.candidates("a").length === 1
+  )
+  await cluster.get("a", (ledgers) => ledgers.register("one", Ledger, { start: 10 }))
+  await cluster.pass(50)
+  await cluster.get("b", (ledgers) => ledgers.register("one", Ledger, { start: 1 }))
+  cluster.world.network.heal()
+  await cluster.until("it has merged", () => merges > 0)
   // longer than a request waits for its response, but too short for a node to be declared dead
-  await town.pass(900)
-  town.world.network.heal()
-  await town.until("one is left", () => town.isTogether() && town.running().length === 1 && town.isAgreed())
+  await cluster.pass(900)
+  cluster.world.network.heal()
+  await cluster.until("one is left", () => cluster.isTogether() && cluster.running().length === 1 && cluster.isAgreed())
   assert.strictEqual(merges, 1)
-  assert.strictEqual(await town.get("c", (ledgers) => ledgers.client(Ledger, "one").Get()), 11)
+  assert.strictEqual(await cluster.get("c", (ledgers) => ledgers.client(Ledger, "one").Get()), 11)
 }, TIMEOUT_MS)

@@ -3,29 +3,29 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Sworm } from "@sworm/sworm"
-import { sameNames, Town } from "../testCluster.ts"
+import { sameNames, TestCluster } from "../testCluster.ts"
 import { countOf, Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-type ThingsTown = Town<Things>
+type ThingsCluster = TestCluster<Things>
 
-const townOf = (stage: Stage, seed = 1): ThingsTown =>
-  new Town(thingsOf(stage, { redistribution: "passive" }), { seed })
+const clusterOf = (stage: Stage, seed = 1): ThingsCluster =>
+  new TestCluster(thingsOf(stage, { redistribution: "passive" }), { seed })
 
-const once = (town: ThingsTown, names: ReadonlyArray<string>) => (): boolean =>
-  town.running().map((copy) => copy.split(" on ")[0]).join() === [...names].sort().join() && town.isAgreed()
+const once = (cluster: ThingsCluster, names: ReadonlyArray<string>) => (): boolean =>
+  cluster.running().map((copy) => copy.split(" on ")[0]).join() === [...names].sort().join() && cluster.isAgreed()
 
-const valueOf = (town: ThingsTown, name: string, asked = "a"): Promise<number> =>
-  town.get(asked, (things) => things.client(Thing, name).Get())
+const valueOf = (cluster: ThingsCluster, name: string, asked = "a"): Promise<number> =>
+  cluster.get(asked, (things) => things.client(Thing, name).Get())
 
 const numbered = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i}`)
 
 /** Two clusters of a node each, of which neither knows that there is another. */
-const apart = async (stage: Stage, seed = 1): Promise<ThingsTown> => {
-  const town = townOf(stage, seed)
-  town.world.network.partition(["a"], ["b"])
-  town.start("a", "b")
-  await town.until("each is a cluster", () => town.isTogether(["a"]) && town.isTogether(["b"]))
-  return town
+const apart = async (stage: Stage, seed = 1): Promise<ThingsCluster> => {
+  const cluster = clusterOf(stage, seed)
+  cluster.world.network.partition(["a"], ["b"])
+  cluster.start("a", "b")
+  await cluster.until("each is a cluster", () => cluster.isTogether(["a"]) && cluster.isTogether(["b"]))
+  return cluster
 }
 
 describe("two clusters with the same name that meet", () => {
@@ -33,56 +33,56 @@ describe("two clusters with the same name that meet", () => {
     "[P51] [P52] [P57] become one: the copy that has existed for a shorter time ends, the other continues",
     async () => {
       const stage = new Stage()
-      const town = await apart(stage)
-      await town.get("a", (things) => things.register("one", Thing, { start: 7 }))
-      await town.get("b", (things) => things.register("one", Thing, { start: 1 }))
+      const cluster = await apart(stage)
+      await cluster.get("a", (things) => things.register("one", Thing, { start: 7 }))
+      await cluster.get("b", (things) => things.register("one", Thing, { start: 1 }))
       const before = countOf("sworm_conflicts_settled")
-      await town.heal()
-      await town.until("one copy is left", once(town, ["one"]))
+      await cluster.heal()
+      await cluster.until("one copy is left", once(cluster, ["one"]))
       assert.strictEqual(countOf("sworm_conflicts_settled") - before, 1)
-      await town.until("the other has closed", () => stage.count("stopped Superseded") === 1)
-      assert.strictEqual(await valueOf(town, "one"), 7, "the state with the longer life")
-      assert.strictEqual(await valueOf(town, "one", "b"), 7)
+      await cluster.until("the other has closed", () => stage.count("stopped Superseded") === 1)
+      assert.strictEqual(await valueOf(cluster, "one"), 7, "the state with the longer life")
+      assert.strictEqual(await valueOf(cluster, "one", "b"), 7)
     },
     TIMEOUT_MS
   )
 
   it("[P53] lose nothing else: other names of both sides continue at their epochs", async () => {
     const stage = new Stage()
-    const town = await apart(stage)
+    const cluster = await apart(stage)
     for (const id of ["a", "b"]) {
       for (const name of ["shared", `only ${id}`]) {
-        await town.get(id, (things) => things.register(name, Thing, { start: 0 }))
+        await cluster.get(id, (things) => things.register(name, Thing, { start: 0 }))
       }
     }
-    const before = ["a", "b"].map((id) => town.epoch(id, `only ${id}`))
-    await town.heal()
-    await town.until("one copy of each is left", once(town, ["only a", "only b", "shared"]))
-    assert.deepStrictEqual(["a", "b"].map((id) => town.epoch("a", `only ${id}`)), before)
-    assert.deepStrictEqual([town.whereis("b", "only a"), town.whereis("a", "only b")], ["a", "b"])
-    await town.until("the loser has closed", () => stage.count("stopped Superseded") === 1)
+    const before = ["a", "b"].map((id) => cluster.epoch(id, `only ${id}`))
+    await cluster.heal()
+    await cluster.until("one copy of each is left", once(cluster, ["only a", "only b", "shared"]))
+    assert.deepStrictEqual(["a", "b"].map((id) => cluster.epoch("a", `only ${id}`)), before)
+    assert.deepStrictEqual([cluster.whereis("b", "only a"), cluster.whereis("a", "only b")], ["a", "b"])
+    await cluster.until("the loser has closed", () => stage.count("stopped Superseded") === 1)
     assert.strictEqual(stage.lines.filter((line) => line.startsWith("stop ")).length, 1, "and no other")
   }, TIMEOUT_MS)
 
   it(
     "[P54] [P55] keep one child if both had started it, and it survives when its node leaves",
     async () => {
-      const town = await apart(new Stage())
-      const want = (id: string) => town.get(id, (things) => things.whereisOrRegister("one", Thing, { start: 3 }))
+      const cluster = await apart(new Stage())
+      const want = (id: string) => cluster.get(id, (things) => things.whereisOrRegister("one", Thing, { start: 3 }))
       await Promise.all(["a", "b"].map(want))
-      await town.heal()
-      await town.until("one is left", once(town, ["one"]))
-      await town.part(["a"], ["b"])
+      await cluster.heal()
+      await cluster.until("one is left", once(cluster, ["one"]))
+      await cluster.part(["a"], ["b"])
       await Promise.all(["a", "b"].map(want))
-      sameNames(town.running(), ["one on a", "one on b"])
-      await town.heal()
-      await town.until("one is left", once(town, ["one"]))
-      const holder = town.whereis("a", "one")!
+      sameNames(cluster.running(), ["one on a", "one on b"])
+      await cluster.heal()
+      await cluster.until("one is left", once(cluster, ["one"]))
+      const holder = cluster.whereis("a", "one")!
       const other = holder === "a" ? "b" : "a"
-      assert.strictEqual(await valueOf(town, "one", other), 3)
-      await town.leave(holder)
-      await town.until("it runs on the other", () => town.running().join() === `one on ${other}`)
-      assert.strictEqual(await valueOf(town, "one", other), 3)
+      assert.strictEqual(await valueOf(cluster, "one", other), 3)
+      await cluster.leave(holder)
+      await cluster.until("it runs on the other", () => cluster.running().join() === `one on ${other}`)
+      assert.strictEqual(await valueOf(cluster, "one", other), 3)
     },
     TIMEOUT_MS
   )
@@ -91,89 +91,89 @@ describe("two clusters with the same name that meet", () => {
 describe("a split", () => {
   it("[P56] of four nodes with 1,000 names into two and two leaves 1,000 processes afterwards", async () => {
     const stage = new Stage()
-    const town = townOf(stage)
-    await town.form("a", "b", "c", "d")
+    const cluster = clusterOf(stage)
+    await cluster.form("a", "b", "c", "d")
     const ids = ["a", "b", "c", "d"]
     const names = numbered(1000).map((name, i) => `${name}@${ids[i % 4]}`)
-    await town.get("a", (things) =>
+    await cluster.get("a", (things) =>
       Effect.forEach(names, (name) => things.register(name, Thing, { start: 1 }), {
         concurrency: 100,
         discard: true
       }))
-    await town.part(["a", "b"], ["c", "d"])
+    await cluster.part(["a", "b"], ["c", "d"])
     for (const side of [["a", "b"], ["c", "d"]]) {
-      await town.until("this side has all", () => town.running(...side).length === 1000)
-      sameNames(town.running(...side).map((copy) => copy.split(" on ")[0]!), names)
+      await cluster.until("this side has all", () => cluster.running(...side).length === 1000)
+      sameNames(cluster.running(...side).map((copy) => copy.split(" on ")[0]!), names)
     }
-    await town.heal()
-    await town.until("one copy of each", once(town, names))
-    await town.always("it stays so", once(town, names), 200)
+    await cluster.heal()
+    await cluster.until("one copy of each", once(cluster, names))
+    await cluster.always("it stays so", once(cluster, names), 200)
   }, TIMEOUT_MS)
 
   it(
     "[P58] leaves one copy that all nodes agree on, with a higher epoch than both, however both were started",
     async () => {
       const stage = new Stage()
-      const town = townOf(stage)
-      await town.form("a", "b", "c")
-      await town.get("a", (things) => things.register("split@a", Thing, { start: 5 }))
-      await town.part(["a"], ["b", "c"])
-      await town.until("it was taken over", () => town.running("b", "c").length === 1)
-      for (const id of ["a", "b"]) await town.get(id, (things) => things.register("both", Thing, { start: 1 }))
-      const highest = (name: string): number => Math.max(town.epoch("a", name)!, town.epoch("b", name)!)
+      const cluster = clusterOf(stage)
+      await cluster.form("a", "b", "c")
+      await cluster.get("a", (things) => things.register("split@a", Thing, { start: 5 }))
+      await cluster.part(["a"], ["b", "c"])
+      await cluster.until("it was taken over", () => cluster.running("b", "c").length === 1)
+      for (const id of ["a", "b"]) await cluster.get(id, (things) => things.register("both", Thing, { start: 1 }))
+      const highest = (name: string): number => Math.max(cluster.epoch("a", name)!, cluster.epoch("b", name)!)
       const before = { "split@a": highest("split@a"), both: highest("both") }
-      await town.heal()
-      await town.untilLasting("one copy of each", once(town, ["both", "split@a"]))
+      await cluster.heal()
+      await cluster.untilLasting("one copy of each", once(cluster, ["both", "split@a"]))
       for (const name of ["split@a", "both"] as const) {
-        const [holder] = town.running().filter((copy) => copy.startsWith(name)).map((copy) => copy.split(" on ")[1])
+        const [holder] = cluster.running().filter((copy) => copy.startsWith(name)).map((copy) => copy.split(" on ")[1])
         for (const id of ["a", "b", "c"]) {
-          assert.strictEqual(town.whereis(id, name), holder)
-          assert.isAbove(town.epoch(id, name)!, before[name])
+          assert.strictEqual(cluster.whereis(id, name), holder)
+          assert.isAbove(cluster.epoch(id, name)!, before[name])
         }
       }
       assert.strictEqual(
-        await valueOf(town, "split@a", "c"),
+        await valueOf(cluster, "split@a", "c"),
         5,
         "with the state of the copy that was never interrupted"
       )
       const begun = (): number => stage.lines.filter((line) => line.startsWith("init ")).length
       const ended = (): number => stage.lines.filter((line) => line.startsWith("stopped ")).length
-      await town.until("the runtime has ended all others", () => begun() - ended() === 2)
+      await cluster.until("the runtime has ended all others", () => begun() - ended() === 2)
       assert.isAtLeast(stage.count("stopped Superseded"), 2)
     },
     TIMEOUT_MS
   )
 
   it("[P69] leaves adopted names on their own side, and afterwards all nodes have all of them", async () => {
-    const town = townOf(new Stage())
-    await town.form("a", "b", "c")
+    const cluster = clusterOf(new Stage())
+    await cluster.form("a", "b", "c")
     for (const id of ["a", "b", "c"]) {
-      void town.begin(id, (things) => Effect.scoped(Effect.andThen(things.adopt(`of ${id}`), Effect.never)))
+      void cluster.begin(id, (things) => Effect.scoped(Effect.andThen(things.adopt(`of ${id}`), Effect.never)))
     }
     const all = ["of a", "of b", "of c"]
-    const has = (id: string, names: ReadonlyArray<string>) => (): boolean => town.names(id).join() === names.join()
-    for (const id of ["a", "b", "c"]) await town.until("all are known", has(id, all))
-    await town.part(["a"], ["b", "c"])
+    const has = (id: string, names: ReadonlyArray<string>) => (): boolean => cluster.names(id).join() === names.join()
+    for (const id of ["a", "b", "c"]) await cluster.until("all are known", has(id, all))
+    await cluster.part(["a"], ["b", "c"])
     // adopted names of a may still run there, but b and c neither find them nor take them over
-    assert.deepStrictEqual(["b", "c"].map((id) => town.whereis(id, "of a")), [undefined, undefined])
-    sameNames(town.names("a"), ["of a"])
-    sameNames(town.names("b"), ["of b", "of c"])
-    await town.heal()
-    const ended = () => ["a", "b", "c"].every((id) => town.isAgreed() && town.names(id).length <= 3)
-    await town.until("they agree", ended)
+    assert.deepStrictEqual(["b", "c"].map((id) => cluster.whereis(id, "of a")), [undefined, undefined])
+    sameNames(cluster.names("a"), ["of a"])
+    sameNames(cluster.names("b"), ["of b", "of c"])
+    await cluster.heal()
+    const ended = () => ["a", "b", "c"].every((id) => cluster.isAgreed() && cluster.names(id).length <= 3)
+    await cluster.until("they agree", ended)
   }, TIMEOUT_MS)
 })
 
 describe("[H28] groups and metadata after a split", () => {
   it("[H28] are kept by the next holder if another node had changed them", async () => {
-    const town = townOf(new Stage())
-    await town.form("a", "b", "c")
-    await town.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { metadata: "first" }))
-    await town.get("b", (things) => things.join("red", "one@a"))
-    await town.get("c", (things) => things.join("blue", "one@a"))
-    await town.get("c", (things) => things.setMetadata("one@a", "second"))
+    const cluster = clusterOf(new Stage())
+    await cluster.form("a", "b", "c")
+    await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { metadata: "first" }))
+    await cluster.get("b", (things) => things.join("red", "one@a"))
+    await cluster.get("c", (things) => things.join("blue", "one@a"))
+    await cluster.get("c", (things) => things.setMetadata("one@a", "second"))
     const described = (id: string): unknown =>
-      town.look(
+      cluster.look(
         id,
         Effect.flatMap(
           Registry.Registry,
@@ -181,33 +181,33 @@ describe("[H28] groups and metadata after a split", () => {
         ),
         undefined
       )?.metadata
-    await town.until("b and c know", () => described("b") === "second" && described("c") === "second")
-    town.world.crash("a")
-    await town.until("it runs elsewhere", () => town.running("b", "c").length === 1)
+    await cluster.until("b and c know", () => described("b") === "second" && described("c") === "second")
+    cluster.world.crash("a")
+    await cluster.until("it runs elsewhere", () => cluster.running("b", "c").length === 1)
     for (const id of ["b", "c"]) {
-      await town.until("with all that was said of it", () => town.isAgreed())
-      const entry = await town.get(id, (things) => things.entry("one@a"))
+      await cluster.until("with all that was said of it", () => cluster.isAgreed())
+      const entry = await cluster.get(id, (things) => things.entry("one@a"))
       const { groups, metadata } = Option.getOrThrow(entry)
       assert.deepStrictEqual([[...groups].sort(), metadata], [["blue", "red"], "second"])
     }
   }, TIMEOUT_MS)
 
   it("[H28] are the groups of both copies, and the metadata of the surviving one", async () => {
-    const town = townOf(new Stage())
-    await town.form("a", "b")
-    await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
-    await town.part(["a"], ["b"])
-    await town.until("b runs it too", () => town.running("b").length === 1)
+    const cluster = clusterOf(new Stage())
+    await cluster.form("a", "b")
+    await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+    await cluster.part(["a"], ["b"])
+    await cluster.until("b runs it too", () => cluster.running("b").length === 1)
     for (const id of ["a", "b"]) {
-      await town.get(id, (things) => things.join(`of ${id}`, "one@a"))
-      await town.get(id, (things) => things.setMetadata("one@a", id))
+      await cluster.get(id, (things) => things.join(`of ${id}`, "one@a"))
+      await cluster.get(id, (things) => things.setMetadata("one@a", id))
     }
-    await town.heal()
-    await town.until("one is left", once(town, ["one@a"]))
+    await cluster.heal()
+    await cluster.until("one is left", once(cluster, ["one@a"]))
     for (const id of ["a", "b"]) {
-      const { groups, metadata, ref } = Option.getOrThrow(await town.get(id, (things) => things.entry("one@a")))
+      const { groups, metadata, ref } = Option.getOrThrow(await cluster.get(id, (things) => things.entry("one@a")))
       assert.deepStrictEqual([[...groups].sort(), metadata], [["of a", "of b"], ref.node])
-      sameNames((await town.get(id, (things) => things.members("of a"))).map(({ name }) => name), ["one@a"])
+      sameNames((await cluster.get(id, (things) => things.members("of a"))).map(({ name }) => name), ["one@a"])
     }
   }, TIMEOUT_MS)
 })
@@ -253,20 +253,20 @@ describe("[P59] [D7] resolveConflict", () => {
   ]
   it.each(cases)("[P59] [D7] %s; the other copy ends", async (_, resolve, expected) => {
     const told: Array<string> = []
-    const town = new Town(ledgersOf(resolve, told))
-    await town.form("a", "b")
-    await town.get("a", (ledgers) => ledgers.register("one@a", Ledger, { start: 10 }))
-    await town.part(["a"], ["b"])
-    await town.until("b runs it too", () => town.running("b").length === 1)
-    await town.get("a", (ledgers) => ledgers.client(Ledger, "one@a").Add({ by: 100 }))
-    await town.get("b", (ledgers) => ledgers.client(Ledger, "one@a").Add({ by: -9 }))
-    await town.heal()
-    await town.until("one is left", () => town.running().length === 1 && town.isAgreed())
-    const value = town.whereis("a", "one@a") === "a" ? expected(LONGER, SHORTER) : expected(SHORTER, LONGER)
+    const cluster = new TestCluster(ledgersOf(resolve, told))
+    await cluster.form("a", "b")
+    await cluster.get("a", (ledgers) => ledgers.register("one@a", Ledger, { start: 10 }))
+    await cluster.part(["a"], ["b"])
+    await cluster.until("b runs it too", () => cluster.running("b").length === 1)
+    await cluster.get("a", (ledgers) => ledgers.client(Ledger, "one@a").Add({ by: 100 }))
+    await cluster.get("b", (ledgers) => ledgers.client(Ledger, "one@a").Add({ by: -9 }))
+    await cluster.heal()
+    await cluster.until("one is left", () => cluster.running().length === 1 && cluster.isAgreed())
+    const value = cluster.whereis("a", "one@a") === "a" ? expected(LONGER, SHORTER) : expected(SHORTER, LONGER)
     for (const id of ["a", "b"]) {
-      assert.strictEqual(await town.get(id, (ledgers) => ledgers.client(Ledger, "one@a").Get()), value)
+      assert.strictEqual(await cluster.get(id, (ledgers) => ledgers.client(Ledger, "one@a").Get()), value)
     }
-    await town.until("the other has closed", () => told.join() === "Superseded")
+    await cluster.until("the other has closed", () => told.join() === "Superseded")
   }, TIMEOUT_MS)
 })
 
@@ -274,18 +274,18 @@ describe("[H18] a split that heals badly", () => {
   it.each([0, 1, 2, 3, 5, 8, 13, 21, 200])(
     "[H18] leaves one copy if the surviving one dies %i ms later, and calls are answered",
     async (afterMs) => {
-      const town = townOf(new Stage(), 11 + afterMs)
-      await town.form("a", "b", "c")
-      await town.get("a", (things) => things.register("one@a", Thing, { start: 5 }))
-      await town.part(["a"], ["b", "c"])
-      await town.until("b runs it too", () => town.running("b").length === 1)
-      town.world.network.heal()
-      await town.until("they are about to settle", () => town.status("a", "b") === "alive")
-      await town.pass(afterMs)
-      town.world.crash("b")
-      await town.untilLasting("one copy is left", once(town, ["one@a"]))
+      const cluster = clusterOf(new Stage(), 11 + afterMs)
+      await cluster.form("a", "b", "c")
+      await cluster.get("a", (things) => things.register("one@a", Thing, { start: 5 }))
+      await cluster.part(["a"], ["b", "c"])
+      await cluster.until("b runs it too", () => cluster.running("b").length === 1)
+      cluster.world.network.heal()
+      await cluster.until("they are about to settle", () => cluster.status("a", "b") === "alive")
+      await cluster.pass(afterMs)
+      cluster.world.crash("b")
+      await cluster.untilLasting("one copy is left", once(cluster, ["one@a"]))
       for (const id of ["a", "c"]) {
-        const exit = await town.ask(id, (things) => things.client(Thing, "one@a", { timeout: "20 seconds" }).Get())
+        const exit = await cluster.ask(id, (things) => things.client(Thing, "one@a", { timeout: "20 seconds" }).Get())
         assert.deepStrictEqual(exit, Exit.succeed(5), "the state, or what it starts from")
       }
     },

@@ -3,7 +3,7 @@ import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { assert, describe, it } from "vitest"
 import { Handoff, NameStore, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { countOf, steer } from "../support.ts"
 
 const protocol = [Rpc.make("Add"), Rpc.make("Crash"), Rpc.make("Close"), Rpc.make("Plan")] as const
@@ -37,65 +37,69 @@ const formed = async (names?: "durable") => {
     names: Effect.runSync(Effect.provide(Effect.service(NameStore.NameStore), NameStore.layerMemory)),
     store: Effect.runSync(Effect.provide(Effect.service(SnapshotStore.SnapshotStore), SnapshotStore.layerMemory))
   }
-  const town = new Town({ service: Lots, layer }, stores)
-  await town.form("a", "b")
+  const cluster = new TestCluster({ service: Lots, layer }, stores)
+  await cluster.form("a", "b")
   const events: Array<Supervisor.SupervisorEvent> = []
   const listen = Effect.flatMap(
     Supervisor.Supervisor,
     (supervisor) => Stream.runForEach(supervisor.events, (event) => Effect.sync(() => events.push(event)))
   )
-  for (const id of ["a", "b"]) town.begin(id, () => listen)
-  await town.pass(10)
-  const machines = ["a", "b"].map((id) => town.world.nodes.get(id)!.machine)
+  for (const id of ["a", "b"]) cluster.begin(id, () => listen)
+  await cluster.pass(10)
+  const machines = ["a", "b"].map((id) => cluster.world.nodes.get(id)!.machine)
   return {
-    town,
+    cluster,
     lines: (like: RegExp) => machines.flatMap(({ warnings }) => warnings).filter((line) => like.test(line)),
     namesIn: (tag: string) =>
       events.filter(({ _tag }) => _tag === tag).map((one) => "ref" in one ? one.ref.name : "name" in one && one.name),
-    history: async (id: string) => (await town.get(id, (lots) => lots.explain("one@a"))).history.map(({ what }) => what)
+    history: async (id: string) =>
+      (await cluster.get(id, (lots) => lots.explain("one@a"))).history.map(({ what }) => what)
   }
 }
 
 describe("an event, a metric and a log line report", () => {
   it("a cast to a process that pauses", async () => {
-    const { lines, namesIn, town } = await formed("durable")
-    await town.get("a", (lots) => lots.register("one@a", Kept, {}, { restartLimit: { max: 0, within: "5 seconds" } }))
-    await town.ask("a", (lots) => lots.client(Kept, "one@a").Crash())
-    await town.pass(100)
+    const { lines, namesIn, cluster } = await formed("durable")
+    await cluster.get(
+      "a",
+      (lots) => lots.register("one@a", Kept, {}, { restartLimit: { max: 0, within: "5 seconds" } })
+    )
+    await cluster.ask("a", (lots) => lots.client(Kept, "one@a").Crash())
+    await cluster.pass(100)
     const before = countOf("sworm_casts_dropped")
-    await town.ask("b", (lots) => lots.cast(Kept, "one@a", "Add"))
-    await town.pass(100)
+    await cluster.ask("b", (lots) => lots.cast(Kept, "one@a", "Add"))
+    await cluster.pass(100)
     assert.deepStrictEqual(namesIn("CastDropped"), ["one@a"])
     assert.strictEqual(countOf("sworm_casts_dropped") - before, 1)
     assert.lengthOf(lines(/cast was dropped, "Add" to "one@a"/), 1)
   })
 
   it("a state that reset drops", async () => {
-    const { lines, namesIn, town } = await formed("durable")
-    await town.get("a", (lots) => lots.register("one@a", Kept, {}))
-    await town.get("a", (lots) => lots.client(Kept, "one@a").Add())
+    const { lines, namesIn, cluster } = await formed("durable")
+    await cluster.get("a", (lots) => lots.register("one@a", Kept, {}))
+    await cluster.get("a", (lots) => lots.client(Kept, "one@a").Add())
     const before = countOf("sworm_states_dropped")
-    await town.get("b", (lots) => lots.reset("one@a", { dropState: true }))
+    await cluster.get("b", (lots) => lots.reset("one@a", { dropState: true }))
     assert.deepStrictEqual(namesIn("StateDropped"), ["one@a"])
     assert.strictEqual(countOf("sworm_states_dropped") - before, 1)
     assert.lengthOf(lines(/"one@a" of "Lots" has dropped a state: it was reset/), 1)
   })
 
   it("a state that a conflict drops", async () => {
-    const { lines, namesIn, town } = await formed()
-    await town.get("a", (lots) => lots.register("one@a", Plain, {}))
-    await town.part(["a"], ["b"])
-    await town.get("b", (lots) => lots.client(Plain, "one@a").Add())
-    await town.heal()
-    await town.pass(2000)
+    const { lines, namesIn, cluster } = await formed()
+    await cluster.get("a", (lots) => lots.register("one@a", Plain, {}))
+    await cluster.part(["a"], ["b"])
+    await cluster.get("b", (lots) => lots.client(Plain, "one@a").Add())
+    await cluster.heal()
+    await cluster.pass(2000)
     assert.deepStrictEqual(namesIn("StateDropped"), ["one@a"])
     assert.lengthOf(lines(/"one@a" .* what "a" had stays, and replaces what "b" had/), 1)
   })
 
   it("a state that refuses to leave with its node", async () => {
-    const { lines, town } = await formed()
-    await town.get("a", (lots) => lots.register("one@a", Stayer, {}))
-    await town.leave("a")
+    const { lines, cluster } = await formed()
+    await cluster.get("a", (lots) => lots.register("one@a", Stayer, {}))
+    await cluster.leave("a")
     assert.lengthOf(lines(/"one@a" of "Lots" has dropped a state: .*ignore/), 1)
   })
 })
@@ -103,13 +107,13 @@ describe("an event, a metric and a log line report", () => {
 describe("log lines that are held back", () => {
   for (const end of ["time passes", "the node ends"]) {
     it(`are counted, also if no other follows and ${end}`, async () => {
-      const { lines, town } = await formed()
+      const { lines, cluster } = await formed()
       for (const name of ["1@a", "2@a", "3@a", "4@a"]) {
-        await town.get("a", (lots) => lots.register(name, Kept, {}))
-        await town.ask("a", (lots) => lots.client(Kept, name).Crash())
+        await cluster.get("a", (lots) => lots.register(name, Kept, {}))
+        await cluster.ask("a", (lots) => lots.client(Kept, name).Crash())
       }
       assert.lengthOf(lines(/crashed/), 1)
-      await (end === "time passes" ? town.pass(5000) : town.leave("a"))
+      await (end === "time passes" ? cluster.pass(5000) : cluster.leave("a"))
       assert.lengthOf(lines(/crashed/), 2)
       assert.include(lines(/crashed/)[1], '"4@a" of "Lots" crashed (and 2 more like this, not logged)')
     })
@@ -117,19 +121,19 @@ describe("log lines that are held back", () => {
 })
 
 it("the history has timers, crashes, and why a process went to another node", async () => {
-  const { history, town } = await formed()
-  await town.get("a", (lots) => lots.register("one@a", Kept, {}))
-  await town.get("a", (lots) => Effect.andThen(lots.client(Kept, "one@a").Add(), lots.client(Kept, "one@a").Plan()))
-  await town.pass(2000)
-  await town.ask("a", (lots) => lots.client(Kept, "one@a").Crash())
-  await town.pass(1000)
+  const { history, cluster } = await formed()
+  await cluster.get("a", (lots) => lots.register("one@a", Kept, {}))
+  await cluster.get("a", (lots) => Effect.andThen(lots.client(Kept, "one@a").Add(), lots.client(Kept, "one@a").Plan()))
+  await cluster.pass(2000)
+  await cluster.ask("a", (lots) => lots.client(Kept, "one@a").Crash())
+  await cluster.pass(1000)
   assert.deepStrictEqual(await history("b"), [
     'started on "a"',
     "timer Close fired",
     "crashed: boom",
     'started again on "a"'
   ])
-  town.world.crash("a")
-  await town.until("b has it", () => town.whereis("b", "one@a") === "b")
+  cluster.world.crash("a")
+  await cluster.until("b has it", () => cluster.whereis("b", "one@a") === "b")
   assert.strictEqual((await history("b")).at(-1), 'its node "a" died; continued from its snapshot on "b"')
 })

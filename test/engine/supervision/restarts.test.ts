@@ -3,12 +3,12 @@ import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Option } from "effect"
 import { Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { cluster, Stage, Thing, thingsOf, until } from "../support.ts"
+import { Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 
 describe("linked processes", () => {
   itVirtual("follow each other although one node's clock is two minutes behind", () => {
     const test = Effect.gen(function* () {
-      const { a } = yield* cluster(thingsOf(new Stage()), ["a", "b"], { b: { behindMs: 120_000 } })
+      const { a } = yield* startCluster(thingsOf(new Stage()), ["a", "b"], { b: { behindMs: 120_000 } })
       for (const name of ["one@a", "two@b"]) yield* a.things.register(name, Thing, { start: 0 })
       yield* a.things.link({ strategy: "one_for_all", names: ["one@a", "two@b"] })
       // first the one whose clock is behind, then after a failure that was stamped by the other
@@ -30,7 +30,7 @@ describe("a daemon on each node", () => {
       Effect.acquireUseRelease(stage.note(`begins on ${node}`), () => Effect.never, () => stage.note(`ends on ${node}`))
     const daemons = Sworm.daemons("watchers", { size: "each node" }, run)
     const test = Effect.gen(function* () {
-      const { a, b, nodes } = yield* cluster(thingsOf(new Stage()), ["a", "b"])
+      const { a, b, nodes } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       for (const { context } of nodes) {
         yield* Layer.build(Layer.fresh(daemons).pipe(Layer.provide(Layer.succeedContext(context))))
       }

@@ -2,7 +2,7 @@
 import { it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
 import { churn, listen } from "../forgetful.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 it(
@@ -13,24 +13,25 @@ it(
       "c or b",
       (_, all) => all.find(({ id }) => id === "c") ?? all.find(({ id }) => id === "b")
     )
-    const town = new Town<Things>(thingsOf(new Stage(), { redistribution: "passive", placement }), {
+    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", placement }), {
       settings: { onReturn: "stop", forgetAfter: "5 seconds", tombAge: "1 second" }
     })
     const there = ["b", "d"]
-    await town.form("a", "b", "c", "d")
-    await town.get("b", (things) => things.register("one", Thing, { start: 0 }))
-    await town.until("all know it", () => ["a", "b", "d"].every((id) => town.names(id).length === 1))
-    await town.part(["a", "c"], ["b", "d"])
-    await town.until("one of the others runs it", () => town.running(...there).length === 1)
-    await town.get("b", (things) => things.unregister("one"))
-    await town.until("they have forgotten both", () => there.every((id) => town.members(id).length === 2))
-    await town.pass(10_000)
+    await cluster.form("a", "b", "c", "d")
+    await cluster.get("b", (things) => things.register("one", Thing, { start: 0 }))
+    await cluster.until("all know it", () => ["a", "b", "d"].every((id) => cluster.names(id).length === 1))
+    await cluster.part(["a", "c"], ["b", "d"])
+    await cluster.until("one of the others runs it", () => cluster.running(...there).length === 1)
+    await cluster.get("b", (things) => things.unregister("one"))
+    await cluster.until("they have forgotten both", () => there.every((id) => cluster.members(id).length === 2))
+    await cluster.pass(10_000)
     // just now, so that a has it still
-    town.world.crash("c")
-    town.world.network.heal()
-    const isGone = () => town.running().length === 0 && town.world.ready.every(({ id }) => town.names(id).length === 0)
-    await town.until("all are one, without it", () => town.isTogether() && isGone())
-    await town.always("it stays ended", isGone, 10_000)
+    cluster.world.crash("c")
+    cluster.world.network.heal()
+    const isGone = () =>
+      cluster.running().length === 0 && cluster.world.ready.every(({ id }) => cluster.names(id).length === 0)
+    await cluster.until("all are one, without it", () => cluster.isTogether() && isGone())
+    await cluster.always("it stays ended", isGone, 10_000)
   },
   TIMEOUT_MS
 )
@@ -45,17 +46,20 @@ it.each(
   async (_, settings) => {
     for (let seed = 1; seed <= 6; seed++) {
       const things = thingsOf(new Stage(), { placement: Placement.quorum(2) })
-      const town = new Town<Things>(things, { seed, settings: { ...settings, onReturn: "stop" } })
-      await town.form("a", "b")
+      const cluster = new TestCluster<Things>(things, { seed, settings: { ...settings, onReturn: "stop" } })
+      await cluster.form("a", "b")
       const names = ["one", "two", "three", "four", "five", "six"]
-      for (const name of names) await town.get("a", (things) => things.register(name, Thing, { start: 0 }))
-      await churn(town, "a", 10)
-      const evicted = listen(town, "a")
-      town.world.hold("b", true)
-      await town.until("b is dead", () => town.status("a", "b") === "dead")
-      await town.until("b is evicted", () => evicted.length > 0 || town.status("a", "b") === undefined)
-      town.world.hold("b", false)
-      await town.untilLasting("all run again", () => town.isTogether() && town.running().length === names.length)
+      for (const name of names) await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))
+      await churn(cluster, "a", 10)
+      const evicted = listen(cluster, "a")
+      cluster.world.hold("b", true)
+      await cluster.until("b is dead", () => cluster.status("a", "b") === "dead")
+      await cluster.until("b is evicted", () => evicted.length > 0 || cluster.status("a", "b") === undefined)
+      cluster.world.hold("b", false)
+      await cluster.untilLasting(
+        "all run again",
+        () => cluster.isTogether() && cluster.running().length === names.length
+      )
     }
   },
   TIMEOUT_MS

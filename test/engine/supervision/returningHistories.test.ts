@@ -2,7 +2,7 @@
 // meanwhile.
 import { assert, it } from "@effect/vitest"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { Town } from "../testCluster.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const early = { maxTombs: 4, tombAge: "1 second" } as const
@@ -15,11 +15,11 @@ const history = async (seed: number): Promise<void> => {
   const ids = ["a", "b", "c", "x", "y"].slice(0, 3 + Math.floor(random() * 3))
   const app = thingsOf(new Stage(), { redistribution: random() < 0.5 ? "active" : "passive" })
   const settings = random() < 0.5 ? early : late
-  const town = new Town<Things>(app, { seed, settings, weather: { delay: { minMs: 5, maxMs: 40 } } })
+  const cluster = new TestCluster<Things>(app, { seed, settings, weather: { delay: { minMs: 5, maxMs: 40 } } })
   const registered = new Set<string>()
   const unregistered = new Set<string>()
   const register = async (name: string, at: string): Promise<void> => {
-    const exit = await town.ask(at, (things) => things.register(name, Thing, { start: 0 }))
+    const exit = await cluster.ask(at, (things) => things.register(name, Thing, { start: 0 }))
     if (exit._tag === "Success") registered.add(name)
   }
   const doSomething = async (fresh: string): Promise<void> => {
@@ -29,36 +29,40 @@ const history = async (seed: number): Promise<void> => {
     if (what < 0.3) await register(`${fresh}@${pick(ids)}`, at)
     else if (what < 0.5) {
       unregistered.add(name)
-      await town.ask(at, (things) => things.unregister(name))
-    } else if (what < 0.7) town.moving(name, pick(ids), at)
-    else if (what < 0.8) await town.ask(at, (things) => things.client(Thing, name).Crash({ bytes: 1 }))
+      await cluster.ask(at, (things) => things.unregister(name))
+    } else if (what < 0.7) cluster.moving(name, pick(ids), at)
+    else if (what < 0.8) await cluster.ask(at, (things) => things.client(Thing, name).Crash({ bytes: 1 }))
   }
 
-  await town.form(...ids)
+  await cluster.form(...ids)
   for (let i = 0; i < 10; i++) await register(`n${i}@${pick(ids)}`, "a")
   for (let round = 0; round < 2; round++) {
     const side = ids.filter(() => random() < 0.5)
-    town.world.network.partition(side, ids.filter((id) => !side.includes(id)))
+    cluster.world.network.partition(side, ids.filter((id) => !side.includes(id)))
     for (let i = 0; i < 12; i++) {
       await doSomething(`m${round}${i}`)
-      await town.pass(random() * 2500)
+      await cluster.pass(random() * 2500)
     }
-    town.world.network.heal()
+    cluster.world.network.heal()
     for (let i = 0; i < 20; i++) {
-      town.moving(pick([...registered]), pick(ids), pick(ids))
-      await town.pass(random() * 150)
+      cluster.moving(pick([...registered]), pick(ids), pick(ids))
+      await cluster.pass(random() * 150)
     }
-    await town.pass(random() * 10_000)
+    await cluster.pass(random() * 10_000)
   }
-  await town.together()
-  await town.pass(60_000)
+  await cluster.together()
+  await cluster.pass(60_000)
 
-  const names = town.names("a")
+  const names = cluster.names("a")
   const lost = [...registered].filter((name) => !unregistered.has(name) && !names.includes(name))
-  const asked = await Promise.all(names.map((name) => town.ask("a", (things) => things.client(Thing, name).Get())))
+  const asked = await Promise.all(names.map((name) => cluster.ask("a", (things) => things.client(Thing, name).Get())))
   const mute = names.filter((_, i) => asked[i]!._tag === "Failure")
-  assert.deepStrictEqual({ lost, mute, running: town.running().length }, { lost: [], mute: [], running: names.length })
-  assert.isTrue(town.isAgreed())
+  assert.deepStrictEqual({ lost, mute, running: cluster.running().length }, {
+    lost: [],
+    mute: [],
+    running: names.length
+  })
+  assert.isTrue(cluster.isAgreed())
 }
 
 // seeds that have caught mistakes, and a few more; `SWORM_SEEDS=100-900` runs others

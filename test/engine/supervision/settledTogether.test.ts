@@ -7,7 +7,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Method } from "../../../src/requests/table.ts"
-import { sameNames, Town } from "../testCluster.ts"
+import { sameNames, TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const List = Process.make("List", {
@@ -41,14 +41,17 @@ const NAMES = Array.from({ length: 60 }, (_, i) => `list-${i}@${i % 2 === 0 ? "a
 
 /** Splits a cluster so that both sides run all names; returns what each side has acknowledged. */
 const parted = async (seed: number) => {
-  const town = new Town<Lists, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 3 } } })
-  await town.form("a", "b", "c")
-  await town.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
-  await town.part(["a"], ["b", "c"])
-  await town.until("each side runs all", () => [["a"], ["b", "c"]].every((side) => town.running(...side).length === 60))
+  const cluster = new TestCluster<Lists, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 3 } } })
+  await cluster.form("a", "b", "c")
+  await cluster.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
+  await cluster.part(["a"], ["b", "c"])
+  await cluster.until(
+    "each side runs all",
+    () => [["a"], ["b", "c"]].every((side) => cluster.running(...side).length === 60)
+  )
   const acknowledged = new Map(NAMES.map((name) => [name, new Array<string>()]))
   for (const id of ["a", "c"]) {
-    await town.get(
+    await cluster.get(
       id,
       (lists) =>
         Effect.forEach(
@@ -59,7 +62,7 @@ const parted = async (seed: number) => {
     )
   }
   const asked = { together: 0, alone: 0 }
-  town.world.network.trace(({ body, channel }) => {
+  cluster.world.network.trace(({ body, channel }) => {
     if (channel !== Channel.request) return
     for (const message of (msgpack.decode(body) as ReadonlyArray<unknown>).slice(1)) {
       const [kind, , method] = message as ReadonlyArray<unknown>
@@ -67,20 +70,22 @@ const parted = async (seed: number) => {
       if (kind === 0 && method === Method.settle.number) asked.alone++
     }
   })
-  return { town, acknowledged, asked }
+  return { cluster, acknowledged, asked }
 }
 
-const isSettled = (town: Town<Lists, Client>) => (): boolean =>
-  town.running().length === NAMES.length && new Set(town.running().map((one) => one.split(" on ")[0])).size === 60 &&
-  town.isAgreed()
+const isSettled = (cluster: TestCluster<Lists, Client>) => (): boolean =>
+  cluster.running().length === NAMES.length && new Set(
+      cluster.running().map((one) => one.split(" on ")[0])
+    ).size === 60 &&
+  cluster.isAgreed()
 
 describe("[R7] many names that run on both sides of a split", { timeout: 4 * TIMEOUT_MS }, () => {
   it("are merged with few requests, and keep everything acknowledged on either side", async () => {
-    const { acknowledged, asked, town } = await parted(1)
-    await town.heal()
-    await town.until("one copy of each is left", isSettled(town))
+    const { acknowledged, asked, cluster } = await parted(1)
+    await cluster.heal()
+    await cluster.until("one copy of each is left", isSettled(cluster))
     for (const name of NAMES) {
-      sameNames(await town.get("b", (lists) => lists.client(List, name).Get()), acknowledged.get(name)!)
+      sameNames(await cluster.get("b", (lists) => lists.client(List, name).Get()), acknowledged.get(name)!)
     }
     assert.isAbove(asked.together, 0)
     assert.isBelow(asked.together + asked.alone, 12)
@@ -88,44 +93,44 @@ describe("[R7] many names that run on both sides of a split", { timeout: 4 * TIM
 
   it.each(["a", "b", "c"])("are merged if %s is lost meanwhile, at each step", async (lost) => {
     for (let afterMs = 0; afterMs <= 32; afterMs += 4) {
-      const { town } = await parted(1 + afterMs)
-      await town.heal()
-      await town.pass(afterMs)
-      town.world.crash(lost)
-      await town.untilLasting("one copy of each is left", isSettled(town), 500)
+      const { cluster } = await parted(1 + afterMs)
+      await cluster.heal()
+      await cluster.pass(afterMs)
+      cluster.world.crash(lost)
+      await cluster.untilLasting("one copy of each is left", isSettled(cluster), 500)
       for (const name of NAMES) {
-        const ops = await town.get(lost === "b" ? "c" : "b", (lists) => lists.client(List, name).Get())
+        const ops = await cluster.get(lost === "b" ? "c" : "b", (lists) => lists.client(List, name).Get())
         assert.strictEqual(new Set(ops).size, ops.length, "each state was taken in once")
       }
     }
   })
 
   it("are merged without waiting for one that is busy", async () => {
-    const { town } = await parted(1)
+    const { cluster } = await parted(1)
     const busy = NAMES.slice(0, 2)
-    for (const [at, id] of ["a", "c"].entries()) town.begin(id, (lists) => lists.client(List, busy[at]!).Hang())
-    await town.pass(20)
-    await town.heal()
+    for (const [at, id] of ["a", "c"].entries()) cluster.begin(id, (lists) => lists.client(List, busy[at]!).Hang())
+    await cluster.pass(20)
+    await cluster.heal()
     const rest = NAMES.filter((name) => !busy.includes(name))
     const left = (): ReadonlyArray<string> =>
-      town.running().map((one) => one.split(" on ")[0]!).filter((name) => !busy.includes(name))
-    await town.until("one copy of each other is left", () => left().length === rest.length, 1000)
+      cluster.running().map((one) => one.split(" on ")[0]!).filter((name) => !busy.includes(name))
+    await cluster.until("one copy of each other is left", () => left().length === rest.length, 1000)
   })
 
   it("are merged after their current messages, with the changes that these make", async () => {
-    const { acknowledged, town } = await parted(1)
+    const { acknowledged, cluster } = await parted(1)
     const adding = ["a", "c"].flatMap((id) =>
       NAMES.slice(0, 6).map((name) => {
         acknowledged.get(name)!.push(`late by ${id}`)
-        return town.begin(id, (lists) => lists.client(List, name).AddLater({ op: `late by ${id}`, afterMs: 700 }))
+        return cluster.begin(id, (lists) => lists.client(List, name).AddLater({ op: `late by ${id}`, afterMs: 700 }))
       })
     )
-    await town.pass(20)
-    await town.heal()
-    for (const one of adding) assert.isTrue(Exit.isSuccess(await town.ended(one)))
-    await town.until("one copy of each is left", isSettled(town))
+    await cluster.pass(20)
+    await cluster.heal()
+    for (const one of adding) assert.isTrue(Exit.isSuccess(await cluster.ended(one)))
+    await cluster.until("one copy of each is left", isSettled(cluster))
     for (const name of NAMES) {
-      sameNames(await town.get("b", (lists) => lists.client(List, name).Get()), acknowledged.get(name)!)
+      sameNames(await cluster.get("b", (lists) => lists.client(List, name).Get()), acknowledged.get(name)!)
     }
   })
 })

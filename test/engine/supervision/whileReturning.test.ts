@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
 import { Effect } from "effect"
-import { churn, listen, small, townOf } from "../forgetful.ts"
-import { Town } from "../testCluster.ts"
+import { churn, clusterOf, listen, small } from "../forgetful.ts"
+import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const slow = { delay: { minMs: 20, maxMs: 40 } } as const
@@ -15,27 +15,27 @@ const slow = { delay: { minMs: 20, maxMs: 40 } } as const
 const beginning = async (
   names: ReadonlyArray<string>,
   stage = new Stage(),
-  before: (town: Town<Things>) => void = () => {}
-): Promise<Town<Things>> => {
-  const town = new Town(thingsOf(stage, { redistribution: "passive" }), { settings: small, weather: slow })
-  await town.form("a", "b", "c", "x")
-  await town.part(["a", "b", "c"], ["x"])
-  const told = listen(town, "a")
-  for (const name of names) await town.get("x", (things) => things.register(name, Thing, { start: 7 }))
-  await churn(town, "b", 20)
-  await town.until("x is forgotten", () => told.length === 1)
-  before(town)
-  town.world.network.heal()
-  while (town.names("x").length === names.length) await town.pass(1)
-  return town
+  before: (cluster: TestCluster<Things>) => void = () => {}
+): Promise<TestCluster<Things>> => {
+  const cluster = new TestCluster(thingsOf(stage, { redistribution: "passive" }), { settings: small, weather: slow })
+  await cluster.form("a", "b", "c", "x")
+  await cluster.part(["a", "b", "c"], ["x"])
+  const told = listen(cluster, "a")
+  for (const name of names) await cluster.get("x", (things) => things.register(name, Thing, { start: 7 }))
+  await churn(cluster, "b", 20)
+  await cluster.until("x is forgotten", () => told.length === 1)
+  before(cluster)
+  cluster.world.network.heal()
+  while (cluster.names("x").length === names.length) await cluster.pass(1)
+  return cluster
 }
 
 const namesAt = (id: string, count: number): ReadonlyArray<string> =>
   Array.from({ length: count }, (_, i) => `made${i}@${id}`)
 
 /** Names that don't answer. */
-const mute = async (town: Town<Things>, names: ReadonlyArray<string>): Promise<ReadonlyArray<string>> => {
-  const asked = names.map((name) => town.ask("a", (things) => things.client(Thing, name).Get()))
+const mute = async (cluster: TestCluster<Things>, names: ReadonlyArray<string>): Promise<ReadonlyArray<string>> => {
+  const asked = names.map((name) => cluster.ask("a", (things) => things.client(Thing, name).Get()))
   const answers = await Promise.all(asked)
   return names.filter((_, i) => answers[i]!._tag === "Failure")
 }
@@ -43,143 +43,147 @@ const mute = async (town: Town<Things>, names: ReadonlyArray<string>): Promise<R
 describe("[R11] while a node rejoins after it was forgotten", () => {
   it("crashed processes restart", async () => {
     const names = namesAt("x", 12)
-    const town = await beginning(names)
+    const cluster = await beginning(names)
     for (const name of names) {
-      town.begin("x", (things) => things.client(Thing, name).Crash({ bytes: 1 }))
-      await town.pass(1)
+      cluster.begin("x", (things) => things.client(Thing, name).Crash({ bytes: 1 }))
+      await cluster.pass(1)
     }
-    await town.together()
-    await town.pass(30_000)
-    assert.deepStrictEqual(await mute(town, names), [])
+    await cluster.together()
+    await cluster.pass(30_000)
+    assert.deepStrictEqual(await mute(cluster, names), [])
   }, TIMEOUT_MS)
 
   it("ended and unregistered processes stay ended", async () => {
     const stage = new Stage()
     const names = namesAt("x", 6)
-    const town = await beginning(names, stage)
-    town.world.run("x", stage.open("door"))
+    const cluster = await beginning(names, stage)
+    cluster.world.run("x", stage.open("door"))
     const pass = { door: "door", then: "stop" } as const
     const asked = [
-      ...names.slice(0, 3).map((name) => town.begin("x", (things) => things.unregister(name))),
-      ...names.slice(3).map((name) => town.begin("x", (things) => things.client(Thing, name).Pass(pass)))
+      ...names.slice(0, 3).map((name) => cluster.begin("x", (things) => things.unregister(name))),
+      ...names.slice(3).map((name) => cluster.begin("x", (things) => things.client(Thing, name).Pass(pass)))
     ]
-    await town.together()
-    await town.pass(20_000)
-    assert.deepStrictEqual([town.running(), town.names("a")], [[], []])
+    await cluster.together()
+    await cluster.pass(20_000)
+    assert.deepStrictEqual([cluster.running(), cluster.names("a")], [[], []])
     for (const { exit } of asked) assert.strictEqual(exit?._tag, "Success")
   }, TIMEOUT_MS)
 
   it("groups get the members that join", async () => {
     const names = namesAt("x", 6)
-    const town = await beginning(names)
-    for (const name of names) town.begin("x", (things) => things.join("red", name))
-    await town.together()
-    await town.pass(5000)
-    const members = await town.get("a", (things) => things.members("red"))
+    const cluster = await beginning(names)
+    for (const name of names) cluster.begin("x", (things) => things.join("red", name))
+    await cluster.together()
+    await cluster.pass(5000)
+    const members = await cluster.get("a", (things) => things.members("red"))
     assert.deepStrictEqual(members.map(({ name }) => name).sort(), names)
   }, TIMEOUT_MS)
 
   it("a timer that is set fires, wherever its process is then", async () => {
     const stage = new Stage()
     const [name] = ["made@x"] as const
-    const town = await beginning([name], stage, (town) => {
-      town.begin("x", (things) => things.client(Thing, name).AddLater({ door: "door", afterMs: 20_000 }))
+    const cluster = await beginning([name], stage, (cluster) => {
+      cluster.begin("x", (things) => things.client(Thing, name).AddLater({ door: "door", afterMs: 20_000 }))
     })
-    town.world.run("x", stage.open("door"))
-    await town.together()
-    await town.pass(5000)
-    town.world.crash("x")
-    await town.pass(30_000)
-    assert.strictEqual(await town.get("a", (things) => things.client(Thing, name).Get()), 107)
+    cluster.world.run("x", stage.open("door"))
+    await cluster.together()
+    await cluster.pass(5000)
+    cluster.world.crash("x")
+    await cluster.pass(30_000)
+    assert.strictEqual(await cluster.get("a", (things) => things.client(Thing, name).Get()), 107)
   }, TIMEOUT_MS)
 
   it.each([1, 2])("no process is lost that moves between two such nodes (seed %i)", async (seed) => {
     const settings = { forgetAfter: "10 seconds", tombAge: "1 second" } as const
-    const town = new Town(thingsOf(new Stage(), { redistribution: "passive" }), { seed, settings, weather: slow })
-    await town.form("a", "b", "c", "x", "y")
-    await town.part(["a", "b", "c"], ["x", "y"])
+    const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+      seed,
+      settings,
+      weather: slow
+    })
+    await cluster.form("a", "b", "c", "x", "y")
+    await cluster.part(["a", "b", "c"], ["x", "y"])
     const names = namesAt("x", 30)
-    for (const name of names) await town.get("x", (things) => things.register(name, Thing, { start: 7 }))
-    await town.pass(20_000)
-    town.world.network.heal()
-    for (let i = 0; town.names("x").length === names.length; i++) {
-      if (i % 7 === 0) town.moving(names[(i / 7) % names.length]!, "y", "x")
-      await town.pass(1)
+    for (const name of names) await cluster.get("x", (things) => things.register(name, Thing, { start: 7 }))
+    await cluster.pass(20_000)
+    cluster.world.network.heal()
+    for (let i = 0; cluster.names("x").length === names.length; i++) {
+      if (i % 7 === 0) cluster.moving(names[(i / 7) % names.length]!, "y", "x")
+      await cluster.pass(1)
     }
     for (const name of names) {
-      town.moving(name, "y", "x")
-      await town.pass(3)
+      cluster.moving(name, "y", "x")
+      await cluster.pass(3)
     }
-    await town.together()
-    await town.pass(60_000)
-    assert.deepStrictEqual([await mute(town, names), town.running().length], [[], names.length])
+    await cluster.together()
+    await cluster.pass(60_000)
+    assert.deepStrictEqual([await mute(cluster, names), cluster.running().length], [[], names.length])
   }, TIMEOUT_MS)
 })
 
 describe("[R11] on the smaller side of a split that rejoins", () => {
   it.each([0, 2000])("a process whose node has crashed %i ms earlier starts elsewhere", async (ms) => {
-    const town = townOf(1)
-    await town.form("a", "b", "c", "x", "y")
-    await town.part(["a", "b", "c"], ["x", "y"])
-    const told = listen(town, "a")
-    await town.get("x", (things) => things.register("made@y", Thing, { start: 7 }))
-    await churn(town, "b", 20)
-    await town.until("x and y are forgotten", () => told.length === 2)
-    town.world.hold("y", true)
-    await town.pass(ms)
-    town.world.network.heal()
-    await town.until("together", () => town.isTogether(["a", "b", "c", "x"]))
-    await town.until("it runs", () => town.running("a", "b", "c", "x").length === 1)
+    const cluster = clusterOf(1)
+    await cluster.form("a", "b", "c", "x", "y")
+    await cluster.part(["a", "b", "c"], ["x", "y"])
+    const told = listen(cluster, "a")
+    await cluster.get("x", (things) => things.register("made@y", Thing, { start: 7 }))
+    await churn(cluster, "b", 20)
+    await cluster.until("x and y are forgotten", () => told.length === 2)
+    cluster.world.hold("y", true)
+    await cluster.pass(ms)
+    cluster.world.network.heal()
+    await cluster.until("together", () => cluster.isTogether(["a", "b", "c", "x"]))
+    await cluster.until("it runs", () => cluster.running("a", "b", "c", "x").length === 1)
   }, TIMEOUT_MS)
 
   it("a name that waits for a host gets one", async () => {
     const settings = (id: string) => ({ ...small, labels: { role: id === "x" ? "asker" : "worker" } })
     const app = thingsOf(new Stage(), { redistribution: "passive", placement: Placement.labels({ role: "worker" }) })
-    const town = new Town(app, { settings })
-    await town.form("a", "b", "c", "x", "y")
-    await town.part(["a", "b", "c"], ["x", "y"])
-    const told = listen(town, "a")
-    await town.get("x", (things) => things.register("made", Thing, { start: 7 }))
-    town.world.crash("y")
-    await churn(town, "b", 20)
-    await town.until("x and y are forgotten", () => told.length === 2)
-    await town.pass(5000)
-    assert.isTrue(town.isRegistered("x", "made"))
-    await town.heal()
-    await town.until("it runs", () => town.running().length === 1)
+    const cluster = new TestCluster(app, { settings })
+    await cluster.form("a", "b", "c", "x", "y")
+    await cluster.part(["a", "b", "c"], ["x", "y"])
+    const told = listen(cluster, "a")
+    await cluster.get("x", (things) => things.register("made", Thing, { start: 7 }))
+    cluster.world.crash("y")
+    await churn(cluster, "b", 20)
+    await cluster.until("x and y are forgotten", () => told.length === 2)
+    await cluster.pass(5000)
+    assert.isTrue(cluster.isRegistered("x", "made"))
+    await cluster.heal()
+    await cluster.until("it runs", () => cluster.running().length === 1)
   }, TIMEOUT_MS)
 
   it("a lapsed lease continues if it was renewed on the other side", async () => {
-    const town = townOf(1)
-    await town.form("a", "b", "c", "x")
-    await town.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { lease: 2000 }))
-    const renewals = town.begin(
+    const cluster = clusterOf(1)
+    await cluster.form("a", "b", "c", "x")
+    await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { lease: 2000 }))
+    const renewals = cluster.begin(
       "b",
       (things) => Effect.forever(Effect.andThen(things.renew("one@a"), Effect.sleep(300)))
     )
-    await town.part(["a", "b", "c"], ["x"])
-    const told = listen(town, "a")
-    await town.until("x has taken it over", () => town.running("x").length === 1)
-    await town.until("there nobody renews it", () => town.running("x").length === 0)
-    await churn(town, "b", 20)
-    await town.until("x is forgotten", () => told.length > 0)
-    await town.heal()
-    await town.together()
-    await town.pass(5000)
-    assert.deepStrictEqual([town.running(), renewals.exit], [["one@a on a"], undefined])
+    await cluster.part(["a", "b", "c"], ["x"])
+    const told = listen(cluster, "a")
+    await cluster.until("x has taken it over", () => cluster.running("x").length === 1)
+    await cluster.until("there nobody renews it", () => cluster.running("x").length === 0)
+    await churn(cluster, "b", 20)
+    await cluster.until("x is forgotten", () => told.length > 0)
+    await cluster.heal()
+    await cluster.together()
+    await cluster.pass(5000)
+    assert.deepStrictEqual([cluster.running(), renewals.exit], [["one@a on a"], undefined])
   }, TIMEOUT_MS)
 })
 
 it("only dead nodes are reported as forgotten", async () => {
-  const town = townOf(1, { maxTombs: Infinity, forgetAfter: "10 seconds", tombAge: "1 second" })
-  await town.form("a", "b", "c", "x")
-  town.world.network.partition(["a", "b", "c"], ["x", "y"])
-  await town.pass(20_000)
-  town.start("y")
-  await town.until("y has joined x", () => town.isTogether(["x", "y"]))
-  const told = ["a", "b", "x", "y"].map((id) => listen(town, id))
-  await town.heal()
-  await town.together()
-  await town.pass(5000)
+  const cluster = clusterOf(1, { maxTombs: Infinity, forgetAfter: "10 seconds", tombAge: "1 second" })
+  await cluster.form("a", "b", "c", "x")
+  cluster.world.network.partition(["a", "b", "c"], ["x", "y"])
+  await cluster.pass(20_000)
+  cluster.start("y")
+  await cluster.until("y has joined x", () => cluster.isTogether(["x", "y"]))
+  const told = ["a", "b", "x", "y"].map((id) => listen(cluster, id))
+  await cluster.heal()
+  await cluster.together()
+  await cluster.pass(5000)
   assert.deepStrictEqual(told, [[], [], [], []])
 }, TIMEOUT_MS)

@@ -5,9 +5,9 @@ import { Placement } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
 import {
   allAre,
-  cluster,
   running,
   Stage,
+  startCluster,
   type TestNode,
   Thing,
   type ThingsClient,
@@ -28,7 +28,7 @@ const split = (stage: Stage, options: Parameters<typeof thingsOf>[1] = {}) =>
   Effect.gen(function* () {
     // passive, so that the surviving copy stays and nothing else changes its claim
     const app = thingsOf(stage, { ...options, redistribution: "passive", placement: Placement.rendezvous })
-    const { a, b, network, nodes } = yield* cluster(app, ["a", "b"])
+    const { a, b, network, nodes } = yield* startCluster(app, ["a", "b"])
     for (const name of NAMES) {
       yield* a.things.register(name, Thing, { start: 0 })
       yield* a.things.client(Thing, name).Add({ by: 5 })

@@ -4,8 +4,8 @@ import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Process, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
-import { Stores, townOptions } from "../../durableNames/rooms.ts"
-import { Town, type TownOptions } from "../../testCluster.ts"
+import { clusterOptions, Stores } from "../../durableNames/rooms.ts"
+import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 
 /** `+x` adds a line; `sleep 100`; `after 100 +x;die` and `every 100 +x` set the timer "t"; `cancel`; `stop`; `fail`; `die`. */
@@ -53,13 +53,13 @@ export interface BankOptions {
   readonly seed?: number
   /** Replaces the store of snapshots, or adds faults to it. */
   readonly store?: (store: SnapshotStore.SnapshotStore) => SnapshotStore.SnapshotStore | undefined
-  readonly town?: Pick<TownOptions, "memory" | "settings" | "strict">
+  readonly cluster?: Pick<TestClusterOptions, "memory" | "settings" | "strict">
 }
 
 /** A cluster with one account, which lives on "a" while that is there. */
-export class Books {
+export class AccountCluster {
   readonly stores: Stores
-  readonly town: Town<Bank, Client>
+  readonly cluster: TestCluster<Bank, Client>
   /** Each step that a handler has begun, also in turns that did not commit. */
   readonly begun: Array<string> = []
   readonly events: Array<Supervisor.SupervisorEvent> = []
@@ -67,7 +67,7 @@ export class Books {
   isFlaky = true
   #type: Type = Account
 
-  constructor({ merges = false, names = "durable", seed = 1, store = (same) => same, town }: BankOptions = {}) {
+  constructor({ merges = false, names = "durable", seed = 1, store = (same) => same, cluster }: BankOptions = {}) {
     this.stores = new Stores(seed)
     class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, names }) {}
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) =>
@@ -94,8 +94,12 @@ export class Books {
       ({ events }) => Effect.forkScoped(Stream.runForEach(events, (one) => Effect.sync(() => this.events.push(one))))
     ))
     const layer = Service.layer.pipe(Layer.provide([noting, ...layers]), Layer.provide(login))
-    const usual = townOptions(this.stores, 1)
-    this.town = new Town({ service: Service, layer } as never, { ...usual, ...town, store: store(usual.store!) })
+    const usual = clusterOptions(this.stores, 1)
+    this.cluster = new TestCluster({ service: Service, layer } as never, {
+      ...usual,
+      ...cluster,
+      store: store(usual.store!)
+    })
   }
 
   #run(steps: ReadonlyArray<string>, self: Self): Effect.Effect<void> {
@@ -119,13 +123,13 @@ export class Books {
   /** Starts the nodes, and registers the account. */
   async open(type: Type = Account, ids: ReadonlyArray<string> = ["a", "b"], init: ReadonlyArray<string> = []) {
     this.#type = type
-    await this.town.form(...ids)
+    await this.cluster.form(...ids)
     await this.register(ids[0]!, init)
     return this
   }
 
   async register(id: string, init: ReadonlyArray<string> = []): Promise<void> {
-    await this.town.get(id, (bank) => bank.register(NAME, this.#type as typeof Account, { init }))
+    await this.cluster.get(id, (bank) => bank.register(NAME, this.#type as typeof Account, { init }))
   }
 
   client(bank: Client, timeout = 5000) {
@@ -133,7 +137,7 @@ export class Books {
   }
 
   do(id: string, ...steps: ReadonlyArray<string>): Promise<Exit.Exit<ReadonlyArray<string>, unknown>> {
-    return this.town.ask(id, (bank) => this.client(bank).Do({ steps }))
+    return this.cluster.ask(id, (bank) => this.client(bank).Do({ steps }))
   }
 
   /** Like `do`, and fails the test unless the call succeeds. */
@@ -142,7 +146,7 @@ export class Books {
   }
 
   lines(id: string): Promise<ReadonlyArray<string>> {
-    return this.town.get(id, (bank) => this.client(bank).Read())
+    return this.cluster.get(id, (bank) => this.client(bank).Read())
   }
 
   count(step: string): number {
@@ -155,9 +159,9 @@ export class Books {
 
   /** Kills all nodes, and starts "a" again after this time. */
   async restart(afterMs = 100): Promise<void> {
-    for (const { id } of this.town.world.running) this.town.world.crash(id)
-    await this.town.pass(afterMs)
-    await this.town.form("a")
+    for (const { id } of this.cluster.world.running) this.cluster.world.crash(id)
+    await this.cluster.pass(afterMs)
+    await this.cluster.form("a")
   }
 }
 

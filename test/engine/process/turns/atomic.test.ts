@@ -2,29 +2,29 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { SwormError } from "@sworm/sworm"
-import { Account, Books, NAME, Plain, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, Plain, textOf } from "./accounts.ts"
 
 describe("a handler whose caller leaves", () => {
   it.each(["a", "b"])("commits nothing, neither state nor timer nor stop, for a caller on %s", async (id) => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     await books.done(id, "+first")
     const steps = ["+half", "after 50 +rang", "stop", "sleep 500"]
-    assert.match(textOf(await books.town.ask(id, (bank) => books.client(bank, 100).Do({ steps }))), /Timeout/)
-    await books.town.pass(1000)
+    assert.match(textOf(await books.cluster.ask(id, (bank) => books.client(bank, 100).Do({ steps }))), /Timeout/)
+    await books.cluster.pass(1000)
     assert.deepStrictEqual(await books.lines(id), ["first"])
   })
 
   it.each([Account, Plain])("with a key is undone, so that the repeated call counts once, for $name", async (type) => {
-    const books = await new Books().open(type)
+    const books = await new AccountCluster().open(type)
     const steps = ["+paid", "sleep 500"]
-    await books.town.ask("b", (bank) => books.client(bank, 100).Pay({ steps }))
-    assert.deepStrictEqual(await books.town.get("b", (bank) => books.client(bank).Pay({ steps })), ["paid"])
+    await books.cluster.ask("b", (bank) => books.client(bank, 100).Pay({ steps }))
+    assert.deepStrictEqual(await books.cluster.get("b", (bank) => books.client(bank).Pay({ steps })), ["paid"])
   })
 
   it("commits if it is uninterruptible", async () => {
-    const books = await new Books().open()
-    await books.town.ask("b", (bank) => books.client(bank, 100).Insist({ steps: ["+one", "sleep 500", "+two"] }))
-    await books.town.pass(1000)
+    const books = await new AccountCluster().open()
+    await books.cluster.ask("b", (bank) => books.client(bank, 100).Insist({ steps: ["+one", "sleep 500", "+two"] }))
+    await books.cluster.pass(1000)
     await books.restart()
     assert.deepStrictEqual(await books.lines("a"), ["one", "two"])
   })
@@ -32,12 +32,12 @@ describe("a handler whose caller leaves", () => {
 
 describe("a turn", () => {
   it("that dies takes back the timers that it has set or cancelled", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     await books.do("b", "after 100 +stray", "die")
-    await books.town.pass(500)
+    await books.cluster.pass(500)
     await books.done("b", "after 1000 +rang")
     await books.do("b", "cancel", "die")
-    await books.town.pass(2000)
+    await books.cluster.pass(2000)
     assert.deepStrictEqual(await books.lines("b"), ["rang"])
   })
 
@@ -47,15 +47,15 @@ describe("a turn", () => {
   ])("with %s is whole or absent, at whichever ms all nodes are lost", async (_, step, whole) => {
     const outcomes = new Set<string>()
     for (let atMs = 0; atMs < 30; atMs++) {
-      const books = await new Books({ seed: atMs }).open(Account, ["a"])
+      const books = await new AccountCluster({ seed: atMs }).open(Account, ["a"])
       await books.done("a")
-      books.town.begin("a", (bank) => books.client(bank).Do({ steps: ["+set", step] }))
-      await books.town.pass(atMs)
+      books.cluster.begin("a", (bank) => books.client(bank).Do({ steps: ["+set", step] }))
+      await books.cluster.pass(atMs)
       // no call wakes the account for its timer
       await books.restart(41_000)
-      await books.town.pass(2000)
+      await books.cluster.pass(2000)
       const rang = books.count("+rang")
-      const exit = await books.town.ask("a", (bank) => books.client(bank).Read())
+      const exit = await books.cluster.ask("a", (bank) => books.client(bank).Read())
       outcomes.add(
         JSON.stringify(exit._tag === "Success" ? exit.value : /NotRegistered/.exec(textOf(exit))?.[0] ?? textOf(exit))
       )
@@ -67,19 +67,19 @@ describe("a turn", () => {
 
 describe("a message that fails before its handler", () => {
   it.each([Account, Plain])("because a middleware dies doesn't crash a process of $name", async (type) => {
-    const books = await new Books().open(type)
+    const books = await new AccountCluster().open(type)
     await books.done("b", "+kept")
     for (let times = 0; times < 5; times++) {
-      const text = textOf(await books.town.ask("b", (bank) => books.client(bank).Guarded()))
+      const text = textOf(await books.cluster.ask("b", (bank) => books.client(bank).Guarded()))
       assert.match(text, /the handler has not run.*a malformed token/s)
     }
     assert.deepStrictEqual([await books.lines("b"), books.told("Crashed")], [["kept"], []])
   })
 
   it("because no state could hold its payload says so", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     const nested = (depth: number): unknown => depth === 0 ? 1 : [nested(depth - 1)]
-    const keep = (depth: number) => books.town.ask("a", (bank) => books.client(bank).Keep({ value: nested(depth) }))
+    const keep = (depth: number) => books.cluster.ask("a", (bank) => books.client(bank).Keep({ value: nested(depth) }))
     assert.strictEqual(textOf(await keep(499)), "")
     assert.match(textOf(await keep(500)), /nested more than 500 deep/)
   })
@@ -87,49 +87,49 @@ describe("a message that fails before its handler", () => {
 
 describe("an outdated copy", () => {
   it("undoes a change that the store refuses: no read shows it, and no repeated call confirms it", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     await books.done("a", "+before")
-    await books.town.part(["a"], ["b"])
+    await books.cluster.part(["a"], ["b"])
     await books.done("b", "+kept")
     for (let times = 0; times < 2; times++) {
-      const exit = await books.town.ask("a", (bank) => books.client(bank).Pay({ steps: ["+refused"] }))
+      const exit = await books.cluster.ask("a", (bank) => books.client(bank).Pay({ steps: ["+refused"] }))
       assert.match(textOf(exit), /OutcomeUnknown/)
       assert.deepStrictEqual(await books.lines("a"), ["before"])
     }
-    await books.town.heal()
-    await books.town.until("one copy is left", () => books.town.running().length === 1)
+    await books.cluster.heal()
+    await books.cluster.until("one copy is left", () => books.cluster.running().length === 1)
     assert.deepStrictEqual(await books.lines("a"), ["before", "kept"])
   })
 
   it("acknowledges no change after the other side has ended the name", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     await books.done("a", "+before")
-    await books.town.part(["a"], ["b"])
+    await books.cluster.part(["a"], ["b"])
     await books.done("b", "+last")
-    await books.town.get("b", (bank) => bank.unregister(NAME))
-    await books.town.pass(100)
+    await books.cluster.get("b", (bank) => bank.unregister(NAME))
+    await books.cluster.pass(100)
     assert.notStrictEqual(textOf(await books.do("a", "+posthumous")), "")
   })
 })
 
 describe("a message that only reads", () => {
   it("doesn't wait for a slow handler, and sees nothing of it", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     await books.done("b", "+stored")
-    const slow = books.town.begin("b", (bank) => books.client(bank).Do({ steps: ["+half", "sleep 2000"] }))
-    await books.town.pass(100)
+    const slow = books.cluster.begin("b", (bank) => books.client(bank).Do({ steps: ["+half", "sleep 2000"] }))
+    await books.cluster.pass(100)
     assert.deepStrictEqual([await books.lines("b"), slow.exit], [["stored"], undefined])
   })
 
   it("waits while the state that its process has started from is not stored", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     await books.done("b", "+stored")
     books.stores.cut.add("all")
-    await books.town.ended(books.town.moving(NAME, "b", "a"))
-    const read = books.town.begin("b", (bank) => Effect.exit(books.client(bank, 20_000).Read()))
-    await books.town.always("it waits", () => read.exit === undefined, 1000)
+    await books.cluster.ended(books.cluster.moving(NAME, "b", "a"))
+    const read = books.cluster.begin("b", (bank) => Effect.exit(books.client(bank, 20_000).Read()))
+    await books.cluster.always("it waits", () => read.exit === undefined, 1000)
     books.stores.cut.clear()
-    await books.town.ended(read)
+    await books.cluster.ended(read)
     assert.deepStrictEqual(await books.lines("b"), ["stored"])
   })
 })
@@ -137,7 +137,7 @@ describe("a message that only reads", () => {
 it("the answer in a replica's snapshot is not given before the store has the change", async () => {
   let isWritable = true
   const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
-  const books = await new Books({
+  const books = await new AccountCluster({
     // otherwise it would start from the row
     merges: true,
     store: ({ fenced, ...store }) => ({
@@ -147,13 +147,13 @@ it("the answer in a replica's snapshot is not given before the store has the cha
   }).open(Account, ["a", "b", "c"])
   await books.done("a", "+before")
   isWritable = false
-  const call = books.town.begin("c", (bank) => books.client(bank, 30_000).Do({ steps: ["+once"] }))
-  await books.town.until("its handler has run", () => books.count("+once") === 1)
-  await books.town.pass(50)
-  books.town.world.crash("a")
-  await books.town.until("it runs again", () => books.town.running().length === 1)
-  await books.town.always("the call waits", () => call.exit === undefined, 1000)
+  const call = books.cluster.begin("c", (bank) => books.client(bank, 30_000).Do({ steps: ["+once"] }))
+  await books.cluster.until("its handler has run", () => books.count("+once") === 1)
+  await books.cluster.pass(50)
+  books.cluster.world.crash("a")
+  await books.cluster.until("it runs again", () => books.cluster.running().length === 1)
+  await books.cluster.always("the call waits", () => call.exit === undefined, 1000)
   isWritable = true
-  assert.deepStrictEqual(await books.town.ended(call), Exit.succeed(["before", "once"]))
+  assert.deepStrictEqual(await books.cluster.ended(call), Exit.succeed(["before", "once"]))
   assert.strictEqual(books.count("+once"), 1)
 })

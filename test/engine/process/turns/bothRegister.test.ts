@@ -2,17 +2,19 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { SwormError } from "@sworm/sworm"
-import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 
 /** A split in which the slow side has registered the name, and lost the stores before it wrote. The epochs of "b" are higher. */
-const withSlowRecord = async (slow: string): Promise<{ readonly books: Books; readonly release: () => void }> => {
-  const books = new Books()
-  const { stores, town } = books
-  await town.form("a", "b")
-  await town.leave("b")
-  town.world.network.partition(["a"], ["b"])
-  town.start("b")
-  await town.until("b has formed a cluster", () => town.isTogether(["b"]))
+const withSlowRecord = async (
+  slow: string
+): Promise<{ readonly books: AccountCluster; readonly release: () => void }> => {
+  const books = new AccountCluster()
+  const { stores, cluster } = books
+  await cluster.form("a", "b")
+  await cluster.leave("b")
+  cluster.world.network.partition(["a"], ["b"])
+  cluster.start("b")
+  await cluster.until("b has formed a cluster", () => cluster.isTogether(["b"]))
   const { write } = stores.names
   const cutOff: typeof write = () => {
     stores.cut.add(slow)
@@ -20,9 +22,9 @@ const withSlowRecord = async (slow: string): Promise<{ readonly books: Books; re
     return Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is away" }))
   }
   Object.assign(stores.names, { write: cutOff })
-  town.begin(slow, (bank) => bank.register(NAME, Account, { init: [] }))
-  await town.until("the slow side has lost the stores", () => stores.cut.has(slow))
-  await town.pass(100)
+  cluster.begin(slow, (bank) => bank.register(NAME, Account, { init: [] }))
+  await cluster.until("the slow side has lost the stores", () => stores.cut.has(slow))
+  await cluster.pass(100)
   return { books, release: () => stores.cut.clear() }
 }
 
@@ -35,21 +37,21 @@ describe.each([["a", "b"], ["b", "a"]])(
       await books.done(fast, "+paid")
       return { books, release }
     }
-    const heal = async (books: Books): Promise<void> => {
-      books.town.world.network.heal()
-      await books.town.together()
-      await books.town.until("one copy is left", () => books.town.running().length === 1)
+    const heal = async (books: AccountCluster): Promise<void> => {
+      books.cluster.world.network.heal()
+      await books.cluster.together()
+      await books.cluster.until("one copy is left", () => books.cluster.running().length === 1)
     }
-    const insist = async (books: Books, step: string): Promise<void> => {
+    const insist = async (books: AccountCluster, step: string): Promise<void> => {
       for (let tries = 0; textOf(await books.do(slow, step)) !== ""; tries++) {
         assert.isBelow(tries, 60)
-        await books.town.pass(1000)
+        await books.cluster.pass(1000)
       }
     }
 
     it.each([0, 10_000])("keeps its calls if the other record arrives %i ms late", async (lateMs) => {
       const { books, release } = await acknowledged()
-      await books.town.pass(lateMs)
+      await books.cluster.pass(lateMs)
       release()
       await insist(books, "+late")
       await heal(books)
@@ -58,10 +60,10 @@ describe.each([["a", "b"], ["b", "a"]])(
 
     it("keeps its calls if the split heals before that record arrives", async () => {
       const { books, release } = await acknowledged()
-      await books.town.pass(10_000)
-      books.town.world.network.heal()
-      await books.town.together()
-      await books.town.pass(1000)
+      await books.cluster.pass(10_000)
+      books.cluster.world.network.heal()
+      await books.cluster.together()
+      await books.cluster.pass(1000)
       release()
       await heal(books)
       assert.deepStrictEqual(await books.lines(fast), ["paid"])
@@ -70,8 +72,8 @@ describe.each([["a", "b"], ["b", "a"]])(
     it("keeps its calls if the other copy is called meanwhile, and its own node is lost", async () => {
       const { books, release } = await acknowledged()
       assert.match(textOf(await books.do(slow, "+unanswered")), /CallError/)
-      await books.town.pass(5000)
-      books.town.world.crash(fast)
+      await books.cluster.pass(5000)
+      books.cluster.world.crash(fast)
       release()
       await insist(books, "+late")
       assert.deepStrictEqual(await books.lines(slow), ["paid", "late"])

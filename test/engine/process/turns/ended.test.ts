@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import type { SnapshotStore } from "@sworm/sworm"
-import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 import { isEndedRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
@@ -24,12 +24,13 @@ const withDelays = (names: "memory" | "durable", isFenced: boolean) => {
       }
       : undefined
   })
-  return { books: new Books({ names, store }), delays }
+  return { books: new AccountCluster({ names, store }), delays }
 }
 
-const close = (books: Books, id: string): Promise<void> => books.town.get(id, (bank) => bank.unregister(NAME))
+const close = (books: AccountCluster, id: string): Promise<void> =>
+  books.cluster.get(id, (bank) => bank.unregister(NAME))
 
-const reopened = async (books: Books): Promise<ReadonlyArray<string>> => {
+const reopened = async (books: AccountCluster): Promise<ReadonlyArray<string>> => {
   await books.restart()
   await books.register("a")
   return books.lines("a")
@@ -41,13 +42,13 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     await books.open()
     await books.done("a", "+old")
     delays.put = 500
-    const deposit = books.town.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
-    await books.town.pass(100)
+    const deposit = books.cluster.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
+    await books.cluster.pass(100)
     delays.put = 0
     await close(books, "a")
-    assert.notStrictEqual(textOf(await books.town.ended(deposit)), "")
+    assert.notStrictEqual(textOf(await books.cluster.ended(deposit)), "")
     // without conditional writes the state is there until it is removed again
-    await books.town.pass(isFenced ? 1000 : 6000)
+    await books.cluster.pass(isFenced ? 1000 : 6000)
     assert.deepStrictEqual(await reopened(books), [])
   })
 
@@ -55,10 +56,10 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     const { books, delays } = withDelays("memory", isFenced)
     await books.open()
     delays.put = 500
-    books.town.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
-    await books.town.pass(100)
+    books.cluster.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
+    await books.cluster.pass(100)
     await close(books, "a")
-    await books.town.pass(65_000)
+    await books.cluster.pass(65_000)
     const left = await Effect.runPromise(books.stores.snapshots.get("Bank", NAME))
     assert.strictEqual(left && isEndedRow(decodeRow(left)), isFenced ? true : undefined)
   })
@@ -67,7 +68,7 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     const { books, delays } = withDelays("durable", isFenced)
     await books.open()
     await books.done("a", "+old")
-    await books.town.part(["a"], ["b"])
+    await books.cluster.part(["a"], ["b"])
     await books.done("b", "+taken")
     // longer than `unregister` waits for the removal
     Object.assign(delays, { remove: 1000, fence: 1900 })
@@ -81,10 +82,10 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     await books.done("a", "+old")
     delays.remove = 1000
     await (how === "stop" ? books.done("a", "stop") : close(books, "a"))
-    await books.town.pass(100)
+    await books.cluster.pass(100)
     await books.register("b")
     await books.done("b", "+new")
-    await books.town.pass(2000)
+    await books.cluster.pass(2000)
     assert.deepStrictEqual(await reopened(books), ["new"])
   })
 
@@ -103,9 +104,9 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     await books.done("a", "+old")
     books.stores.cut.add("all")
     await close(books, "a")
-    await books.town.pass(5000)
+    await books.cluster.pass(5000)
     books.stores.cut.clear()
-    await books.town.pass(10_000)
+    await books.cluster.pass(10_000)
     assert.deepStrictEqual(await reopened(books), [])
   })
 

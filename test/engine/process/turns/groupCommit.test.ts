@@ -4,7 +4,7 @@ import { Deferred, Effect, Layer, Ref, Schedule, Schema, Stream } from "effect"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import { slowCalls } from "../../../../adapters/observe/slowCalls.ts"
 import { lookInside } from "../../../../src/inspection/inside.ts"
-import { Town } from "../../testCluster.ts"
+import { TestCluster } from "../../testCluster.ts"
 import {
   add,
   addInPlace,
@@ -55,12 +55,12 @@ describe("turns that end during a write", () => {
   })
 
   it("run once for a key, whose repetition waits for the write", async () => {
-    const { burst, jobOf, List, town, turn, witness, witnessed } = await openLists()
+    const { burst, jobOf, List, cluster, turn, witness, witnessed } = await openLists()
     const job = jobOf(add("2"))
     const once: Call = (sworm) => Effect.tap(sworm.client(List, NAME).Once(job), witness)
     same(await burst("b", turn(add("1")), once, turn(add("3")), once), ["1", "1 2", "1 2 3", "1 2"])
     same(witnessed, ["1 2 3", "1 2 3"])
-    town.world.crash("a")
+    cluster.world.crash("a")
     same(await burst("b", later(1000, once)), ["1 2"])
   })
 })
@@ -89,13 +89,13 @@ describe("a state that is not stored", () => {
   )
 
   it.each(changes)("is not shown to followers: %s", async (_, change) => {
-    const { burst, stored, Text, town, turn } = await openLists()
+    const { burst, stored, Text, cluster, turn } = await openLists()
     const shown: Array<[string, string]> = []
-    town.begin(
+    cluster.begin(
       "b",
       (sworm) => Stream.runForEach(sworm.follow(Text, NAME), (text) => Effect.sync(() => shown.push([text, stored()])))
     )
-    await town.until("it is followed", () => shown.length > 0)
+    await cluster.until("it is followed", () => shown.length > 0)
     await burst("a", turn(change("1")), turn(change("2")), turn(change("3"), sleep(1000), die))
     same(shown.slice(0, 3), [["", ""], ["1", "1"], ["1 2", "1 2"]])
   })
@@ -115,10 +115,10 @@ describe("a state that is not stored", () => {
 
   it.each(Object.keys(outputs))("doesn't get out by %s", async (output) => {
     const lists = await openLists()
-    const { burst, town, turn, witnessed } = lists
+    const { burst, cluster, turn, witnessed } = lists
     await burst("a", (sworm) => sworm.join("readers", OTHER))
     same(await burst("a", turn(add("1")), turn(add("2")), turn(outputs[output]!(lists))), ["1", "1 2", "1 2"])
-    await town.until("it has arrived", () => witnessed.length > 0)
+    await cluster.until("it has arrived", () => witnessed.length > 0)
     same(witnessed, ["1 2"])
   })
 })
@@ -159,17 +159,17 @@ describe("no deadlock arises", () => {
   )
 
   it("if a name is never idle: its timer fires, its send arrives, and it moves", async () => {
-    const { burst, jobOf, send, town, turn, witness, witnessed } = await openLists()
+    const { burst, jobOf, send, cluster, turn, witness, witnessed } = await openLists()
     let count = 0
-    const busy = town.begin(
+    const busy = cluster.begin(
       "a",
       (sworm) =>
         Effect.forever(Effect.delay(Effect.forkChild(Effect.suspend(() => turn(add(`${count++}`))(sworm))), 30))
     )
     await burst("a", later(100, turn(send(OTHER, witness), ({ timers }) => timers.after("Do", 1, jobOf(witness)))))
-    await town.until("both have arrived", () => witnessed.length === 2, 10 * WRITE_MS)
-    await town.ended(town.moving(NAME, "b", "a"))
-    same([town.whereis("a", NAME), busy.exit], ["b", undefined])
+    await cluster.until("both have arrived", () => witnessed.length === 2, 10 * WRITE_MS)
+    await cluster.ended(cluster.moving(NAME, "b", "a"))
+    same([cluster.whereis("a", NAME), busy.exit], ["b", undefined])
   })
 })
 
@@ -183,7 +183,7 @@ describe.each(changes)("after %s, only its own turn is lost by a handler", (_, c
     ["outlasts its caller", [() => Effect.never], "Timeout"]
   ]
   it.each(endings)("that %s", async (_, ending, reason) => {
-    const { burst, jobOf, send, town, turn, witness, witnessed, writes } = await openLists()
+    const { burst, jobOf, send, cluster, turn, witness, witnessed, writes } = await openLists()
     const lost = turn(
       change("lost"),
       send(OTHER, witness),
@@ -193,7 +193,7 @@ describe.each(changes)("after %s, only its own turn is lost by a handler", (_, c
     )
     const last = later(4 * WRITE_MS, turn(change("3")))
     same(await burst("a", turn(change("1")), turn(change("2")), lost, last), ["1", "1 2", reason, "1 2 3"])
-    await town.always("nothing is left of it", () => witnessed.length === 0 && !writes.join().includes("lost"), 1000)
+    await cluster.always("nothing is left of it", () => witnessed.length === 0 && !writes.join().includes("lost"), 1000)
   })
 })
 
@@ -209,17 +209,17 @@ it("a reentrant call that dies takes the waiting handler's turn, and no earlier 
 })
 
 it("a sender that restarts doesn't store the change of its dead handler for a delivery", async () => {
-  const { burst, send, to, town, turn, witness, witnessed, writes } = await openLists({
+  const { burst, send, to, cluster, turn, witness, witnessed, writes } = await openLists({
     backoff: Schedule.spaced(2000)
   })
   await burst("a", to(OTHER, sleep(500)), turn(add("1"), send(OTHER, witness)), later(300, turn(add("lost"), die)))
-  await town.until("the send has arrived", () => witnessed.length > 0)
+  await cluster.until("the send has arrived", () => witnessed.length > 0)
   same([...new Set(writes)], ["1"])
 })
 
 describe("a write that the store refuses", () => {
   it.each(changes)("voids all turns since the last one, with their keys and timers: %s", async (_, change) => {
-    const { burst, jobOf, List, loseStore, town, turn, witness, witnessed } = await openLists()
+    const { burst, jobOf, List, loseStore, cluster, turn, witness, witnessed } = await openLists()
     await burst("a", turn(change("1")))
     const regain = await loseStore()
     const job = jobOf(change("keyed"))
@@ -231,7 +231,7 @@ describe("a write that the store refuses", () => {
     )
     await regain()
     same(await burst("a", once), ["1 keyed"])
-    await town.always("no timer fires", () => witnessed.length === 0, 1000)
+    await cluster.always("no timer fires", () => witnessed.length === 0, 1000)
   })
 
   it.each([0, 2 * WRITE_MS])("keeps an uninterruptible handler from calling after %d ms", async (ms) => {
@@ -247,11 +247,11 @@ describe("a write that the store refuses", () => {
   it.each([true, false])(
     "keeps the handler of a later send from calling, with groupCommit: %s",
     async (groupCommit) => {
-      const { burst, List, loseStore, send, to, town, turn, witness, witnessed } = await openLists({
+      const { burst, List, loseStore, send, to, cluster, turn, witness, witnessed } = await openLists({
         snapshot: { every: "call", groupCommit }
       })
       await burst("b", (sworm) => sworm.register("third@b", List, {}), to(OTHER, send(NAME)))
-      await town.pass(1000)
+      await cluster.pass(1000)
       const isLost = Deferred.makeUnsafe<void>()
       const ifSeen: Step = (self, sworm) =>
         Ref.getUnsafe(self.state).length === 0 ? Effect.void : later(2 * WRITE_MS, to(OTHER, witness))(sworm)
@@ -262,13 +262,13 @@ describe("a write that the store refuses", () => {
       )
       await loseStore()
       await burst("a", () => Deferred.succeed(isLost, undefined), turn())
-      await town.always("nobody is called", () => witnessed.length === 0, 1000)
+      await cluster.always("nobody is called", () => witnessed.length === 0, 1000)
     }
   )
 
   it.each([true, false])("leaves a timer that run has set meanwhile, with groupCommit: %s", async (groupCommit) => {
     const job = Deferred.makeUnsafe<{ job: number }>()
-    const { burst, jobOf, loseStore, town, turn, witness, witnessed } = await openLists(
+    const { burst, jobOf, loseStore, cluster, turn, witness, witnessed } = await openLists(
       { snapshot: { every: "call", groupCommit } },
       ({ timers }) =>
         Deferred.await(job).pipe(
@@ -279,28 +279,29 @@ describe("a write that the store refuses", () => {
     const regain = await loseStore()
     same(await burst("a", turn(add("1")), () => Deferred.succeed(job, jobOf(witness))), [UNKNOWN, "true"])
     await regain()
-    await town.until("the timer fires", () => witnessed.length > 0, 20_000)
+    await cluster.until("the timer fires", () => witnessed.length > 0, 20_000)
   })
 })
 
 describe("turns that wait for their write", () => {
   it("are answered before a stop, after which no handler runs", async () => {
-    const { burst, town, turn, witness, witnessed } = await openLists()
+    const { burst, cluster, turn, witness, witnessed } = await openLists()
     const answers = await burst("a", turn(add("1")), turn(add("2")), turn(add("3"), ({ stop }) => stop), turn(witness))
-    same([answers.slice(0, 3), witnessed, town.isRegistered("a", NAME)], [["1", "1 2", "1 2 3"], [], false])
+    same([answers.slice(0, 3), witnessed, cluster.isRegistered("a", NAME)], [["1", "1 2", "1 2 3"], [], false])
   })
 
   it.each(["its move", "its node's leaving"])("are stored and answered before %s", async (what) => {
-    const { burst, town, turn } = await openLists()
-    const go = () => Effect.sync(() => void (what === "its move" ? town.moving(NAME, "b", "a") : town.world.leave("a")))
+    const { burst, cluster, turn } = await openLists()
+    const go = () =>
+      Effect.sync(() => void (what === "its move" ? cluster.moving(NAME, "b", "a") : cluster.world.leave("a")))
     const answers = await burst("b", turn(add("1")), turn(add("2")), go, later(20, turn(add("3"))))
     same(answers, ["1", "1 2", "undefined", "1 2 3"])
-    await town.until("it has moved", () => town.whereis("b", NAME) === "b")
+    await cluster.until("it has moved", () => cluster.whereis("b", NAME) === "b")
     same(await burst("b", turn()), ["1 2 3"])
   })
 
   it.each([{ away: "refusing" }, { lostAnswers: 1 }] as const)("outlast a store with %o", async (condition) => {
-    const { burst, read, stored, town: { world }, turn } = await openLists()
+    const { burst, read, stored, cluster: { world }, turn } = await openLists()
     world.stores.change(condition, SNAPSHOTS_OF_A)
     const readAndHeal: Call = (sworm) => Effect.tap(read(sworm), Effect.sync(() => world.stores.heal()))
     const answers = await burst(
@@ -315,8 +316,8 @@ describe("turns that wait for their write", () => {
   })
 
   it("delay a handler's call no longer than its timeout", async () => {
-    const { burst, jobOf, List, town, turn, witness, witnessed } = await openLists()
-    town.world.stores.change({ away: "refusing" }, SNAPSHOTS_OF_A)
+    const { burst, jobOf, List, cluster, turn, witness, witnessed } = await openLists()
+    cluster.world.stores.change({ away: "refusing" }, SNAPSHOTS_OF_A)
     let failure = ""
     const call: Step = (_, sworm) =>
       Effect.map(
@@ -330,12 +331,12 @@ describe("turns that wait for their write", () => {
   it.each([[20, "1"], [WRITE_MS + 20, "1 2 3"]])(
     "are kept or lost together by a kill after %d ms",
     async (ms, kept) => {
-      const { burst, stored, town, turn } = await openLists()
+      const { burst, stored, cluster, turn } = await openLists()
       // the write that is under way arrives before the next copy starts
-      town.world.stores.change({ delay: { minMs: WRITE_MS, maxMs: WRITE_MS } }, { node: "b" })
+      cluster.world.stores.change({ delay: { minMs: WRITE_MS, maxMs: WRITE_MS } }, { node: "b" })
       const cast = (word: string): Call => (sworm) => Effect.forkDetach(turn(add(word))(sworm))
       await burst("a", cast("1"), cast("2"), cast("3"), () => Effect.sleep(ms))
-      town.world.crash("a")
+      cluster.world.crash("a")
       same([await burst("b", later(2000, turn())), stored()], [[kept], kept])
     }
   )
@@ -344,13 +345,13 @@ describe("turns that wait for their write", () => {
 it.each([false, true])(
   "doctor advises the option for a name that waits for its writes, with groupCommit: %s",
   async (groupCommit) => {
-    const { town, turn } = await openLists({ snapshot: { every: "call", groupCommit } })
-    town.world.stores.heal()
-    await town.get(
+    const { cluster, turn } = await openLists({ snapshot: { every: "call", groupCommit } })
+    cluster.world.stores.heal()
+    await cluster.get(
       "a",
       (sworm) => Effect.forEach(Array(300).keys(), (n) => turn(add(`${n}`))(sworm), { concurrency: 100 })
     )
-    const conditions = await town.get(
+    const conditions = await cluster.get(
       "a",
       () => Effect.flatMap(Membership.Membership, (one) => lookInside(one)!.conditionsWithProblems)
     )
@@ -366,13 +367,13 @@ it.each([false, true])(
 it.each([["1 second", 1], ["call", 0]] as const)("the option with every: %s gets %d warnings", async (every, count) => {
   const Type = Process.make("Type", { state: Schema.Int, snapshot: { every, groupCommit: true }, protocol: [] })
   class Types extends Sworm.Service<Types>()("Types", { processes: [Type] }) {}
-  const town = new Town({
+  const cluster = new TestCluster({
     service: Types,
     layer: Layer.provide(Types.layer, Types.toLayer(Type, { init: () => Effect.succeed(0), handlers: {} }))
   })
-  await town.form("a")
+  await cluster.form("a")
   assert.lengthOf(
-    town.world.nodes.get("a")!.machine.warnings.filter((text) => /groupCommit of .* has no effect/.test(text)),
+    cluster.world.nodes.get("a")!.machine.warnings.filter((text) => /groupCommit of .* has no effect/.test(text)),
     count
   )
 })

@@ -1,18 +1,18 @@
 // The end of a durable name takes writes to two stores. Whenever its nodes are killed, it has all of its state or is gone.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 import { isEndedRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
-const close = (books: Books, by: string): void =>
-  void books.town.begin(
+const close = (books: AccountCluster, by: string): void =>
+  void books.cluster.begin(
     "a",
     (bank): Effect.Effect<unknown, unknown> =>
       by === "stop" ? books.client(bank).Do({ steps: ["stop"] }) : bank.unregister(NAME)
   )
 
-const assertWholeOrGone = async (books: Books): Promise<void> => {
+const assertWholeOrGone = async (books: AccountCluster): Promise<void> => {
   const exit = await books.do("a")
   if (Exit.isSuccess(exit)) assert.deepStrictEqual(exit.value, ["paid"])
   else assert.match(textOf(exit), /NotRegistered|Stopped/)
@@ -21,32 +21,32 @@ const assertWholeOrGone = async (books: Books): Promise<void> => {
 describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
   it("is whole or gone if its nodes are killed at any moment", async () => {
     for (let afterMs = 0; afterMs < 24; afterMs += 2) {
-      const books = await new Books({ seed: afterMs + 1 }).open(Account, ["a"])
+      const books = await new AccountCluster({ seed: afterMs + 1 }).open(Account, ["a"])
       await books.done("a", "+paid")
       close(books, by)
-      await books.town.pass(afterMs)
+      await books.cluster.pass(afterMs)
       await books.restart()
       await assertWholeOrGone(books)
     }
   })
 
   it("keeps its state while a strict backend is away", async () => {
-    const books = await new Books({ town: { strict: () => ({}) } }).open(Account, ["a"])
+    const books = await new AccountCluster({ cluster: { strict: () => ({}) } }).open(Account, ["a"])
     await books.done("a", "+paid")
-    books.town.world.stores.change({ away: "refusing" }, { store: "strict" })
+    books.cluster.world.stores.change({ away: "refusing" }, { store: "strict" })
     close(books, by)
-    await books.town.pass(1000)
+    await books.cluster.pass(1000)
     assert.isFalse(isEndedRow(decodeRow(Effect.runSync(books.stores.snapshots.get("Bank", NAME))!)))
-    books.town.world.crash("a")
-    books.town.world.stores.heal()
+    books.cluster.world.crash("a")
+    books.cluster.world.stores.heal()
     await books.restart(10_000)
     await assertWholeOrGone(books)
   })
 
   it("loses its state, on a strict backend, although its node is killed before it removes that", async () => {
     let removals = 0
-    const books = await new Books({
-      town: { strict: () => ({}) },
+    const books = await new AccountCluster({
+      cluster: { strict: () => ({}) },
       store: ({ fenced, ...store }) => ({
         ...store,
         fenced: {
@@ -60,23 +60,23 @@ describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
     }).open(Account, ["a"])
     await books.done("a", "+paid")
     close(books, by)
-    await books.town.until("the removal has begun", () => removals === 1)
+    await books.cluster.until("the removal has begun", () => removals === 1)
     await books.restart(10_000)
     const isGone = (): boolean => {
       const stored = Effect.runSync(books.stores.snapshots.get("Bank", NAME))
       return stored === undefined || !new TextDecoder().decode(stored).includes("paid")
     }
-    await books.town.until("its state is gone", isGone)
+    await books.cluster.until("its state is gone", isGone)
   })
 
   it("keeps its state while the store of names is away", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     await books.done("a", "+paid")
     books.stores.cut.add("a").add("b")
     close(books, by)
-    await books.town.pass(3000)
+    await books.cluster.pass(3000)
     assert.isFalse(isEndedRow(decodeRow(Effect.runSync(books.stores.snapshots.get("Bank", NAME))!)))
-    for (const { id } of books.town.world.running) books.town.world.crash(id)
+    for (const { id } of books.cluster.world.running) books.cluster.world.crash(id)
     books.stores.cut.clear()
     await books.restart()
     await assertWholeOrGone(books)

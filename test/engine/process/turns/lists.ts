@@ -3,7 +3,7 @@ import { Cause, Effect, type Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm, type SwormError, View } from "@sworm/sworm"
 import type { RowCommit } from "../../../../src/rows/transactions.ts"
-import { Town } from "../../testCluster.ts"
+import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 
 export const [NAME, OTHER] = ["list@a", "other@b"]
@@ -71,8 +71,8 @@ export const openLists = async (options: Options = {}, run?: (self: Pick<Self, "
     returned: () => Effect.void,
     ...run && { run: (self) => self.name === NAME ? run(self) : Effect.never }
   })
-  const town = new Town({ service: Lists, layer: Layer.provide(Lists.layer, code) }, { transactions: true })
-  const { stores } = town.world
+  const cluster = new TestCluster({ service: Lists, layer: Layer.provide(Lists.layer, code) }, { transactions: true })
+  const { stores } = cluster.world
 
   /** Returns the payload of a message that runs these steps. */
   const jobOf = (...steps: ReadonlyArray<Step>) => ({ job: jobs.push(steps) - 1 })
@@ -84,7 +84,7 @@ export const openLists = async (options: Options = {}, run?: (self: Pick<Self, "
     self.send(List, name, "Do", jobOf(...steps))
   /** Makes the calls on a node, 5 ms apart and without waiting for each other. Returns their answers, or the reasons of errors. */
   const burst = (id: string, ...calls: ReadonlyArray<Call>): Promise<Array<string>> =>
-    town.get(
+    cluster.get(
       id,
       (sworm) =>
         Effect.forEach(calls, (call, at) => Effect.map(Effect.exit(Effect.delay(call(sworm), 5 * at)), outcomeOf), {
@@ -92,9 +92,9 @@ export const openLists = async (options: Options = {}, run?: (self: Pick<Self, "
         })
     )
 
-  await town.form("a", "b")
-  for (const name of [NAME, OTHER]) await town.get("a", (sworm) => sworm.ensure(List, name, {}).Do(jobOf()))
-  await town.pass(WRITE_MS)
+  await cluster.form("a", "b")
+  for (const name of [NAME, OTHER]) await cluster.get("a", (sworm) => sworm.ensure(List, name, {}).Do(jobOf()))
+  await cluster.pass(WRITE_MS)
   stores.change({ delay: { minMs: WRITE_MS / 2, maxMs: WRITE_MS / 2 } }, { node: "a", store: "snapshots" })
 
   /** The list of each write of `NAME` from now on. */
@@ -109,22 +109,22 @@ export const openLists = async (options: Options = {}, run?: (self: Pick<Self, "
   /** What the store had each time that `witness` ran. */
   const witnessed: Array<string> = []
   const witness = () => Effect.sync(() => void witnessed.push(stored()))
-  const { machine } = town.world.nodes.get("a")!
+  const { machine } = cluster.world.nodes.get("a")!
 
   /** Gives the store to another cluster: the next write is refused after `WRITE_MS`. Returns a function that takes it back. */
   const loseStore = async (): Promise<() => Promise<void>> => {
     const mark = (cluster: string, atMs: number) =>
       stores.of(machine).snapshots.put(...MARK, new TextEncoder().encode(JSON.stringify({ cluster, node: "x", atMs })))
-    await town.get("a", () => Effect.clockWith((clock) => mark("another", clock.currentTimeMillisUnsafe())))
-    await town.until(
+    await cluster.get("a", () => Effect.clockWith((clock) => mark("another", clock.currentTimeMillisUnsafe())))
+    await cluster.until(
       "the node has read the mark",
       () => machine.warnings.some((text) => text.includes("another cluster"))
     )
-    await town.pass(MARK_KNOWN_MS)
-    return () => town.get("a", () => Effect.andThen(mark("expired", -1e12), Effect.sleep(MARK_KNOWN_MS)))
+    await cluster.pass(MARK_KNOWN_MS)
+    return () => cluster.get("a", () => Effect.andThen(mark("expired", -1e12), Effect.sleep(MARK_KNOWN_MS)))
   }
 
-  return { town, List, Text, jobOf, to, turn, read, send, burst, writes, stored, witness, witnessed, loseStore }
+  return { cluster, List, Text, jobOf, to, turn, read, send, burst, writes, stored, witness, witnessed, loseStore }
 }
 
 export type Lists = Awaited<ReturnType<typeof openLists>>

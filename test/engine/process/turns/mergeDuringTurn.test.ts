@@ -1,22 +1,22 @@
 // A merge lets its process serve again, and then stores the merged image.
 import { assert, it } from "@effect/vitest"
-import { Account, Books } from "./accounts.ts"
+import { Account, AccountCluster } from "./accounts.ts"
 
 it.each(["a", "b"])(
   "a merge beside a handler that is interrupted later stores nothing of it (called on %s)",
   async (id) => {
-    const books = await new Books({ names: "memory", merges: true }).open(Account)
-    const { town } = books
+    const books = await new AccountCluster({ names: "memory", merges: true }).open(Account)
+    const { cluster } = books
     await books.done("a", "+before")
-    await town.part(["a"], ["b"])
-    await town.until("both run it", () => town.running().length === 2)
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both run it", () => cluster.running().length === 2)
     await books.done("b", "+apart")
     // each turn delays the merge, and has others waiting behind it
     for (let n = 1; n <= 20; n++) {
-      town.begin(id, (bank) => books.client(bank, 400 * n).Do({ steps: ["+half", "sleep 60000"] }))
+      cluster.begin(id, (bank) => books.client(bank, 400 * n).Do({ steps: ["+half", "sleep 60000"] }))
     }
-    await town.heal()
-    await town.pass(10_000)
+    await cluster.heal()
+    await cluster.pass(10_000)
     assert.sameMembers([...await books.lines("a")], ["before", "apart"])
   }
 )

@@ -6,16 +6,16 @@ import { diagnose, type Finding } from "../../../../adapters/observe/doctor.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { type Inside, lookInside } from "../../../../src/inspection/inside.ts"
-import { Account, Books, NAME, Sleeper, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, Sleeper, textOf } from "./accounts.ts"
 
 const inside = <A, E>(use: (inside: Inside) => Effect.Effect<A, E>) => () =>
   Effect.flatMap(Membership.Membership, (membership) => use(lookInside(membership)!))
 
 /** The findings of a node that need attention. Its own log is left out: all nodes of a test share one. */
-const doctor = async ({ town }: Books, id: string): Promise<ReadonlyArray<Finding>> => {
-  await town.pass(1000)
-  const conditions = await town.get(id, inside(({ conditionsWithProblems }) => conditionsWithProblems))
-  const members = town.members(id)
+const doctor = async ({ cluster }: AccountCluster, id: string): Promise<ReadonlyArray<Finding>> => {
+  await cluster.pass(1000)
+  const conditions = await cluster.get(id, inside(({ conditionsWithProblems }) => conditionsWithProblems))
+  const members = cluster.members(id)
   const self = members.find((member) => member.id === id)!
   return diagnose({ self, members, conditions, differences: [], warnings: [], nowMs: 0 }).filter((one) => !one.isWell)
 }
@@ -23,10 +23,11 @@ const doctor = async ({ town }: Books, id: string): Promise<ReadonlyArray<Findin
 const textsOf = (found: ReadonlyArray<Finding>, of: Finding["of"]): string =>
   found.filter((one) => one.of === of).map(({ text }) => text).join("|")
 
-const restart = ({ town }: Books, id: string, name = NAME) =>
-  town.ask(id, inside(({ restart }) => restart("Bank", name)))
+const restart = ({ cluster }: AccountCluster, id: string, name = NAME) =>
+  cluster.ask(id, inside(({ restart }) => restart("Bank", name)))
 
-const logOf = ({ town }: Books, id: string): string => town.world.nodes.get(id)!.machine.warnings.join("|")
+const logOf = ({ cluster }: AccountCluster, id: string): string =>
+  cluster.world.nodes.get(id)!.machine.warnings.join("|")
 
 /** A store of snapshots whose writes can hang, as under a lock, or fail. */
 class Faults {
@@ -46,9 +47,9 @@ class Faults {
 
 describe("a timer that is kept after seven deaths", () => {
   it("is reported by another node until restart fires it, also for a passive process", async () => {
-    const books = await new Books().open(Sleeper)
+    const books = await new AccountCluster().open(Sleeper)
     await books.done("a", "after 100 +rang;flaky")
-    await books.town.pass(70_000)
+    await books.cluster.pass(70_000)
     const found = await doctor(books, "b")
     assert.match(textsOf(found, "processes"), /^Timer "t" of "ada@a" of "Bank" is kept.*crashed its process too often$/)
     assert.match(textsOf(found, "log"), /On "a": Timer "t" of "ada@a" of "Bank" has crashed its process 7 times/)
@@ -61,19 +62,19 @@ describe("a timer that is kept after seven deaths", () => {
 
 describe("restart", () => {
   it("says that a passive or sleeping process has nothing to restart", async () => {
-    const books = await new Books().open(Sleeper)
+    const books = await new AccountCluster().open(Sleeper)
     await books.done("a", "after 20000 +rang")
-    await books.town.pass(3000)
+    await books.cluster.pass(3000)
     assert.match(textOf(await restart(books, "b")), /is passive, so there is nothing to restart/)
-    await books.town.until("it sleeps", () => books.town.whereis("b", NAME) === undefined)
+    await books.cluster.until("it sleeps", () => books.cluster.whereis("b", NAME) === undefined)
     assert.match(textOf(await restart(books, "b")), /is passive, so there is nothing to restart/)
     assert.match(textOf(await restart(books, "b", "nobody")), /NotRegistered/)
   })
 
   it("ends a pause, which another node reports", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     for (let times = 0; times < 4; times++) await books.do("a", "die")
-    await books.town.pass(1500)
+    await books.cluster.pass(1500)
     for (let times = 0; times < 4; times++) await books.do("a", "die")
     assert.match(textsOf(await doctor(books, "b"), "processes"), /"ada@a" of "Bank" has crashed too often, and pauses/)
     assert.strictEqual(textOf(await restart(books, "b")), "")
@@ -84,9 +85,9 @@ describe("restart", () => {
 describe("a store under a write lock", () => {
   it("is named with advice by the log, explain and doctor", async () => {
     const faults = new Faults()
-    const books = await new Books(faults).open()
+    const books = await new AccountCluster(faults).open()
     await books.done("a", "+kept")
-    const why = () => books.town.get("b", (bank) => Effect.map(bank.explain(NAME), ({ why }) => why))
+    const why = () => books.cluster.get("b", (bank) => Effect.map(bank.explain(NAME), ({ why }) => why))
     faults.put = () => Effect.never
     await books.do("b", "+waits")
     assert.match(logOf(books, "a"), /failed to write "ada@a": no answer within 2000 ms.*lock.*disk.*server/)
@@ -95,20 +96,20 @@ describe("a store under a write lock", () => {
     assert.match(`${first?.text} ${first?.advice}`, /^The snapshot store failed to write.* on "a" .*lock/)
     faults.put = () => Effect.void
     // the next write waits until the hanging one is given up
-    await books.town.pass(30_000)
+    await books.cluster.pass(30_000)
     assert.notInclude(await why(), "store")
-    await books.town.pass(60_000)
+    await books.cluster.pass(60_000)
     assert.strictEqual(textsOf(await doctor(books, "b"), "store"), "")
   })
 })
 
 describe("a call to a sleeping name while the store of names is away", () => {
   it("fails with StoreUnavailable, which is Repeatable if the message has a key", async () => {
-    const books = await new Books().open(Sleeper, ["a"])
-    await books.town.until("it sleeps", () => books.town.whereis("a", NAME) === undefined)
+    const books = await new AccountCluster().open(Sleeper, ["a"])
+    await books.cluster.until("it sleeps", () => books.cluster.whereis("a", NAME) === undefined)
     books.stores.cut.add("a")
     const errorOf = (tag: "Do" | "Pay") =>
-      books.town.get(
+      books.cluster.get(
         "a",
         (bank) => Effect.flip(books.client(bank)[tag]({ steps: ["+paid"] }) as Effect.Effect<unknown, unknown>)
       )
@@ -120,7 +121,7 @@ describe("a call to a sleeping name while the store of names is away", () => {
     assert.deepStrictEqual([classesOf(plain), classesOf(keyed)], [[true, false], [true, true]])
     assert.match(String(plain), /failed \(Timeout\): a store is unavailable: the store of names failed/)
     assert.match(textsOf(await doctor(books, "a"), "store"), /^The store of names failed/)
-    const paid = books.town.begin(
+    const paid = books.cluster.begin(
       "a",
       (bank) =>
         Effect.retry(books.client(bank).Pay({ steps: ["+paid"] }), {
@@ -128,16 +129,16 @@ describe("a call to a sleeping name while the store of names is away", () => {
           while: (error) => error instanceof SwormError.Repeatable
         })
     )
-    await books.town.pass(7000)
+    await books.cluster.pass(7000)
     books.stores.cut.clear()
-    assert.deepStrictEqual(await books.town.ended(paid), Exit.succeed(["paid"]))
+    assert.deepStrictEqual(await books.cluster.ended(paid), Exit.succeed(["paid"]))
   })
 })
 
 describe("a stored state that no node can read", () => {
   const unreadable = async (spoil: (bytes: Uint8Array) => Uint8Array) => {
     const faults = new Faults()
-    const books = await new Books(faults).open(Account, ["a"])
+    const books = await new AccountCluster(faults).open(Account, ["a"])
     await books.done("a", "+kept")
     const { get, put } = books.stores.snapshots
     const bytes = spoil((await Effect.runPromise(get("Bank", NAME)))!)
@@ -158,12 +159,12 @@ describe("a stored state that no node can read", () => {
 
   it.each(kinds)("is reported by every node, and reset keeps a copy of it: %s", async (_, spoil) => {
     const { books, bytes, copies, faults } = await unreadable(spoil)
-    await books.town.form("b")
+    await books.cluster.form("b")
     assert.match(
       textsOf(await doctor(books, "b"), "processes"),
       /^"ada@a" of "Bank" waits with a state that no node can read$/
     )
-    await books.town.get("b", (bank) => bank.reset(NAME))
+    await books.cluster.get("b", (bank) => bank.reset(NAME))
     assert.deepStrictEqual(await books.do("a", "+anew"), Exit.succeed(["anew"]))
     assert.deepStrictEqual(await copies(), [bytes])
     assert.include(books.told("StateLost").join(), `the name "${[...faults.copies][0]}"`)
@@ -173,9 +174,9 @@ describe("a stored state that no node can read", () => {
   it("continues after a reset if its bytes are put back while no node runs", async () => {
     let readable: Uint8Array | undefined
     const { books } = await unreadable((bytes) => ofAnotherSchema(readable = bytes))
-    await books.town.get("a", (bank) => bank.reset(NAME))
+    await books.cluster.get("a", (bank) => bank.reset(NAME))
     await books.done("a", "+anew")
-    books.town.world.crash("a")
+    books.cluster.world.crash("a")
     await Effect.runPromise(books.stores.snapshots.put("Bank", NAME, readable!))
     await books.restart()
     assert.deepStrictEqual(await books.do("a", "+more"), Exit.succeed(["kept", "more"]))
@@ -184,14 +185,14 @@ describe("a stored state that no node can read", () => {
   it("stays while its copy can't be written", async () => {
     const { books, bytes, faults } = await unreadable(ofAnotherSchema)
     faults.put = (sworm) => sworm === "" ? new SwormError.SnapshotStoreError({ detail: "it is full" }) : Effect.void
-    assert.match(textOf(await books.town.ask("a", (bank) => bank.reset(NAME))), /Unavailable/)
+    assert.match(textOf(await books.cluster.ask("a", (bank) => bank.reset(NAME))), /Unavailable/)
     assert.deepStrictEqual(await Effect.runPromise(books.stores.snapshots.get("Bank", NAME)), bytes)
     assert.match(logOf(books, "a"), /failed to keep a copy of "ada@a".*it is full/)
   })
 
   it("has no copy after a reset with dropState", async () => {
     const { books, copies } = await unreadable(ofAnotherSchema)
-    await books.town.get("a", (bank) => bank.reset(NAME, { dropState: true }))
+    await books.cluster.get("a", (bank) => bank.reset(NAME, { dropState: true }))
     assert.deepStrictEqual(await copies(), [])
   })
 })

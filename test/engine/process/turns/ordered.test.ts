@@ -3,9 +3,9 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import { Town } from "../../testCluster.ts"
+import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
-import { Books, NAME, textOf } from "./accounts.ts"
+import { AccountCluster, NAME, textOf } from "./accounts.ts"
 
 const Ids = Schema.Array(Schema.Int)
 const Account = Process.make("Account", {
@@ -25,7 +25,7 @@ it.each([1, 2, 3, 4, 5, 6])(
     const memory = SnapshotStore.makeMemory()
     const { fence, put } = memory.fenced!
     let splitsAfterWrite = false
-    const split = (): void => town.world.network.partition(["a"], ["b", "c"])
+    const split = (): void => cluster.world.network.partition(["a"], ["b", "c"])
     const store: SnapshotStore.SnapshotStore = {
       ...memory,
       get: (...args) => Effect.delay(memory.get(...args), 30),
@@ -38,56 +38,60 @@ it.each([1, 2, 3, 4, 5, 6])(
           })
       }
     }
-    const town = new Town({ service: Bank, layer }, { seed, store, weather: { delay: { minMs: 1, maxMs: 60 } } })
+    const cluster = new TestCluster({ service: Bank, layer }, {
+      seed,
+      store,
+      weather: { delay: { minMs: 1, maxMs: 60 } }
+    })
     const deposit = (id: number) => (bank: Bank["Service"]) => bank.client(Account, NAME).Deposit({ id })
-    await town.form("a", "b", "c")
-    await town.get("a", (bank) => bank.register(NAME, Account, {}))
-    await town.get("a", deposit(1))
-    await town.pass(500)
+    await cluster.form("a", "b", "c")
+    await cluster.get("a", (bank) => bank.register(NAME, Account, {}))
+    await cluster.get("a", deposit(1))
+    await cluster.pass(500)
     split()
-    await town.pass(5000)
-    await town.get("b", deposit(2))
-    for (const id of [30, 31, 32]) town.begin("a", deposit(id))
-    await town.pass(200)
+    await cluster.pass(5000)
+    await cluster.get("b", deposit(2))
+    for (const id of [30, 31, 32]) cluster.begin("a", deposit(id))
+    await cluster.pass(200)
     splitsAfterWrite = true
-    town.world.network.heal()
-    await town.pass(9000)
+    cluster.world.network.heal()
+    await cluster.pass(9000)
     splitsAfterWrite = false
-    await town.ask("b", deposit(4))
-    await town.heal()
-    await town.pass(4000)
-    assert.includeMembers([...await town.get("b", deposit(5))], [1, 2])
+    await cluster.ask("b", deposit(4))
+    await cluster.heal()
+    await cluster.pass(4000)
+    assert.includeMembers([...await cluster.get("b", deposit(5))], [1, 2])
   }
 )
 
 it("a copy that crashes before its first snapshot, behind a split, overwrites nothing of the other copy", async () => {
-  const books = await new Books().open()
-  await books.town.part(["a"], ["b"])
-  await books.town.until("both run it", () => books.town.running().length === 2)
+  const books = await new AccountCluster().open()
+  await books.cluster.part(["a"], ["b"])
+  await books.cluster.until("both run it", () => books.cluster.running().length === 2)
   await books.done("b", "+on b")
   // each restart raises its epoch
   for (const _ of [1, 2]) await books.do("a", "die")
   const isAcknowledged = textOf(await books.do("a", "+on a")) === ""
-  await books.town.heal()
-  await books.town.pass(5000)
+  await books.cluster.heal()
+  await books.cluster.pass(5000)
   assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["on b", "on a"] : ["on b"])
 })
 
 it.each([false, true])(
   "an outdated copy goes on from the store if the other side is lost (merges: %s)",
   async (merges) => {
-    const books = await new Books({ merges }).open()
+    const books = await new AccountCluster({ merges }).open()
     await books.done("a", "+before")
-    await books.town.part(["a"], ["b"])
-    await books.town.until("both run it", () => books.town.running().length === 2)
+    await books.cluster.part(["a"], ["b"])
+    await books.cluster.until("both run it", () => books.cluster.running().length === 2)
     // the other copy keeps its role while it is in use
     for (let n = 0; n < 4; n++) {
       await books.done("b", "+on b")
       assert.match(textOf(await books.do("a", "+refused")), /OutcomeUnknown/)
-      await books.town.pass(10_000)
+      await books.cluster.pass(10_000)
     }
-    books.town.world.crash("b")
-    await books.town.pass(35_000)
+    books.cluster.world.crash("b")
+    await books.cluster.pass(35_000)
     await books.done("a", "+after")
     assert.deepStrictEqual([...new Set(await books.lines("a"))], ["before", "on b", "after"])
   }

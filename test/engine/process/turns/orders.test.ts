@@ -2,58 +2,58 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { SwormError } from "@sworm/sworm"
-import { Account, Books, NAME, Periodic, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, Periodic, textOf } from "./accounts.ts"
 
-const crashOften = async (books: Books, id: string): Promise<void> => {
+const crashOften = async (books: AccountCluster, id: string): Promise<void> => {
   for (let times = 0; times < 4; times++) await books.do(id, "+half", "die")
-  await books.town.pass(50)
+  await books.cluster.pass(50)
 }
 
 describe("a process whose state is in the store", () => {
   it.each([Account, Periodic])("waits for the store however long that is away, for $name", async (type) => {
-    const books = await new Books().open(type, ["a"])
+    const books = await new AccountCluster().open(type, ["a"])
     await books.done("a", "+kept")
-    await books.town.pass(500)
+    await books.cluster.pass(500)
     books.stores.cut.add("all")
     await books.restart()
     const error = Exit.findErrorOption(await books.do("a", "+early"))
     assert.instanceOf(error._tag === "Some" && error.value, SwormError.StoreUnavailable)
-    await books.town.pass(60_000)
-    assert.match(books.town.why("a", NAME), /snapshot store.*it is away/s)
+    await books.cluster.pass(60_000)
+    assert.match(books.cluster.why("a", NAME), /snapshot store.*it is away/s)
     books.stores.cut.clear()
     assert.deepStrictEqual([await books.lines("a"), books.told("StateLost")], [["kept"], []])
   })
 
   it("waits if that is damaged, and only reset starts it from its args", async () => {
-    const books = await new Books().open(Account, ["a"])
+    const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+kept")
     await Effect.runPromise(books.stores.snapshots.put("Bank", NAME, Uint8Array.of(1, 2, 3)))
     await books.restart()
     assert.match(textOf(await books.do("a", "+over")), /something else than a snapshot/)
     assert.deepStrictEqual(await Effect.runPromise(books.stores.snapshots.get("Bank", NAME)), Uint8Array.of(1, 2, 3))
-    await books.town.get("a", (bank) => bank.reset(NAME))
+    await books.cluster.get("a", (bank) => bank.reset(NAME))
     assert.deepStrictEqual(await books.do("a", "+anew"), Exit.succeed(["anew"]))
   })
 })
 
 describe("a durable process that exceeds its restart limit", () => {
   it("refuses calls for a pause, is listed, and goes on with its state and timers", async () => {
-    const books = await new Books().open()
+    const books = await new AccountCluster().open()
     await books.done("b", "+kept", "after 500 +rang")
     await crashOften(books, "b")
     assert.match(textOf(await books.do("b", "+refused")), /crashed too often, and pauses.*boom/s)
-    const givenUp = () => books.town.get("b", (bank) => bank.givenUp)
+    const givenUp = () => books.cluster.get("b", (bank) => bank.givenUp)
     assert.deepStrictEqual((await givenUp()).map(({ name }) => name), [NAME])
-    await books.town.pass(1500)
+    await books.cluster.pass(1500)
     assert.deepStrictEqual([await books.lines("b"), await givenUp()], [["kept", "rang"], []])
   })
 
   it("pauses twice as long each time, up to a minute", async () => {
-    const books = await new Books().open(Account, ["a"])
+    const books = await new AccountCluster().open(Account, ["a"])
     const pauses = () => books.events.flatMap((event) => event._tag === "GivenUp" ? [event.pauseMs! / 1000] : [])
     for (let times = 0; times < 8; times++) {
       await crashOften(books, "a")
-      await books.town.pass(1000 * pauses().at(-1)!)
+      await books.cluster.pass(1000 * pauses().at(-1)!)
     }
     assert.deepStrictEqual(pauses(), [1, 2, 4, 8, 16, 32, 60, 60])
   })
@@ -61,18 +61,18 @@ describe("a durable process that exceeds its restart limit", () => {
 
 describe.each(["durable", "memory"] as const)("reset of a process that was given up, with %s names,", (names) => {
   it.each([[false, ["kept"]], [true, []]])("with dropState %s starts it at once, with %j", async (dropState, lines) => {
-    const books = await new Books({ names }).open()
+    const books = await new AccountCluster({ names }).open()
     await books.done("b", "+kept")
     await crashOften(books, "b")
-    const sinceMs = books.town.nowMs
-    await books.town.get("b", (bank) => bank.reset(NAME, { dropState }))
+    const sinceMs = books.cluster.nowMs
+    await books.cluster.get("b", (bank) => bank.reset(NAME, { dropState }))
     assert.deepStrictEqual(await books.lines("b"), lines)
-    assert.isBelow(books.town.nowMs - sinceMs, 500)
+    assert.isBelow(books.cluster.nowMs - sinceMs, 500)
   })
 })
 
 it("a name that was given up continues from its stored state when it is registered again", async () => {
-  const books = await new Books({ names: "memory" }).open()
+  const books = await new AccountCluster({ names: "memory" }).open()
   await books.done("b", "+kept")
   await crashOften(books, "b")
   assert.match(textOf(await books.do("b")), /NotRegistered/)

@@ -1,14 +1,14 @@
 // A copy that lacks an acknowledged change never replaces it in the store, and keeps no timer of a turn that it gives up.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { Account, Books, NAME, Sleeper } from "./accounts.ts"
+import { Account, AccountCluster, NAME, Sleeper } from "./accounts.ts"
 
 /** Books whose snapshot store delays the writes of a node, or all fences and writes, as long as `held` says so. */
 const withHeldStore = (merges = false, names: "durable" | "memory" = "durable") => {
   const held = { writesOf: "", isAll: false }
   const until = <A, E>(isFree: () => boolean, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.suspend(() => isFree() ? work : Effect.delay(until(isFree, work), 10))
-  const books = new Books({
+  const books = new AccountCluster({
     merges,
     names,
     store: ({ fenced, ...store }) => ({
@@ -24,20 +24,20 @@ const withHeldStore = (merges = false, names: "durable" | "memory" = "durable") 
 
 it("a node that has started behind a split, and knows no other, overwrites nothing that is acknowledged after its read", async () => {
   const { books, held } = withHeldStore()
-  const { town } = books
+  const { cluster } = books
   await books.open(Account, ["a"])
   await books.done("a", "+before")
-  town.world.network.partition(["a"], ["b"])
-  town.start("b")
-  await town.until("b is a cluster of its own", () => town.isTogether(["b"]))
+  cluster.world.network.partition(["a"], ["b"])
+  cluster.start("b")
+  await cluster.until("b is a cluster of its own", () => cluster.isTogether(["b"]))
   held.writesOf = "b"
-  town.begin("b", (bank) => books.client(bank).Read())
-  await town.until("both run it", () => town.running().length === 2)
-  const late = town.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
-  await town.pass(500)
+  cluster.begin("b", (bank) => books.client(bank).Read())
+  await cluster.until("both run it", () => cluster.running().length === 2)
+  const late = cluster.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
+  await cluster.pass(500)
   held.writesOf = ""
-  const isAcknowledged = Exit.isSuccess(await town.ended(late))
-  await town.pass(3000)
+  const isAcknowledged = Exit.isSuccess(await cluster.ended(late))
+  await cluster.pass(3000)
   await books.restart()
   assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["before", "late"] : ["before"])
 })
@@ -46,40 +46,40 @@ describe("an outdated copy with a turn that waits for the stores", () => {
   /** "a" has missed a change of a copy that is lost, and has raised its epoch above that copy's without its state. */
   const outdated = async (merges: boolean, names?: "memory") => {
     const { books, held } = withHeldStore(merges, names)
-    const { stores, town } = books
+    const { stores, cluster } = books
     await books.open(Account, ["a", "b"])
     await books.done("a", "+before")
-    await town.part(["a"], ["b"])
+    await cluster.part(["a"], ["b"])
     await books.done("b", "+there")
     await books.do("a", "+refused")
-    const epoch = town.epoch("b", NAME)!
+    const epoch = cluster.epoch("b", NAME)!
     const beginTurn = (): void => {
       held.isAll = true
       stores.cut.add("a")
-      town.begin("a", (bank) => books.client(bank, 60_000).Do({ steps: ["+unstored", "after 20000 +rang"] }))
+      cluster.begin("a", (bank) => books.client(bank, 60_000).Do({ steps: ["+unstored", "after 20000 +rang"] }))
     }
     // with durable names the copy reads its record before it raises its epoch, so the turn begins during that read
     let isReading = false
-    await town.pass(1000)
+    await cluster.pass(1000)
     if (names === "memory") beginTurn()
     else stores.afterRead = (node) => node === "a" && !isReading ? (isReading = true, Effect.sleep(500)) : Effect.void
-    town.world.crash("b")
-    await town.pass(100)
-    town.world.network.heal()
-    town.start("b")
+    cluster.world.crash("b")
+    await cluster.pass(100)
+    cluster.world.network.heal()
+    cluster.start("b")
     if (names !== "memory") {
-      await town.until("it reads its record", () => isReading)
+      await cluster.until("it reads its record", () => isReading)
       beginTurn()
     }
-    await town.until("its epoch has risen", () => town.epoch("a", NAME)! > epoch)
+    await cluster.until("its epoch has risen", () => cluster.epoch("a", NAME)! > epoch)
     const linesWithStores = async (): Promise<ReadonlyArray<string>> => {
-      await town.pass(100)
+      await cluster.pass(100)
       held.isAll = false
       stores.cut.clear()
-      await town.pass(25_000)
+      await cluster.pass(25_000)
       return await books.lines("a")
     }
-    return { town, linesWithStores }
+    return { cluster, linesWithStores }
   }
 
   it("continues from the stored state, without the turn's timer", async () => {
@@ -88,8 +88,8 @@ describe("an outdated copy with a turn that waits for the stores", () => {
   })
 
   it("does so on the next node, if it moves first", async () => {
-    const { linesWithStores, town } = await outdated(false)
-    const move = town.moving(NAME, "b", "a")
+    const { linesWithStores, cluster } = await outdated(false)
+    const move = cluster.moving(NAME, "b", "a")
     assert.deepStrictEqual([await linesWithStores(), move.exit?._tag], [["before", "there"], "Success"])
   })
 
@@ -107,51 +107,51 @@ describe("an outdated copy with a turn that waits for the stores", () => {
 it.each([false, true])(
   "a copy that moves to a node where a later one has left memory takes in what that has stored (resolveConflict: %s)",
   async (merges) => {
-    const books = new Books({ merges })
-    const { town } = books
+    const books = new AccountCluster({ merges })
+    const { cluster } = books
     await books.open(Sleeper, ["b"])
     await books.done("b", "+before")
     // a timer that is due soon keeps this copy in memory
     await books.done("b", "after 29000 +rang")
-    town.world.network.partition(["a"], ["b"])
-    town.start("a")
-    await town.until("a is a cluster of its own", () => town.isTogether(["a"]))
+    cluster.world.network.partition(["a"], ["b"])
+    cluster.start("a")
+    await cluster.until("a is a cluster of its own", () => cluster.isTogether(["a"]))
     await books.done("a", "cancel", "+there")
-    await town.until("it has left memory there", () => town.names("a").length === 0)
-    await town.heal()
-    await town.until("the other copy has moved", () => town.whereis("b", NAME) !== "b")
-    await town.pass(10_000)
+    await cluster.until("it has left memory there", () => cluster.names("a").length === 0)
+    await cluster.heal()
+    await cluster.until("the other copy has moved", () => cluster.whereis("b", NAME) !== "b")
+    await cluster.pass(10_000)
     assert.includeMembers([...await books.lines("a")], ["before", "there"])
   }
 )
 
 it("a copy whose rival is lost takes over the groups of its record", async () => {
-  const books = await new Books().open()
-  const { town } = books
+  const books = await new AccountCluster().open()
+  const { cluster } = books
   await books.done("a", "+before")
-  await town.part(["a"], ["b"])
-  await town.get("b", (bank) => bank.join("there", NAME))
+  await cluster.part(["a"], ["b"])
+  await cluster.get("b", (bank) => bank.join("there", NAME))
   await books.done("b", "+there")
-  town.world.crash("b")
+  cluster.world.crash("b")
   await books.do("a", "+refused")
-  await town.pass(20_000)
-  assert.lengthOf(await town.get("a", (bank) => bank.members("there")), 1)
+  await cluster.pass(20_000)
+  assert.lengthOf(await cluster.get("a", (bank) => bank.members("there")), 1)
 })
 
 describe.each([false, true])("without durable names, a copy whose rival is lost (resolveConflict: %s)", (merges) => {
   it.each(["stays away", "restarts"])("goes on from the rival's stored state if its node %s", async (then) => {
-    const books = await new Books({ names: "memory", merges }).open()
-    const { town } = books
+    const books = await new AccountCluster({ names: "memory", merges }).open()
+    const { cluster } = books
     await books.done("a", "+before")
-    await town.part(["a"], ["b"])
+    await cluster.part(["a"], ["b"])
     await books.done("b", "+there")
-    town.world.crash("b")
+    cluster.world.crash("b")
     await books.do("a", "+refused")
     if (then === "restarts") {
-      town.world.network.heal()
-      await town.form("b")
+      cluster.world.network.heal()
+      await cluster.form("b")
     }
-    await town.pass(20_000)
+    await cluster.pass(20_000)
     await books.done("a", "+after")
     assert.includeMembers([...await books.lines("a")], ["before", "there", "after"])
   })

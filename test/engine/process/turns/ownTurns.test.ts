@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, type SnapshotStore, Sworm, type SwormError } from "@sworm/sworm"
-import { Stores, townOptions } from "../../durableNames/rooms.ts"
-import { Town } from "../../testCluster.ts"
+import { clusterOptions, Stores } from "../../durableNames/rooms.ts"
+import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 
 const State = Schema.Struct({ count: Schema.Int, lines: Log.schema })
@@ -30,7 +30,7 @@ const reasonOf = (exit: Exit.Exit<unknown, unknown>): string | undefined =>
 
 class Workshop {
   readonly stores = new Stores()
-  readonly town: Town<Workers, Workers["Service"]>
+  readonly cluster: TestCluster<Workers, Workers["Service"]>
   /** The copies whose `run` is active. */
   readonly running = new Set<Self>()
   /** The keys of the parts of logs in the store. */
@@ -53,7 +53,7 @@ class Workshop {
         Lines: ({ from }, self) => Effect.mapError(Lines.read(self, from), ({ message }) => message)
       }
     })
-    const usual = townOptions(this.stores, 1)
+    const usual = clusterOptions(this.stores, 1)
     const store: SnapshotStore.SnapshotStore = {
       ...usual.store!,
       put: (sworm, name, bytes) =>
@@ -65,12 +65,15 @@ class Workshop {
           : Effect.die("refused"),
       remove: (sworm, name) => Effect.map(usual.store!.remove(sworm, name), () => void this.parts.delete(name))
     }
-    this.town = new Town({ service: Workers, layer: Layer.provide(Workers.layer, worker) }, { ...usual, store })
+    this.cluster = new TestCluster({ service: Workers, layer: Layer.provide(Workers.layer, worker) }, {
+      ...usual,
+      store
+    })
   }
 
   async open(...ids: ReadonlyArray<string>): Promise<this> {
-    await this.town.form("a", ...ids)
-    await this.town.get("a", (workers) => workers.register(NAME, Worker, {}))
+    await this.cluster.form("a", ...ids)
+    await this.cluster.get("a", (workers) => workers.register(NAME, Worker, {}))
     return this
   }
 
@@ -80,29 +83,29 @@ class Workshop {
 
   commit<A, E>(change: (self: Self) => Effect.Effect<A, E>, options?: Process.CommitOptions) {
     const { self } = this
-    return this.town.begin(self.node, () => Process.commit(self, change(self), options))
+    return this.cluster.begin(self.node, () => Process.commit(self, change(self), options))
   }
 
   committed<A, E>(change: (self: Self) => Effect.Effect<A, E>) {
-    return this.town.ended(this.commit(change))
+    return this.cluster.ended(this.commit(change))
   }
 
   async restart(): Promise<void> {
-    for (const { id } of [...this.town.world.running]) this.town.world.crash(id)
+    for (const { id } of [...this.cluster.world.running]) this.cluster.world.crash(id)
     this.running.clear()
-    await this.town.form("a")
+    await this.cluster.form("a")
   }
 
   count(): Promise<number> {
-    return this.town.get("a", (workers) => workers.client(Worker, NAME).Count())
+    return this.cluster.get("a", (workers) => workers.client(Worker, NAME).Count())
   }
 
   lines(from = 0): Promise<ReadonlyArray<string>> {
-    return this.town.get("a", (workers) => workers.client(Worker, NAME).Lines({ from }))
+    return this.cluster.get("a", (workers) => workers.client(Worker, NAME).Lines({ from }))
   }
 
   run() {
-    return this.town.begin("a", (workers) => workers.client(Worker, NAME).Run())
+    return this.cluster.begin("a", (workers) => workers.client(Worker, NAME).Run())
   }
 }
 
@@ -111,9 +114,9 @@ describe("a commit", () => {
     const shop = await new Workshop().open()
     shop.stores.cut.add("all")
     const commit = shop.commit(increment)
-    await shop.town.always("it waits", () => commit.exit === undefined, 3000)
+    await shop.cluster.always("it waits", () => commit.exit === undefined, 3000)
     shop.stores.cut.clear()
-    assert.deepStrictEqual(await shop.town.ended(commit), Exit.succeed(1))
+    assert.deepStrictEqual(await shop.cluster.ended(commit), Exit.succeed(1))
     await shop.restart()
     assert.strictEqual(await shop.count(), 1)
   })
@@ -121,7 +124,7 @@ describe("a commit", () => {
   it("has an unknown outcome after its timeout, and is undone if it was still running", async () => {
     const shop = await new Workshop().open()
     const hanging = shop.commit((self) => Effect.andThen(increment(self), Effect.never), { timeout: 100 })
-    assert.deepStrictEqual([reasonOf(await shop.town.ended(hanging)), await shop.count()], ["OutcomeUnknown", 0])
+    assert.deepStrictEqual([reasonOf(await shop.cluster.ended(hanging)), await shop.count()], ["OutcomeUnknown", 0])
   })
 
   it("waits for the handler that runs, and is refused within it", async () => {
@@ -132,7 +135,7 @@ describe("a commit", () => {
       yield* Effect.delay(increment(self), 500)
     })
     shop.run()
-    await shop.town.until("the handler runs", () => inner !== undefined)
+    await shop.cluster.until("the handler runs", () => inner !== undefined)
     assert.deepStrictEqual([reasonOf(inner!), await shop.committed(increment)], ["Reentrant", Exit.succeed(2)])
   })
 
@@ -141,10 +144,10 @@ describe("a commit", () => {
     let isHandled = false
     shop.handler = (self) => Effect.andThen(Effect.sync(() => isHandled = true), Effect.delay(increment(self), 500))
     shop.run()
-    await shop.town.until("the handler runs", () => isHandled)
+    await shop.cluster.until("the handler runs", () => isHandled)
     const queued = shop.commit(increment)
-    assert.strictEqual((await shop.town.ended(shop.town.moving(NAME, "b", "a")))._tag, "Success")
-    assert.deepStrictEqual([reasonOf(await shop.town.ended(queued)), await shop.count()], ["Stopped", 1])
+    assert.strictEqual((await shop.cluster.ended(shop.cluster.moving(NAME, "b", "a")))._tag, "Success")
+    assert.deepStrictEqual([reasonOf(await shop.cluster.ended(queued)), await shop.count()], ["Stopped", 1])
   })
 })
 
@@ -152,20 +155,20 @@ describe("a busy process", () => {
   it("stays awake, starts by itself after the loss of all nodes, and sleeps once the mark is gone", async () => {
     const shop = await new Workshop().open()
     await shop.committed((self) => Process.markBusy(self, true))
-    await shop.town.always("it runs", () => shop.running.size === 1, 5000)
+    await shop.cluster.always("it runs", () => shop.running.size === 1, 5000)
     await shop.restart()
-    await shop.town.until("it runs again", () => shop.running.size === 1)
-    await shop.town.always("it runs", () => shop.running.size === 1, 5000)
+    await shop.cluster.until("it runs again", () => shop.running.size === 1)
+    await shop.cluster.always("it runs", () => shop.running.size === 1, 5000)
     await shop.committed((self) => Process.markBusy(self, false))
-    await shop.town.until("it has left memory", () => shop.town.running().length === 0)
+    await shop.cluster.until("it has left memory", () => shop.cluster.running().length === 0)
     await shop.restart()
-    await shop.town.always("it sleeps", () => shop.running.size === 0, 5000)
+    await shop.cluster.always("it sleeps", () => shop.running.size === 0, 5000)
   })
 
   it("has no mark from a turn that is undone", async () => {
     const shop = await new Workshop().open()
     await shop.committed((self) => Effect.andThen(Process.markBusy(self, true), Effect.interrupt))
-    await shop.town.until("it is passive", () => shop.running.size === 0)
+    await shop.cluster.until("it is passive", () => shop.running.size === 0)
   })
 })
 
@@ -214,7 +217,7 @@ describe("a log", () => {
     const shop = await new Workshop().open()
     await fill(shop, 0, 5)
     Effect.runSync(shop.stores.snapshots.remove("", [...shop.parts][0]!))
-    const read = await shop.town.get("a", (workers) => Effect.flip(workers.client(Worker, NAME).Lines({ from: 0 })))
+    const read = await shop.cluster.get("a", (workers) => Effect.flip(workers.client(Worker, NAME).Lines({ from: 0 })))
     assert.include(String(read), "is missing or damaged")
   })
 
@@ -223,7 +226,7 @@ describe("a log", () => {
     await fill(shop, 0, 6)
     await shop.committed((self) => Effect.andThen(Lines.append(self, ["undone"]), Effect.interrupt))
     assert.strictEqual(shop.parts.size, 2)
-    await shop.town.get("a", () => Lines.clear(shop.self))
+    await shop.cluster.get("a", () => Lines.clear(shop.self))
     assert.deepStrictEqual([await shop.lines(), shop.parts.size], [[], 0])
   })
 })

@@ -3,8 +3,8 @@ import { Effect, type Exit, Layer, Ref, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { Stores, townOptions } from "../../durableNames/rooms.ts"
-import { Town } from "../../testCluster.ts"
+import { clusterOptions, Stores } from "../../durableNames/rooms.ts"
+import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 
 /** Interrupts a handler after 500 ms, and answers with an error. */
@@ -79,12 +79,13 @@ export const open = async (
 ) => {
   const apps = new Map(ids.map((id) => [id, appOf(typeof probe === "function" ? probe(id) : probe)]))
   const isDurable = typeof probe !== "function" && probe.sworm?.names === "durable"
-  const options = isDurable ? townOptions(new Stores(1), 1) : {}
-  const town = new Town<Counters, Service>(((id: string) => apps.get(id)) as never, options)
-  await town.form(...ids)
-  for (const name of names) await town.get("a", (sworm) => sworm.register(name, apps.get("a")!.Counter, {}))
+  const options = isDurable ? clusterOptions(new Stores(1), 1) : {}
+  const cluster = new TestCluster<Counters, Service>(((id: string) => apps.get(id)) as never, options)
+  await cluster.form(...ids)
+  for (const name of names) await cluster.get("a", (sworm) => sworm.register(name, apps.get("a")!.Counter, {}))
   const ask = <A, E>(call: (client: Client) => Effect.Effect<A, E>, id = "a"): Promise<Exit.Exit<A, E>> =>
-    town.ask(id, (sworm) => call(sworm.client(apps.get(id)!.Counter, NAME)))
-  const count = (id = "a"): Promise<number> => town.get(id, (sworm) => sworm.client(apps.get(id)!.Counter, NAME).Get())
-  return { town, ask, count }
+    cluster.ask(id, (sworm) => call(sworm.client(apps.get(id)!.Counter, NAME)))
+  const count = (id = "a"): Promise<number> =>
+    cluster.get(id, (sworm) => sworm.client(apps.get(id)!.Counter, NAME).Get())
+  return { cluster, ask, count }
 }

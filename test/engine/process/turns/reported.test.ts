@@ -1,21 +1,25 @@
 // What a conflict drops is reported, and nothing is reported as lost that is stored.
 import { assert, describe, it } from "@effect/vitest"
-import { Account, type BankOptions, Books, NAME, Periodic, Plain, type Type } from "./accounts.ts"
+import { Account, AccountCluster, type BankOptions, NAME, Periodic, Plain, type Type } from "./accounts.ts"
 
-const withoutStore = (merges = false): Books => new Books({ merges, names: "memory", store: () => undefined })
+const withoutStore = (merges = false): AccountCluster =>
+  new AccountCluster({ merges, names: "memory", store: () => undefined })
 
-const split = async (books: Books): Promise<void> => {
-  await books.town.part(["a"], ["b"])
-  await books.town.until("it runs twice", () => books.town.whereis("b", NAME) === "b")
+const split = async (books: AccountCluster): Promise<void> => {
+  await books.cluster.part(["a"], ["b"])
+  await books.cluster.until("it runs twice", () => books.cluster.whereis("b", NAME) === "b")
 }
 
-const heal = async (books: Books): Promise<void> => {
-  await books.town.heal()
-  await books.town.untilLasting("one is left", () => books.town.running().length === 1 && books.town.isAgreed())
+const heal = async (books: AccountCluster): Promise<void> => {
+  await books.cluster.heal()
+  await books.cluster.untilLasting(
+    "one is left",
+    () => books.cluster.running().length === 1 && books.cluster.isAgreed()
+  )
 }
 
 describe("a timer that a conflict drops", () => {
-  const dropped = (books: Books): ReadonlyArray<string> =>
+  const dropped = (books: AccountCluster): ReadonlyArray<string> =>
     books.events.flatMap((event) => event._tag === "TimerDropped" ? [`${event.timer} of ${event.ref.name}`] : [])
 
   it.each([[Account, false], [Account, true], [Periodic, false], [Plain, true]] as const)(
@@ -23,11 +27,11 @@ describe("a timer that a conflict drops", () => {
     async (type, merges) => {
       const books = await withoutStore(merges).open(type)
       await books.done("a", "+both")
-      await books.town.pass(500)
+      await books.cluster.pass(500)
       await split(books)
       for (const id of ["a", "b"]) await books.done(id, `+${id}`, `after 20000 +rang-${id}`)
       await heal(books)
-      await books.town.pass(20_000)
+      await books.cluster.pass(20_000)
       assert.strictEqual(books.count("+rang-a") + books.count("+rang-b"), 1)
       assert.deepStrictEqual(dropped(books), [`t of ${NAME}`])
     }
@@ -57,12 +61,12 @@ describe("a state whose holder and replica are behind a partition", () => {
   const apart = async () => {
     const books = await withoutStore().open(Account, ["a", "b"])
     await books.done("a", "+kept")
-    await books.town.form("c")
-    await books.town.pass(1000)
-    const { keptBy } = await books.town.get("a", (bank) => bank.explain(NAME))
+    await books.cluster.form("c")
+    await books.cluster.pass(1000)
+    const { keptBy } = await books.cluster.get("a", (bank) => bank.explain(NAME))
     const alone = keptBy.includes("b") ? "c" : "b"
-    await books.town.part(["a", ...keptBy], [alone])
-    await books.town.until("it runs twice", () => books.town.whereis(alone, NAME) === alone)
+    await books.cluster.part(["a", ...keptBy], [alone])
+    await books.cluster.until("it runs twice", () => books.cluster.whereis(alone, NAME) === alone)
     return { alone, books, keepers: ["a", ...keptBy] }
   }
 
@@ -75,12 +79,12 @@ describe("a state whose holder and replica are behind a partition", () => {
 
   it("is lost once they have restarted", async () => {
     const { books, keepers } = await apart()
-    for (const id of keepers) books.town.world.crash(id)
-    await books.town.pass(5000)
+    for (const id of keepers) books.cluster.world.crash(id)
+    await books.cluster.pass(5000)
     assert.deepStrictEqual(books.told("StateLost"), [])
-    books.town.world.network.heal()
-    await books.town.form(...keepers)
-    await books.town.pass(2000)
+    books.cluster.world.network.heal()
+    await books.cluster.form(...keepers)
+    await books.cluster.pass(2000)
     assert.lengthOf(books.told("StateLost"), 1)
   })
 })
@@ -90,11 +94,11 @@ describe("a node that leaves while no other has room", () => {
     let isFull = false
     const memory =
       (id: string) => () => [{ of: "heap", usedBytes: isFull && id !== "a" ? 9e8 : 0, limitBytes: 1e9 } as const]
-    const books = await new Books({ ...options, town: { memory } }).open(type, ids)
+    const books = await new AccountCluster({ ...options, cluster: { memory } }).open(type, ids)
     const leave = async (): Promise<ReadonlyArray<string>> => {
       isFull = true
-      await books.town.pass(3000)
-      await books.town.leave("a")
+      await books.cluster.pass(3000)
+      await books.cluster.leave("a")
       return books.told("StateLost")
     }
     return { books, leave }
@@ -112,28 +116,32 @@ describe("a node that leaves while no other has room", () => {
 describe("a copy whose state is too large to be sent after a split", () => {
   it("has its last snapshot merged, and nothing is lost", async () => {
     const settings = { maxStateBytes: 64 * 1024, settleTimeout: "3 seconds" } as const
-    const books = await new Books({ merges: true, names: "memory", town: { settings } }).open(Account, ["a", "b", "c"])
+    const books = await new AccountCluster({ merges: true, names: "memory", cluster: { settings } }).open(Account, [
+      "a",
+      "b",
+      "c"
+    ])
     await books.done("a", "+both")
-    await books.town.part(["a"], ["b", "c"])
+    await books.cluster.part(["a"], ["b", "c"])
     await books.done("b", `+${"x".repeat(35_000)}`)
     await books.done("b", `+${"y".repeat(35_000)}`)
     // raises the epoch of "a" above that of "b"
-    await books.town.pass(500)
+    await books.cluster.pass(500)
     await books.do("a", "die")
     await books.do("a", "die")
-    await books.town.heal()
-    await books.town.pass(10_000)
-    assert.lengthOf(books.town.running(), 1)
+    await books.cluster.heal()
+    await books.cluster.pass(10_000)
+    assert.lengthOf(books.cluster.running(), 1)
     assert.deepStrictEqual([(await books.lines("a")).length, books.told("StateLost")], [3, []])
   })
 })
 
 it("a stored state that a registration of another type replaces is reported", async () => {
-  const books = await new Books({ names: "memory" }).open(Account, ["a"])
+  const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
   await books.done("a", "+old")
   await books.restart()
-  await books.town.get("a", (bank) => bank.register(NAME, Periodic as never, { init: [] } as never))
-  await books.town.pass(100)
+  await books.cluster.get("a", (bank) => bank.register(NAME, Periodic as never, { init: [] } as never))
+  await books.cluster.pass(100)
   assert.deepStrictEqual(books.told("StateDropped"), [
     'it was stored by a "Account", and its name is registered as a "Periodic" now'
   ])

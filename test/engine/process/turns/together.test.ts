@@ -37,10 +37,10 @@ describe("a reentrant call", () => {
       Second: (_, to) => Effect.flatMap(to(NAME), (first) => first.Third()),
       Third: () => Effect.sleep(2000)
     }
-    const { ask, count, town } = await open({ type, handlers }, ["a", "b"], [NAME, "other@b"])
+    const { ask, count, cluster } = await open({ type, handlers }, ["a", "b"], [NAME, "other@b"])
     await ask((counter) => counter.Add())
     await ask((counter) => Effect.timeout(counter.First(), 500))
-    await town.pass(5000)
+    await cluster.pass(5000)
     assert.strictEqual(await count(), 1)
   })
 })
@@ -58,56 +58,56 @@ describe("a turn that is undone", () => {
   })
 
   it("is followed by the periodic snapshot that came due during it", async () => {
-    const { ask, count, town } = await open({ type: periodic, handlers: { Keyed: () => Effect.sleep(5000) } }, three)
+    const { ask, count, cluster } = await open({ type: periodic, handlers: { Keyed: () => Effect.sleep(5000) } }, three)
     await ask((counter) => counter.Add())
     await ask((counter) => Effect.timeout(counter.Keyed({ id: "x" }), 2000))
-    await town.pass(1000)
-    town.world.crash("a")
-    await town.pass(10_000)
+    await cluster.pass(1000)
+    cluster.world.crash("a")
+    await cluster.pass(10_000)
     assert.strictEqual(await count("b"), 1)
   })
 
   it("leaves the timer that `init` set when the message woke the process", async () => {
     const rung: Array<string> = []
     let starts = 0
-    const { ask, town } = await open({
+    const { ask, cluster } = await open({
       type: { ...eachCall, idleTimeout: "1 second" },
       init: ({ timers }) => Effect.as(++starts === 2 ? timers.after("Ring", 3000) : Effect.void, 0),
       handlers: { First: () => Effect.sleep(2000), Ring: noting(rung, "ring") }
     })
     await ask((counter) => counter.Add())
-    await town.pass(3000)
+    await cluster.pass(3000)
     await ask((counter) => Effect.timeout(counter.First(), 500))
-    await town.pass(10_000)
+    await cluster.pass(10_000)
     assert.deepStrictEqual(rung, ["ring"])
   })
 
   it("leaves the timer that `run` set meanwhile", async () => {
     const rung: Array<string> = []
-    const { ask, town } = await open({
+    const { ask, cluster } = await open({
       type: eachCall,
       run: (self) => steps(Effect.sleep(300), self.timers.after("Ring", 3000), Effect.never),
       handlers: { First: () => Effect.sleep(2000), Ring: noting(rung, "ring") }
     })
     await ask((counter) => Effect.timeout(counter.First(), 1000))
-    await town.pass(10_000)
+    await cluster.pass(10_000)
     assert.deepStrictEqual(rung, ["ring"])
   })
 
   it("leaves the stop that `run` asked for meanwhile", async () => {
-    const { ask, town } = await open({
+    const { ask, cluster } = await open({
       sworm: { restart: "transient" },
       run: (self) => steps(Effect.sleep(300), self.stop),
       handlers: { Keyed: () => Effect.sleep(2000) }
     })
     await ask((counter) => Effect.timeout(counter.Keyed({ id: "x" }), 1000))
-    await town.pass(5000)
-    assert.isUndefined(town.whereis("a", NAME))
+    await cluster.pass(5000)
+    assert.isUndefined(cluster.whereis("a", NAME))
   })
 
   it("brings back the timer that it cancelled, also without snapshots", async () => {
     const rung: Array<string> = []
-    const { ask, count, town } = await open({
+    const { ask, count, cluster } = await open({
       handlers: {
         First: (self) => self.timers.after("Ring", 5000),
         Keyed: (self) => steps(add(self, 1), self.timers.cancel("Ring"), Effect.sleep(2000)),
@@ -116,7 +116,7 @@ describe("a turn that is undone", () => {
     })
     await ask((counter) => counter.First())
     await ask((counter) => Effect.timeout(counter.Keyed({ id: "x" }), 500))
-    await town.pass(10_000)
+    await cluster.pass(10_000)
     assert.deepStrictEqual([await count(), rung], [0, ["ring"]])
   })
 })
@@ -125,7 +125,7 @@ describe("an uninterruptible handler that outlives a restart of its process", ()
   it("changes neither the state nor the timers", async () => {
     const rung: Array<string> = []
     let runs = 0
-    const { ask, count, town } = await open({
+    const { ask, count, cluster } = await open({
       type: eachCall,
       run: () => runs++ === 0 ? steps(Effect.sleep(300), Effect.die("boom")) : Effect.never,
       handlers: {
@@ -134,7 +134,7 @@ describe("an uninterruptible handler that outlives a restart of its process", ()
       }
     })
     assert.match(textOf(await ask((counter) => counter.Insist())), /OutcomeUnknown/)
-    await town.pass(10_000)
+    await cluster.pass(10_000)
     assert.deepStrictEqual([await count(), rung], [0, []])
   })
 })
@@ -142,42 +142,42 @@ describe("an uninterruptible handler that outlives a restart of its process", ()
 describe("a timer", () => {
   it("that `init` sets at each start, and whose handler dies, stops crashing the process", async () => {
     let deaths = 0
-    const { town } = await open({
+    const { cluster } = await open({
       type: eachCall,
       init: ({ timers }) => Effect.as(timers.after("Ring", 10), 0),
       handlers: { Ring: () => Effect.suspend(() => Effect.die(++deaths)) }
     })
-    await town.pass(70_000)
+    await cluster.pass(70_000)
     const before = deaths
-    await town.pass(10_000)
-    assert.deepStrictEqual([deaths - before, town.whereis("a", NAME) === undefined], [0, false])
+    await cluster.pass(10_000)
+    assert.deepStrictEqual([deaths - before, cluster.whereis("a", NAME) === undefined], [0, false])
   })
 
   it("fires once if its message only reads", async () => {
     const rung: Array<string> = []
-    const { ask, town } = await open({
+    const { ask, cluster } = await open({
       handlers: { First: (self) => self.timers.after("Look", 100), Look: noting(rung, "look") }
     })
     await ask((counter) => counter.First())
-    await town.pass(10_000)
+    await cluster.pass(10_000)
     assert.deepStrictEqual(rung, ["look"])
   })
 
   it("fires once if its handler interrupts itself", async () => {
-    const { ask, count, town } = await open({
+    const { ask, count, cluster } = await open({
       handlers: {
         First: (self) => self.timers.after("Ring", 100),
         Ring: (self) => steps(add(self, 1), Effect.interrupt)
       }
     })
     await ask((counter) => counter.First())
-    await town.pass(10_000)
+    await cluster.pass(10_000)
     assert.strictEqual(await count(), 1)
   })
 
   it("fires once if it wakes a process whose `init` sets it again", async () => {
     let atMs: number | undefined
-    const { count, town } = await open({
+    const { count, cluster } = await open({
       type: { ...eachCall, idleTimeout: "1 second" },
       init: ({ timers }) =>
         Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
@@ -186,7 +186,7 @@ describe("a timer", () => {
         }),
       handlers: { Ring: (self) => add(self, 1) }
     })
-    await town.pass(15_000)
+    await cluster.pass(15_000)
     assert.strictEqual(await count(), 1)
   })
 
@@ -198,13 +198,13 @@ describe("a timer", () => {
       Ring: noting(rung, "before"),
       Third: noting(rung, "after")
     }
-    const { ask, town } = await open((id) => ({ type: id === "a" ? eachCall : periodic, handlers }), three)
+    const { ask, cluster } = await open((id) => ({ type: id === "a" ? eachCall : periodic, handlers }), three)
     await ask((counter) => counter.First())
-    await town.ended(town.moving(NAME, "b", "a"))
-    await town.pass(5000)
+    await cluster.ended(cluster.moving(NAME, "b", "a"))
+    await cluster.pass(5000)
     await ask((counter) => counter.Second())
-    await town.ended(town.moving(NAME, "c", "a"))
-    await town.pass(15_000)
+    await cluster.ended(cluster.moving(NAME, "c", "a"))
+    await cluster.pass(15_000)
     assert.deepStrictEqual(rung, ["before", "after"])
   })
 })
@@ -216,32 +216,32 @@ describe("reset with dropState", () => {
     let isPoison = false
     const init: Probe["init"] = ({ handoff }) =>
       isPoison && handoff !== undefined ? Effect.die("boom") : Effect.succeed(0)
-    const { ask, count, town } = await open({ type: eachCall, sworm, init }, three)
+    const { ask, count, cluster } = await open({ type: eachCall, sworm, init }, three)
     await ask((counter) => counter.Add())
     isPoison = true
-    town.world.crash("a")
-    await town.pass(20_000)
-    await town.get("b", (counters) => counters.reset(NAME, { dropState: true }))
+    cluster.world.crash("a")
+    await cluster.pass(20_000)
+    await cluster.get("b", (counters) => counters.reset(NAME, { dropState: true }))
     assert.strictEqual(await count("b"), 0)
   })
 
   it("reaches a name that has left memory", async () => {
-    const { ask, count, town } = await open({ type: { ...eachCall, idleTimeout: "1 second" }, sworm })
+    const { ask, count, cluster } = await open({ type: { ...eachCall, idleTimeout: "1 second" }, sworm })
     await ask((counter) => counter.Add())
-    await town.pass(10_000)
-    await town.get("a", (counters) => counters.reset(NAME, { dropState: true }))
+    await cluster.pass(10_000)
+    await cluster.get("a", (counters) => counters.reset(NAME, { dropState: true }))
     assert.strictEqual(await count(), 0)
   })
 
   it("returns only once the new state is stored", async () => {
-    const { ask, count, town } = await open(
+    const { ask, count, cluster } = await open(
       { type: eachCall, sworm, init: () => Effect.as(Effect.sleep(500), 0) },
       three
     )
     await ask((counter) => counter.Add())
-    await town.get("b", (counters) => counters.reset(NAME, { dropState: true }))
-    town.world.crash("a")
-    await town.pass(20_000)
+    await cluster.get("b", (counters) => counters.reset(NAME, { dropState: true }))
+    cluster.world.crash("a")
+    await cluster.pass(20_000)
     assert.strictEqual(await count("b"), 0)
   })
 })

@@ -7,9 +7,9 @@ import type { Files } from "../../../../adapters/snapshots/SnapshotDirectory.ts"
 import { makeFileSystem } from "../../../../adapters/snapshots/store.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import type { Snapshot } from "../../../../src/protocol/rules/snapshots.ts"
-import { Town } from "../../testCluster.ts"
+import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
-import { Account, Books, NAME, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 import { decodeRow, encodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 const filesIn = (disk: Map<string, Uint8Array>): Files => {
@@ -35,7 +35,7 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
   const damaged = async (ids: ReadonlyArray<string>, part = NAME) => {
     const disk = new Map<string, Uint8Array>()
     const store = await Effect.runPromise(makeFileSystem("/snapshots", filesIn(disk)))
-    const books = await new Books({ store: () => store }).open(Account, ids)
+    const books = await new AccountCluster({ store: () => store }).open(Account, ids)
     await books.done("a", "+kept")
     const [path, file] = [...disk].find(([, file]) => new TextDecoder().decode(file).includes(part))!
     disk.set(path, file.subarray(0, -1))
@@ -46,11 +46,11 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
     const { books, disk, file, path } = await damaged(["a"])
     await books.restart()
     assert.match(textOf(await books.do("a", "+over")), /checksum/)
-    assert.include(books.town.why("a", NAME), path)
+    assert.include(books.cluster.why("a", NAME), path)
     assert.match(books.told("StartFailed").join(), /backup.*reset/)
     assert.deepStrictEqual(disk.get(path), file.subarray(0, -1))
     disk.set(path, file)
-    await books.town.pass(60_000)
+    await books.cluster.pass(60_000)
     assert.deepStrictEqual(await books.lines("a"), ["kept"])
   })
 
@@ -58,7 +58,7 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
     const { books } = await damaged(["a"])
     await books.restart()
     assert.notStrictEqual(textOf(await books.do("a", "+over")), "")
-    await books.town.get("a", (bank) => bank.reset(NAME))
+    await books.cluster.get("a", (bank) => bank.reset(NAME))
     await books.done("a", "+anew")
     await books.restart()
     assert.deepStrictEqual(await books.lines("a"), ["anew"])
@@ -66,8 +66,8 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
 
   it("is replaced by the state of a replica", async () => {
     const { books } = await damaged(["a", "b"])
-    books.town.world.crash("a")
-    await books.town.until("it runs again", () => books.town.whereis("b", NAME) === "b")
+    books.cluster.world.crash("a")
+    await books.cluster.until("it runs again", () => books.cluster.whereis("b", NAME) === "b")
     await books.done("b", "+more")
     await books.restart()
     assert.deepStrictEqual(await books.lines("a"), ["kept", "more"])
@@ -75,13 +75,13 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
 
   it("is replaced if it is the mark of the cluster", async () => {
     const { books, store } = await damaged(["a"], "used by cluster")
-    await books.town.pass(11_000)
+    await books.cluster.pass(11_000)
     assert.isDefined(await Effect.runPromise(store.get("", "used by cluster")))
   })
 })
 
 describe("a stored state that can't be decoded", () => {
-  const change = async (books: Books, how: (stored: Snapshot) => Partial<Snapshot>): Promise<Uint8Array> => {
+  const change = async (books: AccountCluster, how: (stored: Snapshot) => Partial<Snapshot>): Promise<Uint8Array> => {
     const { fenced, get } = books.stores.snapshots
     const stored = decodeRow((await Effect.runPromise(get("Bank", NAME)))!)
     const head = { ...stored.head, version: stored.head.version + 1, id: "other.1" }
@@ -91,27 +91,27 @@ describe("a stored state that can't be decoded", () => {
   }
 
   it("is not overwritten by a copy that is behind it", async () => {
-    const books = await new Books().open(Account, ["a"])
+    const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+kept")
     // written by a copy behind a partition, whose program has another schema
     const ahead = await change(books, () => ({ holder: "1/z", state: new Uint8Array(msgpack.encode(42)) }))
     await books.do("a", "die")
     assert.notStrictEqual(textOf(await books.do("a", "+over")), "")
-    await books.town.pass(1000)
+    await books.cluster.pass(1000)
     assert.deepStrictEqual(await Effect.runPromise(books.stores.snapshots.get("Bank", NAME)), ahead)
-    assert.match(books.town.why("a", NAME), /the state that "z" had can't be read here/)
-    await books.town.get("a", (bank) => bank.reset(NAME))
+    assert.match(books.cluster.why("a", NAME), /the state that "z" had can't be read here/)
+    await books.cluster.get("a", (bank) => bank.reset(NAME))
     assert.includeMembers([...await books.lines("a")], ["kept"])
     assert.deepStrictEqual([books.told("StateLost").length, books.told("StateDropped").length], [0, 1])
   })
 
   it("makes its name wait if the answers beside it are damaged", async () => {
-    const books = await new Books().open(Account, ["a"])
+    const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+kept")
     await change(books, () => ({ state: new Uint8Array(msgpack.encode([[], new Uint8Array(), "no references"])) }))
     await books.restart()
     assert.match(textOf(await books.do("a", "+over")), /something else than/)
-    await books.town.get("a", (bank) => bank.reset(NAME))
+    await books.cluster.get("a", (bank) => bank.reset(NAME))
     assert.deepStrictEqual(await books.do("a", "+anew"), Exit.succeed(["anew"]))
   })
 
@@ -130,21 +130,21 @@ describe("a stored state that can't be decoded", () => {
       return { service: Bank, layer, Ledger }
     }
     const [earlier, later] = [appOf(Schema.String as never), appOf(Any)]
-    const town = new Town((id) => id === "a" ? earlier : later)
+    const cluster = new TestCluster((id) => id === "a" ? earlier : later)
     const add = (id: string, line: string | number) =>
-      town.get(id, (bank) => bank.client(later.Ledger, NAME, { timeout: 20_000 }).Add({ line }))
-    await town.form("a", "b", "c")
-    await town.get("a", (bank) => bank.register(NAME, earlier.Ledger, {}))
+      cluster.get(id, (bank) => bank.client(later.Ledger, NAME, { timeout: 20_000 }).Add({ line }))
+    await cluster.form("a", "b", "c")
+    await cluster.get("a", (bank) => bank.register(NAME, earlier.Ledger, {}))
     await add("b", "both")
-    await town.part(["a"], ["b", "c"])
-    await town.get("a", (bank) => bank.client(earlier.Ledger, NAME).Add({ line: "left" }))
+    await cluster.part(["a"], ["b", "c"])
+    await cluster.get("a", (bank) => bank.client(earlier.Ledger, NAME).Add({ line: "left" }))
     await add("b", 7)
-    const [holder, replica] = town.whereis("b", NAME) === "b" ? ["b", "c"] as const : ["c", "b"] as const
+    const [holder, replica] = cluster.whereis("b", NAME) === "b" ? ["b", "c"] as const : ["c", "b"] as const
     // the replica's node does not take the name over before it has met "a"
     initMs = 2500
-    town.world.crash(holder)
-    town.world.network.heal()
-    await town.pass(30_000)
+    cluster.world.crash(holder)
+    cluster.world.network.heal()
+    await cluster.pass(30_000)
     assert.sameMembers([...await add(replica, "after")], ["both", "left", 7, "after"])
   })
 })

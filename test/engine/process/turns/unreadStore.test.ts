@@ -2,14 +2,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Supervisor, SwormError } from "@sworm/sworm"
-import { Account, Books, NAME, Periodic } from "./accounts.ts"
+import { Account, AccountCluster, NAME, Periodic } from "./accounts.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 /** Books whose store only "a" can reach while `link.isCut`. */
 const withLink = (merges: boolean) => {
   const link = { isCut: false }
   const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is away" }))
-  const books = new Books({
+  const books = new AccountCluster({
     merges,
     names: "memory",
     store: ({ fenced, ...store }) => ({
@@ -29,12 +29,12 @@ describe("a process with periodic snapshots that has started from a replica whil
     const { books, link } = withLink(merges)
     await books.open(Periodic, ["a", ...others])
     await books.done("a", "+replicated")
-    await books.town.pass(500)
+    await books.cluster.pass(500)
     link.isCut = true
-    await books.town.part(["a"], others)
+    await books.cluster.part(["a"], others)
     await books.done("a", ...steps)
-    await books.town.pass(8000)
-    books.town.world.crash("a")
+    await books.cluster.pass(8000)
+    books.cluster.world.crash("a")
     await books.done("b", "+since")
     return { books, link }
   }
@@ -45,7 +45,7 @@ describe("a process with periodic snapshots that has started from a replica whil
   ])("takes a newer stored state in (resolveConflict: %s)", async (merges, lines, dropped) => {
     const { books, link } = await started(merges, ["b"], ["+stored"])
     link.isCut = false
-    await books.town.pass(3000)
+    await books.cluster.pass(3000)
     assert.deepStrictEqual([await books.lines("b"), books.told("StateDropped").length], [lines, dropped])
     await books.restart()
     await books.register("a")
@@ -55,59 +55,62 @@ describe("a process with periodic snapshots that has started from a replica whil
   it("keeps its changes if the replica was not stale", async () => {
     const { books, link } = await started(false, ["b"], [])
     link.isCut = false
-    await books.town.pass(3000)
+    await books.cluster.pass(3000)
     assert.deepStrictEqual([await books.lines("b"), books.told("StateDropped")], [["replicated", "since"], []])
   })
 
   it("keeps its changes if the store has only the state from which the last holder was registered", async () => {
     let isReadOnly = false
     const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is read-only" }))
-    const books = await new Books({
+    const books = await new AccountCluster({
       names: "memory",
       store: ({ get, put, remove }) => ({ get, remove, put: (...args) => isReadOnly ? away : put(...args) })
     }).open(Periodic)
     await books.done("a", "+stored")
-    await books.town.pass(500)
+    await books.cluster.pass(500)
     await books.restart()
-    await books.town.form("b")
+    await books.cluster.form("b")
     isReadOnly = true
     await books.register("a")
     await books.done("a", "+replicated")
-    await books.town.pass(500)
+    await books.cluster.pass(500)
     books.stores.cut.add("all")
-    books.town.world.crash("a")
-    await books.town.until("it runs again", () => books.town.whereis("b", NAME) === "b")
+    books.cluster.world.crash("a")
+    await books.cluster.until("it runs again", () => books.cluster.whereis("b", NAME) === "b")
     books.stores.cut.clear()
     isReadOnly = false
-    await books.town.pass(3000)
+    await books.cluster.pass(3000)
     assert.deepStrictEqual(await books.lines("b"), ["stored", "replicated"])
   })
 
   it("takes the stored state in although its node leaves first", async () => {
     const { books, link } = await started(true, ["b", "c"], ["+stored"])
-    const [holder, other] = books.town.whereis("b", NAME) === "b" ? ["b", "c"] as const : ["c", "b"] as const
-    await books.town.leave(holder)
+    const [holder, other] = books.cluster.whereis("b", NAME) === "b" ? ["b", "c"] as const : ["c", "b"] as const
+    await books.cluster.leave(holder)
     link.isCut = false
-    await books.town.pass(3000)
+    await books.cluster.pass(3000)
     assert.sameMembers([...await books.lines(other)], ["replicated", "since", "stored"])
   })
 })
 
 it("a copy that meets a dead one while the store is away merges its stored state later", async () => {
   const { books, link } = withLink(true)
-  const { town } = books
+  const { cluster } = books
   await books.open(Account, ["a", "b", "c", "d"])
   await books.done("a", "+both")
-  await town.part(["a"], ["b", "c", "d"])
+  await cluster.part(["a"], ["b", "c", "d"])
   await books.done("b", "+stored")
-  await town.pass(1000)
-  const keepers = await town.get("b", () => Effect.flatMap(Supervisor.Supervisor, (one) => one.explain("Bank", NAME)))
+  await cluster.pass(1000)
+  const keepers = await cluster.get(
+    "b",
+    () => Effect.flatMap(Supervisor.Supervisor, (one) => one.explain("Bank", NAME))
+  )
   link.isCut = true
   // the node that is left has the claim of the dead copy, and no snapshot
-  for (const id of [town.whereis("b", NAME)!, ...keepers.keptBy]) town.world.crash(id)
-  town.world.network.heal()
-  await town.pass(15_000)
+  for (const id of [cluster.whereis("b", NAME)!, ...keepers.keptBy]) cluster.world.crash(id)
+  cluster.world.network.heal()
+  await cluster.pass(15_000)
   link.isCut = false
-  await town.pass(3000)
+  await cluster.pass(3000)
   assert.deepStrictEqual(await books.lines("a"), ["both", "stored"])
 })

@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Fenced, Placement, Process, Sworm } from "@sworm/sworm"
 import { EPOCH_MS } from "../../../../src/testing/simulation/Machine.ts"
-import { failureOf, Town } from "../../testCluster.ts"
+import { failureOf, TestCluster } from "../../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const error = Schema.Union([Fenced.StaleToken, Fenced.FencedStoreError])
@@ -35,16 +35,16 @@ const clusterOn = (store: Fenced.FencedStore, placement = steer) => {
     }
   })
   const layer = Layer.provide(Accounts.layer, Layer.provide(implementation, Layer.succeed(Fenced.FencedStore)(store)))
-  const town = new Town({ service: Accounts, layer })
+  const cluster = new TestCluster({ service: Accounts, layer })
   return {
-    town,
+    cluster,
     open: async (...ids: ReadonlyArray<string>) => {
-      await town.form(...ids)
-      return town.get(ids[0]!, (accounts) => accounts.register(NAME, Account, {}))
+      await cluster.form(...ids)
+      return cluster.get(ids[0]!, (accounts) => accounts.register(NAME, Account, {}))
     },
-    add: (id: string) => town.ask(id, (accounts) => accounts.client(Account, NAME).Add()),
-    set: (id: string, to: number) => town.ask(id, (accounts) => accounts.client(Account, NAME).Set({ to })),
-    get: (id: string) => town.get(id, (accounts) => accounts.client(Account, NAME).Get()),
+    add: (id: string) => cluster.ask(id, (accounts) => accounts.client(Account, NAME).Add()),
+    set: (id: string, to: number) => cluster.ask(id, (accounts) => accounts.client(Account, NAME).Set({ to })),
+    get: (id: string) => cluster.get(id, (accounts) => accounts.client(Account, NAME).Get()),
     /** Adds 1 as a copy that ran on an earlier run of "b". */
     addAt: (epoch: number) => {
       const token = { epoch, node: "b", boot: EPOCH_MS - 60_000 }
@@ -58,25 +58,25 @@ describe("the only copy of a process", { timeout: TIMEOUT_MS }, () => {
     { what: "the same ids", ids: ["a", "b", "c"] },
     { what: "new ids", ids: ["x", "y", "z"] }
   ])("writes after a failover and a restart of all nodes, with $what", async ({ ids }) => {
-    const { add, open, town } = clusterOn(newStore(), Placement.quorum(2))
+    const { add, open, cluster } = clusterOn(newStore(), Placement.quorum(2))
     const { node } = await open("a", "b", "c")
     const survivor = node === "a" ? "b" : "a"
-    town.world.crash(node)
-    await town.until("it runs again", () => town.running().length === 1)
+    cluster.world.crash(node)
+    await cluster.until("it runs again", () => cluster.running().length === 1)
     assert.isTrue(Exit.isSuccess(await add(survivor)))
-    const before = town.epoch(survivor, NAME)!
-    for (const { id } of town.world.running) town.world.crash(id)
+    const before = cluster.epoch(survivor, NAME)!
+    for (const { id } of cluster.world.running) cluster.world.crash(id)
     await open(...ids)
     assert.deepStrictEqual(await add(ids[0]!), Exit.succeed(2))
-    await town.until("all know its epoch", () => ids.every((id) => town.epoch(id, NAME)! > before))
+    await cluster.until("all know its epoch", () => ids.every((id) => cluster.epoch(id, NAME)! > before))
   })
 
   it("writes while a member is dead, if its side is the only one with a quorum", async () => {
-    const { add, addAt, open, town } = clusterOn(newStore(), Placement.quorum(2))
+    const { add, addAt, open, cluster } = clusterOn(newStore(), Placement.quorum(2))
     const { epoch, node } = await open("a", "b", "c")
     addAt(epoch + 1_000_000)
-    town.world.crash(node === "c" ? "b" : "c")
-    await town.pass(15_000)
+    cluster.world.crash(node === "c" ? "b" : "c")
+    await cluster.pass(15_000)
     assert.deepStrictEqual(await add("a"), Exit.succeed(2))
   })
 
@@ -92,11 +92,11 @@ describe("the only copy of a process", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("stays below a token that no cluster can have issued", async () => {
-    const { add, addAt, open, town } = clusterOn(newStore())
+    const { add, addAt, open, cluster } = clusterOn(newStore())
     const { epoch } = await open("a", "b")
     addAt(Number.MAX_SAFE_INTEGER)
     assert.strictEqual(failureOf(await add("a")), "StaleToken")
-    assert.strictEqual(town.epoch("a", NAME), epoch)
+    assert.strictEqual(cluster.epoch("a", NAME), epoch)
   })
 })
 
@@ -105,29 +105,29 @@ describe("an outdated copy stays refused", { timeout: TIMEOUT_MS }, () => {
     ["without a quorum", steer],
     ["with a quorum that both sides have", Placement.quorum(1)]
   ])("on one side of a split, %s", async (_, placement) => {
-    const { add, open, town } = clusterOn(newStore(), placement)
+    const { add, open, cluster } = clusterOn(newStore(), placement)
     const { node } = await open("a", "b")
-    await town.part(["a"], ["b"])
-    await town.until("both run it", () => town.running().length === 2)
-    await town.pass(10_000)
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both run it", () => cluster.running().length === 2)
+    await cluster.pass(10_000)
     assert.deepStrictEqual(await add(node === "a" ? "b" : "a"), Exit.succeed(1))
     assert.strictEqual(failureOf(await add(node)), "StaleToken")
   })
 
   it("on a node that has not noticed a split", async () => {
-    const { add, addAt, open, town } = clusterOn(newStore())
+    const { add, addAt, open, cluster } = clusterOn(newStore())
     const { epoch } = await open("a", "b")
-    town.world.network.partition(["a"], ["b"])
+    cluster.world.network.partition(["a"], ["b"])
     addAt(epoch + 1)
     assert.strictEqual(failureOf(await add("a")), "StaleToken")
-    assert.notStrictEqual(town.status("a", "b"), "dead")
+    assert.notStrictEqual(cluster.status("a", "b"), "dead")
   })
 
   it.each(["a", "x"])("of the earlier of two clusters on one store, whose node is %s", async (id) => {
     const store = newStore()
     const [earlier, later] = [clusterOn(store), clusterOn(store)]
     await earlier.open("a")
-    await later.town.pass(10_000)
+    await later.cluster.pass(10_000)
     await later.open(id)
     assert.deepStrictEqual(await later.add(id), Exit.succeed(1))
     assert.strictEqual(failureOf(await earlier.add("a")), "StaleToken")

@@ -5,7 +5,7 @@ import { KeyValueStore } from "effect/persistence"
 import { Rpc } from "effect/rpc"
 import { Fenced, Process, Sworm, SwormError } from "@sworm/sworm"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
-import { failureOf, Town } from "../../testCluster.ts"
+import { failureOf, TestCluster } from "../../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const error = Schema.Union([Fenced.StaleToken, Fenced.FencedStoreError])
@@ -56,16 +56,16 @@ const memory = (): Store => {
 }
 
 const form = async (name: string, ...ids: ReadonlyArray<string>) => {
-  const town = new Town(accountsOf(memory()))
-  await town.form(...ids)
-  await town.get(ids[0]!, (accounts) => accounts.register(name, Account, {}))
+  const cluster = new TestCluster(accountsOf(memory()))
+  await cluster.form(...ids)
+  await cluster.get(ids[0]!, (accounts) => accounts.register(name, Account, {}))
   const client = (accounts: Client) => accounts.client(Account, name, { timeout: "20 seconds" })
   return {
-    town,
-    add: (id: string, op: string) => town.ask(id, (accounts) => client(accounts).Add({ op })),
-    set: (id: string, ops: ReadonlyArray<string>) => town.ask(id, (accounts) => client(accounts).Set({ ops })),
-    ops: (id: string) => town.get(id, (accounts) => client(accounts).Get()),
-    token: (id: string) => town.get(id, (accounts) => client(accounts).Token())
+    cluster,
+    add: (id: string, op: string) => cluster.ask(id, (accounts) => client(accounts).Add({ op })),
+    set: (id: string, ops: ReadonlyArray<string>) => cluster.ask(id, (accounts) => client(accounts).Set({ ops })),
+    ops: (id: string) => cluster.get(id, (accounts) => client(accounts).Get()),
+    token: (id: string) => cluster.get(id, (accounts) => client(accounts).Token())
   }
 }
 
@@ -77,10 +77,10 @@ const isDone = (exit: Exit.Exit<unknown, { readonly _tag: string }>): boolean =>
 
 describe("[T11] two copies of a process during a split", { timeout: TIMEOUT_MS }, () => {
   it("the earlier one can write until the later one has, and is then refused with the later token", async () => {
-    const { add, ops, set, token, town } = await form("one@a", "a", "b")
+    const { add, ops, set, token, cluster } = await form("one@a", "a", "b")
     assert.isTrue(isDone(await add("b", "before")))
-    await town.part(["a"], ["b"])
-    await town.until("both run it", () => town.running().length === 2)
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both run it", () => cluster.running().length === 2)
     assert.isTrue(isDone(await add("a", "early")))
     assert.isTrue(isDone(await add("b", "late")))
     const refused = await add("a", "too late")
@@ -89,26 +89,26 @@ describe("[T11] two copies of a process during a split", { timeout: TIMEOUT_MS }
     assert.deepStrictEqual([stale.name, stale.token, stale.newer], ["one@a", await token("a"), await token("b")])
     assert.isFalse(isDone(await set("a", [])))
     assert.deepStrictEqual(await ops("a"), ["before", "early", "late"], "what it reads is what there is")
-    await town.heal()
-    await town.until("one stays", () => town.running().length === 1 && town.isAgreed())
+    await cluster.heal()
+    await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
     for (const id of ["a", "b"]) assert.isTrue(isDone(await add(id, id)))
     assert.deepStrictEqual(await ops("a"), ["before", "early", "late", "a", "b"])
   })
 
   it("with equal epochs, the first that writes locks the other out until one of them has ended", async () => {
-    const { add, ops, token, town } = await form("one@a", "a", "b", "c")
+    const { add, ops, token, cluster } = await form("one@a", "a", "b", "c")
     assert.isTrue(isDone(await add("b", "before")))
-    town.world.network.partition(["a"], ["b", "c"])
-    town.world.network.partition(["b"], ["c"])
-    await town.until("all run it", () => town.running().length === 3)
+    cluster.world.network.partition(["a"], ["b", "c"])
+    cluster.world.network.partition(["b"], ["c"])
+    await cluster.until("all run it", () => cluster.running().length === 3)
     const tokens = [await token("b"), await token("c")]
     assert.strictEqual(tokens[0]!.epoch, tokens[1]!.epoch)
     assert.isTrue(isDone(await add("c", "c")))
     assert.isFalse(isDone(await add("b", "b")))
     assert.isFalse(isDone(await add("a", "a")))
     assert.isTrue(isDone(await add("c", "c")))
-    await town.heal()
-    await town.until("one stays", () => town.running().length === 1 && town.isAgreed())
+    await cluster.heal()
+    await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
     for (const id of ["a", "b", "c"]) assert.isTrue(isDone(await add(id, id)))
     assert.deepStrictEqual(await ops("b"), ["before", "c", "c", "a", "b", "c"])
   })
@@ -117,7 +117,7 @@ describe("[T11] two copies of a process during a split", { timeout: TIMEOUT_MS }
     "whatever both write, the store has what was acknowledged (seed %i)",
     async (seed) => {
       const random = seededRandom(seed)
-      const { add, ops, town } = await form("one@a", "a", "b")
+      const { add, ops, cluster } = await form("one@a", "a", "b")
       const acknowledged: Array<string> = []
       const some = async (count: number) => {
         for (let n = 0; n < count; n++) {
@@ -127,11 +127,11 @@ describe("[T11] two copies of a process during a split", { timeout: TIMEOUT_MS }
       }
       for (let round = 0; round < 2; round++) {
         await some(4)
-        await town.part(["a"], ["b"])
-        await town.until("both run it", () => town.running().length === 2)
+        await cluster.part(["a"], ["b"])
+        await cluster.until("both run it", () => cluster.running().length === 2)
         await some(12)
-        await town.heal()
-        await town.until("one stays", () => town.running().length === 1 && town.isAgreed())
+        await cluster.heal()
+        await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
       }
       await some(2)
       assert.deepStrictEqual(await ops("a"), acknowledged)
@@ -272,20 +272,20 @@ describe("a fenced store that fails", () => {
     let isBroken = false
     const failing = <A>(effect: Effect.Effect<A, Fenced.FencedStoreError>) =>
       Effect.suspend(() => isBroken ? Effect.fail(broken) : effect)
-    const town = new Town(accountsOf({
+    const cluster = new TestCluster(accountsOf({
       read: (key) => failing(store.read(key)),
       write: (key, written) => failing(store.write(key, written))
     }))
-    await town.form("a", "b")
-    await town.get("a", (accounts) => accounts.register("one@a", Account, {}))
-    const add = (op: string) => town.ask("b", (accounts) => accounts.client(Account, "one@a").Add({ op }))
+    await cluster.form("a", "b")
+    await cluster.get("a", (accounts) => accounts.register("one@a", Account, {}))
+    const add = (op: string) => cluster.ask("b", (accounts) => accounts.client(Account, "one@a").Add({ op }))
     assert.isTrue(Exit.isSuccess(await add("x")))
-    const epoch = town.epoch("a", "one@a")
+    const epoch = cluster.epoch("a", "one@a")
     isBroken = true
     assert.strictEqual(failureOf(await add("y")), "FencedStoreError")
     isBroken = false
     assert.deepStrictEqual(await add("z"), Exit.succeed(2))
-    assert.strictEqual(town.epoch("a", "one@a"), epoch, "it has not crashed")
+    assert.strictEqual(cluster.epoch("a", "one@a"), epoch, "it has not crashed")
   }, TIMEOUT_MS)
 
   it.effect("in a KeyValueStore: reports its errors, and entries that aren't its own", () =>

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { Town } from "../../testCluster.ts"
+import { TestCluster } from "../../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 /** Takes a write if no later holder has written; a later boot or another node at one epoch is another holder. */
@@ -40,27 +40,27 @@ const accountsOf = (storage: Storage) => {
   return { service: Accounts, layer: Layer.provide(Accounts.layer, implementation) }
 }
 
-const townOf = (storage: Storage) => {
-  const town = new Town(accountsOf(storage))
+const clusterOf = (storage: Storage) => {
+  const cluster = new TestCluster(accountsOf(storage))
   const write = (asked: string): Promise<boolean> =>
-    town.get(asked, (accounts) => accounts.client(Account, "one@a", { timeout: "20 seconds" }).Write())
-  return { town, write }
+    cluster.get(asked, (accounts) => accounts.client(Account, "one@a", { timeout: "20 seconds" }).Write())
+  return { cluster, write }
 }
 
 describe("[T11] a storage that checks fencing tokens", () => {
   it("[T11] refuses the earlier copy of a split once the later one has written", async () => {
     const storage = new Storage()
-    const { town, write } = townOf(storage)
-    await town.form("a", "b")
-    await town.get("a", (accounts) => accounts.register("one@a", Account, {}))
+    const { cluster, write } = clusterOf(storage)
+    await cluster.form("a", "b")
+    await cluster.get("a", (accounts) => accounts.register("one@a", Account, {}))
     assert.isTrue(await write("b"))
-    await town.part(["a"], ["b"])
-    await town.until("both run it", () => town.running().length === 2)
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both run it", () => cluster.running().length === 2)
     assert.isTrue(await write("b"), "the later copy")
     assert.isFalse(await write("a"), "the earlier one, which doesn't know")
     assert.isTrue(await write("b"))
-    await town.heal()
-    await town.until("one is left", () => town.running().length === 1 && town.isAgreed())
+    await cluster.heal()
+    await cluster.until("one is left", () => cluster.running().length === 1 && cluster.isAgreed())
     assert.isTrue(await write("a"), "whichever it is, it is above both")
     assert.isTrue(await write("b"))
   }, TIMEOUT_MS)
@@ -69,22 +69,22 @@ describe("[T11] a storage that checks fencing tokens", () => {
     "[T11] [H5] [H8] gets a higher token from each holder, after a crash, a move, a new boot, and a new registration",
     async () => {
       const storage = new Storage()
-      const { town, write } = townOf(storage)
-      await town.form("a", "b")
-      const register = () => town.get("b", (accounts) => accounts.register("one@a", Account, {}))
+      const { cluster, write } = clusterOf(storage)
+      await cluster.form("a", "b")
+      const register = () => cluster.get("b", (accounts) => accounts.register("one@a", Account, {}))
       await register()
       assert.isTrue(await write("b"))
-      await town.ended(town.moving("one@a", "b", "a"))
+      await cluster.ended(cluster.moving("one@a", "b", "a"))
       assert.isTrue(await write("a"))
-      town.world.crash("b")
-      await town.until("a has it", () => town.running("a").length === 1)
+      cluster.world.crash("b")
+      await cluster.until("a has it", () => cluster.running("a").length === 1)
       assert.isTrue(await write("a"))
-      await town.form("b")
-      town.world.crash("a")
-      await town.form("a")
-      await town.until("it runs", () => town.running().length === 1 && town.isAgreed())
+      await cluster.form("b")
+      cluster.world.crash("a")
+      await cluster.form("a")
+      await cluster.until("it runs", () => cluster.running().length === 1 && cluster.isAgreed())
       assert.isTrue(await write("b"))
-      await town.get("b", (accounts) => accounts.unregister("one@a"))
+      await cluster.get("b", (accounts) => accounts.unregister("one@a"))
       await register()
       assert.isTrue(await write("b"))
       assert.deepStrictEqual(storage.refused, [])

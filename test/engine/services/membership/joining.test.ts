@@ -5,11 +5,11 @@ import { Rpc } from "effect/rpc"
 import { Discovery, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
-import { failureOf, sameNames, Town, type TownOptions } from "../../testCluster.ts"
+import { failureOf, sameNames, TestCluster, type TestClusterOptions } from "../../testCluster.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../../support.ts"
 
-const townOf = (options: TownOptions = {}, stage = new Stage()): Town<Things> =>
-  new Town(thingsOf(stage, { redistribution: "passive" }), options)
+const clusterOf = (options: TestClusterOptions = {}, stage = new Stage()): TestCluster<Things> =>
+  new TestCluster(thingsOf(stage, { redistribution: "passive" }), options)
 
 const at = VirtualNetwork.addressOf
 
@@ -19,64 +19,67 @@ describe("nodes that join", () => {
   it.each([1, 2, 3, 25])(
     "[P71] %i at once form one cluster that knows all names",
     async (count) => {
-      const town = townOf()
+      const cluster = clusterOf()
       const ids = idsOf(count)
-      await town.form(...ids)
-      for (const id of ids) await town.get(id, (things) => things.register(`of ${id}`, Thing, { start: 0 }))
+      await cluster.form(...ids)
+      for (const id of ids) await cluster.get(id, (things) => things.register(`of ${id}`, Thing, { start: 0 }))
       const all = ids.map((id) => `of ${id}`)
-      await town.until("all know all", () => ids.every((id) => town.names(id).join() === all.join()))
+      await cluster.until("all know all", () => ids.every((id) => cluster.names(id).join() === all.join()))
     },
     TIMEOUT_MS
   )
 
   it.each([2, 3])("[P67] %i clusters with their own names become one with all of them", async (count) => {
-    const town = townOf()
+    const cluster = clusterOf()
     const ids = idsOf(count)
-    for (const id of ids) town.world.network.partition([id], ids.filter((other) => other !== id))
-    town.start(...ids)
-    await town.until("each is a cluster", () => ids.every((id) => town.isTogether([id])))
-    for (const id of ids) await town.get(id, (things) => things.register(`of ${id}`, Thing, { start: 0 }))
-    await town.heal()
+    for (const id of ids) cluster.world.network.partition([id], ids.filter((other) => other !== id))
+    cluster.start(...ids)
+    await cluster.until("each is a cluster", () => ids.every((id) => cluster.isTogether([id])))
+    for (const id of ids) await cluster.get(id, (things) => things.register(`of ${id}`, Thing, { start: 0 }))
+    await cluster.heal()
     const all = ids.map((id) => `of ${id} on ${id}`)
-    await town.until("all know all", () => town.isAgreed() && town.running().join() === all.join())
-    sameNames(town.names(ids[0]!), ids.map((id) => `of ${id}`))
+    await cluster.until("all know all", () => cluster.isAgreed() && cluster.running().join() === all.join())
+    sameNames(cluster.names(ids[0]!), ids.map((id) => `of ${id}`))
   }, TIMEOUT_MS)
 
   it(
     "[P65] accept seeds that are repeated, their own address, or not there yet, and join any node that comes",
     async () => {
       const seeds = [at("a"), at("a"), at("b"), at("b"), at("nobody")]
-      const town = townOf({ discovery: () => Discovery.seeds(seeds) })
-      await town.form("a")
-      assert.deepStrictEqual(town.statuses("a"), [], "what isn't there is no member")
-      await town.form("b")
-      await town.get("a", (things) => things.register("one@b", Thing, { start: 0 }))
-      assert.strictEqual(town.whereis("a", "one@b"), "b", "a new member is given processes")
-      await town.leave("b")
-      await town.until("a has it", () => town.running("a").join() === "one@b on a")
-      assert.deepStrictEqual(town.candidates("a"), ["a"])
-      await town.get("a", (things) => things.register("two@b", Thing, { start: 0 }))
-      assert.strictEqual(town.whereis("a", "two@b"), "a", "one that left is given none")
+      const cluster = clusterOf({ discovery: () => Discovery.seeds(seeds) })
+      await cluster.form("a")
+      assert.deepStrictEqual(cluster.statuses("a"), [], "what isn't there is no member")
+      await cluster.form("b")
+      await cluster.get("a", (things) => things.register("one@b", Thing, { start: 0 }))
+      assert.strictEqual(cluster.whereis("a", "one@b"), "b", "a new member is given processes")
+      await cluster.leave("b")
+      await cluster.until("a has it", () => cluster.running("a").join() === "one@b on a")
+      assert.deepStrictEqual(cluster.candidates("a"), ["a"])
+      await cluster.get("a", (things) => things.register("two@b", Thing, { start: 0 }))
+      assert.strictEqual(cluster.whereis("a", "two@b"), "a", "one that left is given none")
     },
     TIMEOUT_MS
   )
 
   it("[P65] [P71] join the only working seed of three, if one refuses and one never answers", async () => {
-    const town = townOf({ discovery: () => Discovery.seeds(["refuses", "mute", "a"].map(at)) })
-    await town.form("a", "mute")
-    town.world.hold("mute", true)
-    await town.until("it is dead", () => town.status("a", "mute") === "dead")
-    town.start("b")
-    await town.until("b has joined", () => town.syncedOn("a").join() === "a,b" && town.syncedOn("b").join() === "a,b")
-    await town.pass(60_000)
-    const complaints = town.world.nodes.get("b")!.machine.warnings.filter((line) => line.includes("refuses"))
+    const cluster = clusterOf({ discovery: () => Discovery.seeds(["refuses", "mute", "a"].map(at)) })
+    await cluster.form("a", "mute")
+    cluster.world.hold("mute", true)
+    await cluster.until("it is dead", () => cluster.status("a", "mute") === "dead")
+    cluster.start("b")
+    await cluster.until(
+      "b has joined",
+      () => cluster.syncedOn("a").join() === "a,b" && cluster.syncedOn("b").join() === "a,b"
+    )
+    await cluster.pass(60_000)
+    const complaints = cluster.world.nodes.get("b")!.machine.warnings.filter((line) => line.includes("refuses"))
     assert.strictEqual(complaints.length, 1, "one line of a seed that stays away")
   }, TIMEOUT_MS)
 
   it("delay requests until they know what the others know", async () => {
-    const town = townOf({ weather: { delay: { minMs: 20, maxMs: 40 } } })
-    await town.form("a", "b")
-    await town.get("a", (things) =>
+    const cluster = clusterOf({ weather: { delay: { minMs: 20, maxMs: 40 } } })
+    await cluster.form("a", "b")
+    await cluster.get("a", (things) =>
       Effect.andThen(
         things.register("one@a", Thing, { start: 7 }),
         things.join("all", "one@a")
@@ -101,50 +104,50 @@ describe("nodes that join", () => {
     }
     for (const [what, ask] of Object.entries(questions)) {
       const id = `asks-${what}`
-      town.start(id)
-      await town.until("it can be asked", () => town.world.ready.some((node) => node.id === id))
-      assert.isFalse(town.members(id).find((member) => member.id === id)?.synced, "it knows nothing yet")
-      assert.deepStrictEqual(await town.ask(id, ask), Exit.succeed(true), what)
+      cluster.start(id)
+      await cluster.until("it can be asked", () => cluster.world.ready.some((node) => node.id === id))
+      assert.isFalse(cluster.members(id).find((member) => member.id === id)?.synced, "it knows nothing yet")
+      assert.deepStrictEqual(await cluster.ask(id, ask), Exit.succeed(true), what)
     }
   }, TIMEOUT_MS)
 
   it("log no warning if a seed starts a little later", async () => {
-    const town = townOf({ discovery: () => Discovery.seeds(["a", "b", "c"].map(at)) })
-    town.start("a")
-    await town.pass(1500)
-    town.start("b", "c")
-    await town.together()
-    await town.pass(10_000)
-    assert.deepStrictEqual([...town.world.nodes.values()].flatMap(({ machine }) => machine.warnings), [])
+    const cluster = clusterOf({ discovery: () => Discovery.seeds(["a", "b", "c"].map(at)) })
+    cluster.start("a")
+    await cluster.pass(1500)
+    cluster.start("b", "c")
+    await cluster.together()
+    await cluster.pass(10_000)
+    assert.deepStrictEqual([...cluster.world.nodes.values()].flatMap(({ machine }) => machine.warnings), [])
   }, TIMEOUT_MS)
 
   it("[P66] are members for everything automatically, and no longer after their death", async () => {
-    const town = townOf()
-    await town.form("a", "b")
-    await town.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
-    await town.form("c")
-    for (const id of ["a", "b", "c"]) assert.deepStrictEqual(town.candidates(id), ["a", "b", "c"])
-    await town.until("c knows the name", () => town.whereis("c", "one@a") === "a")
-    await town.get("c", (things) => things.register("two@c", Thing, { start: 0 }))
-    town.world.crash("c")
-    await town.until("c is none", () => ["a", "b"].every((id) => town.candidates(id).join() === "a,b"))
-    await town.until("what it had runs", () => town.running("a", "b").length === 2)
+    const cluster = clusterOf()
+    await cluster.form("a", "b")
+    await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+    await cluster.form("c")
+    for (const id of ["a", "b", "c"]) assert.deepStrictEqual(cluster.candidates(id), ["a", "b", "c"])
+    await cluster.until("c knows the name", () => cluster.whereis("c", "one@a") === "a")
+    await cluster.get("c", (things) => things.register("two@c", Thing, { start: 0 }))
+    cluster.world.crash("c")
+    await cluster.until("c is none", () => ["a", "b"].every((id) => cluster.candidates(id).join() === "a,b"))
+    await cluster.until("what it had runs", () => cluster.running("a", "b").length === 2)
   }, TIMEOUT_MS)
 
   it(
     "[P64] show the hosts of a sworm: both, one on each side of a split, both again, and one when the other leaves",
     async () => {
-      const town = townOf()
-      await town.form("a", "b")
-      const hosts = () => [town.candidates("a").join(), town.candidates("b").join()]
+      const cluster = clusterOf()
+      await cluster.form("a", "b")
+      const hosts = () => [cluster.candidates("a").join(), cluster.candidates("b").join()]
       assert.deepStrictEqual(hosts(), ["a,b", "a,b"])
-      await town.part(["a"], ["b"])
+      await cluster.part(["a"], ["b"])
       assert.deepStrictEqual(hosts(), ["a", "b"])
-      await town.heal()
+      await cluster.heal()
       assert.deepStrictEqual(hosts(), ["a,b", "a,b"])
-      await town.leave("b")
-      await town.until("a hosts alone", () => town.candidates("a").join() === "a")
-      assert.strictEqual(town.status("a", "b"), "left")
+      await cluster.leave("b")
+      await cluster.until("a hosts alone", () => cluster.candidates("a").join() === "a")
+      assert.strictEqual(cluster.status("a", "b"), "left")
     },
     TIMEOUT_MS
   )
@@ -169,27 +172,27 @@ describe("[P68] different sworms on three nodes", () => {
       b: both,
       c: { ...x, layer: Layer.mergeAll(y.layer, xClient(x)) }
     }
-    const town = new Town((id) => apps[id]!)
-    town.start("a", "b", "c")
+    const cluster = new TestCluster((id) => apps[id]!)
+    cluster.start("a", "b", "c")
     const known = (ids: ReadonlyArray<string>, hostsOfX: string, hostsOfY: string) =>
-      town.until(
+      cluster.until(
         `X on ${hostsOfX}, Y on ${hostsOfY}`,
         () =>
           ids.every((id) =>
-            town.candidates(id, "X").join() === hostsOfX && town.candidates(id, "Y").join() === hostsOfY
+            cluster.candidates(id, "X").join() === hostsOfX && cluster.candidates(id, "Y").join() === hostsOfY
           )
       )
     await known(["a", "b", "c"], "a,b", "b,c")
-    town.world.crash("b")
+    cluster.world.crash("b")
     await known(["a", "c"], "a", "c")
-    town.start("b")
+    cluster.start("b")
     await known(["a", "b", "c"], "a,b", "b,c")
-    await town.part(["a"], ["b", "c"])
+    await cluster.part(["a"], ["b", "c"])
     await known(["a"], "a", "")
     await known(["b", "c"], "b", "b,c")
-    town.world.network.heal()
+    cluster.world.network.heal()
     await known(["a", "b", "c"], "a,b", "b,c")
-    await town.leave("b")
+    await cluster.leave("b")
     await known(["a", "c"], "a", "c")
   }, TIMEOUT_MS)
 })
@@ -217,44 +220,44 @@ describe("discovery", () => {
   ]
   it.each(answers)("[P72] %s: is queried until the node has joined", async (_, given) => {
     const { asked, discovery } = inTurn(...given)
-    const town = townOf({ discovery: (id) => id === "a" ? Discovery.none : discovery })
-    await town.form("a", "b")
+    const cluster = clusterOf({ discovery: (id) => id === "a" ? Discovery.none : discovery })
+    await cluster.form("a", "b")
     assert.isAtLeast(asked(), given.length)
   }, TIMEOUT_MS)
 
   it("[P72] disabled: a node is a cluster of its own, and others can find it", async () => {
-    const town = townOf({ discovery: (id) => id === "a" ? Discovery.none : Discovery.seeds([at("a")]) })
-    await town.form("a")
-    await town.get("a", (things) => things.register("one", Thing, { start: 0 }))
-    await town.form("b")
-    await town.until("b knows it", () => town.whereis("b", "one") === "a")
+    const cluster = clusterOf({ discovery: (id) => id === "a" ? Discovery.none : Discovery.seeds([at("a")]) })
+    await cluster.form("a")
+    await cluster.get("a", (things) => things.register("one", Thing, { start: 0 }))
+    await cluster.form("b")
+    await cluster.until("b knows it", () => cluster.whereis("b", "one") === "a")
   }, TIMEOUT_MS)
 
   it("[P70] removes no member when a later result is empty or fails, and a new address is dialled", async () => {
     let answer: Effect.Effect<ReadonlyArray<string>> = Effect.succeed([at("a"), at("b")])
     const discovery = { addresses: Effect.suspend(() => answer) }
-    const town = townOf({ discovery: (id) => id === "c" ? Discovery.none : discovery })
-    await town.form("a", "b")
+    const cluster = clusterOf({ discovery: (id) => id === "c" ? Discovery.none : discovery })
+    await cluster.form("a", "b")
     for (const next of [Effect.succeed([]), Effect.die(new Error("the cluster's API is away"))]) {
       answer = next
-      await town.always("they stay together", () => town.isTogether(["a", "b"]), 30_000)
+      await cluster.always("they stay together", () => cluster.isTogether(["a", "b"]), 30_000)
     }
-    assert.isTrue(town.world.nodes.get("a")!.machine.warnings.some((line) => line.includes("Discovery failed")))
-    town.start("c")
-    await town.until("c is alone", () => town.isTogether(["c"]))
+    assert.isTrue(cluster.world.nodes.get("a")!.machine.warnings.some((line) => line.includes("Discovery failed")))
+    cluster.start("c")
+    await cluster.until("c is alone", () => cluster.isTogether(["c"]))
     answer = Effect.succeed([at("a"), at("c")])
-    await town.together()
+    await cluster.together()
   }, TIMEOUT_MS)
 
   it("[P70] doesn't dial connected nodes again, so repeated results cost nothing", async () => {
     const framesOf = async (told: ReadonlyArray<string>): Promise<number> => {
       let answer = ["a", "b", "c"].map(at)
-      const town = townOf({ discovery: () => ({ addresses: Effect.sync(() => answer) }) })
-      await town.form("a", "b", "c")
+      const cluster = clusterOf({ discovery: () => ({ addresses: Effect.sync(() => answer) }) })
+      await cluster.form("a", "b", "c")
       answer = [...told]
-      const before = town.world.network.delivered()
-      await town.pass(60_000)
-      return town.world.network.delivered() - before
+      const before = cluster.world.network.delivered()
+      await cluster.pass(60_000)
+      return cluster.world.network.delivered() - before
     }
     const [untold, told] = [await framesOf([]), await framesOf(["a", "b", "c"].map(at))]
     assert.isAtMost(Math.abs(told - untold), untold / 20)
@@ -264,38 +267,38 @@ describe("discovery", () => {
 describe("a node that isn't ready", () => {
   it("[P73] [H13] takes nothing over and gets nothing before it knows the cluster", async () => {
     const stage = new Stage()
-    const town = townOf({}, stage)
-    await town.form("a", "b")
+    const cluster = clusterOf({}, stage)
+    await cluster.form("a", "b")
     const names = idsOf(50).map((id) => `${id}@c`)
-    await town.get("a", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))
-    const before = town.running()
-    town.world.network.change({ delay: { minMs: 100, maxMs: 200 } })
-    town.start("c")
-    const warming = () => town.members("c").some((member) => member.id === "c" && !member.synced)
-    await town.until("c is there", () => town.members("c").length > 0)
+    await cluster.get("a", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))
+    const before = cluster.running()
+    cluster.world.network.change({ delay: { minMs: 100, maxMs: 200 } })
+    cluster.start("c")
+    const warming = () => cluster.members("c").some((member) => member.id === "c" && !member.synced)
+    await cluster.until("c is there", () => cluster.members("c").length > 0)
     let wasWarming = false
-    for (const end = town.nowMs + 20_000; town.nowMs < end && !town.isTogether(); await town.pass(10)) {
+    for (const end = cluster.nowMs + 20_000; cluster.nowMs < end && !cluster.isTogether(); await cluster.pass(10)) {
       if (!warming()) continue
       wasWarming = true
-      assert.deepStrictEqual(town.running("c"), [])
-      assert.notInclude(town.candidates("a"), "c")
+      assert.deepStrictEqual(cluster.running("c"), [])
+      assert.notInclude(cluster.candidates("a"), "c")
     }
     assert.isTrue(wasWarming)
-    await town.always("nobody starts anything anew", () => town.running().join() === before.join(), 5000)
+    await cluster.always("nobody starts anything anew", () => cluster.running().join() === before.join(), 5000)
     assert.strictEqual(stage.lines.filter((line) => line.startsWith("init")).length, names.length)
   }, TIMEOUT_MS)
 
   it("[P73] registers a name once it can, or says that it can't", async () => {
-    const town = townOf({ weather: { delay: { minMs: 50, maxMs: 100 } } })
-    await town.form("a", "b")
-    town.start("c")
-    await town.until("c has services", () => town.members("c").length > 0)
-    assert.isFalse(town.members("c").find(({ id }) => id === "c")!.synced)
-    const early = await town.ask("c", (things) => things.register("early", Thing, { start: 0 }))
+    const cluster = clusterOf({ weather: { delay: { minMs: 50, maxMs: 100 } } })
+    await cluster.form("a", "b")
+    cluster.start("c")
+    await cluster.until("c has services", () => cluster.members("c").length > 0)
+    assert.isFalse(cluster.members("c").find(({ id }) => id === "c")!.synced)
+    const early = await cluster.ask("c", (things) => things.register("early", Thing, { start: 0 }))
     assert.isTrue(Exit.isSuccess(early) || failureOf(early) === "Unavailable", String(early))
-    await town.together()
-    await town.get("c", (things) => things.whereisOrRegister("early", Thing, { start: 0 }))
-    await town.until("one copy, known to all", () => town.isAgreed() && town.running().length === 1)
+    await cluster.together()
+    await cluster.get("c", (things) => things.whereisOrRegister("early", Thing, { start: 0 }))
+    await cluster.until("one copy, known to all", () => cluster.isAgreed() && cluster.running().length === 1)
   }, TIMEOUT_MS)
 })
 
@@ -307,21 +310,21 @@ describe("the first start", () => {
     const ids = idsOf(5)
     const random = seededRandom(seed)
     const lateMs = new Map(ids.map((id) => [id, Math.floor(random() * 3000)]))
-    const town: Town<Things> = townOf({
+    const cluster: TestCluster<Things> = clusterOf({
       seed,
       settings: { expect },
       // as a service does that names its pods late
       discovery: (id) => ({
-        addresses: Effect.sync(() => town.nowMs < lateMs.get(id)! ? [] : ids.map((other) => at(other)))
+        addresses: Effect.sync(() => cluster.nowMs < lateMs.get(id)! ? [] : ids.map((other) => at(other)))
       })
     })
-    town.start(...ids)
+    cluster.start(...ids)
     const asked = ids.map(async (id) => {
-      await town.until(`${id} can be asked`, () => town.world.ready.some((node) => node.id === id))
-      return town.ask(id, (things) => things.register("the one", Thing, { start: 0 }))
+      await cluster.until(`${id} can be asked`, () => cluster.world.ready.some((node) => node.id === id))
+      return cluster.ask(id, (things) => things.register("the one", Thing, { start: 0 }))
     })
     const exits = await Promise.all(asked)
-    await town.together()
+    await cluster.together()
     return exits.filter(Exit.isSuccess).length
   }
 
@@ -335,14 +338,14 @@ describe("the first start", () => {
   }, TIMEOUT_MS)
 
   it("logs that a node waits for others, and later why; a node that finds them continues at once", async () => {
-    const town = townOf({ settings: (id) => ({ expect: id === "late" ? "existing" : 2 }) })
-    town.start("a")
-    await town.always("it forms no cluster alone", () => !town.isTogether(["a"]), 15_000)
-    const { warnings } = town.world.nodes.get("a")!.machine
+    const cluster = clusterOf({ settings: (id) => ({ expect: id === "late" ? "existing" : 2 }) })
+    cluster.start("a")
+    await cluster.always("it forms no cluster alone", () => !cluster.isTogether(["a"]), 15_000)
+    const { warnings } = cluster.world.nodes.get("a")!.machine
     assert.lengthOf(warnings.filter((line) => /still waits for 2 nodes.*only "a" is here/.test(line)), 1, `${warnings}`)
-    town.start("b")
-    await town.together(5000)
-    town.start("late")
-    await town.together(5000)
+    cluster.start("b")
+    await cluster.together(5000)
+    cluster.start("late")
+    await cluster.together(5000)
   }, TIMEOUT_MS)
 })

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { Town } from "../../testCluster.ts"
+import { TestCluster } from "../../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const SILENCE_MS = 4000
@@ -48,35 +48,35 @@ const ways: ReadonlyArray<readonly [string, ReadonlyArray<Way>]> = [
   ["in the other direction", [["b", "a"]]]
 ]
 
-const townOf = () => new Town(appOf(), { silenceTimeoutMs: SILENCE_MS })
+const clusterOf = () => new TestCluster(appOf(), { silenceTimeoutMs: SILENCE_MS })
 
 describe("two nodes that can't connect and share a third", () => {
   it.each(ways)("from the beginning, %s: are one cluster, and work for each other", async (_, cuts) => {
-    const town = townOf()
-    for (const [from, to] of cuts) town.world.network.cut(from, to)
-    await town.form("c", "a", "b")
-    assert.strictEqual((await town.get("a", (things) => things.register("one@b", Source, {}))).node, "b")
-    assert.strictEqual((await town.get("b", (things) => things.register("one@a", Source, {}))).node, "a")
-    assert.strictEqual(await town.get("a", (things) => things.client(Source, "one@b").Hi()), "hi from one@b")
-    await town.get("b", (things) => things.unregister("one@a"))
+    const cluster = clusterOf()
+    for (const [from, to] of cuts) cluster.world.network.cut(from, to)
+    await cluster.form("c", "a", "b")
+    assert.strictEqual((await cluster.get("a", (things) => things.register("one@b", Source, {}))).node, "b")
+    assert.strictEqual((await cluster.get("b", (things) => things.register("one@a", Source, {}))).node, "a")
+    assert.strictEqual(await cluster.get("a", (things) => things.client(Source, "one@b").Hi()), "hi from one@b")
+    await cluster.get("b", (things) => things.unregister("one@a"))
   }, TIMEOUT_MS)
 
   it.each(ways)("from later on, %s: continue their calls, casts and streams", async (_, cuts) => {
-    const town = townOf()
-    await town.form("a", "b", "c")
-    await town.get("a", (things) => things.register("one@b", Source, {}))
-    const reading = town.begin("a", (things) => Stream.runCollect(things.client(Source, "one@b").Numbers()))
-    await town.pass(1000)
-    for (const [from, to] of cuts) town.world.network.cut(from, to)
-    const call = town.begin("a", (things) => things.client(Source, "one@b", { timeout: "10 seconds" }).Hi())
-    assert.isTrue(Exit.isSuccess(await town.ended(call)))
-    const before = await town.get("a", (things) => things.client(Source, "one@b").Casts())
-    for (let i = 0; i < 5; i++) await town.get("a", (things) => things.cast(Source, "one@b", "Cast", undefined))
-    await town.pass(100)
-    assert.strictEqual(await town.get("a", (things) => things.client(Source, "one@b").Casts()), before + 5)
-    town.world.network.heal()
-    const read = await town.ended(reading)
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c")
+    await cluster.get("a", (things) => things.register("one@b", Source, {}))
+    const reading = cluster.begin("a", (things) => Stream.runCollect(things.client(Source, "one@b").Numbers()))
+    await cluster.pass(1000)
+    for (const [from, to] of cuts) cluster.world.network.cut(from, to)
+    const call = cluster.begin("a", (things) => things.client(Source, "one@b", { timeout: "10 seconds" }).Hi())
+    assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
+    const before = await cluster.get("a", (things) => things.client(Source, "one@b").Casts())
+    for (let i = 0; i < 5; i++) await cluster.get("a", (things) => things.cast(Source, "one@b", "Cast", undefined))
+    await cluster.pass(100)
+    assert.strictEqual(await cluster.get("a", (things) => things.client(Source, "one@b").Casts()), before + 5)
+    cluster.world.network.heal()
+    const read = await cluster.ended(reading)
     assert.deepStrictEqual(Exit.isSuccess(read) ? [...read.value] : read, [...Array(COUNT).keys()])
-    assert.deepStrictEqual(town.statuses("a"), ["b alive", "c alive"])
+    assert.deepStrictEqual(cluster.statuses("a"), ["b alive", "c alive"])
   }, TIMEOUT_MS)
 })
