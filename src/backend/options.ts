@@ -15,7 +15,10 @@ export interface EngineOptions {
   readonly shutdownTimeout?: Duration.Input | undefined
   /** How long each step of a move may take before the move is undone. Default 10 seconds. */
   readonly handoffTimeout?: Duration.Input | undefined
-  /** How many processes move away from this node at a time. More is faster, but delays more callers. Default 64. */
+  /**
+   * How many processes move away from this node at a time. More is faster, but delays more callers.
+   * A node that leaves uses at least 64. Default 64.
+   */
   readonly concurrentMoves?: number | undefined
   /**
    * The largest state that can move or be merged, encoded, in bytes. With a larger one the move fails with
@@ -57,10 +60,10 @@ export interface EngineOptions {
    * How many ended names the cluster remembers while a node is dead, so that the node can't bring them back when it returns.
    * Each takes about 800 bytes on every node. Should be the same on all nodes. Default 100,000.
    *
-   * Each node has an equal share: one of four nodes exceeds the limit when a quarter of this number have ended on it. The cluster
-   * then forgets the node that has been dead the longest, without waiting for `forgetAfter`. It still waits between one and two
-   * times `tombAge`, less the more names there are, and at least half of the nodes must be alive. The event `Forgotten` reports
-   * it. If the forgotten node returns, it does what `onReturn` says.
+   * Each living node has an equal share: one of four nodes exceeds the limit when a quarter of this number have ended on it.
+   * The cluster then forgets the node that has been dead the longest, without waiting for `forgetAfter`. That node must have been
+   * dead for twice `tombAge`, which falls to one `tombAge` at twice the share. At least half of the nodes must be alive.
+   * The event `Forgotten` reports it. If the forgotten node returns, it does what `onReturn` says.
    */
   readonly maxTombs?: number | undefined
   /**
