@@ -29,7 +29,7 @@ export interface TestClusterOptions {
   readonly seed?: number
   /** Options of the nodes besides their ids. */
   readonly settings?: NodeSettings | ((id: string) => NodeSettings)
-  /** Where a node looks for others. Default: at every node that was ever named in this town. */
+  /** Where a node looks for others. Default: at every node that was ever named in this cluster. */
   readonly discovery?: (id: string) => Discovery.Discovery
   readonly weather?: VirtualNetwork.Weather
   /** Time within which nodes detect silent connections; with it they also use relays. Default: neither. */

@@ -75,7 +75,7 @@ class DiaryCluster extends TestCluster<Diaries, Client> {
     return this.stage.lines
   }
 
-  /** Casts waited for in vain, in this town. */
+  /** Casts waited for in vain, in this cluster. */
   get lost(): number {
     return countOf(lost) - this.#lostBefore
   }

@@ -257,7 +257,7 @@ export class Tellers {
     return this.until(`${names} are settled`, () => names.every((name) => !isInUse(this.ledger(name))), withinMs)
   }
 
-  /** Like `until` of the town, in larger steps: for conditions that take seconds. */
+  /** Like `until` of the cluster, in larger steps: for conditions that take seconds. */
   async until(what: string, holds: () => boolean, withinMs = 60_000): Promise<void> {
     for (const untilMs = this.cluster.nowMs + withinMs; !holds(); await this.cluster.pass(250)) {
       if (this.cluster.nowMs > untilMs) throw new Error(`not within ${withinMs} ms: ${what}`)

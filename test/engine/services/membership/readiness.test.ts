@@ -86,7 +86,7 @@ describe("the first check of a healthy node", { timeout: TIMEOUT_MS }, () => {
 
   it("needn't wait for the others with a layer of Observe", async () => {
     const app = thingsOf(new Stage())
-    // a town provides all services of a node
+    // a cluster provides all services of a node
     const cluster = await afterReturn({ ...app, layer: Layer.merge(app.layer, Observe.metrics) as typeof app.layer })
     assert.isTrue(cluster.look("c", isReady, false))
   })
