@@ -70,7 +70,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
       "web/middleware"
     )
   ],
-  cases: within("", "etcd/conformance", "postgres/conformance", "conformance/websocket", "engine/strict/sqlite"),
+  cases: within("", "etcd/conformance", "postgres/conformance", "conformance/websocket", "conformance/sqlite"),
   // with all files that are not listed
   shared: ["released/", "cluster/", "etcd/", "postgres/", ""],
   whole: [...within("", "repository/site", "sql/oldestRuntimes"), "package/"]

@@ -32,12 +32,12 @@ const good: Readonly<Record<string, string>> = {
   "test/a.test.ts": `import { it } from "vitest"\nit("works", () => { [1].values().drop(1) })`,
   "package.json": JSON.stringify({
     version: "1.0.0",
-    exports: { ".": "./mod.ts", "../gossip": "./adapters/gossip/mod.ts", "./package.json": "./package.json" },
+    exports: { ".": "./mod.ts", "./gossip": "./adapters/gossip/mod.ts", "./package.json": "./package.json" },
     dependencies: { ws: "^8.0.0" }
   }),
   "deno.json": JSON.stringify({
     version: "1.0.0",
-    exports: { ".": "./mod.ts", "../gossip": "./adapters/gossip/mod.ts" },
+    exports: { ".": "./mod.ts", "./gossip": "./adapters/gossip/mod.ts" },
     imports: { "@sworm/sworm": "./mod.ts", "@sworm/sworm/gossip": "./adapters/gossip/mod.ts", ws: "npm:ws@^8.0.0" }
   })
 }
@@ -150,7 +150,7 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   [
     "src doesn't import an adapter",
     "src/Sworm.ts",
-    `import "../../adapters/gossip/mod.ts"`,
+    `import "../adapters/gossip/mod.ts"`,
     "import adapters/gossip/mod.ts"
   ],
   ["src doesn't import the testing module", "src/Sworm.ts", `import "./testing/mod.ts"`, "import src/testing/mod.ts"],
@@ -226,7 +226,7 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   [
     "both manifests have the same subpaths",
     "deno.json",
-    good["deno.json"]!.replace(`"../gossip":`, `"./gossips":`),
+    good["deno.json"]!.replace(`"./gossip":`, `"./gossips":`),
     `export "./gossips"`
   ],
   [

@@ -318,7 +318,7 @@ describe("the docs", () => {
     const files = readdirSync(folder)
     const stored = Object.fromEntries(files.map((file) => [file, readFileSync(new URL(file, folder), "utf8")]))
     expect(stored).toEqual(drawPictures())
-    const pages = ["performance", "load"].map((name) => readFileSync(new URL(`../../${name}.md`, folder), "utf8"))
+    const pages = ["performance", "load"].map((name) => readFileSync(new URL(`../${name}.md`, folder), "utf8"))
       .join()
     expect(files.filter((file) => !pages.includes(`](./scale/${file})`))).toEqual([])
   })

@@ -29,13 +29,13 @@ describe("the links of the pages", () => {
 
   it("of the repository's pages lead to those of the site", () => {
     const text =
-      "[a](../../docs/start.md#x) [b](workers) [c](../examples) [d](https://a.b) [e](#f) [g](../docs/b/index.md)"
+      "[a](../docs/start.md#x) [b](workers) [c](../examples) [d](https://a.b) [e](#f) [g](../docs/b/index.md)"
     const made = asSitePage("examples/README.md", text, new Map([["examples/workers", "/project/examples/workers"]]))
     assert.strictEqual(made, "[a](/start#x) [b](/project/examples/workers) c [d](https://a.b) [e](#f) [g](/b/)")
   })
 
   it("from docs to the changelog lead to the site's copy, and others stay", () => {
-    const made = withProjectLinks("docs/a.md", "[a](../../CHANGELOG.md#x) [b](./start.md) ![c](./scale/c.svg)")
+    const made = withProjectLinks("docs/a.md", "[a](../CHANGELOG.md#x) [b](./start.md) ![c](./scale/c.svg)")
     assert.strictEqual(made, "[a](/project/changelog#x) [b](./start.md) ![c](./scale/c.svg)")
   })
 })

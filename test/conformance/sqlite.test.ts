@@ -6,8 +6,8 @@ import { Effect, Layer } from "effect"
 import { Node } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { type Conformance, VirtualNetwork } from "@sworm/sworm/testing"
-import { conformanceInRealTime } from "../../conformance/suite.ts"
-import { openStore } from "./sqlite.ts"
+import { conformanceInRealTime } from "./suite.ts"
+import { openStore } from "../engine/strict/sqlite.ts"
 
 const harness = Effect.gen(function* () {
   const folder = yield* Effect.acquireRelease(
