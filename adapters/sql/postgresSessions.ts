@@ -60,8 +60,8 @@ export const sendToPostgres = (
 
 /**
  * Unless `isConditional`, `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed,
- * and a transaction that is
- * given up can't arrive after the next one, and overwrite it.
+ * and a transaction that is given up can't arrive after the next one, and overwrite it. A conditional one is repeated if its
+ * connection is lost. The write of a record can then be refused because of itself, which its writer finds by reading it.
  */
 export const writeInPostgres = (
   reserve: SqlConnection.Acquirer,
@@ -84,7 +84,7 @@ export const writeInPostgres = (
 
 /**
  * Repeats `use` on another connection if its own turns out to be lost. That ends with `committing`: afterwards the outcome is
- * unknown, and a repeated conditional write would be refused because of itself.
+ * unknown.
  */
 const onLiveConnection = <A>(
   reserve: SqlConnection.Acquirer,

@@ -123,7 +123,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     if (rows === undefined || transactions === undefined || !sharing.canCache(process.type)) return undefined
     const { name, sworm } = process
     return {
-      isShared: sharing.isCached(process),
+      isShared: sharing.takesEntries(process),
       newId: () => rows.newId(),
       read: (query) => {
         const page = this.#pages.get(process.snapshots!.row.base?.head.id, query)

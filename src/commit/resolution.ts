@@ -43,7 +43,7 @@ export const resolutionOf = (
   const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&
     row.head.collections.size === 0
   if (hasEnded || isRepeated || cursor.isReset) return "replace"
-  const isCached = sharing.isCached(process)
+  const isCached = sharing.isCached(process) || (sharing.canCache(type) && row.head.collections.size > 0)
   if (isCached && cursor.hasOrigin) return "take"
   // the image may have come from a replica, by a merge, or from a node with another store
   if (cursor.isWriterOf(row) || ancestry.descendsFrom(row)) return "replace"

@@ -4,7 +4,8 @@ import type { HostedType, Message } from "../hosted/hosted.ts"
 import { reportMistake } from "../util/mistakes.ts"
 
 /** Warns of a field of the state that its schema lacks, and so drops. */
-export const checkFields = ({ name, state: { schema: struct } }: HostedType, state: unknown): void => {
+export const checkFields = ({ name, state: codec }: HostedType, state: unknown): void => {
+  const struct = (codec.versions?.all.at(-1) ?? codec).schema
   if (struct._tag !== "Objects" || struct.indexSignatures.length > 0 || struct.propertySignatures.length === 0) return
   const field = Object.keys(state as object).find((key) => !struct.propertySignatures.some((one) => one.name === key))
   if (field !== undefined) {

@@ -36,12 +36,17 @@ const inOrder = <A>(items: ReadonlyArray<A>, nameOf: (item: A) => string): Reado
 
 const settingsOfType = (
   of: ReadonlyArray<string>,
-  { declared: { args, protocol, state }, hasKeys, options }: HostedType
+  { declared: { args, protocol, state, versions }, hasKeys, options }: HostedType
 ): ReadonlyArray<Setting> => [
   ...optionsOf(options).map(([option, value]): Setting => ({ option, of, value })),
   ...hasKeys === true ? [{ option: "rememberKeys", of, value: millisText(options.rememberKeysMs) } as const] : [],
   { option: "args", of, value: shapeOf(args) },
-  { option: "state", of, value: shapeOf(state) },
+  // the first version is the one that all deployments have in common
+  {
+    option: "state",
+    of,
+    value: shapeOf(versions !== undefined && versions.steps.length > 1 ? versions.steps[0]!.schema : state)
+  },
   { option: "messages", of, value: protocol.map(({ _tag }) => _tag).sort() },
   ...inOrder(protocol, ({ _tag }) => _tag).flatMap((rpc) => settingsOfMessage([...of, rpc._tag], rpc))
 ]

@@ -187,7 +187,7 @@ export class Recall {
     const recovered = Effect.map(all, (gathered): Recovery => {
       const { failure, stored: row } = gathered
       // the replicas of a cached process only stand in for a row that is missing or damaged
-      const hasAll = isCached && row?.isComplete === true && row.head.version > 0
+      const hasAll = row?.isComplete === true && row.head.version > 0 && (isCached || row.head.collections.size > 0)
       const found = this.#combine(sworm, name, spec.type, gathered, held, anyway, hasAll && !anyway)
       const base = failure === undefined || failure.isDamaged === true
         ? this.#rows?.baseOf(slot, row ?? failure?.row)

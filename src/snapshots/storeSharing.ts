@@ -15,6 +15,8 @@ import { ROW_STORE_KEY } from "../protocol/wire/entries.ts"
 import type { RowStore } from "./rowStore.ts"
 import { collectionsOf } from "../hosted/collections.ts"
 import { contradicts, drawTicket, formatStoreLog, parseStoreLog, readStoreLog, type StoreLog } from "./storeLog.ts"
+import { lastWriteOf } from "../image/image.ts"
+import { isPending } from "../protocol/rules/collections.ts"
 
 const RETRY_MS = 5000
 
@@ -107,13 +109,20 @@ export class StoreSharing {
     return this.#rows !== undefined && options.snapshot?.everyMs === 0 && implementation?.resolveConflict === undefined
   }
 
-  /** No replica has the entries of collections, so their process relies on its row as soon as the present hosts share the store. */
+  /** No replica has the entries of collections, so their process relies on its row, whatever is known of the other hosts. */
   caches(sworm: string, type: HostedType, held: ReadonlyArray<Held> = []): boolean {
-    return this.canCache(type) &&
-      (this.isShared(sworm, held) || (collectionsOf(type.declared).size > 0 && this.#isSharedNow(sworm, [])))
+    return this.canCache(type) && (this.isShared(sworm, held) || collectionsOf(type.declared).size > 0)
   }
 
-  isCached({ snapshots, sworm, type }: LocalProcess): boolean {
-    return snapshots !== undefined && this.caches(sworm, type)
+  /** Answers for which a process has no room are entries, too. */
+  isCached(process: LocalProcess): boolean {
+    const { snapshots, sworm, type } = process
+    if (snapshots === undefined || !this.canCache(type)) return false
+    return this.caches(sworm, type) || (snapshots.row.collections?.size ?? 0) > 0 || isPending(lastWriteOf(process))
+  }
+
+  /** Whether all present hosts could read the entries that a process writes. */
+  takesEntries(process: LocalProcess): boolean {
+    return this.isCached(process) && this.#isSharedNow(process.sworm, [])
   }
 }

@@ -31,7 +31,7 @@ const valueOf = (text: string): unknown => {
 
 /** Files whose options are for the command, for tests, for requests to etcd, or for Sworm's own code. */
 const notOfThePage =
-  /^adapters\/(cli\/|etcd\/(memory|session|types)|server\/|sql\/copy\/)|^src\/(VirtualNetwork|(?!(backend|store)\/options)\w+\/)/
+  /^adapters\/(cli\/|etcd\/(memory|session|types)|internal\/|sql\/copy\/)|^src\/(VirtualNetwork|(?!(backend|strict)\/options)\w+\/)/
 
 /** Each interface of options, as its file and name. A new one is found without being listed anywhere. */
 const interfaces = ["src", "adapters"]

@@ -49,27 +49,28 @@ needing(withPostgres).describe("the stores in PostgreSQL", () => {
     }))
 
   logging(
-    "repeat a write whose session ends before its commit, and never one whose session ends later",
+    "repeat a write whose session ends before its commit, and later only a conditional one",
     () =>
       Effect.gen(function* () {
         const { administer, url } = yield* aDatabase()
-        const { names } = yield* storesOn(clientAt(url))
+        const { names, snapshots } = yield* storesOn(clientAt(url))
         yield* administer("create sequence attempts")
         yield* administer(`create function ending() returns trigger language plpgsql as $$ begin
         if nextval('attempts') = 1 then perform pg_terminate_backend(pg_backend_pid()), pg_sleep(10); end if;
         return null; end $$`)
-        const endOnce = (when: string) =>
+        const endOnce = (when: string, table = "sworm_names") =>
           Effect.forEach([
             "drop trigger if exists ending on sworm_names",
             "alter sequence attempts restart",
-            `create constraint trigger ending after insert on sworm_names initially ${when}
+            `create constraint trigger ending after insert on ${table} initially ${when}
             for each row execute function ending()`
           ], administer)
         yield* endOnce("immediate")
         assert.deepStrictEqual(yield* names.write([nameOf("a")]), [true])
         yield* endOnce("deferred")
-        assert.include((yield* Effect.flip(names.write([nameOf("b")]))).message, "terminating connection")
         assert.deepStrictEqual(yield* names.write([nameOf("b")]), [true])
+        yield* endOnce("deferred", "sworm_snapshots")
+        assert.include((yield* Effect.flip(snapshots.put("S", "c", ONE))).message, "terminating connection")
       })
   )
 })

@@ -49,6 +49,7 @@ const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Vari
   })
   const world = new Simulation.World({
     seed: 1,
+    transactions: true,
     node: (id, seeds, _, stores) =>
       Counters.layer.pipe(
         Layer.provide(live),
@@ -141,6 +142,20 @@ describe("a row", () => {
     world.crash("d")
     await pass(15_000)
     assert.deepStrictEqual([await call(holder, "Add"), await call(holder, "Count")], [6, 6])
+  })
+
+  it("wins over a replica that has a turn without its entries, while a new node has no ticket yet", async () => {
+    const { Counter, Counters, call, holder, others, pass, start, world } = await open({ hasCollection: true })
+    for (const node of [holder, "d"]) world.stores.change({ away: "refusing" }, { node, store: "snapshots" })
+    world.run(holder, Effect.flatMap(Counters, (counters) => counters.client(Counter, "x").Add()))
+    await pass(100)
+    start("d")
+    await pass(3000)
+    world.crash(holder)
+    await pass(10_000)
+    world.stores.heal()
+    await pass(10_000)
+    assert.deepStrictEqual([await call(others[0]!, "Get"), await call(others[0]!, "Count")], [5, 5])
   })
 
   it("that is damaged leaves its collections to the replica that replaces it", async () => {
