@@ -59,6 +59,22 @@ describe("versions", () => {
     same(await depot.run(reversible.read), both({ amount: 300 }))
   })
 
+  it("cause no warning while a field is renamed", async () => {
+    const Renamed = Schema.Struct({ euros: Schema.Finite })
+    const versions = Versions.from(V1).to(
+      Renamed,
+      ({ amount }) => ({ euros: amount }),
+      ({ euros }) => ({ amount: euros })
+    )
+    const renaming = release({ schema: Renamed, versions }, { euros: 0 })
+    const depot = await openDepot(first)
+    await depot.run(first.write({ amount: 2 }))
+    await depot.add(renaming, "b")
+    await depot.move("b")
+    await depot.run(Effect.andThen(renaming.write({ euros: 3 }), Effect.sleep("10 seconds")), "b")
+    assert.notMatch(depot.warnings("a") + depot.warnings("b"), /euros|amount/)
+  })
+
   it("apply in moves between two deployments", async () => {
     const depot = await openDepot(first)
     await depot.run(first.write({ amount: 2 }))
