@@ -21,6 +21,12 @@ const RETRY_MS = 100
 /** The longest pause before a strict backend's decision is awaited again. */
 const ACCEPT_PAUSE_MS = 1000
 
+const notStored = (ended: ReadonlyArray<EndedName>): Unavailable =>
+  new Unavailable({
+    operation: ended.length === 1 ? `unregister "${ended[0]![0]}"` : `unregister ${ended.length} names`,
+    detail: "they have ended, but no node could store that: they may come back when all nodes restart"
+  })
+
 export class StoredEnds {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -28,13 +34,21 @@ export class StoredEnds {
   constructor(core: Core, durable: DurableNames) {
     this.#core = core
     this.#durable = durable
-    core.parts.requests.answer(Method.keepEnds, ({ ended, sworm }) => Effect.isSuccess(this.#keep(sworm, ended)))
+    core.parts.requests.answer(Method.keepEnds, ({ ended, sworm }) => {
+      // a node that leaves finishes its writes, but begins none
+      const isRefused = !durable.keeps(sworm) && ended.some(([, registrations]) => registrations.length > 0)
+      return isRefused ? Exit.succeed(false) : Effect.isSuccess(this.#keep(sworm, ended))
+    })
   }
 
   /** Waits until the ends are durable, if the names of the sworm are. */
   kept(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> | undefined {
     if (this.#durable.keeps(sworm)) return this.#keep(sworm, ended)
-    if (this.#durable.keepers(sworm).length === 0) return undefined
+    // the last host may have left while it was writing the end
+    if (!this.#core.parts.directory.isStored(sworm)) {
+      return this.#durable.hasStore ? this.#keep(sworm, ended) : undefined
+    }
+    if (this.#durable.keepers(sworm).length === 0) return Effect.fail(notStored(ended))
     return Effect.forEach(inGroups(ended, MAX_NAMES), (batch) => this.#ask(sworm, batch), { discard: true })
   }
 
@@ -64,11 +78,7 @@ export class StoredEnds {
       // listeners learn of an end just before its tombstone is written
       yield* Effect.yieldNow
       if (authority !== undefined && !(yield* this.#isAccepted(sworm, name, epoch))) return undefined
-      const kept = this.kept(sworm, [[name, directory.view(sworm, name).tombed]])
-      if (kept === undefined && directory.isStored(sworm)) {
-        return yield* new Unavailable({ operation, detail: `no node that keeps the names of "${sworm}" is there` })
-      }
-      yield* kept ?? written
+      yield* this.kept(sworm, [[name, directory.view(sworm, name).tombed]]) ?? written
       if (authority !== undefined || !this.#durable.keeps(sworm)) return epoch
       const read = this.#durable.read(sworm, name)
       const record = yield* Effect.mapError(read, (detail) => new Unavailable({ operation, detail }))
@@ -107,9 +117,6 @@ export class StoredEnds {
         yield* Effect.sleep(RETRY_MS)
       }
     })
-    const operation = ended.length === 1 ? `unregister "${ended[0]![0]}"` : `unregister ${ended.length} names`
-    const detail = "they have ended, but no node could store that: they may come back when all nodes restart"
-    const orElse = () => Effect.fail(new Unavailable({ operation, detail }))
-    return Effect.timeoutOrElse(asked, { duration: CHANGE_TIMEOUT_MS, orElse })
+    return Effect.timeoutOrElse(asked, { duration: CHANGE_TIMEOUT_MS, orElse: () => Effect.fail(notStored(ended)) })
   }
 }
