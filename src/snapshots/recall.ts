@@ -85,6 +85,9 @@ export const isUndecodable = (found: Recollection): found is UndecodableSnapshot
 
 export const isUnread = (found: Recollection): found is UnreadStore => found !== undefined && "unread" in found
 
+const isRowOnly = (found: Recollection): boolean =>
+  found !== undefined && "continuity" in found && !found.isAheadOfStore
+
 /** The result of a search for the state of a name. */
 export interface Recovery {
   readonly found: Recollection
@@ -192,7 +195,8 @@ export class Recall {
       const base = failure === undefined || failure.isDamaged === true
         ? this.#rows?.baseOf(slot, row ?? failure?.row)
         : undefined
-      const recovery = { found, row, base, details: hasAll ? this.#newerDetails(slot, row) : undefined }
+      const isFromRow = row !== undefined && (hasAll || (isRowOnly(found) && !this.#sharing.isDivided(sworm)))
+      const recovery = { found, row, base, details: isFromRow ? this.#newerDetails(slot, row) : undefined }
       const plan = type?.options.snapshot
       if (failure === undefined || plan === undefined) return recovery
       if (failure.isDamaged === true) return { ...recovery, found: found ?? { undecodable: failure.detail } }

@@ -178,7 +178,7 @@ export class SnapshotMerger {
     change: (found: A, claim: Claim) => UndecodableSnapshot | undefined
   ): Effect.Effect<void> {
     const { name, sworm } = process
-    const { names, parts: { options, owner } } = this.#core
+    const { names, parts: { options } } = this.#core
     return process.freeze().pipe(
       Effect.andThen(find),
       Effect.map((found) => {

@@ -5,7 +5,7 @@
  * Only then is an `"eachCall"` process *cached*: its row has all that it has acknowledged, so it takes the row instead of merging
  * states, and needs no replicas.
  */
-import { Effect, Schedule } from "effect"
+import { Deferred, Effect, Schedule } from "effect"
 import type { HostedType } from "../hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -27,7 +27,8 @@ export class StoreSharing {
   /** The number of the newest ticket that was announced before the log was last read. */
   #expected = 0
   #isReading = false
-  #isAsked = false
+  /** Completes with the first attempt to draw a ticket. */
+  #attempted: Deferred.Deferred<void> | undefined
   /** Sworms that have had a host with another store. This store may lack its changes, also after it has left. */
   readonly #divided = new Set<string>()
   /** Lists of hosts that are known to share the store. */
@@ -41,14 +42,17 @@ export class StoreSharing {
   /** Announces a ticket; while the store is away, that goes on in the background. */
   readonly announce: Effect.Effect<void> = Effect.suspend(() => {
     const rows = this.#rows
-    if (rows === undefined || this.#isAsked) return Effect.void
-    this.#isAsked = true
+    if (rows === undefined) return Effect.void
+    if (this.#attempted !== undefined) return Deferred.await(this.#attempted)
+    const attempted = this.#attempted = Deferred.makeUnsafe<void>()
     const { fork, sections } = this.#core.parts
     const attempt = Effect.map(drawTicket(rows, rows.newId()), (log) => {
       this.#log = log
       sections.write(ROW_STORE_KEY, formatStoreLog({ ...log, tickets: log.tickets.slice(0, 1) }))
     })
-    return Effect.catch(attempt, () => Effect.sync(() => fork(Effect.eventually(Effect.delay(attempt, RETRY_MS)))))
+    const first = Effect.ensuring(attempt, Deferred.succeed(attempted, undefined))
+    fork(Effect.catch(first, () => Effect.eventually(Effect.delay(attempt, RETRY_MS))))
+    return Deferred.await(attempted)
   })
 
   /** Compares the stores of new hosts. */
@@ -59,6 +63,11 @@ export class StoreSharing {
   /** `held`: the claims of a name, whose nodes count although they may be dead. Earlier releases announce no ticket. */
   isShared(sworm: string, held: ReadonlyArray<Held> = []): boolean {
     return !this.#divided.has(sworm) && this.#isSharedNow(sworm, held)
+  }
+
+  /** Whether a host is known to have had another store. While tickets are missing, a sworm is neither shared nor divided. */
+  isDivided(sworm: string): boolean {
+    return this.#divided.has(sworm)
   }
 
   #isSharedNow(sworm: string, held: ReadonlyArray<Held>): boolean {

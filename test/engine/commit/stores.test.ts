@@ -1,7 +1,7 @@
 // Stores that are changed by hand, wrapped or not shared, and the processes that still need replicas or memory.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { Membership, SnapshotStore } from "@sworm/sworm"
+import { Membership, SnapshotStore, SwormError } from "@sworm/sworm"
 import { lookInside } from "../../../src/inspection/inside.ts"
 import { eitherWay, NAME, type Opened } from "./wallets.ts"
 
@@ -38,6 +38,23 @@ eitherWay((start, transactions) => {
     assert.deepStrictEqual([await keptBy(wallet), warnings(wallet)], [[], ""])
     wallet.world.crash(wallet.holder)
     await wallet.until(async () => (await wallet.coins(wallet.other)).join() === "1")
+  })
+
+  it("A node without a ticket takes the metadata of the row from which it continues", async () => {
+    const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
+    const { add, entry, holder, on, other, pass, until, world } = await start({
+      names: "memory",
+      store: (store) => ({ ...store, get: (sworm, name) => name === "store id" ? away : store.get(sworm, name) })
+    })
+    await add(holder, 1)
+    world.network.partition([holder], [other])
+    world.stores.change({ away: "refusing" }, { node: other })
+    await pass(10_000)
+    await on(holder, (all) => all.setMetadata(NAME, "changed"))
+    world.crash(holder)
+    world.stores.heal()
+    await until(async () => (await entry(other))!.ref.node === other)
+    assert.strictEqual((await entry(other))!.metadata, "changed")
   })
 
   it("A type that sets replicas has them, and they replace a missing row", async () => {

@@ -66,6 +66,13 @@ describe("a seed of the bank", () => {
     assert.deepStrictEqual((await simulate(earlierPlanOf(seed, nodes))).violations, [])
   }, TIMEOUT_MS)
 
+  it.each([
+    ["acknowledges no end that a leaving node could not store", 6093, 2],
+    ["keeps metadata when a node takes a name over right after its start", 6173, 3]
+  ])("%s", async (_, seed, nodes) => {
+    assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
+  }, TIMEOUT_MS)
+
   it.each([["reads", "Read"], ["transfers", "Transfer"]] as const)(
     "keeps the rest of its script without %s",
     (feature, tag) => {
