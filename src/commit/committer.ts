@@ -53,7 +53,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   readonly commit: (process: LocalProcess, taken: Taken) => Effect.Effect<CommitOutcome> = Effect.fnUntraced(
     { self: this },
     function* (this: Committer, process: LocalProcess, taken: Taken): Effect.fn.Return<CommitOutcome> {
-      const { core, replication, sends } = this.#parts
+      const { core, replication, sends, sharing } = this.#parts
       // 1. the mark of sends in the claim, so that no node drops them
       if (isInUse(taken.image.ledger) && !(yield* sends.mark(process))) return FAILED
 
@@ -79,7 +79,9 @@ export class Committer implements StorageOwner<LocalProcess> {
 
       // 5. the claim, which tells a failover where the snapshots are
       const list = (): boolean => replication.list(process, snapshot, replicas)
-      return (record === undefined ? list() : this.#records.follow(process, claim, taken, list)) ? STORED : FAILED
+      const isListed = record === undefined ? list() : this.#records.follow(process, claim, taken, list)
+      // a cached process must never go back behind its row, whose entries would stay
+      return isListed || sharing.isCached(process) ? STORED : FAILED
     }
   )
 
