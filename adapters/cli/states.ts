@@ -81,7 +81,8 @@ export const reset = Command.make(
   { ...common, ...named, dropState },
   reporting(function* ({ dropState, name, sworm }) {
     yield* post("/reset", { sworm: yield* swormOf(sworm, name), name, dropState })
-    return { json: { done: true }, text: good(`"${name}" runs${dropState ? ", from its args" : ""}`) }
+    const how = dropState ? ", from its args" : ". It has kept its state, if that was readable; --drop-state deletes it"
+    return { json: { done: true }, text: good(`"${name}" runs${how}`) }
   })
 ).pipe(
   Command.withDescription(

@@ -141,7 +141,9 @@ export const layerStore = (
       if (database._tag === "Sqlite" && existsSync(database.file)) return Sql.layerSqlite({ file: database.file })
       return yield* new InvalidInput({
         what: "option database of Setup",
-        detail: "there is no such file, and so nothing to read"
+        detail: database._tag === "Sqlite"
+          ? `there is no file "${database.file}"`
+          : "it needs the SQLite file or the PostgreSQL URL of the states to read"
       })
     })
   ).pipe(Layer.provide(Layer.succeed(MustExist)(true)))

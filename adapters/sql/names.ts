@@ -14,7 +14,7 @@ import {
 } from "./database.ts"
 import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { afterPrefix, areWritten, PLACE, placeOf, sortedByPlace, toAsciiJson, toBytes, toText } from "./text.ts"
+import { afterPrefix, areWritten, PLACE, sortedByPlace, toAsciiJson, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 

@@ -21,12 +21,22 @@ const applied = (
   }
 }
 
+const unknownVersion = (version: number, known: number): Exit.Exit<never, string> =>
+  Exit.fail(`it has version ${version}, and this program knows ${known}`)
+
+/** A schema without versions comes first, since it may accept an array that looks like a tag. */
+const decodeOnly = (codec: PlainCodec, data: unknown): Exit.Exit<unknown, unknown> => {
+  const decoded = codec.decode(data)
+  const version = decoded._tag === "Failure" ? untagVersion(data)[0] : 1
+  return version === 1 ? decoded : unknownVersion(version, 1)
+}
+
 export const versionedCodec = (
   schema: Schema.Top,
   versions: Pick<VersionList<unknown>, "steps"> | undefined
 ): PlainCodec => {
   const latest = plainCodec(schema)
-  if (versions === undefined) return latest
+  if (versions === undefined) return { ...latest, decode: (data) => decodeOnly(latest, data) }
   const { steps } = versions
   const all = [...steps.slice(0, -1).map((step) => plainCodec(step.schema)), latest]
   const written = steps.findLastIndex(({ down }) => down === undefined) + 1
@@ -42,7 +52,7 @@ export const versionedCodec = (
     decode: (data) => {
       const [version, value] = untagVersion(data)
       const decoded = all[version - 1]?.decode(value) ??
-        Exit.fail(`it has version ${version}, and this program knows ${all.length}`)
+        unknownVersion(version, all.length)
       if (decoded._tag === "Failure" || version === all.length) return decoded
       const raised = applied(steps.slice(version).map(({ up }) => up), decoded.value, `up from version ${version}`)
       // the types of the steps don't cover the checks of a schema

@@ -131,6 +131,10 @@ describe("versions", () => {
     assert.match(String(throwing.decode({ amount: 1 })), /up from version 1 has thrown: .*no rate/)
     assert.match(String(throwing.encode({ amount: 1 })), /down to version 1 has thrown: .*no way/)
     assert.match(String(throwing.decode(["~version", 3, {}])), /has version 3, and this program knows 2/)
+    assert.match(
+      String(versionedCodec(V1, undefined).decode(["~version", 2, {}])),
+      /version 2, and this program knows 1/
+    )
     assert.match(String(versionedCodec(V2, two).decode({ amount: 0.001 })), /from version 1 give an invalid value/)
   })
 })
