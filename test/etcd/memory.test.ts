@@ -6,24 +6,13 @@ import type { EtcdLimits } from "../../adapters/etcd/client.ts"
 import { EtcdClient } from "../../adapters/etcd/EtcdClient.ts"
 import * as Memory from "../../adapters/etcd/memory.ts"
 import { type Bed, brief, cases, fails, watching } from "./contract.ts"
-
-const STEPS_MAX = 5000
-
-/** Lets time pass until it is so. */
-const until = <E>(what: string, condition: Effect.Effect<boolean, E>): Effect.Effect<void, E> =>
-  Effect.gen(function* () {
-    for (let step = 0; step < STEPS_MAX; step++) {
-      if (yield* condition) return
-      yield* TestClock.adjust(20)
-    }
-    assert.fail(`Waited in vain until ${what}`)
-  })
+import { adjustUntil } from "../support/testClock.ts"
 
 /** Time passes for as long as it takes. */
 const passing = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E, Scope.Scope> =>
   Effect.gen(function* () {
     const fiber = yield* Effect.forkScoped(effect)
-    yield* until("it ends", Effect.sync(() => fiber.pollUnsafe() !== undefined))
+    yield* adjustUntil("it ends", Effect.sync(() => fiber.pollUnsafe() !== undefined))
     return yield* Fiber.join(fiber)
   })
 
@@ -182,7 +171,7 @@ describe("a watch during a fault", () => {
       const { client, memory } = yield* open({ name: "watcher", ...options })
       const other = yield* memory.client()
       const seen = yield* watching(client.watch({ prefix: "a" }))
-      yield* until("it is there", Effect.sync(() => seen.batches.length === 1))
+      yield* adjustUntil("it is there", Effect.sync(() => seen.batches.length === 1))
       return { memory, other, seen }
     })
 
@@ -204,7 +193,7 @@ describe("a watch during a fault", () => {
       for (const value of ["1", "2", "3"]) {
         yield* TestClock.adjust("35 seconds")
         yield* other.put("a", value)
-        yield* until("it sees", Effect.sync(() => seen.events().length === Number(value)))
+        yield* adjustUntil("it sees", Effect.sync(() => seen.events().length === Number(value)))
       }
       assert.deepStrictEqual(brief(seen.events(), ""), ["put a 1", "put a 2", "put a 3"])
     }))
@@ -227,7 +216,7 @@ describe("a watch during a fault", () => {
       const { revision } = yield* other.put("a", "2")
       yield* other.compact(revision)
       yield* memory.fault(undefined, { client: "watcher" })
-      yield* until("it fails", Effect.sync(() => seen.error() !== undefined))
+      yield* adjustUntil("it fails", Effect.sync(() => seen.error() !== undefined))
       assert.deepStrictEqual([seen.error()?.reason, seen.error()?.compactRevision], ["Compacted", revision])
     }))
 
@@ -237,7 +226,7 @@ describe("a watch during a fault", () => {
       const { revision } = yield* other.put("b", "not watched")
       for (let times = 0; times < 2; times++) {
         yield* memory.progress
-        yield* until("it is told", Effect.sync(() => seen.batches.length === 2))
+        yield* adjustUntil("it is told", Effect.sync(() => seen.batches.length === 2))
       }
       assert.deepStrictEqual(seen.batches[1], { revision, events: [] })
     }))
@@ -247,7 +236,7 @@ describe("a watch during a fault", () => {
       const { memory, other, seen } = yield* watched({ endpoints: two })
       yield* memory.fault("noLeader", { endpoint: "http://one" })
       yield* other.put("a", "1")
-      yield* until("it sees", Effect.sync(() => seen.events().length === 1))
+      yield* adjustUntil("it sees", Effect.sync(() => seen.events().length === 1))
     }))
 })
 

@@ -84,6 +84,16 @@ eitherWay((start, transactions) => {
     await until(async () => (await traces()).length === 0)
   })
 
+  it("An end that a kill has kept out of the record holds after seven days", async () => {
+    const { add, coins, inRun, killedAt, pass, row, world } = await start(ALONE)
+    await add("a", 1)
+    await killedAt(2, () => inRun("a", "stop"))
+    assert.isTrue(isEndedRow(await row()))
+    world.start("a", []).machine.jump(8 * 24 * HOUR_MS)
+    await pass(120_000)
+    await expect(coins("a")).rejects.toThrow(/NotRegistered/)
+  })
+
   it.each([false, true])(
     "An ended row goes after seven days, only with transactions (registered again: %s)",
     async (isBack) => {

@@ -5,6 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Memory, Placement, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
+import { until } from "../support.ts"
 
 const Pin = Process.make("Pin", {
   state: Schema.Int,
@@ -31,11 +32,6 @@ const start = (network: VirtualNetwork.VirtualNetwork, id: string, seeds: Readon
     )
     return { pins: Context.get(context, Pins), stop: Scope.close(scope, yield* Effect.exit(Effect.void)) }
   })
-
-const until = <E>(what: string, condition: Effect.Effect<boolean, E>) =>
-  Effect.gen(function* () {
-    while (!(yield* condition)) yield* Effect.sleep(10)
-  }).pipe(Effect.timeoutOrElse({ duration: "20 seconds", orElse: () => Effect.die(new Error(`never: ${what}`)) }))
 
 const WINDOW_MS = 2000
 /** Nodes that probe, compare, and ask again with growing waits stay far below; a loop without waits does not. */

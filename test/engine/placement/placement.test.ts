@@ -5,6 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Memory, Placement, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
+import { until } from "../support.ts"
 
 const Unit = Process.make("Unit", {
   args: { start: Schema.Int },
@@ -35,11 +36,6 @@ const units = (placement: Placement.Placement, redistribution: "active" | "passi
 }
 
 type Sworms = ReturnType<typeof units>
-
-const until = <E>(what: string, condition: Effect.Effect<boolean, E>) =>
-  Effect.gen(function* () {
-    while (!(yield* condition)) yield* Effect.sleep(10)
-  }).pipe(Effect.timeoutOrElse({ duration: "20 seconds", orElse: () => Effect.die(new Error(`never: ${what}`)) }))
 
 interface Options {
   readonly id: string

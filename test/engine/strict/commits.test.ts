@@ -22,22 +22,13 @@ import type { Step, StoreError } from "../../../src/strict/sharedStore.ts"
 import { hash32 } from "../../../src/protocol/rules/hash.ts"
 import { sectionId } from "../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../src/protocol/rules/replica.ts"
+import { adjustUntil } from "../../support/testClock.ts"
 
 const SELF = sectionId("a", 1)
 const OTHER = sectionId("b", 1)
-const STEPS_MAX = 5000
 
 const layout = new Layout("p/")
 const keyOf = (name: string): string => `nThings\n${name}`
-
-const until = <E>(what: string, condition: Effect.Effect<boolean, E>): Effect.Effect<void, E> =>
-  Effect.gen(function* () {
-    for (let step = 0; step < STEPS_MAX; step++) {
-      if (yield* condition) return
-      yield* TestClock.adjust(20)
-    }
-    assert.fail(`Waited in vain until ${what}`)
-  })
 
 const member = (id: string): Uint8Array =>
   encodeMember({
@@ -140,7 +131,7 @@ const open = ({ drives = true, watches = true } = {}): Effect.Effect<Bed, EtcdEr
           ...change
         }),
       settled: (count) =>
-        until(`${count} changes are settled`, Effect.sync(() => told.done.length + told.refused.length >= count)),
+        adjustUntil(`${count} changes are settled`, Effect.sync(() => told.done.length + told.refused.length >= count)),
       recordOf: (name) =>
         Effect.map(other.get(layout.name(keyOf(name))), (kv) => kv === undefined ? undefined : decodeName(kv.value))
     }
@@ -180,7 +171,7 @@ describe("commits to the store", () => {
       yield* Effect.forkScoped(bed.commits.drive)
       yield* bed.settled(ids.length)
       assert.deepStrictEqual(bed.told, { done: ids, refused: [], epochs: new Map() })
-      yield* until("the last version is told of", Effect.sync(() => versions.at(-1) === 60))
+      yield* adjustUntil("the last version is told of", Effect.sync(() => versions.at(-1) === 60))
       assert.deepStrictEqual(versions, [...new Set(versions)].sort((a, b) => Number(a) - Number(b)))
       for (const id of ids) {
         const [key, last] = Number(id) % 3 === 2 ? [id, String(Number(id) + 1)] : [id, id]
@@ -283,7 +274,7 @@ describe("commits to the store", () => {
         bed.add(name, { requests: [hold(name)] })
       }
       yield* Effect.forkScoped(bed.commits.drive)
-      yield* until("it could not look", Effect.sync(() => bed.troubles.length > 2))
+      yield* adjustUntil("it could not look", Effect.sync(() => bed.troubles.length > 2))
       yield* bed.memory.fault(undefined, { client: "own" })
       yield* bed.settled(2)
       assert.deepStrictEqual(bed.told.done, ["x", "y"])
@@ -307,7 +298,7 @@ describe("commits to the store", () => {
         const { settled, troubles } = { settled: bed.told.done.length, troubles: bed.troubles.length }
         yield* bed.memory.fault("answerLost", { client: "own" })
         bed.add(id, { requests: [[keyOf("x"), wish]] })
-        yield* until("the answer is lost", Effect.sync(() => bed.troubles.length > troubles))
+        yield* adjustUntil("the answer is lost", Effect.sync(() => bed.troubles.length > troubles))
         yield* bed.memory.fault(undefined, { client: "own" })
         yield* bed.settled(settled + 1)
         return yield* bed.other.get(layout.name(keyOf("x")))
@@ -320,7 +311,7 @@ describe("commits to the store", () => {
       assert.strictEqual(given?.version, 2)
       // the other node passes the name back, so that this one can free it
       const { revision } = yield* bed.other.put(layout.name(keyOf("x")), encodeName(held(SELF, 9)))
-      yield* until("it is told of that", Effect.sync(() => bed.mirror.applied >= revision))
+      yield* adjustUntil("it is told of that", Effect.sync(() => bed.mirror.applied >= revision))
       assert.isUndefined(yield* lose("free", { _tag: "Free" }))
       assert.deepStrictEqual(bed.told.done, ["hold", "pass", "free"])
       // writes that may have succeeded, and look-ups
@@ -352,10 +343,10 @@ describe("commits to the store", () => {
         const before = bed.troubles.length
         yield* bed.memory.fault(fault, { client: "own" })
         bed.add(fault, { requests: [hold(fault)] })
-        yield* until(`${fault} is told`, Effect.sync(() => bed.troubles.length > before + 3))
+        yield* adjustUntil(`${fault} is told`, Effect.sync(() => bed.troubles.length > before + 3))
         assert.notInclude(bed.told.done, fault)
         yield* bed.memory.fault(undefined, { client: "own" })
-        yield* until(`${fault} is over`, Effect.sync(() => bed.told.done.includes(fault)))
+        yield* adjustUntil(`${fault} is over`, Effect.sync(() => bed.told.done.includes(fault)))
       }
       assert.sameMembers([...new Set(bed.troubles.map(({ reason }) => reason))], [
         "Unreachable",
@@ -371,7 +362,7 @@ describe("commits to the store", () => {
       const bed = yield* open()
       bed.add("news", { writes: [{ put: layout.member(SELF), value: member("a"), options: { lease: "12345" } }] })
       bed.add("after", { requests: [hold("x")] })
-      yield* until("the stay is over", Effect.sync(() => bed.counts.lost === 1))
+      yield* adjustUntil("the stay is over", Effect.sync(() => bed.counts.lost === 1))
       assert.deepStrictEqual(bed.troubles.map(({ reason }) => reason), ["LeaseNotFound"])
       yield* TestClock.adjust(60_000)
       assert.deepStrictEqual(bed.told.done, [])
@@ -386,7 +377,7 @@ describe("commits to the store", () => {
         yield* bed.other.deleteRange({ key: layout.member(SELF) })
         if (returns) yield* bed.other.put(layout.member(SELF), member("a"))
         bed.add("x", { requests: [hold("x")], writes: writesOf("x", 1) })
-        yield* until("the stay is over", Effect.sync(() => bed.counts.lost === 1))
+        yield* adjustUntil("the stay is over", Effect.sync(() => bed.counts.lost === 1))
         assert.isUndefined(yield* bed.recordOf("x"))
         assert.isUndefined(yield* bed.other.get(layout.version(SELF)))
         assert.deepStrictEqual([...bed.told.done, ...bed.told.refused], [])

@@ -5,6 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Memory, Process, type Registry, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
+import { until } from "../support.ts"
 
 const Tally = Process.make("Tally", { state: Schema.Int, protocol: [Rpc.make("Get", { success: Schema.Int })] })
 // passive, so that the surviving copy stays and nothing else changes its claim
@@ -33,11 +34,6 @@ const start = (network: VirtualNetwork.VirtualNetwork, id: string, seeds: Readon
         )
     })
   )
-
-const until = <E>(what: string, condition: Effect.Effect<boolean, E>) =>
-  Effect.gen(function* () {
-    while (!(yield* condition)) yield* Effect.sleep(10)
-  }).pipe(Effect.timeoutOrElse({ duration: "20 seconds", orElse: () => Effect.die(new Error(`never: ${what}`)) }))
 
 const collect = <A>(stream: Stream.Stream<A>) =>
   Effect.gen(function* () {

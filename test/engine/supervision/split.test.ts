@@ -5,6 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Memory, Process, Supervisor, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
+import { until } from "../support.ts"
 
 const Tally = Process.make("Tally", {
   state: Schema.Int,
@@ -70,11 +71,6 @@ const node = (id: string, seeds: ReadonlyArray<string>) =>
       }
     }
   )
-
-const until = <E>(what: string, condition: Effect.Effect<boolean, E>) =>
-  Effect.gen(function* () {
-    while (!(yield* condition)) yield* Effect.sleep(10)
-  }).pipe(Effect.timeoutOrElse({ duration: "20 seconds", orElse: () => Effect.die(new Error(`never: ${what}`)) }))
 
 const run = (options: VirtualNetwork.NetworkOptions) =>
   Effect.gen(function* () {
