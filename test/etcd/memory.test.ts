@@ -28,7 +28,7 @@ const bedOf = (memory: Memory.EtcdMemory): Bed => ({
   client: (options) => memory.client(options),
   restart: memory.disconnect,
   away: (meanwhile) => Effect.ensuring(Effect.andThen(memory.fault("unreachable"), meanwhile), memory.fault(undefined)),
-  until
+  until: adjustUntil
 })
 
 describe("the in-memory etcd keeps the client's contract", () => {
