@@ -271,6 +271,8 @@ export class InboundStreams {
     const inbound = this.#streams.get(seq)
     // rejects chunks of an unknown stream with a frame that is never answered: two nodes could answer each other for ever
     if (inbound === undefined) return this.#send(from, [CANCEL, seq])
+    // a call that was repeated after a failover may stream from both copies of its process: the first one is read
+    if (inbound.received > 0 && from !== inbound.holder) return this.#send(from, [CANCEL, seq])
     inbound.holder = from
     // ignores what comes after the end, from a holder that has forgotten it
     if (inbound.end !== undefined && index >= inbound.received) return

@@ -125,6 +125,18 @@ const numbers = (count: number, chunk: number): Stream.Stream<number> =>
   Stream.rechunk(Stream.fromIterable(range(count)), chunk)
 
 describe("streams between nodes", () => {
+  it.effect("are read from the first of two copies, and cancelled at the other", () =>
+    Effect.gen(function* () {
+      const toOther: Array<Frame> = []
+      const inbound = new InboundStreams((to, frame) => void (to === HOLDER || toOther.push(frame)))
+      inbound.open(1, "p", message)
+      inbound.chunk(HOLDER, 1, 0, [1])
+      inbound.chunk("other", 1, 1, [20])
+      inbound.chunk(HOLDER, 1, 1, [2])
+      assert.deepStrictEqual(yield* Stream.runCollect(Stream.take(inbound.read(1), 2)), [1, 2])
+      assert.deepStrictEqual(toOther, [[CANCEL, 1]])
+    }))
+
   const networks: ReadonlyArray<readonly [string, Faults]> = [
     ["over a reliable network", {}],
     ["over a network that loses a few frames", { lost: 0.05 }],
