@@ -209,7 +209,7 @@ export class StoreAuthority implements Authority {
       return this.#parts.declines(name, left, Math.max(record.epoch, left.epoch + 1))
     }
     // without a claim nobody knows what to start: the registration has ended
-    const isOver = record.isNew || this.#parts.sections.claimsOf(name).length === 0
+    const isOver = record.isNew || !this.#parts.sections.isClaimed(name)
     this.#parts.commits.add({
       requests: [[name, isOver ? { _tag: "Free" } : { _tag: "Pass", to: "", epoch: record.epoch }]],
       writes: [],
@@ -252,13 +252,13 @@ export class StoreAuthority implements Authority {
 
   /**
    * Whether a name has neither an owner nor a claim, and would count as registered for ever. That is left of an end which the
-   * store has refused because another node had just acquired the name.
+   * store has refused because another node had just acquired the name, or which that node has not lived to see.
    */
   #isOrphan(name: string): boolean {
     const { mirror, sections } = this.#parts
     const known = mirror.names.get(name)
     if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
-    return mirror.applied >= known.revision && this.#isUnused(name) && sections.claimsOf(name).length === 0
+    return mirror.applied >= known.revision && this.#isUnused(name) && !sections.isClaimed(name)
   }
 
   admits(process: LocalProcess, epoch: number): boolean {

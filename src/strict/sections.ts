@@ -6,7 +6,7 @@
  * refused: the entry returns to what was accepted last, and the process stops.
  */
 import { Effect } from "effect"
-import { type Claim, type Held, type NameEntry, supersedes } from "../protocol/rules/claims.ts"
+import { type Claim, type Held, includesAll, type NameEntry, supersedes } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Replica } from "../protocol/rules/replica.ts"
@@ -351,6 +351,16 @@ export class StoreSections implements Contract {
       const claim = (this.replica.get(section, key) as NameEntry | undefined)?.claim
       return claim === undefined ? [] : [{ section, claim }]
     })
+  }
+
+  /** Whether a name has a claim that no tombstone in the store has ended. */
+  isClaimed(key: string): boolean {
+    const { replica } = this
+    const ended = [...replica.sections()].flatMap((section) => {
+      const entry = section === replica.own ? this.#accepted.get(key) : replica.get(section, key)
+      return (entry as NameEntry | undefined)?.tombstone?.registrations ?? []
+    })
+    return this.claimsOf(key).some(({ claim }) => !includesAll(ended, claim.registrations))
   }
 
   // ---- state of the whole cluster
