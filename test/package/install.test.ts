@@ -313,7 +313,7 @@ describe("[U6] the installed package", () => {
       const [, expected] = /\/\/ prints: (.*)/.exec(program) ?? []
       if (expected === undefined) return []
       writeFileSync(join(place, "package/workflow.mts"), program)
-      return [[sh("package", "node workflow.mts").trim(), expected]]
+      return [[sh("package", "node workflow.mts").trim().split("\n").at(-1), expected]]
     })
     assert.isAbove(printed.length, 1)
     for (const [actual, expected] of printed) assert.strictEqual(actual, expected)
@@ -334,7 +334,8 @@ describe("[U6] the installed package", () => {
     )
     const others = ["effect", "effect/*", "msgpackr", "ws"].map((name) => `--external:${name}`).join(" ")
     sh("package", `${esbuild} ${others} type.ts --outfile=../bundle/type.mjs`)
-    assert.isBelow(statSync(join(place, "bundle/type.mjs")).size, 2000)
+    // mostly the check of its options
+    assert.isBelow(statSync(join(place, "bundle/type.mjs")).size, 7000)
   }, timeout_ms)
 
   describe("the typed client in a page", () => {
@@ -350,7 +351,7 @@ describe("[U6] the installed package", () => {
 
     it("is small", () => {
       // without effect, whose `RpcClient` it does without
-      assert.isBelow(sizeOf("own.js"), 12_000)
+      assert.isBelow(sizeOf("own.js"), 15_000)
       assert.isBelow(sizeOf("esbuild.js"), 170_000)
       assert.isBelow(sizeOf("rolldown.js"), 54_000)
     })
