@@ -157,9 +157,9 @@ export class OutdatedCopies {
       Effect.suspend(() => this.#withLatestClaim(copy)),
       (latest) => Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raise(latest))
     ))
-    // a copy that is in the registry is merged by conflict resolution
-    const isMet = directory.view(sworm, name).claims.some(({ section }) =>
-      section !== node.section && !directory.isGone(section)
+    // a copy that is in the registry is merged by conflict resolution. A released claim is none, and stays while a member is dead
+    const isMet = directory.view(sworm, name).claims.some(({ claim: { mode }, section }) =>
+      section !== node.section && mode !== "released" && !directory.isGone(section)
     )
     if (isMet) return Effect.void
     if (authority !== undefined || isClusterWhole(this.#core.parts.members)) return overtake

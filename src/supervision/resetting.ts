@@ -12,6 +12,7 @@ import type { GivenUps } from "./givenUp.ts"
 import type { Takeovers } from "./takeover.ts"
 import { erase } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 
 /** How long `reset` waits for the process to run. */
 const START_TIMEOUT_MS = 30_000
@@ -37,6 +38,8 @@ type Resumed = ReplyOf<typeof Method.reset>
 
 export class Resetting {
   readonly #parts: ResetParts
+  /** The number of resets that wait for the commit of a process. */
+  readonly #waiting = new WeakMap<LocalProcess, number>()
 
   constructor(parts: ResetParts) {
     this.#parts = parts
@@ -138,13 +141,18 @@ export class Resetting {
     if (snapshots === undefined) return "restarts"
     // the order also drops a stored state that the process has yet to read
     snapshots.row.isReset = true
+    const count = (more: number): void => {
+      this.#waiting.set(process, (this.#waiting.get(process) ?? 0) + more)
+      if (this.#waiting.get(process) === 0) snapshots.row.isReset = false
+    }
+    count(1)
     const isStored = (): boolean => {
       snapshots.schedule(0)
       return snapshots.isStored
     }
     const stored = yield* Effect.repeat(Effect.sleep(LOOK_MS), { until: isStored }).pipe(
       Effect.timeoutOption(STORE_TIMEOUT_MS),
-      Effect.ensuring(Effect.sync(() => snapshots.row.isReset = false))
+      Effect.ensuring(Effect.sync(() => count(-1)))
     )
     return stored._tag === "Some" ? "restarts" : "not stored"
   })
