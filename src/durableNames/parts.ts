@@ -17,14 +17,14 @@ export interface DurableParts {
 export const makeDurable = (
   core: Core,
   store: NameStore | undefined,
-  { recall, sharing }: Pick<SnapshotParts, "recall" | "sharing">
+  { recall, rows, sharing }: Pick<SnapshotParts, "recall" | "rows" | "sharing">
 ): DurableParts => {
   const durable = new DurableNames(core, store)
   const waking = new Waking(core, durable, recall)
   return {
     durable,
     waking,
-    storedEnds: new StoredEnds(core, durable),
+    storedEnds: new StoredEnds(core, durable, { rows, sharing }),
     leavingMemory: new LeavingMemory(core, durable, sharing)
   }
 }

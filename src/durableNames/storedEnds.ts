@@ -2,7 +2,7 @@
  * Makes ends durable before `unregister` answers: otherwise the names would come back with the next cluster. Nodes that
  * don't host the sworm ask one that does.
  */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Schedule } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { CHANGE_TIMEOUT_MS, tryAsk } from "../node/attempts.ts"
@@ -11,6 +11,12 @@ import { Method } from "../requests/table.ts"
 import { Unavailable } from "../SwormError.ts"
 import { inGroups } from "../util/slices.ts"
 import type { DurableNames } from "./durableNames.ts"
+import { areEnded } from "../protocol/rules/durableNames.ts"
+import { isOfRegistration } from "../protocol/rules/rows.ts"
+import { isClusterWhole } from "../snapshots/formerHolders.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+import { erase } from "../snapshots/rowEnds.ts"
+import { orMissing } from "../snapshots/storeRequests.ts"
 
 /** A name with the registrations that have ended. */
 export type EndedName = readonly [name: string, registrations: ReadonlyArray<RegistrationId>]
@@ -18,8 +24,12 @@ export type EndedName = readonly [name: string, registrations: ReadonlyArray<Reg
 /** Names in one request, each with at most a few registrations. */
 const MAX_NAMES = 500
 const RETRY_MS = 100
+const ERASE_RETRIES = 10
 /** The longest pause before a strict backend's decision is awaited again. */
 const ACCEPT_PAUSE_MS = 1000
+
+const NOT_ERASED =
+  "it has ended, but the snapshot store has not taken that yet: until it does, a copy behind a network partition may answer calls"
 
 const notStored = (ended: ReadonlyArray<EndedName>): Unavailable =>
   new Unavailable({
@@ -30,8 +40,10 @@ const notStored = (ended: ReadonlyArray<EndedName>): Unavailable =>
 export class StoredEnds {
   readonly #core: Core
   readonly #durable: DurableNames
+  readonly #snapshots: Pick<SnapshotParts, "rows" | "sharing">
 
-  constructor(core: Core, durable: DurableNames) {
+  constructor(core: Core, durable: DurableNames, snapshots: Pick<SnapshotParts, "rows" | "sharing">) {
+    this.#snapshots = snapshots
     this.#core = core
     this.#durable = durable
     core.parts.requests.answer(Method.keepEnds, ({ ended, sworm }) => {
@@ -103,8 +115,30 @@ export class StoredEnds {
     return Effect.suspend(() => {
       for (const [name, registrations] of ended) this.#durable.ended(sworm, name, registrations, 0)
       const settled = ended.map(([name]) => this.#durable.settled(sworm, name, `unregister "${name}"`))
-      return Effect.all(settled, { concurrency: "unbounded", discard: true })
+      const written = Effect.all(settled, { concurrency: "unbounded", discard: true })
+      return Effect.flatMap(written, () => this.#fenceCopies(sworm, ended))
     })
+  }
+
+  /** A copy behind a partition acknowledges calls until its row has the end, whatever the record says. */
+  #fenceCopies(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
+    const { authority, members, processes } = this.#core.parts
+    const { rows, sharing } = this.#snapshots
+    if (rows === undefined || authority !== undefined || isClusterWhole(members)) return Effect.void
+    if (![...processes.hosted(sworm)?.types.values() ?? []].some((type) => sharing.canCache(type))) return Effect.void
+    const fence = ([name, registrations]: EndedName) =>
+      orMissing(rows.read({ sworm, name })).pipe(
+        Effect.flatMap((row) =>
+          row !== undefined && isOfRegistration(row, registrations) && areEnded(row.head.registrations, registrations)
+            ? erase(this.#core, rows, { sworm, name }, { registrations: row.head.registrations, epoch: 0 })
+            : Effect.undefined
+        ),
+        Effect.retry({ times: ERASE_RETRIES, schedule: Schedule.spaced(RETRY_MS) }),
+        Effect.timeout(CHANGE_TIMEOUT_MS),
+        Effect.mapError(() => new Unavailable({ operation: `unregister "${name}"`, detail: NOT_ERASED }))
+      )
+    const all = ended.filter(([, registrations]) => registrations.length > 0)
+    return Effect.forEach(all, fence, { concurrency: MAX_NAMES, discard: true })
   }
 
   /** Asks one host after the other, for a limited time. */

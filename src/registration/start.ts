@@ -18,7 +18,7 @@ import type { Registered, Registration } from "../requests/messages/registration
 import { Method } from "../requests/table.ts"
 import type { DurableNames } from "../durableNames/durableNames.ts"
 import type { Waking } from "../durableNames/waking.ts"
-import type { RowEnd } from "../protocol/rules/rows.ts"
+import { joinedRegistrations, type RowEnd } from "../protocol/rules/rows.ts"
 
 /** A registrar's request to start a process, or to claim an adopted name. */
 export interface StartCommand {
@@ -210,10 +210,11 @@ export class Starter {
     const continued = stored?.mayRunElsewhere === true && stored.recalled?.isComplete === true
       ? stored.recalled
       : undefined
+    const isJoined = continued !== undefined && process?.snapshots?.storage.storesOrders(process) === true
     const claim: Claim = {
       epoch,
       start,
-      registrations: [reg],
+      registrations: isJoined ? joinedRegistrations(stored!.base.head, reg) : [reg],
       mode: process === undefined ? "adopted" : "live",
       merged: NONE,
       continuity: continued?.continuity ?? stamps.next(atMs),

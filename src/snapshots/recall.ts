@@ -32,6 +32,7 @@ import {
   type ClaimDetails,
   isEndedRow,
   isOfRegistration,
+  isTombed,
   type ProcessRow,
   type RowEnd,
   type RowHead
@@ -281,11 +282,10 @@ export class Recall {
       const found = yield* ahead !== undefined && this.#isCached(sworm, spec) ? ahead : rows.load(process)
       const afresh: StoredState = { epoch: found?.epoch ?? 0, recalled: undefined, base: rows.baseOf(process, found) }
       if (found === undefined || isEndedRow(found)) return afresh
-      const { endedEpoch, endReason } = this.#core.parts.directory.view(sworm, name)
       // its removal has failed, and a failover would take it for the state of this registration once the tombstone is gone
       const isOver = storedEnd !== undefined &&
         (found.head.version === 0 ? found.epoch <= storedEnd.epoch : isOfRegistration(found, storedEnd.registrations))
-      if (isOver || (endReason !== "GivenUp" && found.epoch <= endedEpoch)) {
+      if (isOver || isTombed(found, this.#core.parts.directory.view(sworm, name))) {
         const end = { registrations: found.head.registrations, epoch: found.epoch }
         return { ...afresh, base: (yield* erase(this.#core, rows, process, end, afresh.base)) ?? afresh.base }
       }
@@ -330,11 +330,11 @@ export class Recall {
     hasRowAll = false
   ): Recalled | UndecodableSnapshot | undefined {
     const { directory, wallMs } = this.#core.parts
-    const { endedEpoch, endReason } = directory.view(sworm, name)
+    const view = directory.view(sworm, name)
     // only an explicit command deletes a stored state: neither a restart limit, nor a late end of an earlier registration
     const isLiving = (one: Snapshot): boolean => held.some(({ claim }) => claim.continuity === one.continuity)
     const isValid = (one: Snapshot): boolean =>
-      one.epoch > endedEpoch || (one === stored && (endReason === "GivenUp" || isLiving(one)))
+      one === stored ? !isTombed(stored, view) || isLiving(one) : one.epoch > view.endedEpoch
     const usable = lineages(found.filter((one) => isValid(one) && one.type === type))
     const hosted = this.#typeOf(sworm, type)
     if (hosted === undefined) return undefined

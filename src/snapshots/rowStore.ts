@@ -32,10 +32,13 @@ import { keyOf } from "../util/keyOf.ts"
 import { orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
 import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
+import { withGrace } from "../util/timeLimit.ts"
 
 /** How often a row is read, if others replace it meanwhile. */
 const READS = 3
 const CONCURRENCY = { concurrency: 16 }
+/** How long a commit with items goes on when its process or its node ends. */
+const GRACE_MS = 1000
 const NONE: ReadonlyArray<never> = []
 
 export interface RowChange {
@@ -206,7 +209,11 @@ export class RowStore {
     const { transactions } = this
     const garbage = base.head.garbage.length === 0 ? change.unused : union(base.head.garbage, change.unused)
     const head = { ...change.head, version: over.version, garbage: transactions === undefined ? garbage : NONE }
-    if (transactions === undefined) return this.requests.unlessRefused(this.#commitInSteps(process, over, change, head))
+    if (transactions === undefined) {
+      const steps = this.#commitInSteps(process, over, change, head)
+      // an item whose row doesn't follow would stay for ever
+      return this.requests.unlessRefused(change.items.length > 0 ? withGrace(steps, GRACE_MS) : steps)
+    }
     const written = this.#write(process, change, () =>
       transactions.commit({
         sworm: process.sworm,

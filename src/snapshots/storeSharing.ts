@@ -18,7 +18,9 @@ import { contradicts, drawTicket, formatStoreLog, parseStoreLog, readStoreLog, t
 import { lastWriteOf } from "../image/image.ts"
 import { isPending } from "../protocol/rules/collections.ts"
 
-const RETRY_MS = 5000
+const RETRY_MS = 1000
+/** Announced while the store is away. It counts as valid, or a start during an outage would weaken the guarantees on all nodes. */
+const PENDING = ""
 
 export class StoreSharing {
   readonly #core: Core
@@ -50,7 +52,10 @@ export class StoreSharing {
       this.#log = log
       sections.write(ROW_STORE_KEY, formatStoreLog({ ...log, tickets: log.tickets.slice(0, 1) }))
     })
-    const first = Effect.ensuring(attempt, Deferred.succeed(attempted, undefined))
+    const first = attempt.pipe(
+      Effect.tapError(() => Effect.sync(() => sections.write(ROW_STORE_KEY, PENDING))),
+      Effect.ensuring(Deferred.succeed(attempted, undefined))
+    )
     fork(Effect.catch(first, () => Effect.eventually(Effect.delay(attempt, RETRY_MS))))
     return Deferred.await(attempted)
   })
@@ -74,14 +79,21 @@ export class StoreSharing {
     if (this.#log === undefined) return false
     const hosts = this.#core.hosts.of(sworm)
     if (!this.#sharing.has(hosts) && !this.#areSharing(sworm, hosts)) return false
-    this.#sharing.add(hosts)
+    if (!this.#sharing.has(hosts) && hosts.every(({ section }) => this.#ticketOf(section) !== PENDING)) {
+      this.#sharing.add(hosts)
+    }
     return held.length === 0 || this.#areSharing(sworm, held)
   }
 
-  #areSharing(sworm: string, nodes: ReadonlyArray<{ readonly section: SectionId }>): boolean {
+  #ticketOf(section: SectionId): unknown {
+    return this.#core.parts.sections.replica.get(section, ROW_STORE_KEY)
+  }
+
+  #areSharing(sworm: string, all: ReadonlyArray<{ readonly section: SectionId }>): boolean {
     const log = this.#log!
+    const nodes = all.filter(({ section }) => this.#ticketOf(section) !== PENDING)
     const announced = nodes.flatMap(({ section }) => {
-      const text = this.#core.parts.sections.replica.get(section, ROW_STORE_KEY)
+      const text = this.#ticketOf(section)
       return typeof text === "string" ? { section, ...parseStoreLog(text) } : []
     })
     const other = announced.find((one) =>

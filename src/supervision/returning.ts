@@ -173,8 +173,10 @@ const registerAnew = (core: Core, { claim, name, process, sworm }: OwnName, wait
   const { node, stamps, wallMs } = core.parts
   const epoch = core.names.nextEpoch(sworm, name)
   const start = stamps.next(wallMs())
+  // a row tells only by the old registrations that its process has ended
+  const hasRow = process?.snapshots?.storage.storesOrders(process) === true
   // numbered by a stamp, far above the registrations that callers on this node make
-  const registrations = union([registrationId(start, node.section)], waiting)
+  const registrations = union(hasRow ? claim.registrations : [registrationId(start, node.section)], waiting)
   write(core, { claim: { ...claim, epoch, registrations, merged: [], start }, name, process, sworm })
 }
 

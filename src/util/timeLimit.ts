@@ -1,11 +1,11 @@
-/**
- * A timeout for operations that are frequent, and nearly always in time. They share one runtime timer: `Effect.timeout` starts
- * and interrupts a sleeping fiber for each.
- */
+/** Time limits for effects. */
 import { Effect, Fiber } from "effect"
 import { type After, Alarms, later } from "./alarms.ts"
 
-/** Runs an effect. If it takes longer than `limitMs`, it is interrupted, and `late` runs instead. */
+/**
+ * Runs an effect. If it takes longer than `limitMs`, it is interrupted, and `late` runs instead. Frequent operations share one
+ * runtime timer this way: `Effect.timeout` starts and interrupts a sleeping fiber for each.
+ */
 export const within = <A, E, L>(
   alarms: Alarms,
   limitMs: number,
@@ -53,3 +53,14 @@ export class TimeLimit {
   /** Keeps the limit after the scope of `after` has closed. */
   readonly outlive: Effect.Effect<void> = Effect.suspend(() => outlive(this.#alarms))
 }
+
+/** Lets an effect go on for this time after an interruption, which waits for it. */
+export const withGrace = <A, E>(effect: Effect.Effect<A, E>, graceMs: number): Effect.Effect<A, E> =>
+  Effect.acquireUseRelease(
+    Effect.forkDetach(effect, { startImmediately: true }),
+    Fiber.join,
+    (fiber) =>
+      fiber.pollUnsafe() !== undefined
+        ? Effect.void
+        : Effect.andThen(Effect.timeoutOption(Fiber.await(fiber), graceMs), Fiber.interrupt(fiber))
+  )

@@ -62,8 +62,8 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     edits: [
       {
         file: recall,
-        find: "one.epoch > endedEpoch || (one === stored",
-        replace: "one.epoch > endedEpoch * 0 || (one === stored"
+        find: "one.epoch > view.endedEpoch",
+        replace: "true"
       },
       {
         file: "src/snapshots/keptForOthers.ts",

@@ -48,7 +48,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "late-end-hides",
     what: "the late end of a registration makes the state of the next one invalid",
     rule: "rule 1",
-    edits: edit("src/snapshots/recall.ts", " || isLiving(one))", ")"),
+    edits: edit("src/snapshots/recall.ts", "!isTombed(stored, view) || isLiving(one)", "one.epoch > view.endedEpoch"),
     test: [registeredAgain, "fails its earlier registration over"]
   },
   {

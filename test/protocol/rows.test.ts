@@ -64,6 +64,20 @@ describe("the verdict", () => {
   ])("on %s is %s", (_, verdict, row, facts) => assert.strictEqual(Rows.verdictOn(row, { ...copy, ...facts }), verdict))
 })
 
+describe("tombstones", () => {
+  it.each<[string, boolean, Rows.ProcessRow, Array<string>, number]>([
+    ["of its registration", true, live, ["r", "q"], 3],
+    ["below its epoch", false, live, ["r"], 2],
+    ["of the registration before it", false, live, ["p", "q"], 9],
+    ["of a later registration that has stored nothing", true, live, ["q", "s"], 9],
+    ["without a registration", false, live, [], 9],
+    ["at the epoch of an earlier release", true, earlier, ["q"], 3]
+  ])("%s apply to a row: %s", (_, expected, row, tombed, endedEpoch) => {
+    assert.strictEqual(Rows.isTombed(row, { tombed, endedEpoch, endReason: "Unregistered" }), expected)
+    assert.isFalse(Rows.isTombed(row, { tombed, endedEpoch, endReason: "GivenUp" }))
+  })
+})
+
 describe("an end", () => {
   it.each<[string, boolean, Found, Array<string>, number]>([
     ["a missing row", true, undefined, ["r"], 1],

@@ -7,7 +7,7 @@
  * Earlier releases write many snapshots under one epoch, so their rows are fenced before they are replaced.
  */
 import { applyChange, type Change, extrasOf, withExtras } from "./claimExtras.ts"
-import { type Claim, union } from "./claims.ts"
+import { type Claim, type NameView, union } from "./claims.ts"
 import { areEnded } from "./durableNames.ts"
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Snapshot } from "./snapshots.ts"
@@ -212,6 +212,19 @@ export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }
   const isKnown = registrations.length > 0 && areEnded(registrations, row.head.ended)
   return isEndedRow(row) ? registrations.length > 0 && !isKnown : !isKnown && row.epoch <= epoch
 }
+
+/** Whether the tombstones of a name apply to its row. Their epoch may be that of a copy which has outlived an earlier registration. */
+export const isTombed = (
+  { epoch, head }: ProcessRow,
+  { endedEpoch, endReason, tombed }: Pick<NameView, "endedEpoch" | "endReason" | "tombed">
+): boolean => {
+  if (endReason === "GivenUp" || epoch > endedEpoch) return false
+  return areEnded(head.registrations, tombed) || !areEnded(tombed.slice(-1), head.ended)
+}
+
+/** The registrations of a process that continues from a row whose copy may still run. The end of either then ends both. */
+export const joinedRegistrations = (head: RowHead, own: RegistrationId): ReadonlyArray<RegistrationId> =>
+  union(head.registrations, [own]).slice(-MAX_ENDED)
 
 /** The row that an end leaves. It has no data of the process, and refuses the late commits of its copies. */
 export const endedRow = (

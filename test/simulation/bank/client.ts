@@ -47,6 +47,11 @@ export class Clients {
     )
   }
 
+  /** Reads an account, and records nothing. */
+  use(name: string): Effect.Effect<void, never, Bank> {
+    return Effect.ignore(Effect.flatMap(Bank, (bank) => bank.client(Account, name).Audit()))
+  }
+
   /** Makes a new deposit to an account that the last audit has found: one that answers may still be unable to store. */
   probe(node: string, name: string, id: number): Effect.Effect<void, never, Bank> {
     const record = this.#ledger.account(name)

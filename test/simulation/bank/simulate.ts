@@ -22,6 +22,8 @@ const SILENCE_MS = 4000
 /** The id of the first deposit after the calm: above those of any script. */
 const FIRST_PROBE = 1_000_000
 const LOOK_MS = 100
+/** The time for which a copy that was cut off may show an earlier state, once it is used. */
+const STALE_MS = 60_000
 /** The time that a new cluster gets before it is audited. */
 const BOOT_MS = 3000
 /** The time by which a timer may be late after the calm: as long as the longest pause of a process, and more. */
@@ -57,6 +59,9 @@ class History {
   /** Leaving nodes that start again as soon as they have left. */
   readonly #restarting = new Set<string>()
   #backend: Setup["backend"]
+  #isSplit = false
+  /** On gossip, the others can't tell such a node from one that is still cut off. */
+  readonly #leftInSplit = new Set<string>()
 
   constructor(plan: Plan, verbose: boolean) {
     const { seed, setup } = plan
@@ -136,6 +141,10 @@ class History {
     const { nodes, seed, setup } = this.#plan
     this.ledger.auditMs = this.#nowMs
     const running = this.world.running.map(({ id }) => id)
+    if (this.#leftInSplit.size > 0) {
+      await this.#forEachAccount(running, (_, name) => this.#clients.use(name))
+      await this.#pass(STALE_MS)
+    }
     await this.#audit("after the calm", running)
     // a deposit stores all that an account has in memory, which would hide what the store lacks: so only in half the seeds
     if (seed % 2 === 1) {
@@ -203,7 +212,10 @@ class History {
     const { world } = this
     world.trace.note(this.#nowMs, JSON.stringify(fault))
     this.safes?.rows.onFault(fault, this.#nowMs)
+    if (fault._tag === "Part" || fault._tag === "Heal") this.#isSplit = fault._tag === "Part"
+    if (fault._tag === "Leave" && this.#isSplit && this.#backend === "gossip") this.#leftInSplit.add(fault.node)
     if (fault._tag === "Start") {
+      this.#leftInSplit.delete(fault.node)
       const run = world.nodes.get(fault.node)
       if (run?.leaving !== undefined && !run.machine.isDead) return void this.#restarting.add(fault.node)
       this.#restarting.delete(fault.node)

@@ -11,6 +11,7 @@ export interface Checker {
 const excuses = {
   ended: "an order, its run or its lease may have ended the safe",
   registered: "the name is not durable, and was registered again",
+  forgotten: "the name is not durable, and all nodes were killed before the store could take its end",
   orphan: "the part was written just before a kill or in an outage"
 }
 
@@ -133,7 +134,9 @@ const ends: Checker = {
       const violations = first(seen).map((when) =>
         `revived: safe ${safe.name} has ${life} ${when}, despite ${by} ${at(doneMs)}`
       )
-      return judge({ unit: "ends", id: `${safe.name} ${doneMs}`, violations, excuse: registeredAgain(safe, doneMs) })
+      const isForgotten = isVolatile(safe.name) && safe.forgottenEndsMs?.includes(doneMs) === true
+      const excuse = isForgotten ? excuses.forgotten : registeredAgain(safe, doneMs)
+      return judge({ unit: "ends", id: `${safe.name} ${doneMs}`, violations, excuse })
     })
   }
 }

@@ -127,6 +127,8 @@ export const clientOf = (record: SafeRecord, services: Services, surroundings: S
   /** Ends the safe, unless its lease has to. Fails as long as it answers. */
   const close = Effect.gen(function* () {
     const { lastEnd } = setup
+    // kills in a row can put a safe into quarantine, where its `run` waits
+    if (lastEnd === "run" && name !== LEASED) yield* ifRegistered(vault.reset(name))
     if (name !== LEASED) yield* ifRegistered(lastEnd === "run" ? safe.Run({ task: "stop", afterMs: 0 }) : end(lastEnd))
     if ((yield* Effect.delay(ifRegistered(safe.Copy()), 100)) !== undefined) yield* Effect.fail("it still answers")
   })

@@ -34,6 +34,7 @@ export class Rows {
   readonly #records: Records
   readonly #rows = new Map<string, Row>()
   readonly #troubles: Array<Trouble> = []
+  readonly #kills: Array<{ readonly node: string; readonly atMs: number }> = []
   /** Conditions of stores by their scope. A request can land `delayMs` after the end of one. */
   readonly #outages = new Map<string, { readonly trouble: Trouble; readonly delayMs: number }>()
 
@@ -58,6 +59,7 @@ export class Rows {
   }
 
   onFault(fault: Simulation.Fault, nowMs: number): void {
+    if (fault._tag === "Crash") this.#kills.push({ node: fault.node, atMs: nowMs })
     // a node that is held may be killed before it goes on
     if (fault._tag === "Crash" || fault._tag === "Hold") {
       this.#troubles.push({ node: fault.node, fromMs: nowMs, toMs: nowMs })
@@ -84,6 +86,14 @@ export class Rows {
   /** Whether a store was slow or away for some node at this time. */
   hadOutage(atMs: number): boolean {
     return this.#troubles.some(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs)
+  }
+
+  /** Whether all nodes were killed between this time and the end of its outage. */
+  hadBlackout(atMs: number, nodes: ReadonlyArray<string>): boolean {
+    const endMs = Math.max(...this.#troubles.filter(({ fromMs }) => fromMs <= atMs).map(({ toMs }) => toMs))
+    return nodes.every((node) =>
+      this.#kills.some((kill) => kill.node === node && atMs <= kill.atMs && kill.atMs <= endMs)
+    )
   }
 
   remnantsOf(safe: SafeRecord, hasTransactions: boolean): ReadonlyArray<Remnant> {

@@ -65,6 +65,7 @@ export class Safes {
     this.rows.onCalm(this.#nowMs)
     for (const safe of this.records.safes.values()) {
       safe.troubledEndsMs = safe.ends.map(({ doneMs }) => doneMs).filter((ms) => this.rows.hadOutage(ms))
+      safe.forgottenEndsMs = safe.troubledEndsMs.filter((ms) => this.rows.hadBlackout(ms, [...this.#services.keys()]))
     }
   }
 
