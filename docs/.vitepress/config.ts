@@ -83,6 +83,7 @@ const working: Array<Item> = [
       page("Contributing", "/project/contributing"),
       page("The code", "/internals/code"),
       page("Protocol", "/internals/protocol"),
+      page("Stored formats", "/internals/formats"),
       page("Decisions", "/internals/decisions"),
       page("How Sworm is tested", "/internals/testing"),
       page("Writing an adapter", "/internals/adapter"),
