@@ -81,6 +81,11 @@ export class Waking {
     if (this.#core.parts.authority?.letsSleep !== false) this.#declared.add(sworm)
   }
 
+  /** Whether the names of a sworm are known to be durable, and no node could store a change of them. */
+  lacksHost(sworm: string): boolean {
+    return this.#declared.has(sworm) && !this.#core.parts.directory.isStored(sworm)
+  }
+
   /** Drops what was read ahead of a name that has started or ended since. */
   nameChanged({ first, name, sworm }: Slot): void {
     this.#absent.take(sworm, name)

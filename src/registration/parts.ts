@@ -35,7 +35,7 @@ export const makeRegistration = (
     lookups,
     changes,
     registering: new Registering(core, registrar, storedEnds),
-    ends: new Ends(core, lookups, changes, storedEnds),
+    ends: new Ends(core, lookups, changes, storedEnds, waking),
     garbageCollector: new GarbageCollector(core)
   }
 }

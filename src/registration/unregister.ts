@@ -31,6 +31,7 @@ import { isDone } from "../util/done.ts"
 import { countProcess } from "../util/effectInternals.ts"
 import { STORED } from "../process/storage.ts"
 import type { ExpiredLease } from "./leases.ts"
+import type { Waking } from "../durableNames/waking.ts"
 
 export type UnregisterOutcome = Exit.Exit<void, NotRegistered | Unavailable>
 
@@ -64,8 +65,10 @@ export class Ends {
   readonly #stored: StoredEnds
   readonly #lookups: Lookups
   readonly #changes: Changes
+  readonly #waking: Waking
 
-  constructor(core: Core, lookups: Lookups, changes: Changes, stored: StoredEnds) {
+  constructor(core: Core, lookups: Lookups, changes: Changes, stored: StoredEnds, waking: Waking) {
+    this.#waking = waking
     this.#core = core
     this.#stored = stored
     this.#lookups = lookups
@@ -141,15 +144,24 @@ export class Ends {
       first = undefined
       return this.#answered(ending, ending.firstAsked!, answerOf(response))
     }
-    const why = (): string | undefined =>
-      this.#core.parts.directory.view(ending.sworm, ending.name).claims[0]?.claim.extras?.hasSends === true
+    const why = (): string | undefined => {
+      const { name, sworm } = ending
+      if (this.#lacksHost(sworm)) return `no node that hosts "${sworm}" is there to store the end`
+      return this.#core.parts.directory.view(sworm, name).claims[0]?.claim.extras?.hasSends === true
         ? HAS_SENDS
         : undefined
+    }
     // each request has a timeout of its own
     return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true, why)
   }
 
+  /** A durable name that ends without a host would come back from its record. A strict backend keeps the end itself. */
+  #lacksHost(sworm: string): boolean {
+    return this.#core.parts.authority === undefined && this.#waking.lacksHost(sworm)
+  }
+
   #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
+    if (this.#lacksHost(ending.sworm)) return again
     const at = ending.mayHaveEnded ? undefined : this.#core.parts.directory.find(ending.sworm, ending.name)
     return at?.name === ending.name ? this.#endAt(at.section, ending) : this.#search(ending)
   }
@@ -319,7 +331,7 @@ export class Ends {
 
   #endIfHeld({ name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
     const { operations, parts: { authority, directory, processes } } = this.#core
-    if (operations.isUnderWay(sworm, name)) return Exit.succeed(null)
+    if (operations.isUnderWay(sworm, name) || this.#lacksHost(sworm)) return Exit.succeed(null)
     // without its lease this node may not know of a later copy, whose sends the end would drop
     if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)
     const held = this.#held(sworm, name)

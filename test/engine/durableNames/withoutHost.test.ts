@@ -1,0 +1,18 @@
+// A durable name after its last host has stopped hosting it.
+import { assert } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { Memory, NameStore, Process, Registry, Sworm } from "@sworm/sworm"
+import { itVirtual } from "../../support/virtualTime.ts"
+
+const Lamp = Process.make("Lamp", { protocol: [] })
+class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], names: "durable" }) {}
+const host = Layer.provide(Lamps.layer, Lamps.toLayer(Lamp, { init: () => Effect.void, handlers: {} }))
+
+itVirtual("unregister fails, and ends nothing, until a host can store the end", () =>
+  Effect.gen(function* () {
+    yield* Effect.provide(Effect.flatMap(Lamps, (lamps) => lamps.register("hall", Lamp, {})), host)
+    const unregister = (yield* Registry.Registry).unregister("Lamps", "hall")
+    assert.include((yield* Effect.flip(unregister)).message, 'no node that hosts "Lamps" is there')
+    yield* Effect.provide(unregister, host)
+    assert.isEmpty(yield* (yield* NameStore.NameStore).list("Lamps", { limit: 1 }))
+  }).pipe(Effect.provide(Layer.provideMerge(Memory.layer, NameStore.layerMemory))))
