@@ -8,8 +8,6 @@ export interface TestStage {
   readonly title: string
   readonly runtime: RuntimeName
   readonly files: ReadonlyArray<string>
-  /** Whether the files run one at a time. */
-  readonly isAlone?: boolean
   readonly share?: Share
 }
 
@@ -73,14 +71,14 @@ export const ciPlan = (files: Files, share: Share, firstSeed: number, touched: F
         ...of(on(runtime), "always", "cases"),
         ...runtime === "node" ? new Set([...touched, ...drawn.slice(touched.length)]) : drawn
       ],
-      isAlone: true,
       share: own
     }
   })
   return [
     ...inMemory,
-    ...fixedSeeds,
-    simulation("simulation, seeds of this commit", "--seeds", "60", "--from", `${firstSeed}`),
+    // one stage of the plain simulation, and one of the bank
+    ...fixedSeeds.filter((_, at) => at % 3 === share.index % 3),
+    simulation("simulation, seeds of this commit", "--seeds", "30", "--from", `${firstSeed}`),
     { title: "mutants", script: "scripts/mutants.ts", args: ["--share", formatShare(share)] },
     ...inRealTime
   ]

@@ -32,7 +32,6 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
     ...["run", "--reporter=default", "--reporter=./scripts/test/result.ts"],
     // in a terminal, the default reporter shows the progress
     ...process.stdout.isTTY ? [] : ["--reporter=./scripts/test/progress.ts"],
-    ...stage.isAlone === true ? ["--no-file-parallelism"] : [],
     ...vitestArgs,
     ...stage.files
   ])

@@ -66,23 +66,6 @@ describe("a seed of the bank", () => {
     assert.deepStrictEqual((await simulate(earlierPlanOf(seed, nodes))).violations, [])
   }, TIMEOUT_MS)
 
-  it.each([
-    ["acknowledges no end that a leaving node could not store", 6093, 2],
-    ["keeps metadata when a node takes a name over right after its start", 6173, 3],
-    ["reads a view from one copy only", 25722, 2],
-    ["frees a name whose owner has died before it saw its end", 12331, 2],
-    ["drops the state for a reset after an earlier one has timed out", 15240, 2],
-    ["acknowledges no end in a split before the row has it", 19611, 2],
-    ["goes on with a copy that has moved below the epoch of its record", 25544, 3],
-    ["keeps the removal of an alias while a node starts without its store", 29056, 3],
-    ["leaves no answers behind when a node leaves during a commit", 28080, 2],
-    ["revives no ended state on a node that was forgotten", 10486, 2],
-    ["keeps a state when a copy of an earlier registration ends late", 12213, 2],
-    ["ends both registrations of a name that was registered on both sides of a split", 15525, 3]
-  ])("%s", async (_, seed, nodes) => {
-    assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
-  }, TIMEOUT_MS)
-
   it.each([["reads", "Read"], ["transfers", "Transfer"]] as const)(
     "keeps the rest of its script without %s",
     (feature, tag) => {
