@@ -77,7 +77,7 @@ it.live("Setup.layerStore creates no file", () =>
   Effect.gen(function* () {
     const file = yield* newFile
     for (const database of [file, ":memory:"]) {
-      assert.match(String(yield* Effect.flip(check(database))), /nothing to read/)
+      assert.match(String(yield* Effect.flip(check(database))), /there is no file|needs the SQLite file/)
     }
     assert.isFalse(existsSync(file))
   }))
