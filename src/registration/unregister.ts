@@ -2,7 +2,7 @@
  * Ends registrations (PROTOCOL R2, H2, H26): the holder writes a tombstone in place of its claim, and closes the process.
  */
 import { Effect, Exit } from "effect"
-import { type EndReason, union } from "../protocol/rules/claims.ts"
+import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
 import { lapseOf, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
@@ -195,6 +195,16 @@ export class Ends {
 
   /** Ends a registration whose lease has expired. */
   expire(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
+    const { authority } = this.#core.parts
+    if (authority === undefined) return this.#expire(sworm, name, lease)
+    // a node that is cut off from a strict backend would store the end later, when the next owner has had renewals
+    return Effect.flatMap(
+      Effect.isSuccess(authority.registered(sworm, name)),
+      (isReached) => isReached && lease.isExpired() ? this.#expire(sworm, name, lease) : Effect.void
+    )
+  }
+
+  #expire(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
     return Effect.suspend(() => {
       if (this.#core.operations.isUnderWay(sworm, name) || this.#held(sworm, name).length === 0) return Effect.void
       const process = this.#core.parts.processes.get(sworm, name)
@@ -203,7 +213,7 @@ export class Ends {
       const settled = this.#settleSends(sworm, name)
       if (settled === undefined) return this.#lapse(sworm, name, lease)
       // goes on at once: a call before the next look could make new sends
-      const goOn = () => process !== undefined && lease.isExpired() ? this.expire(sworm, name, lease) : Effect.void
+      const goOn = () => process !== undefined && lease.isExpired() ? this.#expire(sworm, name, lease) : Effect.void
       return Effect.flatMap(settled, goOn)
     })
   }
@@ -226,22 +236,26 @@ export class Ends {
     return operations.run(sworm, name, ended) ?? Effect.void
   }
 
-  /** Ends a process of this node whose registration has ended elsewhere. */
+  /** Ends a process of this node whose registration has ended elsewhere. Other claims may be of the next registration. */
   endHere(sworm: string, name: string): Effect.Effect<void> {
-    return Effect.suspend(() =>
-      this.#core.operations.isUnderWay(sworm, name) ? Effect.void : Effect.asVoid(this.#endAccepted(sworm, name))
-    )
+    return Effect.suspend(() => {
+      const own = this.#core.names.entry(sworm, name)?.claim
+      return own === undefined || this.#core.operations.isUnderWay(sworm, name)
+        ? Effect.void
+        : Effect.asVoid(this.#endAccepted(sworm, name, own))
+    })
   }
 
-  /** Writes a tombstone for all known registrations of a name that has ended for good (H26). */
-  writeTombstone(sworm: string, name: string, reason: EndReason): number {
+  /** Writes a tombstone for all known registrations of a name that has ended for good (H26), or for those of `only`. */
+  writeTombstone(sworm: string, name: string, reason: EndReason, only?: Claim): number {
     const { authority, directory } = this.#core.parts
     const view = directory.view(sworm, name)
-    const known = union(...view.claims.map(({ claim }) => claim.registrations))
+    const known = only?.registrations ?? union(...view.claims.map(({ claim }) => claim.registrations))
+    const epoch = only === undefined ? view.highestEpoch : Math.max(view.endedEpoch, only.epoch)
     // without an external store, another copy may exist behind a partition, and its lease may have been renewed
     const isLapse = reason === "LeaseExpired" && authority === undefined
     const registrations = isLapse ? known.map(lapseOf) : known
-    return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch: view.highestEpoch, reason })
+    return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason })
   }
 
   // ---- requests
@@ -391,12 +405,12 @@ export class Ends {
     return isOrphan ? union(...claims.map(({ claim }) => claim.registrations)) : []
   }
 
-  #end(sworm: string, name: string, reason: EndReason): Effect.Effect<number> {
+  #end(sworm: string, name: string, reason: EndReason, only?: Claim): Effect.Effect<number> {
     const core = this.#core
     countProcess()
     const process = core.parts.processes.get(sworm, name)
     if (process !== undefined) core.closings.mark(process)
-    const version = this.writeTombstone(sworm, name, reason)
+    const version = this.writeTombstone(sworm, name, reason, only)
     core.launcher.letGo(sworm, name, process)
     // `#endClosed` may have closed it already
     const closed = process === undefined || process.status === "closed"
@@ -408,10 +422,10 @@ export class Ends {
   }
 
   /** Ends the name, and waits until an external store has accepted that. */
-  #endAccepted(sworm: string, name: string): Effect.Effect<number | "perhaps" | null> {
+  #endAccepted(sworm: string, name: string, only?: Claim): Effect.Effect<number | "perhaps" | null> {
     const accepted = (version: number) =>
       Effect.mapEager(this.#core.accepted(version), (is) => is ? version : "perhaps" as const)
-    return this.#endClosed(sworm, name, () => Effect.flatMapEager(this.#end(sworm, name, "Unregistered"), accepted))
+    return this.#endClosed(sworm, name, () => Effect.flatMapEager(this.#end(sworm, name, "Unregistered", only), accepted))
   }
 
   /** With an external store, closes the process first: the next copy may start as soon as the name is free. */

@@ -176,7 +176,12 @@ const nameListener = ({ budget, core, durable, erasure, leases, reconciler }: Ro
   orphaned: (sworm, name, { epoch, reason, registrations }, isMine) => {
     if (durable.keeps(sworm) && durable.isKeeper(sworm)) durable.ended(sworm, name, registrations, epoch)
     // its node was lost while the name was closing, and so perhaps before the erasure
-    const isUnfinished = isMine && core.parts.directory.closing.of(sworm, name).size > 0
+    const wasClosing = core.parts.directory.closing.of(sworm, name).size > 0
+    // on a strict backend without records, only the tombstone is left of an erasure that has failed
+    const hosted = core.parts.processes.hosted(sworm)
+    const isUnrecorded = hosted?.names === "durable" && !durable.keeps(sworm) &&
+      [...hosted.types.values()].some(({ options }) => options.snapshot !== undefined)
+    const isUnfinished = isMine && (wasClosing || isUnrecorded)
     if (isUnfinished && reason !== "GivenUp") erasure?.begin(sworm, name, { registrations, epoch })
   }
 })

@@ -161,7 +161,8 @@ export class OutdatedCopies {
     const isMet = directory.view(sworm, name).claims.some(({ claim: { mode }, section }) =>
       section !== node.section && mode !== "released" && !directory.isGone(section)
     )
-    if (isMet) return Effect.void
+    // a paused copy can't merge the row, and would replace the record without the other's timers
+    if (isMet || this.#core.parts.processes.get(sworm, name)?.isPaused === true) return Effect.void
     if (authority !== undefined || isClusterWhole(this.#core.parts.members)) return overtake
     return Effect.flatMap(this.#isOtherQuiet(copy), (is) => is ? overtake : Effect.void)
   }

@@ -18,7 +18,11 @@ describe("a seed of the bank with safes", () => {
     ["leaves no answers behind when a node leaves during a commit", 28080, 2],
     ["revives no ended state on a node that was forgotten", 10486, 2],
     ["keeps a state when a copy of an earlier registration ends late", 12213, 2],
-    ["ends both registrations of a name that was registered on both sides of a split", 15525, 3]
+    ["ends both registrations of a name that was registered on both sides of a split", 15525, 3],
+    ["keeps the next registration when a copy learns that its own has ended", 45794, 5],
+    ["ends no lease on a node that is cut off from a strict backend", 40598, 3],
+    ["keeps the timer of a copy that a paused one would overtake", 43501, 2],
+    ["erases a state by its tombstone in a strict backend, after the loss of all nodes", 45490, 2]
   ])("%s", async (_, seed, nodes) => {
     assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
   }, TIMEOUT_MS)
