@@ -127,7 +127,9 @@ export class StoredEnds {
     if (rows === undefined || authority !== undefined || isClusterWhole(members)) return Effect.void
     if (![...processes.hosted(sworm)?.types.values() ?? []].some((type) => sharing.canCache(type))) return Effect.void
     const fence = ([name, registrations]: EndedName) =>
-      orMissing(rows.read({ sworm, name })).pipe(
+      this.#durable.read(sworm, name).pipe(
+        // the row belongs to the next registration by now
+        Effect.flatMap((record) => record?.claim === undefined ? orMissing(rows.read({ sworm, name })) : Effect.undefined),
         Effect.flatMap((row) =>
           row !== undefined && isOfRegistration(row, registrations) && areEnded(row.head.registrations, registrations)
             ? erase(this.#core, rows, { sworm, name }, { registrations: row.head.registrations, epoch: 0 })
