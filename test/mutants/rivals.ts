@@ -10,7 +10,7 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     what: "the later of two registrations replaces the record by its epoch",
     rule: "rule 5",
     edits: edit("src/protocol/rules/durableNames.ts", "!isLater || isSecond", "!isLater"),
-    test: [bothRegister, "if the other record arrives"]
+    test: ["test/protocol/durableNames.test.ts", "the first of two registrations"]
   },
   {
     id: "blank-survivor-wins",

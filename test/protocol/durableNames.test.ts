@@ -40,6 +40,11 @@ const ending = (holder: string, epoch: number, ...ended: ReadonlyArray<string>):
 const after = (...writes: ReadonlyArray<NameWrite>): DurableName =>
   writes.reduce<DurableName | undefined>((before, write) => written(before, write)[0], undefined)!
 
+it("the first of two registrations keeps the record, unless it has ended", () => {
+  const second = (...tombed: Array<string>) => written(after(running(A, 1, "1")), { ...running(B, 9, "2"), tombed })[1]
+  assert.deepStrictEqual([second(), second("1")], ["outdated", "written"])
+})
+
 describe("a name with the mark hasSends", () => {
   const marked: NameWrite = {
     ...running(A, 5, "1"),

@@ -14,7 +14,8 @@ describe("due names", { timeout: TIMEOUT_MS }, () => {
     const cluster = clusterOn(stores, { seed: 2 })
     await cluster.form("a", "b")
     stores.cut.add(id)
-    await cluster.pass(120_000)
+    // ends between two rewinds of the search, which would find the names, too
+    await cluster.pass(100_000)
     assert.isBelow(withLine(stores, names, "rang").length, names.length)
     stores.cut.clear()
     await cluster.pass(8000)

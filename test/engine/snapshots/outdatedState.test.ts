@@ -8,6 +8,7 @@ import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Stores } from "../durableNames/rooms.ts"
 import { add, clusterOf, get, isSafe, keepCalling, keptBy, type LedgerCluster, Once, register } from "../ledgers.ts"
 import { TIMEOUT_MS } from "../support.ts"
+import { withoutTickets } from "../process/turns/accounts.ts"
 
 const IDS = ["a", "b", "c", "d"]
 
@@ -118,9 +119,10 @@ const FROM = Number(process.env["SWORM_FROM"] ?? 1)
 const NODES = IDS.slice(0, 3)
 
 /** Calls six processes under random stalls, splits and crashes, and checks that each acknowledged call is there once. */
-const checkHistory = async (seed: number): Promise<void> => {
+const checkHistory = async (seed: number, isShared = true): Promise<void> => {
   const random = seededRandom(seed)
-  const options = { seed, store: new Stores(seed).slowSnapshots(true), settings: { preset: "local" } } as const
+  const store = new Stores(seed).slowSnapshots(true)
+  const options = { seed, store: isShared ? store : withoutTickets(store), settings: { preset: "local" } } as const
   const cluster = await clusterOf(NODES, options, { merges: false })
   const names = [...NODES, ...NODES].map((id, at) => ({ id, name: `n${at}` }))
   for (const { id, name } of names) {
@@ -157,6 +159,6 @@ const checkHistory = async (seed: number): Promise<void> => {
 
 describe("[H23] with a store, no acknowledged change is lost", { timeout: TIMEOUT_MS }, () => {
   it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))("seed %i", checkHistory)
-  it.each([422, 648])("if a failover finds an outdated snapshot above the stored one (seed %i)", checkHistory)
+  it.each([422, 648])("if a failover finds an outdated snapshot above the stored one (seed %i)", (seed) => checkHistory(seed, false))
   it.each([8, 13])("if a failover drops a snapshot with the answer to a repeated call (seed %i)", checkHistory)
 })

@@ -3,10 +3,13 @@ import { assert } from "@effect/vitest"
 import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
-import { Process, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
+import { Process, type SnapshotStore, Supervisor, Sworm, SwormError } from "@sworm/sworm"
 import { clusterOptions, Stores } from "../../durableNames/rooms.ts"
 import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
+import { encodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
+import { msgpack } from "../../../../src/protocol/wire/codec.ts"
+import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 /** `+x` adds a line; `sleep 100`; `after 100 +x;die` and `every 100 +x` set the timer "t"; `cancel`; `stop`; `fail`; `die`. */
 const steps = { steps: Schema.Array(Schema.String) }
@@ -46,7 +49,16 @@ type Self = Pick<Process.Self<ReadonlyArray<string>, typeof protocol[number]>, "
 
 export const NAME = "ada@a"
 
+/** Hides the tickets by which nodes learn that they share a store. As during an upgrade, processes then have replicas, and merge. */
+export const withoutTickets = (store: SnapshotStore.SnapshotStore): SnapshotStore.SnapshotStore => ({
+  ...store,
+  get: (sworm, name) =>
+    name === "store id" ? Effect.fail(new SwormError.SnapshotStoreError({ detail: "hidden" })) : store.get(sworm, name)
+})
+
 export interface BankOptions {
+  /** With `false`, the store is `withoutTickets`. */
+  readonly isShared?: boolean
   readonly names?: "memory" | "durable"
   readonly merges?: boolean
   /** Decides how long the stores take. */
@@ -67,7 +79,7 @@ export class AccountCluster {
   isFlaky = true
   #type: Type = Account
 
-  constructor({ merges = false, names = "durable", seed = 1, store = (same) => same, cluster }: BankOptions = {}) {
+  constructor({ isShared = true, merges = false, names = "durable", seed = 1, store = (same) => same, cluster }: BankOptions = {}) {
     this.stores = new Stores(seed)
     class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, names }) {}
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) =>
@@ -98,7 +110,7 @@ export class AccountCluster {
     this.cluster = new TestCluster({ service: Service, layer } as never, {
       ...usual,
       ...cluster,
-      store: store(usual.store!)
+      store: store(isShared ? usual.store! : withoutTickets(usual.store!))
     })
   }
 
@@ -155,6 +167,14 @@ export class AccountCluster {
 
   told(tag: Supervisor.SupervisorEvent["_tag"]): ReadonlyArray<string> {
     return this.events.flatMap((event) => event._tag === tag && "detail" in event ? [event.detail ?? ""] : [])
+  }
+
+  /** Makes the account's row one of an earlier release, which tells only its epoch. */
+  dropHead(): void {
+    const { snapshots } = this.stores
+    const row = decodeRow(Effect.runSync(snapshots.get("Bank", NAME))!)
+    const data = new Uint8Array(msgpack.encode(encodeSnapshot({ ...row, handled: [[], [], []] })))
+    Effect.runSync(snapshots.fenced!.put("Bank", NAME, data, { epoch: row.epoch, copy: row.holder }))
   }
 
   /** Kills all nodes, and starts "a" again after this time. */

@@ -6,9 +6,10 @@ import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 
 /** A split in which the slow side has registered the name, and lost the stores before it wrote. The epochs of "b" are higher. */
 const withSlowRecord = async (
-  slow: string
+  slow: string,
+  isShared: boolean
 ): Promise<{ readonly books: AccountCluster; readonly release: () => void }> => {
-  const books = new AccountCluster()
+  const books = new AccountCluster({ isShared })
   const { stores, cluster } = books
   await cluster.form("a", "b")
   await cluster.leave("b")
@@ -28,11 +29,11 @@ const withSlowRecord = async (
   return { books, release: () => stores.cut.clear() }
 }
 
-describe.each([["a", "b"], ["b", "a"]])(
-  "a name that %s has registered first, and %s has stored first,",
-  (slow, fast) => {
+describe.each([["a", "b", true], ["b", "a", true], ["a", "b", false], ["b", "a", false]])(
+  "a name that %s has registered first, and %s has stored first (with tickets: %s),",
+  (slow, fast, isShared) => {
     const acknowledged = async () => {
-      const { books, release } = await withSlowRecord(slow)
+      const { books, release } = await withSlowRecord(slow, isShared)
       await books.register(fast)
       await books.done(fast, "+paid")
       return { books, release }

@@ -6,6 +6,7 @@ import { Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 import { AccountCluster, NAME, textOf } from "./accounts.ts"
+import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 const Ids = Schema.Array(Schema.Int)
 const Account = Process.make("Account", {
@@ -33,7 +34,7 @@ it.each([1, 2, 3, 4, 5, 6])(
         fence: (...args) => Effect.delay(fence(...args), 30),
         put: (...args) =>
           Effect.map(Effect.delay(put(...args), 30), (isWritten) => {
-            if (isWritten && splitsAfterWrite && args[3].copy.endsWith("/a")) split()
+            if (isWritten && splitsAfterWrite && args[1] === NAME && decodeRow(args[2]).holder.endsWith("/a")) split()
             return isWritten
           })
       }
@@ -64,8 +65,8 @@ it.each([1, 2, 3, 4, 5, 6])(
   }
 )
 
-it("a copy that crashes before its first snapshot, behind a split, overwrites nothing of the other copy", async () => {
-  const books = await new AccountCluster().open()
+it.each([true, false])("a copy that crashes before its first snapshot, behind a split, overwrites nothing (with tickets: %s)", async (isShared) => {
+  const books = await new AccountCluster({ isShared }).open()
   await books.cluster.part(["a"], ["b"])
   await books.cluster.until("both run it", () => books.cluster.running().length === 2)
   await books.done("b", "+on b")

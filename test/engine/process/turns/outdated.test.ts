@@ -2,20 +2,24 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Account, AccountCluster, NAME, Sleeper } from "./accounts.ts"
+import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 /** Books whose snapshot store delays the writes of a node, or all fences and writes, as long as `held` says so. */
-const withHeldStore = (merges = false, names: "durable" | "memory" = "durable") => {
+const withHeldStore = (merges = false, names: "durable" | "memory" = "durable", isShared = true) => {
   const held = { writesOf: "", isAll: false }
   const until = <A, E>(isFree: () => boolean, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.suspend(() => isFree() ? work : Effect.delay(until(isFree, work), 10))
+  const isHeld = (name: string, data: Uint8Array): boolean =>
+    held.isAll || (name === NAME && decodeRow(data).holder.endsWith(`/${held.writesOf}`))
   const books = new AccountCluster({
     merges,
     names,
+    isShared,
     store: ({ fenced, ...store }) => ({
       ...store,
       fenced: {
         fence: (...args) => until(() => !held.isAll, fenced!.fence(...args)),
-        put: (...args) => until(() => !held.isAll && !args[3].copy.endsWith(`/${held.writesOf}`), fenced!.put(...args))
+        put: (...args) => until(() => !isHeld(args[1], args[2]), fenced!.put(...args))
       }
     })
   })
@@ -42,10 +46,10 @@ it("a node that has started behind a split, and knows no other, overwrites nothi
   assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["before", "late"] : ["before"])
 })
 
-describe("an outdated copy with a turn that waits for the stores", () => {
+describe.each([true, false])("an outdated copy with a turn that waits for the stores (with tickets: %s)", (isShared) => {
   /** "a" has missed a change of a copy that is lost, and has raised its epoch above that copy's without its state. */
   const outdated = async (merges: boolean, names?: "memory") => {
-    const { books, held } = withHeldStore(merges, names)
+    const { books, held } = withHeldStore(merges, names, isShared)
     const { stores, cluster } = books
     await books.open(Account, ["a", "b"])
     await books.done("a", "+before")

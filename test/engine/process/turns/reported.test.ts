@@ -114,13 +114,11 @@ describe("a node that leaves while no other has room", () => {
 })
 
 describe("a copy whose state is too large to be sent after a split", () => {
-  it("has its last snapshot merged, and nothing is lost", async () => {
+  it.each([true, false])("has its last snapshot merged, and nothing is lost (with a store: %s)", async (hasStore) => {
     const settings = { maxStateBytes: 64 * 1024, settleTimeout: "3 seconds" } as const
-    const books = await new AccountCluster({ merges: true, names: "memory", cluster: { settings } }).open(Account, [
-      "a",
-      "b",
-      "c"
-    ])
+    const store = hasStore ? undefined : () => undefined
+    const books = new AccountCluster({ merges: true, names: "memory", cluster: { settings }, ...store && { store } })
+    await books.open(Account, ["a", "b", "c"])
     await books.done("a", "+both")
     await books.cluster.part(["a"], ["b", "c"])
     await books.done("b", `+${"x".repeat(35_000)}`)
