@@ -376,6 +376,6 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "the last of three nodes that all rejoin stops its processes, too",
     rule: "R11",
     edits: edit("adapters/gossip/rejoins.ts", "return members.some(hasRejoined) &&", "return members.length < 0 &&"),
-    test: ["test/engine/supervision/allRejoin.test.ts", "three nodes that all rejoin"]
+    test: ["test/gossip/rejoins.test.ts", "is the last to rejoin"]
   }
 ]

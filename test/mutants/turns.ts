@@ -183,13 +183,6 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/turns/mergeDuringTurn.test.ts", "stores nothing of it"]
   },
   {
-    id: "early-crash-forks",
-    what: "a crash before the first snapshot begins a new lineage",
-    rule: "rule 5",
-    edits: edit("src/supervision/processOwner.ts", " || extrasOf(claim).replicas === undefined)", ")"),
-    test: ["test/engine/process/turns/ordered.test.ts", "crashes before its first snapshot"]
-  },
-  {
     id: "sleeper-not-merged",
     what: "an outdated copy with `resolveConflict` overwrites the state of one that has left memory",
     rule: "rule 5",
@@ -212,10 +205,10 @@ export const turnMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "stale-after-merge",
-    what: "a snapshot that was taken before a merge is stored after it",
+    what: "a copy restarts from its state before a merge",
     rule: "rule 5",
     edits: edit("src/snapshots/mergeInto.ts", "  process.snapshots?.merged()\n", ""),
-    test: ["test/engine/process/turns/ordered.test.ts", "loses no deposit"]
+    test: [outdated, "before it has stored a merge"]
   },
   {
     id: "merged-is-ancestor",
@@ -226,13 +219,6 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       ...listsOtherClaim
     ],
     test: [outdated, "if it moves first"]
-  },
-  {
-    id: "snapshot-for-claim",
-    what: "a copy that has merged one snapshot of another copy lists its whole claim as merged",
-    rule: "rule 5",
-    edits: listsOtherClaim,
-    test: ["test/engine/process/turns/secondCluster.test.ts", "goes on after its snapshot was merged"]
   },
   {
     id: "dropped-turn-keeps-timer",

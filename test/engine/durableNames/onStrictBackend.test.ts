@@ -192,7 +192,7 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
   })
 
   it.each([WITH, {}])("back to a strict one with %o starts no claim that is older than its record", async (strict) => {
-    const { lines, restart, say, cluster } = await open(WITH, "a")
+    const { lines, restart, say, cluster, stores } = await open(WITH, "a")
     for (const name of ["anew", "changed", "ended"]) {
       await cluster.get("a", (rooms) => rooms.register(name, Room, {}, { metadata: "old" }))
     }
@@ -203,6 +203,8 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
     await cluster.get("b", (rooms) => rooms.setMetadata("changed", "new"))
     await cluster.get("b", (rooms) => rooms.join("all", "changed"))
     await cluster.pass(1000)
+    // its row would have the changes, too
+    Effect.runSync(stores.snapshots.remove("Rooms", "changed"))
     await restart(strict, "c")
     await cluster.always("the ended name doesn't start", () => !cluster.running().includes("ended on c"), 5000)
     assert.deepStrictEqual(await lines("c", "anew"), Exit.succeed(["gossip"]))

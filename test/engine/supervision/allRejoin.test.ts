@@ -45,8 +45,7 @@ const history = async (seed: number) => {
   return { running: cluster.running().map((one) => one.split(" on ")[0]), returned: [...returned].sort() }
 }
 
-// all nodes rejoin in about one history in thirty, and the first one loses a name unless the last node keeps it;
-// the others are tried if a change of the protocol takes the race from it
+// all nodes rejoin in about one history in thirty
 const seeds = [206, ...Array.from({ length: 200 }, (_, index) => 1 + index)]
 
 it("three nodes that all rejoin with onReturn: stop keep their names", async () => {

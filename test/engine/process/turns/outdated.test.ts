@@ -46,67 +46,70 @@ it("a node that has started behind a split, and knows no other, overwrites nothi
   assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["before", "late"] : ["before"])
 })
 
-describe.each([true, false])("an outdated copy with a turn that waits for the stores (with tickets: %s)", (isShared) => {
-  /** "a" has missed a change of a copy that is lost, and has raised its epoch above that copy's without its state. */
-  const outdated = async (merges: boolean, names?: "memory") => {
-    const { books, held } = withHeldStore(merges, names, isShared)
-    const { stores, cluster } = books
-    await books.open(Account, ["a", "b"])
-    await books.done("a", "+before")
-    await cluster.part(["a"], ["b"])
-    await books.done("b", "+there")
-    await books.do("a", "+refused")
-    const epoch = cluster.epoch("b", NAME)!
-    const beginTurn = (): void => {
-      held.isAll = true
-      stores.cut.add("a")
-      cluster.begin("a", (bank) => books.client(bank, 60_000).Do({ steps: ["+unstored", "after 20000 +rang"] }))
-    }
-    // with durable names the copy reads its record before it raises its epoch, so the turn begins during that read
-    let isReading = false
-    await cluster.pass(1000)
-    if (names === "memory") beginTurn()
-    else stores.afterRead = (node) => node === "a" && !isReading ? (isReading = true, Effect.sleep(500)) : Effect.void
-    cluster.world.crash("b")
-    await cluster.pass(100)
-    cluster.world.network.heal()
-    cluster.start("b")
-    if (names !== "memory") {
-      await cluster.until("it reads its record", () => isReading)
-      beginTurn()
-    }
-    await cluster.until("its epoch has risen", () => cluster.epoch("a", NAME)! > epoch)
-    const linesWithStores = async (): Promise<ReadonlyArray<string>> => {
+describe.each([true, false])(
+  "an outdated copy with a turn that waits for the stores (with tickets: %s)",
+  (isShared) => {
+    /** "a" has missed a change of a copy that is lost, and has raised its epoch above that copy's without its state. */
+    const outdated = async (merges: boolean, names?: "memory") => {
+      const { books, held } = withHeldStore(merges, names, isShared)
+      const { stores, cluster } = books
+      await books.open(Account, ["a", "b"])
+      await books.done("a", "+before")
+      await cluster.part(["a"], ["b"])
+      await books.done("b", "+there")
+      await books.do("a", "+refused")
+      const epoch = cluster.epoch("b", NAME)!
+      const beginTurn = (): void => {
+        held.isAll = true
+        stores.cut.add("a")
+        cluster.begin("a", (bank) => books.client(bank, 60_000).Do({ steps: ["+unstored", "after 20000 +rang"] }))
+      }
+      // with durable names the copy reads its record before it raises its epoch, so the turn begins during that read
+      let isReading = false
+      await cluster.pass(1000)
+      if (names === "memory") beginTurn()
+      else stores.afterRead = (node) => node === "a" && !isReading ? (isReading = true, Effect.sleep(500)) : Effect.void
+      cluster.world.crash("b")
       await cluster.pass(100)
-      held.isAll = false
-      stores.cut.clear()
-      await cluster.pass(25_000)
-      return await books.lines("a")
+      cluster.world.network.heal()
+      cluster.start("b")
+      if (names !== "memory") {
+        await cluster.until("it reads its record", () => isReading)
+        beginTurn()
+      }
+      await cluster.until("its epoch has risen", () => cluster.epoch("a", NAME)! > epoch)
+      const linesWithStores = async (): Promise<ReadonlyArray<string>> => {
+        await cluster.pass(100)
+        held.isAll = false
+        stores.cut.clear()
+        await cluster.pass(25_000)
+        return await books.lines("a")
+      }
+      return { cluster, linesWithStores }
     }
-    return { cluster, linesWithStores }
+
+    it("continues from the stored state, without the turn's timer", async () => {
+      const { linesWithStores } = await outdated(false)
+      assert.deepStrictEqual(await linesWithStores(), ["before", "there"])
+    })
+
+    it("does so on the next node, if it moves first", async () => {
+      const { linesWithStores, cluster } = await outdated(false)
+      const move = cluster.moving(NAME, "b", "a")
+      assert.deepStrictEqual([await linesWithStores(), move.exit?._tag], [["before", "there"], "Success"])
+    })
+
+    it("merges the stored state, if it has resolveConflict", async () => {
+      const { linesWithStores } = await outdated(true)
+      assert.includeMembers([...await linesWithStores()], ["before", "there"])
+    })
+
+    it("merges it also without durable names", async () => {
+      const { linesWithStores } = await outdated(true, "memory")
+      assert.includeMembers([...await linesWithStores()], ["before", "there"])
+    })
   }
-
-  it("continues from the stored state, without the turn's timer", async () => {
-    const { linesWithStores } = await outdated(false)
-    assert.deepStrictEqual(await linesWithStores(), ["before", "there"])
-  })
-
-  it("does so on the next node, if it moves first", async () => {
-    const { linesWithStores, cluster } = await outdated(false)
-    const move = cluster.moving(NAME, "b", "a")
-    assert.deepStrictEqual([await linesWithStores(), move.exit?._tag], [["before", "there"], "Success"])
-  })
-
-  it("merges the stored state, if it has resolveConflict", async () => {
-    const { linesWithStores } = await outdated(true)
-    assert.includeMembers([...await linesWithStores()], ["before", "there"])
-  })
-
-  it("merges it also without durable names", async () => {
-    const { linesWithStores } = await outdated(true, "memory")
-    assert.includeMembers([...await linesWithStores()], ["before", "there"])
-  })
-})
+)
 
 it.each([false, true])(
   "a copy that moves to a node where a later one has left memory takes in what that has stored (resolveConflict: %s)",
@@ -159,4 +162,22 @@ describe.each([false, true])("without durable names, a copy whose rival is lost 
     await books.done("a", "+after")
     assert.includeMembers([...await books.lines("a")], ["before", "there", "after"])
   })
+})
+
+it("a copy that crashes before it has stored a merge restarts with it", async () => {
+  const { books, held } = withHeldStore(true)
+  const { cluster } = books
+  await books.open()
+  await books.done("a", "+before")
+  await cluster.part(["a"], ["b"])
+  await books.done("b", "+there")
+  await books.do("a", "+refused")
+  const epoch = cluster.epoch("b", NAME)!
+  held.writesOf = "a"
+  cluster.world.crash("b")
+  await cluster.until("its epoch has risen", () => cluster.epoch("a", NAME)! > epoch)
+  await books.do("a", "die")
+  held.writesOf = ""
+  await cluster.pass(5000)
+  assert.deepStrictEqual(await books.lines("a"), ["before", "there"])
 })
