@@ -68,7 +68,10 @@ const split = Effect.fnUntraced(function* (a: Node, b: Node) {
   const network = yield* VirtualNetwork.VirtualNetwork
   network.partition([a.id], [b.id])
   for (const side of [a, b]) {
-    const isComplete = Effect.map(side.run(getFoos), (all) => all.filter(({ node }) => node === side.id).length === names.length)
+    const isComplete = Effect.map(
+      side.run(getFoos),
+      (all) => all.filter(({ node }) => node === side.id).length === names.length
+    )
     yield* until(`${side.id} has all workers`, isComplete)
     yield* side.run(publishFoos(`what ${side.id} knows`))
     yield* until(`all on ${side.id} have heard it`, haveHeard(side, [side]))

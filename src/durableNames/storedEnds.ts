@@ -129,7 +129,9 @@ export class StoredEnds {
     const fence = ([name, registrations]: EndedName) =>
       this.#durable.read(sworm, name).pipe(
         // the row belongs to the next registration by now
-        Effect.flatMap((record) => record?.claim === undefined ? orMissing(rows.read({ sworm, name })) : Effect.undefined),
+        Effect.flatMap((record) =>
+          record?.claim === undefined ? orMissing(rows.read({ sworm, name })) : Effect.undefined
+        ),
         Effect.flatMap((row) =>
           row !== undefined && isOfRegistration(row, registrations) && areEnded(row.head.registrations, registrations)
             ? erase(this.#core, rows, { sworm, name }, { registrations: row.head.registrations, epoch: 0 })

@@ -425,7 +425,11 @@ export class Ends {
   #endAccepted(sworm: string, name: string, only?: Claim): Effect.Effect<number | "perhaps" | null> {
     const accepted = (version: number) =>
       Effect.mapEager(this.#core.accepted(version), (is) => is ? version : "perhaps" as const)
-    return this.#endClosed(sworm, name, () => Effect.flatMapEager(this.#end(sworm, name, "Unregistered", only), accepted))
+    return this.#endClosed(
+      sworm,
+      name,
+      () => Effect.flatMapEager(this.#end(sworm, name, "Unregistered", only), accepted)
+    )
   }
 
   /** With an external store, closes the process first: the next copy may start as soon as the name is free. */

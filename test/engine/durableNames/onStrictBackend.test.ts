@@ -1,6 +1,6 @@
 // Durable names beside a strict backend: they sleep with the option `sleepingNames`, and come along when the backend changes.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Stream } from "effect"
+import { Effect, Exit, Option, Stream } from "effect"
 import type { StoreOptions } from "../../../src/strict/options.ts"
 import { failureOf } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
@@ -206,6 +206,8 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
     // its row would have the changes, too
     Effect.runSync(stores.snapshots.remove("Rooms", "changed"))
     await restart(strict, "c")
+    await cluster.until("the changed one runs", () => cluster.running().includes("changed on c"))
+    assert.strictEqual(Option.getOrThrow(await cluster.get("c", (rooms) => rooms.entry("changed"))).metadata, "new")
     await cluster.always("the ended name doesn't start", () => !cluster.running().includes("ended on c"), 5000)
     assert.deepStrictEqual(await lines("c", "anew"), Exit.succeed(["gossip"]))
     const listed = await cluster.get("c", (rooms) => Stream.runCollect(rooms.stored()))

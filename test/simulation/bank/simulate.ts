@@ -24,6 +24,7 @@ const FIRST_PROBE = 1_000_000
 const LOOK_MS = 100
 /** The time for which a copy that was cut off may show an earlier state, once it is used. */
 const STALE_MS = 60_000
+const QUARANTINE_MS = 300_000
 /** The time that a new cluster gets before it is audited. */
 const BOOT_MS = 3000
 /** The time by which a timer may be late after the calm: as long as the longest pause of a process, and more. */
@@ -132,9 +133,14 @@ class History {
   async #settleSends(untilMs: number): Promise<void> {
     for (;;) {
       this.ledger.remains = await this.#sends.remains(this.world, this.#backend)
-      if (this.ledger.remains.length === 0 || this.#nowMs >= untilMs) return
+      if (this.ledger.remains.length === 0 || this.#nowMs >= untilMs + (this.#hasQuarantine ? QUARANTINE_MS : 0)) return
       await this.#pass(2000)
     }
+  }
+
+  /** Kills during the same turn, again and again, look like a process that kills its nodes. Sends to it then wait. */
+  get #hasQuarantine(): boolean {
+    return this.world.running.some(({ machine }) => machine.warnings.some((text) => text.includes("is in quarantine")))
   }
 
   async audits(): Promise<void> {

@@ -79,7 +79,9 @@ export class AccountCluster {
   isFlaky = true
   #type: Type = Account
 
-  constructor({ isShared = true, merges = false, names = "durable", seed = 1, store = (same) => same, cluster }: BankOptions = {}) {
+  constructor(
+    { isShared = true, merges = false, names = "durable", seed = 1, store = (same) => same, cluster }: BankOptions = {}
+  ) {
     this.stores = new Stores(seed)
     class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, names }) {}
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) =>

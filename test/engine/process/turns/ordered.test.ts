@@ -65,18 +65,21 @@ it.each([1, 2, 3, 4, 5, 6])(
   }
 )
 
-it.each([true, false])("a copy that crashes before its first snapshot, behind a split, overwrites nothing (with tickets: %s)", async (isShared) => {
-  const books = await new AccountCluster({ isShared }).open()
-  await books.cluster.part(["a"], ["b"])
-  await books.cluster.until("both run it", () => books.cluster.running().length === 2)
-  await books.done("b", "+on b")
-  // each restart raises its epoch
-  for (const _ of [1, 2]) await books.do("a", "die")
-  const isAcknowledged = textOf(await books.do("a", "+on a")) === ""
-  await books.cluster.heal()
-  await books.cluster.pass(5000)
-  assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["on b", "on a"] : ["on b"])
-})
+it.each([true, false])(
+  "a copy that crashes before its first snapshot, behind a split, overwrites nothing (with tickets: %s)",
+  async (isShared) => {
+    const books = await new AccountCluster({ isShared }).open()
+    await books.cluster.part(["a"], ["b"])
+    await books.cluster.until("both run it", () => books.cluster.running().length === 2)
+    await books.done("b", "+on b")
+    // each restart raises its epoch
+    for (const _ of [1, 2]) await books.do("a", "die")
+    const isAcknowledged = textOf(await books.do("a", "+on a")) === ""
+    await books.cluster.heal()
+    await books.cluster.pass(5000)
+    assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["on b", "on a"] : ["on b"])
+  }
+)
 
 it.each([false, true])(
   "an outdated copy goes on from the store if the other side is lost (merges: %s)",

@@ -9,19 +9,22 @@ const registerAgain = async (books: AccountCluster): Promise<void> => {
 }
 
 describe("a name that is registered again on one side of a split keeps its state", () => {
-  it.each([false, true])("if the other side fails its earlier registration over (row of an earlier release: %s)", async (isEarlier) => {
-    const books = await new AccountCluster().open()
-    await books.done("a", "+first")
-    books.cluster.world.network.partition(["a"], ["b"])
-    books.cluster.world.hold("b", true)
-    await books.cluster.until("a is alone", () => books.cluster.isTogether(["a"]))
-    await registerAgain(books)
-    books.cluster.world.crash("a")
-    if (isEarlier) books.dropHead()
-    books.cluster.world.hold("b", false)
-    await books.cluster.pass(30_000)
-    assert.deepStrictEqual(await books.lines("b"), ["anew"])
-  })
+  it.each([false, true])(
+    "if the other side fails its earlier registration over (row of an earlier release: %s)",
+    async (isEarlier) => {
+      const books = await new AccountCluster().open()
+      await books.done("a", "+first")
+      books.cluster.world.network.partition(["a"], ["b"])
+      books.cluster.world.hold("b", true)
+      await books.cluster.until("a is alone", () => books.cluster.isTogether(["a"]))
+      await registerAgain(books)
+      books.cluster.world.crash("a")
+      if (isEarlier) books.dropHead()
+      books.cluster.world.hold("b", false)
+      await books.cluster.pass(30_000)
+      assert.deepStrictEqual(await books.lines("b"), ["anew"])
+    }
+  )
 
   it.each([0, 1, 2, 3])("if a copy of its earlier registration crashes %i times there", async (crashes) => {
     const books = await new AccountCluster().open()

@@ -22,15 +22,18 @@ describe("a copy in a second cluster acknowledges nothing after the end", () => 
     assert.match(textOf(await books.do("b", "+late")), /CallError/)
   })
 
-  it.each([["stop", true], ["unregister", true], ["unregister", false]])("by %s, if the first cluster has overtaken it (conditional writes: %s)", async (end, isFenced) => {
-    const books = await withTwoCopies({ store: (store) => isFenced ? store : { ...store, fenced: undefined } })
-    await books.done("b", "+second")
-    while (textOf(await books.do("a", "+third")) !== "") await books.cluster.pass(1000)
-    if (end === "stop") await books.done("a", "stop")
-    else await books.cluster.get("a", (bank) => bank.unregister(NAME))
-    await books.cluster.pass(100)
-    assert.match(textOf(await books.do("b", "+late")), /CallError/)
-  })
+  it.each([["stop", true], ["unregister", true], ["unregister", false]])(
+    "by %s, if the first cluster has overtaken it (conditional writes: %s)",
+    async (end, isFenced) => {
+      const books = await withTwoCopies({ store: (store) => isFenced ? store : { ...store, fenced: undefined } })
+      await books.done("b", "+second")
+      while (textOf(await books.do("a", "+third")) !== "") await books.cluster.pass(1000)
+      if (end === "stop") await books.done("a", "stop")
+      else await books.cluster.get("a", (bank) => bank.unregister(NAME))
+      await books.cluster.pass(100)
+      assert.match(textOf(await books.do("b", "+late")), /CallError/)
+    }
+  )
 
   it.each([false, true])("if the name has been registered and ended once more; overtaken: %s", async (isOvertaken) => {
     const books = await withTwoCopies()
@@ -54,16 +57,19 @@ describe("a copy in a second cluster acknowledges nothing after the end", () => 
   })
 })
 
-it.each([false, true])("an end by an outdated copy leaves no state of a later one that is lost (of an earlier release: %s)", async (isEarlier) => {
-  const books = await withTwoCopies()
-  await books.done("b", "+second")
-  books.cluster.world.crash("b")
-  if (isEarlier) books.dropHead()
-  await books.cluster.get("a", (bank) => bank.unregister(NAME))
-  await books.cluster.pass(1000)
-  const stored = await Effect.runPromise(books.stores.snapshots.get("Bank", NAME))
-  assert.notInclude(new TextDecoder().decode(stored), "second")
-})
+it.each([false, true])(
+  "an end by an outdated copy leaves no state of a later one that is lost (of an earlier release: %s)",
+  async (isEarlier) => {
+    const books = await withTwoCopies()
+    await books.done("b", "+second")
+    books.cluster.world.crash("b")
+    if (isEarlier) books.dropHead()
+    await books.cluster.get("a", (bank) => bank.unregister(NAME))
+    await books.cluster.pass(1000)
+    const stored = await Effect.runPromise(books.stores.snapshots.get("Bank", NAME))
+    assert.notInclude(new TextDecoder().decode(stored), "second")
+  }
+)
 
 it.each(["a", "c"])(
   "a registration by %s whose registrar is lost returns only when its record is stored",
