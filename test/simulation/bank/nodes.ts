@@ -214,6 +214,7 @@ export const nodesOf = (
         Layer.provideMerge(Node.layer({ id }))
       )
     const logger = Logger.make(({ logLevel, message }) => {
+      if (logLevel === "Warn") machine.warnings.push(String(message))
       if (trace().isVerbose) trace().remark(machine.nowMs, `${id} logs ${logLevel}: ${message}`)
     })
     const safes = safesOf(machine)
