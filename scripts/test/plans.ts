@@ -76,7 +76,7 @@ export const ciPlan = (files: Files, share: Share, firstSeed: number, touched: F
   })
   return [
     ...inMemory,
-    // one stage of the plain simulation, and one of the bank
+    // each share has one stage of the plain simulation, and one of the bank
     ...fixedSeeds.filter((_, at) => at % 3 === share.index % 3),
     simulation("simulation, seeds of this commit", "--seeds", "30", "--from", `${firstSeed}`),
     { title: "mutants", script: "scripts/mutants.ts", args: ["--share", formatShare(share)] },

@@ -74,7 +74,7 @@ export class SafeRecord {
   remnants: ReadonlyArray<Remnant> | undefined
   /** When ends were acknowledged while a store was slow or away. */
   troubledEndsMs?: ReadonlyArray<number>
-  /** Those of them after which all nodes were killed before that store was back. */
+  /** The troubled ends after which all nodes were killed before that store was back. */
   forgottenEndsMs?: ReadonlyArray<number>
 
   constructor(name: string) {
