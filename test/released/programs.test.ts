@@ -24,6 +24,19 @@ const allowMore = (today: string, file: string): void => {
   writeFileSync(path, text.replace("[K in keyof T]: true extends LeaksAny", "[K in keyof T]-?: true extends LeaksAny"))
 }
 
+/**
+ * Removes a race from the released `examples/workers`, which takes a failover for complete when all members of a group are local.
+ * In every release, a member is not listed between the loss of its node and its next start.
+ */
+const awaitAllWorkers = (today: string): void => {
+  const path = join(today, "examples/workers/main.ts")
+  const text = readFileSync(path, "utf8")
+  writeFileSync(
+    path,
+    text.replace("(all) => all.every(({ node })", "(all) => all.length === 3 && all.every(({ node })")
+  )
+}
+
 /** Whether the released programs of this folder are unchanged today. */
 const isTodays = (folder: string): boolean =>
   Object.entries(read("3f20f73").programs).filter(([path]) => path.startsWith(folder))
@@ -75,6 +88,7 @@ describe("[U1] the released programs", () => {
     // an example that is unchanged since that release is run among today's
     if (isTodays(`examples/${example}/`)) continue
     it(`run: examples/${example}`, async () => {
+      if (example === "workers") awaitAllWorkers(foldersOf["3f20f73"].today)
       const runtime = findRuntime(currentRuntimeName)!
       const { code, output, stdout = "" } = await run(
         runtime.command,
