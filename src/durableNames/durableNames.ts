@@ -12,7 +12,6 @@ import type { Claim, Extras } from "../protocol/rules/claims.ts"
 import {
   claimToStore,
   type DurableName,
-  endedIn,
   isUnstored,
   type NameWrite,
   type WriteOutcome
@@ -221,10 +220,9 @@ export class DurableNames {
   }
 
   /** Writes the end of registrations, as a tombstone lists them. */
-  ended(sworm: string, name: string, registrations: ReadonlyArray<string>, epoch: number): void {
-    if (!this.keeps(sworm) || registrations.length === 0) return
+  ended(sworm: string, name: string, ended: ReadonlyArray<string>, epoch: number): void {
+    if (!this.keeps(sworm) || ended.length === 0) return
     const { node, wallMs } = this.#core.parts
-    const ended = endedIn(registrations)
     this.#writer!.put(sworm, name, { holder: node.section, atMs: wallMs(), claim: undefined, ended, endedEpoch: epoch })
   }
 

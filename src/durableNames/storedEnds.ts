@@ -3,6 +3,7 @@
  * don't host the sworm ask one that does.
  */
 import { Effect, Exit, Schedule } from "effect"
+import { asEnded } from "../protocol/rules/claims.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { CHANGE_TIMEOUT_MS, tryAsk } from "../node/attempts.ts"
@@ -90,7 +91,10 @@ export class StoredEnds {
       // listeners learn of an end just before its tombstone is written
       yield* Effect.yieldNow
       if (authority !== undefined && !(yield* this.#isAccepted(sworm, name, epoch))) return undefined
-      yield* this.kept(sworm, [[name, directory.view(sworm, name).tombed]]) ?? written
+      const view = directory.view(sworm, name)
+      const ended: ReadonlyArray<EndedName> = [[name, asEnded(view, view.tombed)]]
+      // the erasure that follows fences other copies, and needs no read for it
+      yield* this.#durable.keeps(sworm) ? this.#writeRecords(sworm, ended) : this.kept(sworm, ended) ?? written
       if (authority !== undefined || !this.#durable.keeps(sworm)) return epoch
       const read = this.#durable.read(sworm, name)
       const record = yield* Effect.mapError(read, (detail) => new Unavailable({ operation, detail }))
@@ -112,11 +116,14 @@ export class StoredEnds {
   }
 
   #keep(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
+    return Effect.flatMap(this.#writeRecords(sworm, ended), () => this.#fenceCopies(sworm, ended))
+  }
+
+  #writeRecords(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
     return Effect.suspend(() => {
       for (const [name, registrations] of ended) this.#durable.ended(sworm, name, registrations, 0)
       const settled = ended.map(([name]) => this.#durable.settled(sworm, name, `unregister "${name}"`))
-      const written = Effect.all(settled, { concurrency: "unbounded", discard: true })
-      return Effect.flatMap(written, () => this.#fenceCopies(sworm, ended))
+      return Effect.all(settled, { concurrency: "unbounded", discard: true })
     })
   }
 

@@ -72,6 +72,11 @@ export class Leases {
     return lease !== undefined && lease.endsAtMs > this.#nowMs()
   }
 
+  /** The epoch up to which the store was searched for the renewals of other copies. */
+  storedEpoch(sworm: string, name: string): number {
+    return this.#leases.get(keyOf(sworm, name))?.storedEpoch ?? 0
+  }
+
   renew(sworm: string, name: string): void {
     const lease = this.#leases.get(keyOf(sworm, name))
     if (lease === undefined) return

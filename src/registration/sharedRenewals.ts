@@ -17,6 +17,8 @@ export interface SharedLease {
   readonly leaseMs: number
   /** The last renewal in the record that this copy has written or read. */
   renewedMs?: number | undefined
+  /** The epoch of the record when this copy last read it. */
+  storedEpoch?: number | undefined
   /** `"again"`: it has been renewed since its last commit, which is less than half a lease ago. */
   committing?: "once" | "again" | undefined
   /** Whether a member has been dead. It stays set: an evicted member may still run a copy. */
@@ -69,6 +71,7 @@ export class SharedRenewals {
       onSuccess: (record) => {
         const isNew = record?.renewedMs !== undefined && record.renewedMs !== lease.renewedMs
         lease.renewedMs = record?.renewedMs
+        lease.storedEpoch = record?.epoch
         return isNew
       }
     })

@@ -197,7 +197,7 @@ export class Ends {
   expire(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
     const { authority } = this.#core.parts
     if (authority === undefined) return this.#expire(sworm, name, lease)
-    // a node that is cut off from a strict backend would store the end later, when the next owner has had renewals
+    // a node that is cut off from a strict backend may be missing renewals, and keeps the state for the next owner
     return Effect.flatMap(
       Effect.isSuccess(authority.registered(sworm, name)),
       (isReached) => isReached && lease.isExpired() ? this.#expire(sworm, name, lease) : Effect.void

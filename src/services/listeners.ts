@@ -12,6 +12,7 @@ import type { BackendListener, CallsListener, CoreListeners } from "../node/make
 import type { NameListener } from "../node/parts.ts"
 import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import { isRelisted } from "../protocol/rules/durableNames.ts"
+import { lapseOf } from "../protocol/rules/ids.ts"
 import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
 import type { RegistrationParts } from "../registration/parts.ts"
 import type { DirectoryListener } from "../registry/directory.ts"
@@ -171,7 +172,10 @@ const nameListener = ({ budget, core, durable, erasure, leases, reconciler }: Ro
     const hasRow = erasure !== undefined &&
       core.parts.directory.view(sworm, name).claims.some(({ claim }) => mayHaveRow(core, sworm, claim))
     if (hasRow && reason !== "GivenUp") erasure.begin(sworm, name, { registrations, epoch })
-    durable.ended(sworm, name, registrations, epoch)
+    if (reason !== "LeaseExpired") return durable.ended(sworm, name, registrations, epoch)
+    // the tombstones of a strict backend have no marks, but the record must tell an expiry from other ends
+    const lapses = core.parts.authority === undefined ? registrations : registrations.map(lapseOf)
+    durable.ended(sworm, name, lapses, Math.max(epoch, leases.storedEpoch(sworm, name)))
   },
   orphaned: (sworm, name, { epoch, reason, registrations }, isMine) => {
     if (durable.keeps(sworm) && durable.isKeeper(sworm)) durable.ended(sworm, name, registrations, epoch)

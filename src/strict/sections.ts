@@ -6,7 +6,14 @@
  * refused: the entry returns to what was accepted last, and the process stops.
  */
 import { Effect } from "effect"
-import { type Claim, type Held, includesAll, type NameEntry, supersedes } from "../protocol/rules/claims.ts"
+import {
+  type Claim,
+  type Held,
+  includesAll,
+  type NameEntry,
+  supersedes,
+  type Tombstone
+} from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Replica } from "../protocol/rules/replica.ts"
@@ -296,17 +303,16 @@ export class StoreSections implements Contract {
       const isMine = record?._tag === "Held" && record.holder === own
       const claim = isMine ? entry?.claim ?? before : this.#keptClaim(key, before)
       this.#accepted.delete(key)
-      // an end that the store never got would drop the sends of a copy that has run since
-      const isVoid = entry?.tombstone !== undefined && this.#hasSendsElsewhere(key)
+      const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
       const tombstone = (isVoid ? stored.get(key) as NameEntry | undefined : entry)?.tombstone
       this.#rewrite(key, claim, tombstone)
     }
   }
 
-  #hasSendsElsewhere(key: string): boolean {
-    const { replica } = this
-    return [...replica.sections()].some((section) =>
-      section !== replica.own && (replica.get(section, key) as NameEntry | undefined)?.claim?.extras?.hasSends === true
+  /** An end that the store never got must not drop the sends of a copy that has run since, or end its renewed lease. */
+  #isOutdated(key: string, { reason }: Tombstone): boolean {
+    return this.claimsOf(key).some(({ claim, section }) =>
+      section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true)
     )
   }
 

@@ -1,6 +1,6 @@
 // A stored state is removed only after the store of its name has accepted the end, and `stop` answers only then.
 import { assert, describe } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
+import { Context, Deferred, type Duration, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
@@ -18,9 +18,15 @@ const Till = Process.make("Till", {
 class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], names: "durable" }) {}
 
 /** Nodes whose store of names can be taken away, while their store of snapshots stays. */
-const setUp = Effect.fnUntraced(function* (backend: "etcd" | "gossip", stop: Effect.Effect<void> = Effect.void) {
+const setUp = Effect.fnUntraced(function* (
+  backend: "etcd" | "gossip",
+  stop: Effect.Effect<void> = Effect.void,
+  { lease, sleepingNames }: { readonly lease?: Duration.Input; readonly sleepingNames?: boolean } = {}
+) {
   const etcd = yield* Etcd.EtcdMemory.make
-  const harness = yield* backend === "etcd" ? harnessOn((name) => etcd.client({ name })) : memoryHarness()
+  const harness = yield* backend === "etcd"
+    ? harnessOn((name) => etcd.client({ name }), { sleepingNames })
+    : memoryHarness()
   const snapshots = SnapshotStore.makeMemory()
   const names = NameStore.makeMemory()
   const cut = new Set<string>()
@@ -46,7 +52,7 @@ const setUp = Effect.fnUntraced(function* (backend: "etcd" | "gossip", stop: Eff
   })
   const scope = yield* Scope.fork(yield* Effect.scope)
   const a = yield* Scope.provide(start("a"), scope)
-  yield* a.tills.register("till", Till, {})
+  yield* a.tills.register("till", Till, {}, { lease })
   yield* a.till.Add()
   return {
     a,
@@ -120,5 +126,26 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable name", (backend) =>
       assert.isFalse(isOver)
       yield* a.tills.ensure(Till, "till", {}, { timeout: "20 seconds" }).Add()
       assert.isTrue(isOver)
+    }))
+})
+
+describe.each([false, true])("with sleepingNames: %s, an expiry that etcd never got", (sleepingNames) => {
+  itVirtual("does not end the lease that the next owner renews", () =>
+    Effect.gen(function* () {
+      const closing = yield* Deferred.make<void>()
+      const stop = Effect.andThen(Deferred.succeed(closing, undefined), Effect.sleep("1 second"))
+      const { a, cutOff, start } = yield* setUp("etcd", stop, { lease: "10 seconds", sleepingNames })
+      yield* Deferred.await(closing)
+      yield* cutOff(true)
+      const b = yield* start("b")
+      assert.strictEqual(yield* b.till.Add(), 2)
+      yield* cutOff(false)
+      for (let sum = 3; sum < 20; sum++) {
+        yield* Effect.delay(b.tills.renew("till"), "1 second")
+        assert.strictEqual(yield* b.till.Add(), sum)
+      }
+      assert.strictEqual(yield* a.till.Add(), 20)
+      yield* Effect.all([a.kill, b.kill])
+      assert.strictEqual(yield* (yield* start("c")).till.Add(), 21)
     }))
 })

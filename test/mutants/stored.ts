@@ -2,6 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const ended = "test/engine/process/turns/ended.test.ts"
+const finalEnds = "test/etcd/finalEnds.test.ts"
 const registeredAgain = "test/engine/process/turns/registeredAgain.test.ts"
 const reported = "test/engine/process/turns/reported.test.ts"
 const secondCluster = "test/engine/process/turns/secondCluster.test.ts"
@@ -29,6 +30,20 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit("src/durableNames/storedEnds.ts", "return record?.claim === undefined ?", "return true ?"),
     test: [registeredAgain, "fails its earlier registration over"]
+  },
+  {
+    id: "late-expiry-in-backend",
+    what: "an expiry that a strict backend never got ends the lease of the next owner",
+    rule: "rule 1",
+    edits: edit("src/strict/sections.ts", 'reason === "LeaseExpired" || ', ""),
+    test: [finalEnds, "the next owner renews"]
+  },
+  {
+    id: "late-expiry-in-record",
+    what: "an expiry that reaches the record after a failover ends the name",
+    rule: "rule 1",
+    edits: edit("src/protocol/rules/durableNames.ts", "before.claim.epoch > endedEpoch", "false"),
+    test: [finalEnds, "the next owner renews"]
   },
   {
     id: "outdated-end-leaves-state",

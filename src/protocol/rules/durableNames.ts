@@ -2,7 +2,7 @@
  * The record of a durable name, as a `NameStore` keeps it: the last claim of the name, and its registrations that have
  * ended. `written` decides what a write makes of the stored record. Both sides of a network partition may write: of two
  * claims the one with the higher epoch stays, and with equal epochs the one that was written first. An end holds against
- * any epoch, and so does the first of two registrations.
+ * any epoch, and so does the first of two registrations. An expiry holds only up to its epoch.
  */
 import { extrasOf, nextAt, withExtras } from "./claimExtras.ts"
 import { wakeAt, withMissedTicks } from "./timers.ts"
@@ -40,6 +40,7 @@ export interface NameWrite {
   readonly holder: SectionId
   readonly atMs: number
   readonly claim: Claim | undefined
+  /** Registrations whose lease has expired are written as `lapseOf`. */
   readonly ended: ReadonlyArray<RegistrationId>
   /** The epoch up to which they have ended; 0 without any. */
   readonly endedEpoch: number
@@ -128,7 +129,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
     tombed,
     renewedMs: after.renewedMs ?? before.renewedMs,
     erased: after.erased ?? before.erased,
-    claim: claim === undefined || areEnded(claim.registrations, ended) ? undefined : claim,
+    claim: claim === undefined || areEnded(claim.registrations, endedIn(ended)) ? undefined : claim,
     ended,
     endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)
   }
@@ -137,8 +138,11 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
 /** Returns the record after a write, and what became of the write. */
 export const written = (
   before: DurableName | undefined,
-  { atMs, claim, ended: more, endedEpoch, holder, keepsMark, renewedMs = before?.renewedMs, tombed }: NameWrite
+  { atMs, claim, ended: named, endedEpoch, holder, keepsMark, renewedMs = before?.renewedMs, tombed }: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
+  // an expiry may arrive after a failover, and the next copy's lease may have been renewed
+  const continued = before?.claim !== undefined && before.claim.epoch > endedEpoch ? before.claim.registrations : []
+  const more = [...new Set(endedIn(named.filter((id) => !isLapse(id) || !continued.includes(lapsedIn(id)))))]
   const known = (before?.ended ?? []).filter((one) => atMs - one.atMs < KEEP_ENDS_MS)
   const isNew = (id: RegistrationId): boolean => !known.some(({ registration }) => registration === id)
   const ended = [...known, ...more.filter(isNew).map((registration) => ({ registration, atMs }))].slice(-MAX_ENDED)

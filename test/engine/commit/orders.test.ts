@@ -88,6 +88,35 @@ eitherWay((start) => {
     await assertRelabelled(wallet, [1], wallet.other)
   })
 
+  it("An expiry that reaches the store after a failover does not end the renewed lease", async () => {
+    const wallet = await start({ merges: true }, LEASE_MS)
+    const { holder, other, world } = wallet
+    await wallet.add("a", 1)
+    await wallet.on(holder, (all) => all.renew(NAME))
+    // the holder suspects nobody yet when the lease runs out
+    await wallet.pass(LEASE_MS - 50)
+    world.stores.change({ away: "refusing" }, { node: holder })
+    await wallet.split()
+    assert.isUndefined(await wallet.entry(holder).catch(() => undefined))
+    await wallet.add(other, 2)
+    world.stores.heal()
+    await renewForThreeLeases(wallet, other)
+    world.network.heal()
+    await renewForThreeLeases(wallet, other)
+    await wallet.restart()
+    assert.deepStrictEqual(await wallet.coins("a"), [1, 2])
+    await wallet.until(async () => (await wallet.traces()).length === 0)
+  })
+
+  it("A copy that is not cached ends an expired lease, although a lost copy has written the record", async () => {
+    const wallet = await start({ merges: true }, LEASE_MS)
+    await wallet.add("a", 1)
+    await wallet.split()
+    await renewForThreeLeases(wallet, wallet.other)
+    wallet.world.crash(wallet.other)
+    await wallet.until(async () => (await wallet.traces()).length === 0, 40)
+  })
+
   it("While both stores are away, orders succeed and no lease expires", async () => {
     const wallet = await start({}, LEASE_MS)
     await wallet.add("a", 1)
