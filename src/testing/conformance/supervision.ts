@@ -17,7 +17,8 @@ const Patient = probes("Patient", {
   restartLimit: { max: 100, within: "1 minute" }
 })
 const Waiting = probes("Waiting", { backoff: Schedule.spaced("1 hour") })
-const Crowded = probes("Crowded", { maxChildren: 2 })
+// passive, since a process that was passed over would otherwise move into the room that a case has just freed
+const Crowded = probes("Crowded", { maxChildren: 2, redistribution: "passive" })
 const Limited = probes("LimitedProbes", { restartLimit: { max: 1, within: "1 minute" } })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
