@@ -140,7 +140,7 @@ export interface Query<Metadata = unknown> {
 /**
  * The guarantee of a look-up. `"cached"`: what this node knows, including its own registrations; changes on other nodes
  * may not have arrived yet. `"owner"`: confirmed by the node that holds the name, or by its registrar.
- * `"linearizable"`: no later answer, anywhere, is older; PostgreSQL and only the strict backends guarantee that.
+ * `"linearizable"`: no later answer, anywhere, is older; only the strict backends guarantee that.
  */
 export type Guarantee = "cached" | "owner" | "linearizable"
 
@@ -155,7 +155,13 @@ export type WatchEvent<Metadata = unknown> =
   | { readonly _tag: "Registered"; readonly entry: Entry<Metadata> }
   /** The node, epoch, metadata, groups or names have changed. */
   | { readonly _tag: "Updated"; readonly entry: Entry<Metadata>; readonly before: Entry<Metadata> }
-  | { readonly _tag: "Unregistered"; readonly before: Entry<Metadata>; readonly reason: EndReason }
+  | {
+    readonly _tag: "Unregistered"
+    readonly before: Entry<Metadata>
+    readonly reason: EndReason
+    /** Set if the name has not ended, but waits for a node: `reason` then has no meaning. */
+    readonly isTemporary?: true
+  }
 
 /** Selects the names to watch: one name, all that start with a prefix, or everything. */
 export type WatchTarget = { readonly name: string } | { readonly prefix: string } | "everything"

@@ -241,7 +241,9 @@ const changeOf = (slot: Slot, before: Held | undefined): ReadonlyArray<WatchEven
   const { top } = slot
   if (top === undefined) {
     if (before === undefined) return []
-    return [{ _tag: "Unregistered", before: entryOf(slot, before), reason: slot.view.endReason ?? "Unregistered" }]
+    const { claims, endReason = "Unregistered" } = slot.view
+    const event = { _tag: "Unregistered", before: entryOf(slot, before), reason: endReason } as const
+    return [claims.some((held) => isSameRegistration(before, held)) ? { ...event, isTemporary: true } : event]
   }
   const entry = entryOf(slot, top)
   if (before === undefined) return [{ _tag: "Registered", entry }]

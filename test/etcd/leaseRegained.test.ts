@@ -1,8 +1,8 @@
 // A node that loses its lease, and gets a new one at once.
 import { assert, describe } from "@effect/vitest"
-import { Clock, Context, Duration, Effect, Exit, Layer, Option, Random, References } from "effect"
+import { Clock, Context, Duration, Effect, Exit, Layer, Option, Random, References, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Membership, Process, Sworm } from "@sworm/sworm"
+import { Membership, Process, type Registry, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { SETTLE_MS } from "../../src/handoff/stopping.ts"
 import { waitUntil } from "../cluster/wait.ts"
@@ -73,6 +73,22 @@ describe("a node that gets a new lease at once after losing one", () => {
       Effect.provideService(Random.Random, hasty),
       Effect.provideService(References.MinimumLogLevel, "None")
     ))
+
+  itVirtual("tells a watch that its names are gone only for now", () =>
+    Effect.gen(function* () {
+      const { bells, loseLease } = yield* start
+      yield* bells.register("bell", Bell, {})
+      const seen: Array<string> = []
+      const note = (event: Registry.WatchEvent) => seen.push("isTemporary" in event ? "Away" : event._tag)
+      const reported = (tag: string) => waitUntil(tag, Effect.sync(() => seen.includes(tag)))
+      yield* Effect.forkScoped(Stream.runDrain(Stream.map(bells.watch("everything"), note)))
+      yield* reported("Present")
+      yield* loseLease
+      yield* reported("Registered")
+      yield* bells.unregister("bell")
+      yield* reported("Unregistered")
+      assert.deepStrictEqual(seen, ["Present", "Away", "Registered", "Unregistered"])
+    }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None")))
 
   itVirtual("keeps its adopted names and their groups", () =>
     Effect.gen(function* () {
