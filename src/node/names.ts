@@ -70,7 +70,7 @@ export class Names {
     const before = this.entry(sworm, name)
     const after = transition(before, event)
     if (after === undefined) return undefined
-    if (after === before) return this.#version
+    if (after === before) return this.#versionWith(sworm, name)
     if (event._tag === "End") {
       this.#parts.listener.part.ended(sworm, name, event.epoch, event.registrations, event.reason)
     }
@@ -111,6 +111,12 @@ export class Names {
   get #version(): number {
     const { replica } = this.#parts.sections
     return replica.version(replica.own)
+  }
+
+  /** A version that has the name's entry. A strict backend judges each write alone, and the latest may be another name's. */
+  #versionWith(sworm: string, name: string): number {
+    const { authority, sections: { replica } } = this.#parts
+    return authority === undefined ? this.#version : replica.versionOf(replica.own, nameKey(sworm, name))
   }
 
   #write(sworm: string, name: string, before: NameEntry | undefined, entry: NameEntry): number {

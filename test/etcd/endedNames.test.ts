@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sworm } from "@sworm/sworm"
+import { Handoff, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import type { Conformance } from "@sworm/sworm/testing"
 import { waitUntil } from "../cluster/wait.ts"
@@ -10,18 +10,43 @@ import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
 const Note = Process.make("Note", { protocol: [Rpc.make("Read")] })
-class Notes extends Sworm.Service<Notes>()("Notes", { processes: [Note] }) {}
+class Notes extends Sworm.Service<Notes>()("Notes", { processes: [Note], redistribution: "passive" }) {}
 const NoteLayer = Notes.toLayer(Note, { init: () => Effect.void, handlers: { Read: () => Effect.void } })
 
 const hosting = Effect.fnUntraced(function* (harness: Conformance.Harness, id: string) {
   const node = yield* harness.start({ id, seeds: [] })
   const app = Notes.layer.pipe(Layer.provide(NoteLayer), Layer.provide(Layer.succeedContext(node.services)))
-  return Context.get(yield* Layer.build(Layer.fresh(app)), Notes)
+  const { move } = Context.get(node.services, Handoff.Handoff)
+  return { ...Context.get(yield* Layer.build(Layer.fresh(app)), Notes), move }
 })
 
 const NAMES = Array.from({ length: 200 }, (_, at) => `note ${at}`)
 
 describe("names that have ended", () => {
+  itVirtual("don't hold up renewals or repeated changes of other names", () =>
+    Effect.gen(function* () {
+      const etcd = yield* Etcd.EtcdMemory.make
+      const harness = yield* harnessOn((name) => etcd.client({ name }))
+      const onA = yield* hosting(harness, "a")
+      const onB = yield* hosting(harness, "b")
+      yield* waitUntil("both host it", Effect.map(onA.explain("any"), ({ candidates }) => candidates.length === 2))
+      const refs = yield* Effect.forEach(
+        NAMES.slice(0, 20),
+        (name) => onA.register(name, Note, {}, { lease: "1 hour" })
+      )
+      const [kept, moved] = refs.filter(({ node }) => node === "a").map(({ name }) => name)
+      yield* onA.join("all", kept!)
+      // the last write of "a" is then a tombstone that ends nothing
+      yield* onA.unregister(moved!)
+      yield* onA.register(moved!, Note, {})
+      yield* onA.move("Notes", moved!, "b")
+      for (let second = 0; second < 10; second++) {
+        for (const notes of [onA, onB]) yield* Effect.andThen(notes.renew(kept!), notes.join("all", kept!))
+        yield* Effect.sleep("1 second")
+      }
+      assert.deepStrictEqual((yield* onB.members("all")).map(({ name }) => name), [kept])
+    }).pipe(Effect.scoped))
+
   itVirtual(
     "cause no writes by others if their node is gone, whose section is dropped after tombAge",
     () =>

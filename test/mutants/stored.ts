@@ -46,6 +46,13 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     test: [finalEnds, "the next owner renews"]
   },
   {
+    id: "renewal-judged-by-other-name",
+    what: "a renewal fails because of the node's last write for another name",
+    rule: "H28",
+    edits: edit("src/node/names.ts", "return this.#versionWith(sworm, name)", "return this.#version"),
+    test: ["test/etcd/endedNames.test.ts", "hold up renewals"]
+  },
+  {
     id: "outdated-end-leaves-state",
     what: "the state stays if an outdated copy ends the name",
     rule: "rule 1",
