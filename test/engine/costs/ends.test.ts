@@ -18,7 +18,7 @@ const costOfEach = async (count: number, hasDeadNode: boolean): Promise<number> 
 }
 
 it.each([
-  // one commit
+  // the erasure commits over the row that the process knew, without a read
   [false, 1],
   // `unregister` also reads the row, to see that it refuses a copy behind a partition
   [true, 2]
