@@ -1,0 +1,38 @@
+/** Starts and drives nodes of `depot.ts`. */
+import { Effect } from "effect"
+import { join } from "node:path"
+import { same, seeEachOther, start, type TestNode } from "../cluster/harness.ts"
+import { becomes, makeDatabase } from "./banks.ts"
+import type { Commands, Contents } from "./depot.ts"
+import type { Version } from "./mixed.ts"
+import { sourcesOf, unpack } from "./version.ts"
+
+export type Depot = TestNode<Commands>
+
+/** Gossip with SQLite, or the strict backend on PostgreSQL. */
+export type DepotSetup = "sqlite" | "postgres"
+
+const sources = sourcesOf("depot.ts", "commands.ts")
+
+/** Creates an empty database, and returns a function that starts a node on it. */
+export const makeDepots = Effect.fnUntraced(function* (setup: DepotSetup) {
+  const database = yield* makeDatabase(setup)
+  return Effect.fnUntraced(function* (version: Version, id: string, beside: ReadonlyArray<Depot> = []) {
+    const folder = version === "today" ? unpack(sources).today : unpack(sources, version).released
+    const options = { id, join: beside.map((other) => other.address()), ...database }
+    const node = yield* start(same, options, { program: join(folder, "depot.ts") })
+    yield* seeEachOther([node, ...beside as unknown as ReadonlyArray<TestNode>])
+    return node as unknown as Depot
+  })
+})
+
+/** The contents of an intact box. */
+export const boxOf = (life: number, ...values: ReadonlyArray<number>): Contents => ({
+  life,
+  args: life,
+  values,
+  entries: values
+})
+
+export const fallsAsleep = (depot: Depot, name: string) =>
+  becomes(`"${name}" sleeps`, depot.ask("isInMemory", name), false)
