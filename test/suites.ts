@@ -46,7 +46,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("engine/snapshots/", "allNodesLost", "histories", "storedAnswers", "whatIsLost"),
     ...within("engine/handoff/", "constantLoad", "largeStates", "manyMoves", "twoVersions"),
     ...within("engine/", "calls/interruptions", "process/keyedHistories"),
-    ...within("engine/registration/", "acknowledgedChange", "tombs"),
+    ...within("engine/registration/", "acknowledgedChange", "adoptedHistories", "tombs"),
     ...within("engine/sends/", "faults", "kills", "otherSworm", "uncertain"),
     ...within("engine/placement/", "scarceRoom", "sidesOfASplit", "vouchingForSilence"),
     ...within("engine/", "durableNames/histories", "registration/tooManyGroups", "supervision/returningHistories"),

@@ -1,6 +1,7 @@
 /** Starts and stops processes on this node. */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, type Latch } from "effect"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
+import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { isDone } from "../util/done.ts"
 import { countProcess, onExitOfBegun } from "../util/effectInternals.ts"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
@@ -10,7 +11,7 @@ import { momentOf } from "../process/keyedCalls.ts"
 import type { Late } from "../process/arriving.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import type { GivenState } from "../process/processCode.ts"
-import { StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
+import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
 import type { Quorum } from "../placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Acquired, Refused } from "../backend/backend.ts"
@@ -27,7 +28,10 @@ export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailabl
 
 /** An adopted name: something that runs here and was not started by Sworm. */
 export interface Adopted {
-  /** Called when its registration has ended. */
+  readonly ref: ProcessRef
+  /** Called just before its claim is written. Returns `false` for a registration that it does not wait for. */
+  readonly accept: (reg: RegistrationId) => boolean
+  /** Called when a registration of its name has ended here. */
   readonly ended: () => void
   /** Called when this node has lost its lease in the external store, which ends the name. */
   readonly leaseLost: () => void
@@ -36,8 +40,8 @@ export interface Adopted {
    * until then.
    */
   readonly lost: (before?: Claim) => void
-  /** Done once the lost name is registered again, or that has failed. */
-  readonly settled: Effect.Effect<void>
+  /** Opens once its `adopt` has succeeded or failed. */
+  readonly settled: Latch.Latch
 }
 
 /** The parts of `Core` that a launcher uses. */

@@ -2,16 +2,22 @@
  * Adopted names: names for things that run already, and that no supervisor has started. An adopted thing may answer
  * messages. Its name ends with its scope; if other nodes end it earlier, because this node seemed dead, it is registered
  * again.
+ *
+ * A node has one adoption of a name at a time, and an adopted claim only while it has that adoption. So an adoption accepts
+ * only the registration that it waits for, and ends by a local write, which needs neither a store nor another node.
  */
-import { Duration, Effect, type Scope, Semaphore } from "effect"
+import { Duration, Effect, Exit, Latch, Scope } from "effect"
 import type { AdoptOptions } from "../Registry.ts"
 import type { Answering } from "../hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"
 import { AdoptedProcess } from "../process/adoptedProcess.ts"
 import { type Claim, union } from "../protocol/rules/claims.ts"
-import type { ProcessRef, RegisterError } from "../SwormError.ts"
+import type { RegistrationId } from "../protocol/rules/ids.ts"
+import type { Registration } from "../requests/messages/registration.ts"
+import { NameTaken, type ProcessRef, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
+import { registerMillis } from "./limits.ts"
 import type { Registering } from "./register.ts"
 import type { Ends } from "./unregister.ts"
 
@@ -28,161 +34,161 @@ export const adopt = (
   parts: AdoptingParts,
   sworm: string,
   name: string,
-  options: AdoptOptions,
+  { lease, metadata }: AdoptOptions,
   answering: Answering | undefined
-): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> => {
-  const adoption = new Adoption(parts, sworm, name, options, answering)
-  return Effect.acquireRelease(adoption.begin, () => adoption.end)
-}
+): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
+  Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
+    const leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
+    const adoption = new Adoption(parts, { sworm, name, spec: undefined, metadata, leaseMs }, answering)
+    // a child scope, so that a failed adoption leaves no finalizer in the caller's
+    const scope = yield* Scope.fork(yield* Effect.scope)
+    yield* Scope.addFinalizer(scope, Effect.suspend(() => adoption.end()))
+    return yield* Effect.onError(interruptible(adoption.begin()), () => Scope.close(scope, Exit.void))
+  }))
 
 class Adoption implements Adopted {
   readonly #parts: AdoptingParts
-  readonly #sworm: string
-  readonly #name: string
+  readonly #registration: Registration
   readonly #key: string
-  readonly #metadata: unknown
-  readonly #leaseMs: number | undefined
   readonly #process: AdoptedProcess | undefined
-  /** Serialises registering the name again and ending it. */
-  readonly #turn = Semaphore.makeUnsafe(1)
-  #isClosed = false
+  readonly settled = Latch.makeUnsafe(false)
+  #status: "beginning" | "holding" | "restoring" | "over" = "beginning"
+  /** The latest registration that it has asked for. */
+  #wanted: RegistrationId | undefined
+  /** Whether this node's claim of the name is its own. Otherwise an end or a loss is that of another holder. */
+  #isClaimed = false
+  #epoch = 0
   /** The claim that it had when it lost its name. */
   #before: Claim | undefined
 
-  constructor(
-    parts: AdoptingParts,
-    sworm: string,
-    name: string,
-    { lease, metadata }: AdoptOptions,
-    answering: Answering | undefined
-  ) {
+  constructor(parts: AdoptingParts, registration: Registration, answering: Answering | undefined) {
+    const { name, sworm } = this.#registration = registration
     this.#parts = parts
-    this.#sworm = sworm
-    this.#name = name
     this.#key = keyOf(sworm, name)
-    this.#metadata = metadata
-    this.#leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
-    this.#process = answering === undefined
-      ? undefined
-      : new AdoptedProcess(parts.core.parts.owner.part, sworm, name, answering)
+    this.#process = answering && new AdoptedProcess(parts.core.parts.owner.part, sworm, name, answering)
   }
 
-  /** Adopted names of this node, by key. */
-  get #all(): Map<string, Adopted> {
-    return this.#parts.core.adopted
+  get ref(): ProcessRef {
+    const { name, sworm } = this.#registration
+    return { sworm, name, node: this.#parts.core.parts.node.id, epoch: this.#claim?.epoch ?? this.#epoch }
   }
 
-  get #isCurrent(): boolean {
-    return this.#all.get(this.#key) === this
+  get #claim(): Claim | undefined {
+    const { name, sworm } = this.#registration
+    const claim = this.#isClaimed ? this.#parts.core.names.entry(sworm, name)?.claim : undefined
+    return claim?.mode === "adopted" ? claim : undefined
   }
 
-  #register(metadata: unknown): Effect.Effect<ProcessRef, RegisterError> {
-    const registration = { sworm: this.#sworm, name: this.#name, spec: undefined, metadata, leaseMs: this.#leaseMs }
-    return this.#parts.registering.register(registration)
-  }
+  // ---- getting the name
 
-  get #dismiss(): Effect.Effect<void> {
-    return Effect.suspend(() => {
-      if (this.#process === undefined) return Effect.void
-      this.#parts.core.parts.processes.dismiss(this.#process)
-      return this.#process.close("Unregistered")
-    })
-  }
-
-  // ---- the owner's scope
-
-  get begin(): Effect.Effect<ProcessRef, RegisterError> {
-    return Effect.suspend(() => {
-      const process = this.#process
-      const register = Effect.gen({ self: this }, function* () {
-        const ref = yield* this.#register(this.#metadata)
-        if (process === undefined) return ref
-        yield* Effect.orDie(process.start(undefined))
-        process.serve(ref.epoch)
-        return ref
-      })
-      const other = this.#all.get(this.#key)
-      if (other !== undefined) {
-        // this node has adopted the name already: unless it is just losing it, the registration fails with `NameTaken`
-        return Effect.andThen(
-          other.settled,
-          Effect.suspend(() => this.#all.get(this.#key) === other ? register : this.begin)
-        )
+  begin(): Effect.Effect<ProcessRef, RegisterError> {
+    const { adopted, parts: { nowMs } } = this.#parts.core
+    const { name, sworm } = this.#registration
+    return Effect.gen({ self: this }, function* () {
+      if (this.#process?.status === "starting") yield* Effect.orDie(this.#process.start(undefined))
+      for (const untilMs = nowMs() + registerMillis(undefined); nowMs() < untilMs;) {
+        if (this.#status === "over") return yield* new Unregistered({ sworm, name })
+        const first = adopted.get(this.#key) ?? this
+        adopted.set(this.#key, first)
+        if (first !== this) {
+          yield* first.settled.await
+          if (adopted.get(this.#key) === first) return yield* new NameTaken({ ref: first.ref })
+        } else if (yield* this.#register()) return this.ref
+        else if (adopted.get(this.#key) === this) yield* Effect.sleep(RETRY_MS)
       }
-      this.#all.set(this.#key, this)
-      if (process !== undefined) this.#parts.core.parts.processes.welcome(process)
-      return Effect.onError(
-        register,
-        () => Effect.andThen(Effect.sync(() => this.#all.delete(this.#key)), this.#dismiss)
-      )
+      const detail = "this node could not keep the name, since it is losing contact with its cluster. Try again"
+      return yield* new Unavailable({ operation: `adopt "${name}"`, detail })
     })
   }
 
-  get end(): Effect.Effect<void> {
-    return Effect.suspend(() => {
-      this.#isClosed = true
-      const end = Effect.suspend(() => {
-        if (!this.#isCurrent) return Effect.void
-        this.#all.delete(this.#key)
-        return Effect.andThen(Effect.ignore(this.#parts.ends.unregister(this.#sworm, this.#name)), this.#dismiss)
-      })
-      return this.#turn.withPermits(1)(end)
-    })
+  /** Registers the name, or confirms the claim of an earlier attempt. Returns `false` if the claim was lost meanwhile. */
+  #register(): Effect.Effect<boolean, RegisterError> {
+    const { registering } = this.#parts
+    const { metadata } = this.#before ?? this.#registration
+    this.#wanted = this.#claim?.registrations[0] ?? registering.nextId()
+    return Effect.catchIf(
+      Effect.map(registering.registerNow({ ...this.#registration, metadata }, this.#wanted), () => this.#hold()),
+      // the registration was ended with this node, or has got another id when the node rejoined (R11)
+      ({ _tag }: RegisterError) => _tag === "Unregistered" || (_tag === "NameTaken" && this.#claim !== undefined),
+      () => Effect.succeed(false)
+    )
+  }
+
+  accept(reg: RegistrationId): boolean {
+    if (reg !== this.#wanted) return false
+    this.#isClaimed = true
+    if (this.#process !== undefined) this.#parts.core.parts.processes.welcome(this.#process)
+    return true
+  }
+
+  #hold(): boolean {
+    const [before, claim] = [this.#before, this.#claim]
+    if (claim === undefined) return false
+    this.#status = "holding"
+    this.#epoch = claim.epoch
+    if (before !== undefined) this.#restoreDetails(before, claim)
+    this.#process?.serve(claim.epoch)
+    this.settled.openUnsafe()
+    return true
+  }
+
+  // ---- ending
+
+  /** Ends its own claim, and no other: the name may have another holder by now. */
+  end(): Effect.Effect<void> {
+    if (this.#status === "over") return Effect.void
+    const { core: { adopted, parts: { processes } }, ends } = this.#parts
+    const { name, sworm } = this.#registration
+    const [claim, hasBegun] = [this.#claim, this.#status !== "beginning"]
+    this.#status = "over"
+    this.#isClaimed = false
+    if (adopted.get(this.#key) === this) adopted.delete(this.#key)
+    if (this.#process !== undefined) processes.dismiss(this.#process)
+    const version = claim && ends.writeTombstone(sworm, name, "Unregistered", claim)
+    this.settled.openUnsafe()
+    const closed = this.#process?.close("Unregistered") ?? Effect.void
+    // an `adopt` that has timed out must not wait for the store once more
+    return version !== undefined && hasBegun ? Effect.ensuring(ends.published(name, version), closed) : closed
+  }
+
+  ended(): void {
+    if (this.#isClaimed) this.#parts.core.parts.fork(this.end())
   }
 
   // ---- losing the name
 
-  get settled(): Effect.Effect<void> {
-    return this.#turn.withPermits(1)(Effect.void)
-  }
-
-  ended(): void {
-    this.#all.delete(this.#key)
-    this.#parts.core.parts.fork(this.#dismiss)
-  }
-
   leaseLost(): void {
-    this.#before = this.#claim
+    if (this.#status === "holding") this.#before = this.#claim
   }
 
   lost(before?: Claim): void {
+    if (this.#claim !== undefined) return
+    this.#isClaimed = false
+    if (this.#status !== "holding") return
+    this.#status = "restoring"
     this.#before = before ?? this.#before
-    this.#parts.core.parts.fork(this.#turn.withPermits(1)(this.#restore))
-  }
-
-  get #claim(): Claim | undefined {
-    return this.#parts.core.names.entry(this.#sworm, this.#name)?.claim
+    this.#parts.core.parts.fork(this.#restore())
   }
 
   /** No other node could start an adopted name, so its owner registers it again, unless somebody has it by now. */
-  get #restore(): Effect.Effect<void> {
-    const { members, node } = this.#parts.core.parts
-    return Effect.suspend((): Effect.Effect<void> => {
-      const before = this.#before
-      const isOver = this.#isClosed || !this.#isCurrent || members.self().status !== "alive"
-      if (isOver || this.#claim?.mode === "adopted") return Effect.void
-      const registered = this.#register(before === undefined ? this.#metadata : before.metadata)
-      return Effect.matchEffect(this.#parts.core.restoring.withPermits(1)(registered), {
-        onSuccess: (ref) => Effect.sync(() => this.#restored(ref)),
-        onFailure: (error) => {
-          if (error._tag === "Unavailable") return Effect.andThen(Effect.sleep(RETRY_MS), this.#restore)
-          this.#all.delete(this.#key)
-          const ref = { sworm: this.#sworm, name: this.#name, node: node.id, epoch: before?.epoch ?? 0 }
-          this.#parts.core.reports.emit({ _tag: "Stopped", ref, detail: error.message })
-          return this.#dismiss
-        }
-      })
+  #restore(): Effect.Effect<void> {
+    const { parts: { members }, reports, restoring } = this.#parts.core
+    const isDue = (): boolean => this.#status === "restoring" && members.self().status === "alive"
+    const retry = () => Effect.andThen(Effect.sleep(RETRY_MS), this.#restore())
+    const attempt = Effect.suspend(() => isDue() ? this.#register() : Effect.succeed(true))
+    return Effect.matchEffect(restoring.withPermits(1)(attempt), {
+      onSuccess: (isDone) => isDone ? Effect.void : retry(),
+      onFailure: (error) => {
+        if (error._tag === "Unavailable" || !isDue()) return retry()
+        reports.emit({ _tag: "Stopped", ref: this.ref, detail: error.message })
+        return this.end()
+      }
     })
   }
 
-  #restored({ epoch }: ProcessRef): void {
-    const before = this.#before
-    const claim = this.#claim
-    this.#before = undefined
-    this.#process?.serve(epoch)
-    if (claim === undefined || before === undefined) return
-    const groups = union(before.groups, claim.groups)
-    const change = { _tag: "Restore", groups, extras: before.extras } as const
-    this.#parts.core.names.attempt(this.#sworm, this.#name, { _tag: "Change", change })
+  #restoreDetails({ extras, groups }: Claim, claim: Claim): void {
+    const { name, sworm } = this.#registration
+    const change = { _tag: "Restore", groups: union(groups, claim.groups), extras } as const
+    this.#parts.core.names.attempt(sworm, name, { _tag: "Change", change })
   }
 }

@@ -43,7 +43,25 @@ export class LostAnswers {
 
   /** Checks a refusal: returns it, or the registration if that was made, or retries. */
   refused(refusal: NameTaken): Effect.Effect<Registered | typeof AGAIN, NameTaken | Unavailable> {
-    return Effect.catchTag(this.#checkRegistrars(refusal), "NameTaken", (error) => this.#checkStore(error))
+    return this.#checkRegistrars(refusal).pipe(
+      Effect.catchTag("NameTaken", (error) => this.#checkStore(error)),
+      Effect.catchTag("NameTaken", (error) => this.#checkAdopter(error))
+    )
+  }
+
+  /** Checks a refusal with the holder of an adopted name: its scope may have closed, and the tombstone be on its way. */
+  #checkAdopter(refusal: NameTaken): Effect.Effect<typeof AGAIN, NameTaken> {
+    const { names, parts: { directory, node, requests } } = this.#core
+    const { epoch, name, node: holder, sworm } = refusal.ref
+    const { aliasOf, spec } = this.#registration
+    const mode = directory.view(sworm, name).claims[0]?.claim.mode
+    const mayBeAdopted = mode === undefined ? spec === undefined && aliasOf === undefined : mode === "adopted"
+    if (!mayBeAdopted) return Effect.fail(refusal)
+    // a holder that does not answer may still have the name
+    const heldAt = holder === node.id
+      ? Effect.succeed(names.entry(sworm, name)?.claim?.epoch)
+      : Effect.orElseSucceed(requests.ask(holder, Method.confirm, { sworm, name }, ASK_TIMEOUT_MS), () => epoch)
+    return Effect.flatMap(heldAt, (held) => held === undefined || held > epoch ? again : Effect.fail(refusal))
   }
 
   /** Checks a refusal with the external store, since this node's view may be outdated. */

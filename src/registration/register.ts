@@ -79,8 +79,12 @@ export class Registering {
   }
 
   /** Like `register`, but begins immediately: the calling fiber must run the result. */
-  registerNow(registration: Registration): Effect.Effect<ProcessRef, RegisterError> {
-    return this.#begin(this.#want(registration))
+  registerNow(registration: Registration, reg?: RegistrationId): Effect.Effect<ProcessRef, RegisterError> {
+    return this.#begin(this.#want(registration, reg))
+  }
+
+  nextId(): RegistrationId {
+    return registrationId(++this.#lastSeq, this.#core.parts.node.section)
   }
 
   /** Registers a list of names. The first requests to each registrar are sent as one. */
@@ -103,11 +107,10 @@ export class Registering {
     return Effect.andThen(this.#core.warming.awaited, begun)
   }
 
-  #want(registration: Registration): Wanted | InvalidInput {
-    const { node, options } = this.#core.parts
+  #want(registration: Registration, reg = this.nextId()): Wanted | InvalidInput {
+    const { options } = this.#core.parts
     const invalid = checkName("name", registration.name) ?? checkData(registration, options.deltaBytes)
     if (invalid !== undefined) return invalid
-    const reg = registrationId(++this.#lastSeq, node.section)
     return { reg, registration, lostAnswers: undefined, sinceMs: undefined, attempts: 0 }
   }
 

@@ -8,8 +8,9 @@ import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import { NO_EXTRAS } from "../protocol/rules/claimExtras.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { isDone } from "../util/done.ts"
+import { keyOf } from "../util/keyOf.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"
+import { NameTaken, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
 import { AGAIN, again } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { isAboutToEnd, known } from "./knownOutcome.ts"
@@ -177,13 +178,22 @@ export class Starter {
   /** Writes the claim of an adopted name, which starts no process. An external store still has to grant the name. */
   #take(asked: StartCommand): StartAttempt {
     const { authority } = this.#core.parts
-    if (authority === undefined) return Exit.succeed(this.#claim(asked, undefined, undefined, 0))
+    if (authority === undefined) return this.#claimAdopted(asked, 0)
     const { name, sworm } = asked.registration
     return authority.acquire(sworm, name, this.#above(asked)).pipe(
-      Effect.map(({ epoch }): Registered | typeof AGAIN => this.#claim(asked, undefined, undefined, epoch)),
+      Effect.flatMap(({ epoch }) => this.#claimAdopted(asked, epoch)),
       Effect.catchTag("Refused", onRefused),
       Effect.catchTag("Unavailable", this.#unlessLost)
     )
+  }
+
+  /** The request may arrive, or the store may answer, after the `adopt` has given up: nothing would end that claim. */
+  #claimAdopted(asked: StartCommand, epoch: number): StartAttempt {
+    const { reg, registration: { name, sworm } } = asked
+    const isWanted = this.#core.adopted.get(keyOf(sworm, name))?.accept(reg) === true
+    if (isWanted) return Exit.succeed(this.#claim(asked, undefined, undefined, epoch))
+    this.#core.parts.authority?.release(sworm, name)
+    return Exit.fail(new Unregistered({ sworm, name }))
   }
 
   /** A failure because of a lost lease says nothing about the process: the registrar tries again. */

@@ -258,6 +258,13 @@ export class Ends {
     return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason })
   }
 
+  /** Waits, for a limited time, until the tombstone of an adopted name is replicated, and its registrar has it. */
+  published(name: string, version: number): Effect.Effect<void> {
+    const { node: { section }, sections } = this.#core.parts
+    const stored = sections.stored(version, `unregister "${name}"`)
+    return Effect.ignore(Effect.flatMap(stored, () => this.#notifyRegistrars([[name, { section, version }]])))
+  }
+
   // ---- requests
 
   /** The registrar, which may end a name without a holder. */

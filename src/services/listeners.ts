@@ -169,6 +169,8 @@ const nameListener = ({ budget, core, durable, erasure, leases, reconciler }: Ro
     durable.watchMetadata(sworm, name, before, claim)
   },
   ended: (sworm, name, epoch, registrations, reason) => {
+    // an adopted name has neither a record nor a row: those of its name belong to a process
+    if (core.names.entry(sworm, name)?.claim?.mode === "adopted") return
     const hasRow = erasure !== undefined &&
       core.parts.directory.view(sworm, name).claims.some(({ claim }) => mayHaveRow(core, sworm, claim))
     if (hasRow && reason !== "GivenUp") erasure.begin(sworm, name, { registrations, epoch })

@@ -18,7 +18,7 @@ const MAX_READS = 8
 
 /** Whether the process of a claim may have a row. */
 export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolean =>
-  parts.hasSnapshotStore && (extrasOf(claim).replicas !== undefined ||
+  parts.hasSnapshotStore && claim.mode !== "adopted" && (extrasOf(claim).replicas !== undefined ||
     parts.processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")?.options.snapshot !== undefined)
 
 /** The items of a row, and those of what `reset` has set aside. */

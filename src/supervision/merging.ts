@@ -85,6 +85,8 @@ export class Merging {
       const process = core.parts.processes.get(sworm, name)
       const id = claimId(theirs.claim.epoch, theirs.section)
       if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) return Exit.succeed(NOT_NOW)
+      // an adopted name yields to a process, as soon as that claim arrives here
+      if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(NOT_NOW)
       const mayFreeze = process === undefined || ["running", "passive", "frozen"].includes(process.status)
       if (!mayFreeze) return Exit.succeed(NOT_NOW)
       if (claim.merged.includes(id)) return this.#kept(process, id)

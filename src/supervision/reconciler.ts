@@ -257,8 +257,8 @@ export class Reconciler {
         const registrations = asEnded(slot.view, mine!.registrations)
         const reason = slot.view.endReason ?? "Unregistered"
         core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason })
-        // the adopted name was thought dead together with this node, not unregistered
-        const isLost = mine!.mode === "adopted" && slot.view.endReason === "OwnerGone"
+        // the adopted name was thought dead together with this node, or yields: an `unregister` would have come here
+        const isLost = mine!.mode === "adopted"
         return this.#close(slot, process, "Unregistered", isLost ? { before: mine } : undefined)
       }
       case "Reregister": {

@@ -12,6 +12,8 @@ import { isLapse, lapsedIn, registrationId, type SectionId } from "../protocol/r
 import { parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
+import type { Adopted } from "../node/launcher.ts"
+import { keyOf } from "../util/keyOf.ts"
 import type { Convergence } from "../backend/backend.ts"
 
 interface OwnName {
@@ -20,6 +22,7 @@ interface OwnName {
   readonly claim: Claim
   /** The process that had the name before. */
   readonly process: LocalProcess | undefined
+  readonly adopted?: Adopted | undefined
 }
 
 /** The last known state of a name. */
@@ -75,7 +78,7 @@ const ownOf = (core: Core): ReadonlyArray<OwnName> => {
     const { claim } = replica.get(replica.own, key) as NameEntry
     if (claim === undefined) continue
     const process = processes.get(sworm, name)
-    if (isServing(claim)) own.push({ sworm, name, claim, process })
+    if (isServing(claim)) own.push({ sworm, name, claim, process, adopted: core.adopted.get(keyOf(sworm, name)) })
     // a released name belongs to its successor, unless that only prepared it: prepared copies are dropped, too
     else if (claim.mode === "released" && !directory.view(sworm, name).claims.some((held) => isServing(held.claim))) {
       own.push({ sworm, name, claim: { ...claim, successor: undefined }, process })
@@ -98,6 +101,7 @@ const keepForOthers = (
   const { directory, node } = core.parts
   for (const { name, sworm, top } of known) {
     if (top === undefined || top.section === node.section || top.claim.spec === undefined) continue
+    if (top.claim.mode === "adopted") continue
     if (!hasLostClaims(top.section) || directory.view(sworm, name).claims.length > 0) continue
     const epoch = core.names.nextEpoch(sworm, name)
     const { claim: from, section: successor } = top
@@ -148,6 +152,7 @@ const settle = (core: Core, own: ReadonlyArray<OwnName>, mode: ReturnMode): Effe
     const { claim, name, process, sworm } = one
     // the process ended meanwhile
     if (process !== undefined && processes.get(sworm, name) !== process) continue
+    if (claim.mode === "adopted" && core.adopted.get(keyOf(sworm, name)) !== one.adopted) continue
     const others = directory.view(sworm, name).claims
     const already = core.names.entry(sworm, name)?.claim
     // reserved for this node by the others, and resumed already

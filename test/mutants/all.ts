@@ -1,4 +1,5 @@
 /** Every mutant, in the order of the table. */
+import { adoptedMutants } from "./adopted.ts"
 import { auditMutants } from "./audit.ts"
 import { callMutants } from "./calls.ts"
 import { castMutants } from "./casts.ts"
@@ -29,6 +30,7 @@ import { workflowMutants } from "./workflows.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   ...registrationMutants,
+  ...adoptedMutants,
   ...claimMutants,
   ...moveMutants,
   ...replicationMutants,

@@ -429,8 +429,15 @@ describe("decide R4: the top claim's holder is gone", () => {
       decision: { _tag: "Renew", epoch: 5, registrations: [r1, r2] }
     },
     {
-      name: "[H6] my adopted copy renews itself",
+      name: "my adopted copy yields to the process, which its home starts",
       entries: { ...orphan, [self]: entry(adopted(2, [r2])) },
+      running: "live",
+      gone: ["1/a"],
+      decision: { _tag: "Stop" }
+    },
+    {
+      name: "[H6] my adopted copy renews itself above another adopted one",
+      entries: { "1/a": entry(adopted(4, [r1])), [self]: entry(adopted(2, [r2])) },
       running: "live",
       gone: ["1/a"],
       decision: { _tag: "Renew", epoch: 5, registrations: [r1, r2] }
@@ -950,9 +957,15 @@ describe("decide R7: merging", () => {
     },
     {
       name: "merges an adopted copy, too",
+      entries: { [self]: entry(adopted(3, [r1])), "1/a": entry(adopted(5, [r2])) },
+      running: "live",
+      decision: { _tag: "Settle", survivor: held("1/a", adopted(5, [r2])) }
+    },
+    {
+      name: "doesn't merge an adopted copy with a process",
       entries: { [self]: entry(adopted(3, [r1])), "1/a": entry(winner) },
       running: "live",
-      decision: { _tag: "Settle", survivor: held("1/a", winner) }
+      decision: { _tag: "Stop" }
     },
     {
       name: "merges with the first of several copies",
@@ -1360,12 +1373,16 @@ describe("decide, for any knowledge", () => {
     options
   )
 
-  it.prop("[H3] stops exactly what is covered", [anySituation], ([situation]) => {
+  it.prop("[H3] stops exactly what is covered, or is adopted and meets a process", [anySituation], ([situation]) => {
     const world = worldOf(situation)
     const mine = world.entries.get(self)?.claim
     const ended = new Set([...world.entries.values()].flatMap(({ tombstone }) => tombstone?.registrations ?? []))
     const covered = mine !== undefined && mine.registrations.every((registration) => ended.has(registration))
-    assert.strictEqual(decideWorld(world)?._tag === "Stop", covered)
+    const ofProcesses = viewOf(world.entries).claims.flatMap(({ claim }) =>
+      claim.mode === "adopted" ? [] : claim.registrations
+    )
+    const yields = mine?.mode === "adopted" && ofProcesses.some((id) => !mine.registrations.includes(id))
+    assert.strictEqual(decideWorld(world)?._tag === "Stop", covered || yields)
   }, options)
 
   it.prop(

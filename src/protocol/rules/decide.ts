@@ -13,6 +13,7 @@
  * | the source of a handoff has released the name        | the target: `GoLive`                                                |
  * | a handoff was aborted                                | the source: `Resume`; the target: `Close`                           |
  * | two copies live, as after a network partition        | the second in order: `Settle`, then `Close`                         |
+ * | an adopted name meets a process                      | the adopter: `Stop`                                                 |
  * | a name was released to a node that has no copy of it | that node: `Decline`                                                |
  * | another claim has replaced a released one            | `Erase`                                                             |
  */
@@ -103,6 +104,7 @@ export const decide = (view: NameView, own: NameEntry | undefined, local: LocalS
     const isKept = mine.registrations.some((id) => view.lapsed.includes(id)) && local.isRenewed?.() === true
     return isKept ? { _tag: "Reregister", epoch: view.highestEpoch + 1 } : { _tag: "Stop" }
   }
+  if (mine?.mode === "adopted" && meetsProcess(view, mine)) return { _tag: "Stop" }
   const top = view.claims[0]
   if (top === undefined) return undefined
   // an aborted handoff, whose source is alive: it serves again, or has kept what it handed off elsewhere. Even if other
@@ -116,6 +118,10 @@ export const decide = (view: NameView, own: NameEntry | undefined, local: LocalS
   if (released ? isOrphan(top, local, mine) : local.isGone(top.section)) return decideGone(view, top, local)
   return mine === undefined ? undefined : decideBelow(view, top, mine, local)
 }
+
+/** Whether a process has the name of an adopted claim, too. If they were merged, it would end with the adopter's scope. */
+const meetsProcess = ({ claims }: NameView, adopted: Claim): boolean =>
+  claims.some(({ claim }) => claim.mode !== "adopted" && !includesAll(adopted.registrations, claim.registrations))
 
 /**
  * Whether nobody resumes the process of a released claim: it names no successor, the successor is dead, or it is this

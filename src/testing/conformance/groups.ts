@@ -211,6 +211,21 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* fails(b.workers.client(Echo, "ear").Say({ text: "late" }), { _tag: "CallError" }, "a call after its end")
   }, { needs: ["reliable"] }),
 
+  define(2, "an adopted name goes to its next scope, on any node, while the last one closes", function* ([a, b]) {
+    let scope = yield* Scope.make()
+    for (const [turn, node] of [a, a, b, b, a].entries()) {
+      yield* Effect.forkChild(Scope.close(scope, Exit.void), { startImmediately: true })
+      scope = yield* Scope.make()
+      const ref = yield* Scope.provide(node.workers.adopt("ear", Echo, { Say: () => Effect.succeed(`${turn}`) }), scope)
+      yield* seenBy([a, b], "ear", ref)
+      for (const { id, workers } of [a, b]) {
+        yield* equal(yield* workers.client(Echo, "ear").Say({ text: "who" }), `${turn}`, `a call of ${id}`)
+      }
+    }
+    yield* Scope.close(scope, Exit.void)
+    yield* seenBy([a, b], "ear", undefined)
+  }, { needs: ["reliable"] }),
+
   define(3, "[P10] [P19] one of several concurrent adopts of a name succeeds", function* (nodes) {
     const exits = yield* Effect.forEach(
       Array.from({ length: 30 }, (_, i) => nodes[i % 3]!),

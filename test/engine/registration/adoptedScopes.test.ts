@@ -1,0 +1,230 @@
+// An adopted name answers while its scope is open, and no longer: through reconnects, slow stores, lost leases and splits.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Option } from "effect"
+import { TIMEOUT_MS } from "../support.ts"
+import { failureOf } from "../testCluster.ts"
+import { Device, FORGETFUL, type GatewayOptions, type Gateways, socketOf, startGateways, who } from "./devices.ts"
+
+const connect = async (cluster: Gateways, id: string, name: string, label: string) => {
+  const socket = socketOf(name, label)
+  await cluster.get(id, socket.open)
+  return socket
+}
+
+const startProcess = async (cluster: Gateways, id: string, name: string) => {
+  const ref = await cluster.get(id, (devices) => devices.register(name, Device, {}))
+  await cluster.get(id, (devices) => devices.client(Device, name).Label({ label: "acknowledged" }))
+  return ref
+}
+
+const entryOf = async (cluster: Gateways, name: string) =>
+  Option.getOrThrow(await cluster.get("a", (devices) => devices.entry(name)))
+
+const answersEverywhere = async (cluster: Gateways, name: string, label: string): Promise<void> => {
+  for (const id of cluster.ids) assert.strictEqual(await cluster.get(id, who(name)), label)
+}
+
+const staysFree = (cluster: Gateways, name: string): Promise<void> =>
+  cluster.untilLasting(`"${name}" is free`, () => [...cluster.ids].every((id) => !cluster.isRegistered(id, name)), 200)
+
+/** Cuts a off, until the others have ended its name "ada". */
+const loseNode = async (cluster: Gateways): Promise<void> => {
+  cluster.world.stores.change({ away: "refusing" }, { node: "a", store: "strict" })
+  cluster.world.network.partition(["a"], ["b", "c"])
+  await cluster.until("a is dead", () => cluster.status("b", "a") === "dead")
+  await cluster.until("the name is free", () => ["b", "c"].every((id) => !cluster.isRegistered(id, "ada")))
+}
+
+const heal = async (cluster: Gateways): Promise<void> => {
+  cluster.world.stores.heal()
+  await cluster.heal()
+  await cluster.untilLasting("the nodes agree", () => cluster.isAgreed())
+}
+
+/** Stops at the instant at which a forgotten node has dropped what it knew of "ada". */
+const untilRejoining = async (cluster: Gateways, id: string): Promise<void> => {
+  await cluster.world.timeline.pass(cluster.nowMs + 60_000, () => cluster.whereis(id, "ada") === undefined)
+  assert.isUndefined(cluster.whereis(id, "ada"))
+}
+
+/** Times that cover each step of a registration and of an end. */
+const MOMENTS_MS = Array.from({ length: 13 }, (_, n) => 3 * n)
+
+describe.each<[string, GatewayOptions]>([
+  ["a strict backend", { backend: "strict" }],
+  ["gossip", { backend: "gossip" }],
+  ["a lone node", { backend: "gossip", ids: ["a"] }]
+])("an adopted name on %s", { timeout: TIMEOUT_MS }, (_, options) => {
+  it("goes to the next socket of any node while the last one closes", async () => {
+    const cluster = await startGateways(options)
+    for (const next of cluster.ids) {
+      const name = cluster.nameAt([...cluster.ids].at(-1)!, (n) => `to ${next} ${n}`)
+      cluster.begin("a", (await connect(cluster, "a", name, "old")).close)
+      const socket = await connect(cluster, next, name, "new")
+      await answersEverywhere(cluster, name, "new")
+      await cluster.get(next, socket.close)
+      await staysFree(cluster, name)
+    }
+  })
+
+  it("is free after an adopt that has timed out at any moment, though its scope is open", async () => {
+    const cluster = await startGateways(options)
+    let timeouts = 0
+    for (const ms of MOMENTS_MS) {
+      const [name, sinceMs] = [`after ${ms}`, cluster.nowMs]
+      const exit = await cluster.ask("a", (devices) => Effect.timeout(socketOf(name, "late").open(devices), ms))
+      assert.isBelow(cluster.nowMs - sinceMs, ms + 2)
+      if (failureOf(exit) !== "TimeoutError") continue
+      timeouts++
+      await staysFree(cluster, name)
+    }
+    assert.isTrue(timeouts > 0 && timeouts < MOMENTS_MS.length)
+  })
+
+  it("goes to the next socket if a scope closes at any moment of its adopt", async () => {
+    const cluster = await startGateways(options)
+    for (const ms of MOMENTS_MS) {
+      const name = `after ${ms}`
+      const old = socketOf(name, "old")
+      cluster.begin("a", old.open)
+      await cluster.pass(ms)
+      cluster.begin("a", old.close)
+      await connect(cluster, "a", name, "new")
+      assert.strictEqual((await entryOf(cluster, name)).metadata, "new")
+      await answersEverywhere(cluster, name, "new")
+    }
+  })
+
+  it("follows a durable process that ends on its node at the same time", async () => {
+    const cluster = await startGateways(options)
+    for (const name of ["ada", "bob", "eve", "joe"]) {
+      const { node } = await startProcess(cluster, "a", name)
+      const { open } = socketOf(name, "socket")
+      const opening = cluster.begin(node, open)
+      await cluster.get(node, (devices) => devices.unregister(name))
+      if (failureOf(await cluster.ended(opening)) === "NameTaken") await cluster.get(node, open)
+      await answersEverywhere(cluster, name, "socket")
+    }
+  })
+})
+
+describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: TIMEOUT_MS }, (backend) => {
+  it("leaves the stored record and state of its name alone", async () => {
+    const cluster = await startGateways({ backend })
+    const socket = await connect(cluster, "a", "bob", "socket")
+    await connect(cluster, "a", "ada", "socket")
+    const written = new Set<string>()
+    cluster.world.stores.observe(({ method, store }) => {
+      if (["write", "commit", "fenced.put"].includes(method)) written.add(store)
+    })
+    await cluster.get("a", socket.close)
+    await cluster.always("nothing is written", () => written.size === 0, 1000)
+    await loseNode(cluster)
+    await cluster.always("no state is erased", () => !written.has("snapshots"), 1000)
+  })
+
+  it("doesn't end the process that has got its name while its node was away", async () => {
+    const cluster = await startGateways({ backend })
+    const socket = await connect(cluster, "a", "ada", "socket")
+    await loseNode(cluster)
+    await startProcess(cluster, "b", "ada")
+    await cluster.get("a", socket.close)
+    await heal(cluster)
+    await answersEverywhere(cluster, "ada", "acknowledged")
+  })
+
+  it("comes back with its node, if another holder has come and gone", async () => {
+    const cluster = await startGateways({ backend })
+    await connect(cluster, "a", "ada", "first")
+    await loseNode(cluster)
+    await cluster.get("b", (await connect(cluster, "b", "ada", "second")).close)
+    await heal(cluster)
+    await answersEverywhere(cluster, "ada", "first")
+  })
+
+  it("comes back with its groups, if one of its aliases was taken", async () => {
+    const cluster = await startGateways({ backend })
+    await connect(cluster, "a", "ada", "first")
+    await cluster.get("a", (devices) => Effect.forEach(["kept", "taken"], (alias) => devices.alias(alias, "ada")))
+    await cluster.get("a", (devices) => devices.join("online", "ada"))
+    await loseNode(cluster)
+    await connect(cluster, "b", "taken", "second")
+    await heal(cluster)
+    assert.deepStrictEqual((await entryOf(cluster, "kept")).groups, ["online"])
+    await answersEverywhere(cluster, "taken", "second")
+  })
+})
+
+describe("an adopted name whose node can't reach its strict backend", { timeout: TIMEOUT_MS }, () => {
+  it.each(["a", "b"])("is not refused on %s because of a closed scope", async (next) => {
+    const cluster = await startGateways({ backend: "strict" })
+    const { stores, timeline } = cluster.world
+    const name = cluster.nameAt("c", (n) => `ada ${n}`)
+    const old = await connect(cluster, "a", name, "old")
+    stores.change({ away: "refusing" }, { node: "a" })
+    timeline.at(cluster.nowMs + 15_000, () => stores.heal())
+    await cluster.get("a", old.close)
+    await connect(cluster, next, name, "new")
+    await heal(cluster)
+    await answersEverywhere(cluster, name, "new")
+  })
+
+  it("keeps its groups if the lease is lost again before the name is back", async () => {
+    const cluster = await startGateways({ backend: "strict" })
+    await connect(cluster, "a", "ada", "socket")
+    await cluster.get("a", (devices) => devices.join("online", "ada"))
+    await loseNode(cluster)
+    cluster.world.stores.heal()
+    cluster.world.stores.change({ away: "refusing" }, { store: "names" })
+    await cluster.heal()
+    await loseNode(cluster)
+    await heal(cluster)
+    await cluster.until("it is back", () => cluster.whereis("b", "ada") === "a")
+    assert.deepStrictEqual((await entryOf(cluster, "ada")).groups, ["online"])
+  })
+})
+
+describe("an adopted name after a split", { timeout: TIMEOUT_MS }, () => {
+  it("yields to a durable process of the other side", async () => {
+    const cluster = await startGateways({ backend: "gossip" })
+    await cluster.part(["a"], ["b", "c"])
+    const socket = await connect(cluster, "a", "ada", "socket")
+    await startProcess(cluster, "b", "ada")
+    await heal(cluster)
+    await answersEverywhere(cluster, "ada", "acknowledged")
+    await cluster.get("a", socket.close)
+    await answersEverywhere(cluster, "ada", "acknowledged")
+  })
+
+  it("stays free if its scope closes while its forgotten node rejoins", async () => {
+    const cluster = await startGateways({ backend: "gossip", durable: false, settings: FORGETFUL })
+    const socket = await connect(cluster, "a", "ada", "socket")
+    await loseNode(cluster)
+    await cluster.until("a is forgotten", () => ["b", "c"].every((id) => cluster.status(id, "a") === undefined))
+    cluster.world.network.heal()
+    await untilRejoining(cluster, "a")
+    await cluster.get("a", socket.close)
+    await heal(cluster)
+    await staysFree(cluster, "ada")
+  })
+
+  it("is not started as a process if its forgotten node has died", async () => {
+    const [few, most] = [["d", "e"], ["a", "b", "c"]]
+    const cluster = await startGateways({
+      backend: "gossip",
+      durable: false,
+      ids: [...most, ...few],
+      settings: FORGETFUL
+    })
+    cluster.world.network.partition(few, most)
+    await cluster.until("they are forgotten", () => most.every((id) => cluster.members(id).length === most.length))
+    await connect(cluster, "e", "ada", "socket")
+    // d rejoins before it can notice the death of e
+    cluster.world.network.heal()
+    cluster.world.network.partition(["e"], most)
+    await untilRejoining(cluster, "d")
+    cluster.world.crash("e")
+    await heal(cluster)
+    await staysFree(cluster, "ada")
+  })
+})

@@ -1,0 +1,116 @@
+/** Faults in how adopted names begin, end and come back. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const adopting = "src/registration/adopting.ts"
+const returning = "src/supervision/returning.ts"
+const scopes = "test/engine/registration/adoptedScopes.test.ts"
+
+export const adoptedMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "adopted-uninterruptible",
+    what: "an adopt that has timed out goes on, and gets the name",
+    rule: "R1",
+    edits: edit(adopting, "interruptible(adoption.begin())", "interruptible(Effect.uninterruptible(adoption.begin()))"),
+    test: [scopes, "has timed out at any moment"]
+  },
+  {
+    id: "adopted-failed-stays",
+    what: "an adopt that fails leaves its claim",
+    rule: "R1",
+    edits: edit(adopting, "const version = claim && ends", "const version = !hasBegun ? undefined : claim && ends"),
+    test: [scopes, "has timed out at any moment"]
+  },
+  {
+    id: "adopted-late-claim",
+    what: "a late request claims a name that nothing waits for",
+    rule: "R1",
+    edits: edit("src/registration/start.ts", "?.accept(reg) === true", "?.accept(reg) !== false"),
+    test: [scopes, "has timed out at any moment"]
+  },
+  {
+    id: "adopted-takes-earlier",
+    what: "an adoption takes the registration of the one before",
+    rule: "R1",
+    edits: edit(adopting, "reg !== this.#wanted", "reg === undefined"),
+    test: [scopes, "closes at any moment of its adopt"]
+  },
+  {
+    id: "adopted-refused-by-closed",
+    what: "a closed scope is the reason for NameTaken",
+    rule: "R1, R2",
+    edits: edit(
+      "src/registration/lostAnswers.ts",
+      "held === undefined || held > epoch",
+      "held !== undefined && held > epoch"
+    ),
+    test: [scopes, "because of a closed scope"]
+  },
+  {
+    id: "adopted-ends-with-process",
+    what: "an adoption ends with the process that had its name",
+    rule: "R2",
+    edits: edit(adopting, "if (this.#isClaimed) this.#parts", "this.#parts"),
+    test: [scopes, "follows a durable process"]
+  },
+  {
+    id: "adopted-end-is-stored",
+    what: "the end of an adopted name is written into the record of a process",
+    rule: "R2",
+    edits: edit(
+      "src/services/listeners.ts",
+      `    if (core.names.entry(sworm, name)?.claim?.mode === "adopted") return\n`,
+      ""
+    ),
+    test: [scopes, "leaves the stored record and state"]
+  },
+  {
+    id: "adopted-erases-row",
+    what: "an adopted name that dies with its node erases the state of its name",
+    rule: "R4",
+    edits: edit("src/snapshots/rowEnds.ts", ` && claim.mode !== "adopted"`, ""),
+    test: [scopes, "leaves the stored record and state"]
+  },
+  {
+    id: "adopted-ends-with-next",
+    what: "a lost name ends for good with its next holder",
+    rule: "R3, R4",
+    edits: edit(
+      "src/supervision/reconciler.ts",
+      `isLost = mine!.mode === "adopted"`,
+      `isLost = mine!.mode === "adopted" && reason === "OwnerGone"`
+    ),
+    test: [scopes, "another holder has come and gone"]
+  },
+  {
+    id: "adopted-lost-twice",
+    what: "a second loss of the lease drops the groups of an adopted name",
+    rule: "R4",
+    edits: edit(adopting, `if (this.#status === "holding") this.#before`, "this.#before"),
+    test: [scopes, "the lease is lost again"]
+  },
+  {
+    id: "adopted-stays-above",
+    what: "an adopted name doesn't yield to a process",
+    rule: "R7",
+    edits: edit(
+      "src/protocol/rules/decide.ts",
+      "meetsProcess(view, mine))",
+      `meetsProcess(view, mine) && self === "")`
+    ),
+    test: [scopes, "yields to a durable process"]
+  },
+  {
+    id: "adopted-rejoins-closed",
+    what: "a node that rejoins registers a name whose scope has closed",
+    rule: "R11",
+    edits: edit(returning, "!== one.adopted) continue", "=== null) continue"),
+    test: [scopes, "while its forgotten node rejoins"]
+  },
+  {
+    id: "adopted-kept-for-others",
+    what: "the adopted name of a forgotten node is started as a process",
+    rule: "R11",
+    edits: edit(returning, `    if (top.claim.mode === "adopted") continue\n`, ""),
+    test: [scopes, "is not started as a process"]
+  }
+]
