@@ -70,6 +70,11 @@ export interface Transport {
    * where the transport does not tell.
    */
   readonly present?: ((run: Run) => void) | undefined
+  /**
+   * Returns the version of the protocol on the direct connection to a node. Without this function, nodes of older releases are
+   * not refused.
+   */
+  readonly versionWith?: ((node: string) => number | undefined) | undefined
 }
 
 export const Transport: Context.Service<Transport, Transport> = Context.Service<Transport>("sworm/Transport")

@@ -15,6 +15,8 @@ export type {
   Members,
   NotKept,
   Refused,
+  ReleaseChecks,
+  ReleaseVerdict,
   Sections,
   View
 } from "../../src/backend/backend.ts"

@@ -21,6 +21,7 @@ import * as Joiner from "./join.ts"
 import * as MembershipDriving from "./members.ts"
 import type { GossipMembers } from "./members.ts"
 import { type GossipOptions, resolveGossip } from "./Options.ts"
+import { makeReleaseGate } from "./releaseGate.ts"
 import { Replication } from "./replication.ts"
 import { makeVisitorsBackend } from "./visitorBackend.ts"
 import { isAlone, sectionOf } from "../../src/backend/views.ts"
@@ -56,6 +57,7 @@ export const makeBackend = (given: GossipOptions) =>
     const after: After = (millis, run) => events.fork(later(millis, run))
     const warnRarely = rareWarnings(nowMs, events.fork)
     const ticker = new Ticker()
+    const gate = makeReleaseGate(events.releases, () => members, transport)
     const replication: Replication = new Replication(
       node.section,
       {
@@ -81,6 +83,7 @@ export const makeBackend = (given: GossipOptions) =>
         onWrite: ticker.wake,
         onMessage: () => lastWrites.check(),
         onCaughtUp: () => events.onCaughtUp(),
+        mayJoin: gate.mayJoin,
         onUnknownOwnVersion: (peer) =>
           warnRarely(
             peer,
@@ -147,7 +150,7 @@ export const makeBackend = (given: GossipOptions) =>
     }, stored)
     const { knowledge } = replication
     return {
-      members,
+      members: { ...members, outside: () => members.outside?.() ?? gate.outside() },
       sections: replication,
       convergence: {
         settings: { preset: given.preset ?? "lan", forgetAfterMs: options.swim.forgetAfterMs },

@@ -61,6 +61,8 @@ export interface ReplicationHooks {
   readonly onMessage?: () => void
   /** Called each time that this node has caught up with a synced peer. */
   readonly onCaughtUp?: () => void
+  /** Whether one of this node and the peer may become synced through the other. Default: yes. */
+  readonly mayJoin?: (peer: string) => boolean
   /** Called when a peer reports a newer version of this node's section than this node has written. */
   readonly onUnknownOwnVersion?: (peer: string) => void
   /** Whether the last writes of a dead node have been collected. Default: yes. */
@@ -391,7 +393,7 @@ export class Replication implements Sections {
       }
     }
     if (digest.wants) this.#send(from.id, this.#digest(false))
-    if (digest.synced && !this.#isBehind(digest.versions)) this.caughtUp()
+    if (digest.synced && !this.#isBehind(digest.versions) && this.#mayJoin(from.id)) this.caughtUp()
   }
 
   #deltasArrived(from: Peer, message: Deltas): void {
@@ -425,7 +427,12 @@ export class Replication implements Sections {
     return { _tag: "Digest", versions: replica.versions(), buried, synced, floor, wants, keys }
   }
 
-  #send(to: string, message: SyncMessage): void {
+  #mayJoin(peer: string): boolean {
+    return this.#hooks.mayJoin?.(peer) ?? true
+  }
+
+  #send(to: string, given: SyncMessage): void {
+    const message = given._tag === "Digest" && !this.#mayJoin(to) ? { ...given, synced: false } : given
     this.#transport.send(to, Channel.sync, packSync(message, this.#transport.lend), "protocol")
   }
 }

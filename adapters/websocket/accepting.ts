@@ -3,7 +3,15 @@ import { Buffer } from "node:buffer"
 import type { WebSocket } from "ws"
 import type { Peer } from "../../src/Transport.ts"
 import { Code, reasonOf } from "./connection.ts"
-import { authenticationError, type Hello, helloText, incompatibility, isProof, readHello } from "./handshake.ts"
+import {
+  authenticationError,
+  type Hello,
+  helloText,
+  incompatibility,
+  isProof,
+  readHello,
+  versionWith
+} from "./handshake.ts"
 import type { OpenSockets } from "./openSockets.ts"
 import { proveEach } from "./secrets.ts"
 import { startTimeout } from "./timers.ts"
@@ -22,7 +30,7 @@ export interface AcceptContext extends Pick<Credentials, "admitted" | "secrets">
   readonly refuse: (socket: WebSocket, from: string, detail: string) => void
   /** The other side refused this node. */
   readonly refused: (from: string, why: string) => void
-  readonly adopt: (peer: Peer, socket: WebSocket) => void
+  readonly adopt: (peer: Peer, socket: WebSocket, version: number) => void
 }
 
 export const greetDialler = (socket: WebSocket, from: string, node: AcceptContext): void => {
@@ -77,7 +85,7 @@ export const greetDialler = (socket: WebSocket, from: string, node: AcceptContex
     if (node.isDuplicate(peer)) return socket.close(Code.duplicate, "connected already")
     socket.off("message", onMessage)
     socket.send("ready")
-    node.adopt(peer, socket)
+    node.adopt(peer, socket, versionWith(theirs))
   })
   socket.on("message", onMessage)
 }

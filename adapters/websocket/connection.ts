@@ -28,6 +28,8 @@ interface ChannelFrame {
 export class Connection {
   readonly peer: Peer
   readonly socket: WebSocket
+  /** The version of the protocol. */
+  readonly version: number
   readonly dialledHere: boolean
   readonly pulse: Pulse
   readonly #traffic: Traffic
@@ -42,6 +44,7 @@ export class Connection {
   constructor(
     peer: Peer,
     socket: WebSocket,
+    version: number,
     dialledHere: boolean,
     pulse: Pulse,
     traffic: Traffic,
@@ -50,6 +53,7 @@ export class Connection {
   ) {
     this.peer = peer
     this.socket = socket
+    this.version = version
     this.dialledHere = dialledHere
     this.pulse = pulse
     this.#traffic = traffic

@@ -47,7 +47,7 @@ export interface Members {
   readonly everyone: () => ReadonlyArray<MemberRecord>
   readonly isGone: (section: SectionId) => boolean
   readonly self: () => MemberRecord
-  /** Why this node stays outside its cluster, if it does: another run has its id. */
+  /** Why this node stays outside its cluster, if it does: another run has its id, or the cluster has an older release. */
   readonly outside?: (() => string | undefined) | undefined
   /** Publishes a change of this node's own member entry. */
   readonly announce: (change: Announcement) => void
@@ -244,4 +244,19 @@ export interface EngineEvents {
   readonly isNeeded: () => boolean
   /** Runs an effect in the background, while the node lives. */
   readonly fork: (effect: Effect.Effect<unknown>) => void
+  /** Absent if the transport doesn't tell versions. */
+  readonly releases?: ReleaseChecks | undefined
+}
+
+/** Whether a node's release mixes with this one; `"silent"` if the node has not answered. */
+export type ReleaseVerdict = "compatible" | "older" | "silent"
+
+/** Finds the nodes of older releases, whose cluster a backend must not join. */
+export interface ReleaseChecks {
+  /** Whether its handshake shows that a node runs this release or a later one. */
+  readonly isCurrent: (node: string) => boolean
+  /** Returns the latest verdict on a member; `undefined` before the first one. */
+  readonly verdictOn: (member: MemberRecord) => ReleaseVerdict | undefined
+  /** Asks a node, which need not be known as a member. */
+  readonly probe: (node: MemberRecord) => Effect.Effect<ReleaseVerdict>
 }

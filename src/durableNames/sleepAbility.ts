@@ -1,5 +1,5 @@
 /**
- * Whether all members can live with names that only the store of names has. On gossip those of earlier releases can't. On a
+ * Whether all members can live with names that only the store of names has. On gossip all can. On a
  * strict backend only those with the option `sleepingNames` can: the programs of others count on a complete registry.
  */
 import { Effect, Exit } from "effect"

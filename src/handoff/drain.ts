@@ -3,7 +3,7 @@ import { Deferred, Effect } from "effect"
 import type { DrainProgress, Stay } from "../Handoff.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import { whyHostsAreEarlier } from "../placement/earlierHosts.ts"
+import { whyHostsDropSends } from "../placement/sendHosts.ts"
 import { GROUP, inGroupsOf, moveGrouped } from "./grouping.ts"
 import type { Mover } from "./source.ts"
 
@@ -130,7 +130,7 @@ export class Draining {
     const to = refusals.next(process, (without) => this.#core.placing.elsewhere(hosted, name, type.name, without)?.id)
     if (to === undefined) {
       const { hosts, parts: { directory, node } } = this.#core
-      const why = refusals.whyNot(process) ?? whyHostsAreEarlier(hosts, directory, process.sworm, name, node.id)
+      const why = refusals.whyNot(process) ?? whyHostsDropSends(hosts, directory, process.sworm, name, node.id)
       drain.failures.set(process, why ?? "placement accepts no other node for it")
       return undefined
     }

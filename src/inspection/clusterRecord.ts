@@ -29,7 +29,7 @@ const OBSERVERS = 2
 
 export interface NodeRecord {
   readonly node: string
-  /** Whether it didn't answer the last time, or runs an earlier release. */
+  /** Whether it didn't answer the last time. */
   readonly isSilent: boolean
   /** By this node's clock, oldest first. */
   readonly points: ReadonlyArray<Point>
@@ -39,7 +39,7 @@ export interface NodeRecord {
 
 export interface NodeMessages {
   readonly node: string
-  /** Missing if the node didn't answer, or runs an earlier release. */
+  /** Missing if the node didn't answer. */
   readonly messages: ReadonlyArray<RecordedMessage> | undefined
 }
 

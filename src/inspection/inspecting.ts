@@ -27,7 +27,7 @@ export interface Inspection {
   readonly sends?: SeenSends | undefined
 }
 
-/** `undefined` if the node doesn't answer, runs an earlier release, or if the caller can't wait (`Effect.runSync`). */
+/** `undefined` if the node doesn't answer, or if the caller can't wait (`Effect.runSync`). */
 export const inspectAt = (
   { parts: { isVisitor, requests } }: Core,
   host: string,

@@ -19,7 +19,7 @@ import { HybridClock } from "../protocol/rules/stamp.ts"
 import type { Directory, DirectoryListener } from "../registry/directory.ts"
 import { makeDirectory } from "../registry/parts.ts"
 import { makeExchange } from "../requests/exchange.ts"
-import { makeRequests } from "../requests/requests.ts"
+import { makeRequests, type Requests } from "../requests/requests.ts"
 import { SnapshotStore } from "../SnapshotStore.ts"
 import type { SupervisorEvent } from "../Supervisor.ts"
 import { Transport } from "../Transport.ts"
@@ -33,6 +33,7 @@ import { Topic } from "../util/topic.ts"
 import { causal } from "./causality.ts"
 import { Core } from "./core.ts"
 import { Memory } from "./memory.ts"
+import { OlderNodes } from "./olderNodes.ts"
 import type { NameListener } from "./parts.ts"
 import { DEFAULT_TIMEOUT_MS, delayOf } from "../Dispatch.ts"
 import { makeWorkload } from "./makeWorkload.ts"
@@ -41,7 +42,7 @@ import { nodeOf } from "../protocol/rules/ids.ts"
 export type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
 
 /** The events of a backend that concern other rooms than the directory. */
-export type BackendListener = Omit<EngineEvents, "fork" | "lookAgain" | "arrivals">
+export type BackendListener = Omit<EngineEvents, "fork" | "lookAgain" | "arrivals" | "releases">
 
 /** Callbacks of calls: questions about a name that the directory doesn't find, and reports. */
 export interface CallsListener extends Required<Pick<Locator, "locate" | "whyNot" | "trouble">> {
@@ -89,7 +90,15 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
 
   const backendPort = new Port<Backend>()
   const directory = yield* makeDirectory(backendPort, ports.directory)
-  const events = { ...eventsFor(directory, ports.backend), fork, lookAgain: changed.emit }
+  const requestsPort = new Port<Requests>()
+  const releases = transport.versionWith === undefined || transport.isVisitor === true ? undefined : new OlderNodes({
+    self: node.id,
+    transport,
+    requests: requestsPort,
+    members: () => backendPort.part.members,
+    fork
+  })
+  const events = { ...eventsFor(directory, ports.backend, releases), fork, lookAgain: changed.emit, releases }
   const backend = yield* Effect.provideService(makeBackend(events, options), Node, node)
   backendPort.connect(backend)
 
@@ -105,6 +114,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     member: (id) => members.member(id),
     letsSleep: authority?.letsSleep
   })
+  requestsPort.connect(requests)
   const processes = new LocalProcesses()
   const workload = yield* makeWorkload(() => authority === undefined && isAloneHere(), changed, fork)
   const dispatch = yield* Dispatching.make(
@@ -159,14 +169,18 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
 /** The directory gets every entry. Other events mean nothing to a node that is being built: it has no name yet. */
 const eventsFor = (
   directory: Directory,
-  listener: Port<BackendListener>
+  listener: Port<BackendListener>,
+  older: OlderNodes | undefined
 ): Omit<EngineEvents, "fork" | "lookAgain"> => ({
   arrivals: (section, sworm, expected) => directory.arrivals(section, sworm, expected),
   onEntry: (section, key, value) => {
     directory.apply(section, key, value)
     listener.connected?.onEntry(section, key, value)
   },
-  onChange: (member, before) => listener.connected?.onChange(member, before),
+  onChange: (member, before) => {
+    older?.watch(member)
+    listener.connected?.onChange(member, before)
+  },
   onCaughtUp: () => listener.connected?.onCaughtUp(),
   thoughtDead: () => listener.connected?.thoughtDead(),
   onForgotten: () => listener.connected?.onForgotten(),

@@ -32,7 +32,7 @@ export class Placing {
     this.#parts = parts
   }
 
-  /** The hosts of a type. Those of earlier releases don't count for a process with stored sends. */
+  /** The hosts of a type. Those without durable names don't count for a process with stored sends. */
   #hostsOf({ id, names }: Hosted, name: string, type: string): HostsOfSworm {
     const { directory, hosts } = this.#parts
     const hasSends = names === "durable" && directory.view(id, name).claims[0]?.claim.extras?.hasSends === true

@@ -44,7 +44,7 @@ interface EntryView {
 
 const NOT_CONFIRMED = "the snapshot store has not confirmed that this is the latest copy of its process"
 const NOT_SHARED =
-  "its collections can't be changed while a host of its sworm runs an earlier release, or has another store"
+  "its collections can't be changed while a host of its sworm has another store, or has not reached this one"
 
 export class ProcessEntries implements EntryAccess {
   readonly #process: CollectingProcess

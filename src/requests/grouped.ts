@@ -8,7 +8,7 @@ import { mapInSlices } from "../util/slices.ts"
 import type { NoAnswer, Requests } from "./requests.ts"
 import type { RequestKind } from "./table.ts"
 
-/** A request for one name, which every release knows, and its batch. */
+/** A request for one name, and its batch. */
 export interface Grouping<Body, Reply> {
   readonly alone: RequestKind<Body, Reply>
   readonly together: RequestKind<ReadonlyArray<Body>, ReadonlyArray<Reply>>

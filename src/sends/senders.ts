@@ -75,7 +75,7 @@ export class Senders {
     const query = { life, number, to: { sworm: this.#process.sworm, name: to } }
     return Effect.map(this.#post.call({ sworm, name }, IsDone, query), (reached) => {
       this.#asking--
-      // a process with pending sends neither ends nor runs on a node of an earlier release
+      // a process with pending sends neither ends nor runs on a host without durable names
       const isDone = reached._tag === "Replied" ? reached.reply : reached._tag !== "Unknown"
       inquiry.state = isDone ? "done" : "open"
       inquiry.askedMs = this.#process.nowMs()

@@ -14,5 +14,6 @@ export const ownChannels = (transport: Transport): Transport => ({
   subscribe: (events) => transport.subscribe(events),
   learn: (node, address) => transport.learn(node, address),
   disconnect: (node, detail) => transport.disconnect(node, detail),
-  peers: () => transport.peers()
+  peers: () => transport.peers(),
+  versionWith: transport.versionWith
 })

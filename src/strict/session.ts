@@ -33,7 +33,7 @@ export interface SessionParts {
   readonly authority: StoreAuthority
   readonly members: StoreMembers
   readonly leaseClock: LeaseClock
-  /** Completes when no other run of this node is alive. */
+  /** Completes when this node may join. */
   readonly admitted: Effect.Effect<void, StoreError>
   readonly self: SectionId
   readonly ttlSeconds: number

@@ -3,7 +3,7 @@ import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Hosted } from "../hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { Takeovers } from "./takeover.ts"
-import { whyHostsAreEarlier } from "../placement/earlierHosts.ts"
+import { whyHostsDropSends } from "../placement/sendHosts.ts"
 import { whyTypeIsMissing } from "../placement/missingTypes.ts"
 
 export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name: string): string => {
@@ -12,7 +12,7 @@ export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name
   const hosted = processes.hosted(sworm)
   const type = claims.find(({ claim }) => claim.spec !== undefined)?.claim.spec?.type
   const obstacle = directory.whyNot(sworm, name) ?? whyTypeIsMissing(core.hosts, sworm, type) ??
-    whyHostsAreEarlier(core.hosts, directory, sworm, name) ?? whyNowhere(core, hosted, sworm, name, type)
+    whyHostsDropSends(core.hosts, directory, sworm, name) ?? whyNowhere(core, hosted, sworm, name, type)
   if (obstacle !== undefined) return obstacle
   const copy = claims.find(({ claim, section }) => claim.mode !== "released" && !directory.isGone(section))
   if (copy !== undefined) return `it waits for its copy on "${nodeOf(copy.section)}" to take it over`

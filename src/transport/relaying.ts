@@ -163,7 +163,8 @@ export const make = Effect.fnUntraced(
         else direct.disconnect(node, detail)
       },
       peers: () => relays.peers(),
-      present: direct.present
+      present: direct.present,
+      versionWith: direct.versionWith
     }
   }
 )

@@ -25,7 +25,7 @@ const isEmpty = ({ aliases, hasSends, isDown, leaseMs, link, replicas, suspicion
 
 const SENDS_MARK = "\nsends"
 
-/** The type of a process with `hasSends`, as other nodes get it. Nodes of earlier releases have no such type. */
+/** The type of a process with `hasSends`, as other nodes get it. Hosts without durable names have no such type. */
 export const markedType = (type: string): string => type + SENDS_MARK
 
 export const unmarkedType = (type: string): string =>

@@ -7,7 +7,16 @@ export interface Versions {
   readonly newest: number
 }
 
-export const SPOKEN: Versions = { oldest: 1, newest: 1 }
+/** Version 2 has the messages of version 1. It only says that a node runs 0.2.0 or later. */
+export const SPOKEN: Versions = { oldest: 1, newest: 2 }
+
+const OLDER = "runs a release before 0.1.3"
+
+/** Why a node is refused, and what to do. */
+export const olderRelease = (node: string): string =>
+  `"${node}" ${OLDER}, which can't be in one cluster with this one. Upgrade all nodes to 0.1.3 first, or stop all older nodes once`
+
+export const isOlderRelease = (reason: string): boolean => reason.includes(OLDER)
 
 /** Returns the highest version that both support; `undefined` if there is none. */
 export const commonVersion = (a: Versions, b: Versions): number | undefined => {

@@ -38,11 +38,12 @@ describe("[U4] a request", () => {
   itVirtual("that the other node doesn't know fails at once with that reason", () =>
     Effect.gen(function* () {
       const { asker } = yield* two
-      const { reason } = yield* Effect.flip(typed(asker).ask("b", Method.restart, named, 60_000))
-      assert.strictEqual(reason, "Unknown")
+      const { detail, reason } = yield* Effect.flip(typed(asker).ask("b", Method.restart, named, 60_000))
+      assert.strictEqual(reason, "Died")
+      assert.include(detail, `no method ${Method.restart.number}`)
     }))
 
-  itVirtual("that fails on the other node has another reason than an unknown one", () =>
+  itVirtual("that fails on the other node has died there", () =>
     Effect.gen(function* () {
       const { asked, asker } = yield* two
       typed(asked).answer(Method.restart, () => Effect.die("there is no method in it"))

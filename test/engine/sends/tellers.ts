@@ -77,6 +77,8 @@ export interface TellersOptions {
   readonly releases?: Readonly<Record<string, keyof typeof releases>>
   /** Leaves out `Sends.from`. */
   readonly sendsNothing?: boolean
+  /** A node that hosts the sworm without durable names, and so without sends. */
+  readonly plainHost?: string
   readonly tracer?: Tracer.Tracer
 }
 
@@ -135,16 +137,17 @@ export class Tellers {
     })
   }
 
-  #layerOf(id: string, { releases: given, run, sendsNothing = false, tracer }: TellersOptions) {
+  #layerOf(id: string, { plainHost, releases: given, run, sendsNothing = false, tracer }: TellersOptions) {
     const noting = Layer.effectDiscard(Effect.flatMap(
       Supervisor.Supervisor,
       ({ events }) => Effect.forkScoped(Stream.runForEach(events, (one) => Effect.sync(() => this.events.push(one))))
     ))
     const type = releases[given?.[id] ?? "usual"] as typeof Account
-    const Release = Sworm.Service<Bank>()("Bank", { processes: [type], placement: steer, names: "durable" })
+    const names = id === plainHost ? undefined : "durable"
+    const Release = Sworm.Service<Bank>()("Bank", { processes: [type], placement: steer, names })
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) => this.#run(steps, self)
     const sender = Sends.from(type, [type])
-    const accounts = Release.toLayer(sendsNothing ? type as typeof sender : sender, {
+    const accounts = Release.toLayer(sendsNothing || id === plainHost ? type as typeof sender : sender, {
       init: ({ handoff }) => this.refusesStates && handoff !== undefined ? Effect.die("refused") : Effect.succeed([]),
       run,
       handlers: { Do: handle, Pay: handle, Read: (_, { state }) => Ref.get(state) },

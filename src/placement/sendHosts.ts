@@ -1,4 +1,4 @@
-/** Hosts of earlier releases, which can't run a process with stored sends or senders: they would erase these. */
+/** The hosts that can run a process with stored sends or senders. Only those with durable names can. */
 import { unmarkedType } from "../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Directory } from "../registry/directory.ts"
@@ -16,7 +16,7 @@ export const isMarked = (directory: Offers, sworm: string, name: string): boolea
 const HAS_SENDS = "it has stored sends or senders"
 
 /** Returns why a host of the sworm can't take the name, if its mark is the reason. */
-export const whyHostIsEarlier = (
+export const whyHostDropsSends = (
   directory: Offers,
   sworm: string,
   name: string,
@@ -24,11 +24,11 @@ export const whyHostIsEarlier = (
 ): string | undefined =>
   isMarked(directory, sworm, name) && directory.offer(sworm, section) !== undefined &&
     !takesSends(directory, sworm, section)
-    ? `${HAS_SENDS}, which that node would erase: it runs an earlier release, or lacks names: "durable"`
+    ? `${HAS_SENDS}, which that node would erase: it lacks names: "durable"`
     : undefined
 
 /** Returns why no host besides `without` can take the name, if there are some and its mark is the reason. */
-export const whyHostsAreEarlier = (
+export const whyHostsDropSends = (
   hosts: Hosts,
   directory: Offers,
   sworm: string,
@@ -39,5 +39,5 @@ export const whyHostsAreEarlier = (
   const others = hosts.of(sworm).filter(({ id }) => id !== without)
   return others.length === 0 || others.some(({ section }) => takesSends(directory, sworm, section))
     ? undefined
-    : `${HAS_SENDS}, which nodes of an earlier release would erase. Start a node of this release that hosts "${sworm}"`
+    : `${HAS_SENDS}, which the other hosts would erase. Start a node that hosts "${sworm}" with durable names`
 }
