@@ -1,0 +1,70 @@
+/** Judges the answers that one client gets from one name of `depot.ts`, against a sequential model. */
+import { Array as Arr } from "effect"
+import { isDeepStrictEqual } from "node:util"
+import type { Contents } from "./depot.ts"
+import { boxOf } from "./depots.ts"
+
+export type Kind = "register" | "lease" | "ensure" | "append" | "read" | "stop" | "unregister"
+
+export interface Operation {
+  readonly kind: Kind
+  /** Unique for the name. */
+  readonly value: number
+}
+
+/** `"unknown"`: the operation has failed in such a way that it may take effect, also later. */
+export type Answer = Contents | "done" | "NameTaken" | "NotRegistered" | "unknown"
+
+/** One explanation of all answers so far. */
+interface Possibility {
+  readonly box: Contents | undefined
+  /** What may still take effect. */
+  readonly pending: ReadonlyArray<Operation>
+}
+
+const mayBegin = ({ kind }: Operation): boolean => kind === "register" || kind === "lease" || kind === "ensure"
+
+const apply = (before: Possibility, { kind, value }: Operation): readonly [Answer, Possibility] => {
+  const { box, pending } = before
+  if (kind === "register" || kind === "lease") {
+    const expiry = kind === "lease" ? [{ kind: "unregister", value } as const] : []
+    return box === undefined ? ["done", { box: boxOf(value), pending: [...pending, ...expiry] }] : ["NameTaken", before]
+  }
+  const found = box ?? (kind === "ensure" ? boxOf(value) : undefined)
+  if (found === undefined) return ["NotRegistered", before]
+  if (kind === "read") return [found, before]
+  if (kind === "append" || kind === "ensure") {
+    const grown = boxOf(found.life, ...found.values, value)
+    return [grown, { box: grown, pending }]
+  }
+  // no lease, late end or late append may reach the next life
+  return [kind === "stop" ? found : "done", { box: undefined, pending: pending.filter(mayBegin) }]
+}
+
+/** Returns a possibility with all that follow from it if pending operations take effect. */
+const withLateEffects = ({ box, pending }: Possibility): ReadonlyArray<Possibility> => [
+  { box, pending },
+  ...pending.flatMap((late) => withLateEffects(apply({ box, pending: pending.filter((one) => one !== late) }, late)[1]))
+]
+
+/** Returns the possibilities after an operation with an unknown outcome. `ensure` may get no further than its registration. */
+const afterUnknown = ({ box, pending }: Possibility, operation: Operation): ReadonlyArray<Possibility> => {
+  if (operation.kind === "read" || (box === undefined && !mayBegin(operation))) return [{ box, pending }]
+  const kinds = operation.kind === "ensure" ? ["ensure", "register"] as const : [operation.kind]
+  return kinds.map((kind) => ({ box, pending: [...pending, { ...operation, kind }] }))
+}
+
+export class BoxModel {
+  #possible: ReadonlyArray<Possibility> = [{ box: undefined, pending: [] }]
+
+  /** Takes the next answer, and returns whether the answers can still be explained. */
+  accepts(operation: Operation, answer: Answer): boolean {
+    const next = this.#possible.flatMap(withLateEffects).flatMap((before) => {
+      if (answer === "unknown") return afterUnknown(before, operation)
+      const [expected, after] = apply(before, operation)
+      return isDeepStrictEqual(answer, expected) ? [after] : []
+    })
+    this.#possible = Arr.dedupeWith(next, isDeepStrictEqual)
+    return next.length > 0
+  }
+}
