@@ -1,4 +1,5 @@
 /** Chooses how a copy deals with a row whose commit it doesn't know: the `resolution` of `protocol/rules/rows.ts`. */
+import { collectionsOf } from "../hosted/collections.ts"
 import { type PackedState, unpackState } from "../image/packedState.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -40,8 +41,9 @@ export const resolutionOf = (
   const hasEnded = row.head.version === 0
     ? row.epoch <= view.endedEpoch
     : !isOfRegistration(row, claim.registrations) && areEnded(row.head.registrations, view.tombed)
+  // equal bytes say nothing about entries, which another copy may have written or cleared
   const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&
-    row.head.collections.size === 0
+    row.head.collections.size + collectionsOf(type.declared).size === 0
   if (hasEnded || isRepeated || cursor.isReset) return "replace"
   const isCached = sharing.isCached(process) || (sharing.canCache(type) && row.head.collections.size > 0)
   if (isCached && cursor.hasOrigin) return "take"

@@ -29,6 +29,7 @@ import type { HolderAnswer, ToEnd } from "../requests/messages/registration.ts"
 import type { EndedName, StoredEnds } from "../durableNames/storedEnds.ts"
 import { isDone } from "../util/done.ts"
 import { countProcess } from "../util/effectInternals.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import { STORED } from "../process/storage.ts"
 import type { ExpiredLease } from "./leases.ts"
 import type { Waking } from "../durableNames/waking.ts"
@@ -220,18 +221,22 @@ export class Ends {
 
   /** A cached process commits its end first. Its lease starts over if another copy has written, or the store is away. */
   #lapse(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
-    const { operations, parts: { nowMs, processes } } = this.#core
+    const { names, operations, parts: { nowMs, processes } } = this.#core
     const process = processes.get(sworm, name)
-    const end = () => Effect.asVoid(this.#endClosed(sworm, name, () => this.#end(sworm, name, "LeaseExpired")))
+    const own = names.entry(sworm, name)?.claim
+    const end = () => this.#end(sworm, name, "LeaseExpired", names.entry(sworm, name)?.claim ?? own)
     // the process goes on serving, and a turn may get its commit in first
     const isDue = (): boolean => lease.isExpired() && this.#settleSends(sworm, name) === undefined
     const committed = process?.snapshots?.storage.commitEnd(process, isDue)
-    if (committed === undefined) return end()
+    if (committed === undefined) return Effect.asVoid(this.#endClosed(sworm, name, end))
     if (nowMs() - process!.snapshots!.row.otherChangedMs < lease.leaseMs) return Effect.void
     const ended = () =>
       Effect.flatMap(
         committed,
-        (outcome) => outcome === STORED && processes.get(sworm, name) === process ? end() : Effect.sync(lease.startOver)
+        (outcome) =>
+          outcome === STORED && processes.get(sworm, name) === process
+            ? Effect.asVoid(Effect.flatMapEager(this.#closeFirst(process), end))
+            : Effect.sync(lease.startOver)
       )
     return operations.run(sworm, name, ended) ?? Effect.void
   }
@@ -439,13 +444,21 @@ export class Ends {
     )
   }
 
-  /** With an external store, closes the process first: the next copy may start as soon as the name is free. */
+  /** Runs `end` after `#closeFirst`, which needs the name's lock. */
   #endClosed<A>(sworm: string, name: string, end: () => Effect.Effect<A>): Effect.Effect<A | null> {
-    const { closings, operations, parts: { authority, processes } } = this.#core
+    const { operations, parts: { authority, processes } } = this.#core
     const process = processes.get(sworm, name)
     if (authority === undefined || process === undefined) return end()
-    const closeFirst = () => Effect.flatMap(briefly(closings.close(process, "Unregistered")), end)
+    const closeFirst = () => Effect.flatMap(this.#closeFirst(process), end)
     return Effect.suspend(() => operations.run(sworm, name, closeFirst) ?? Exit.succeed(null))
+  }
+
+  /** With an external store, closes the process before its tombstone: the next copy may start as soon as the name is free. */
+  #closeFirst(process: LocalProcess | undefined): Effect.Effect<void> {
+    const { closings, parts: { authority } } = this.#core
+    return authority === undefined || process === undefined
+      ? Exit.void
+      : briefly(closings.close(process, "Unregistered"))
   }
 }
 

@@ -38,7 +38,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
   durable.onRefusal((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
   const resolver = new ConflictResolver(core, merger, sharing)
   const replaceStale = makeReplaceStale(core, durable)
-  const reconciler = new Reconciler({ core, resolver, recall, merger, leases, replaceStale })
+  const reconciler = new Reconciler({ core, resolver, recall, merger, sharing, leases, replaceStale })
   const { takeovers } = reconciler
   const givenUps = new GivenUps(core)
   return {

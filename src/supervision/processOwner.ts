@@ -98,10 +98,12 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         ? Deferred.makeUnsafe<boolean>()
         : undefined
       if (accepted !== undefined) acceptedEnds.set(process, accepted)
+      // a lost lease may take the claim while the process closes
+      const own = claimOf(process)
       const end = (): void => {
         const claim = claimOf(process)
         closings.mark(process)
-        ends.writeTombstone(sworm, name, how)
+        ends.writeTombstone(sworm, name, how, claim ?? own)
         if (accepted !== undefined) {
           const isFinal = Effect.orElseSucceed(
             Effect.map(storedEnds.finalEpoch(sworm, name, process.epoch), (last) => last !== undefined),

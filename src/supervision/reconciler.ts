@@ -26,6 +26,7 @@ import type { Slot } from "../registry/nameEntries.ts"
 import type { ConflictResolver } from "./conflict.ts"
 import type { Recall } from "../snapshots/recall.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { ColdOrphans } from "./coldOrphans.ts"
 import { LongWaits } from "./longWaits.ts"
 import { type TakeOver, Takeovers } from "./takeover.ts"
@@ -42,6 +43,7 @@ interface ReconcilerParts {
   readonly resolver: ConflictResolver
   readonly recall: Recall
   readonly merger: SnapshotMerger
+  readonly sharing: StoreSharing
   readonly leases: Leases
   readonly replaceStale: ReplaceStale
 }
@@ -211,7 +213,10 @@ export class Reconciler {
       running: process === undefined ? adopted ? "live" : "no" : this.#running(process),
       preparedFrom: process?.preparedFrom,
       preparedAbove: process?.preparedAbove,
-      isRenewed: () => this.#parts.leases.isRenewed(slot.sworm, slot.name)
+      // the expiry of a cached process has erased its row, so a renewed copy would go on with an old state
+      isRenewed: () =>
+        (process === undefined || !this.#parts.sharing.isCached(process)) &&
+        this.#parts.leases.isRenewed(slot.sworm, slot.name)
     }
   }
 

@@ -48,7 +48,14 @@ export interface TestClusterOptions {
   readonly names?: NameStore.NameStore | ((id: string) => NameStore.NameStore | undefined)
   /** Whether nodes use the stores of the world, with transactions, in place of `store` and `names`. */
   readonly transactions?: boolean
+  /** Replaces those stores for a node. */
+  readonly stores?: (stores: WorldStores, id: string) => WorldStores
 }
+
+type WorldStores = Pick<Simulation.NodeStores, "names" | "snapshots">
+
+const layerOf = ({ names, snapshots }: WorldStores): Layer.Layer<NameStore.NameStore | SnapshotStore.SnapshotStore> =>
+  Layer.succeedContext(Context.add(Context.make(SnapshotStore.SnapshotStore, snapshots), NameStore.NameStore, names))
 
 const STEP_MS = 10
 /** Above all that a test waits for; simulated time costs little. */
@@ -83,11 +90,12 @@ export class TestCluster<Self, Client = ThingsClient> {
       const backend = strict === undefined
         ? Gossip.layer(knownOf(Known.backend, settings))
         : Engine.layerOnStore(stores.strict, { shutdownTimeout: settings.shutdownTimeout, ...strict })
+      const ofWorld = options.transactions === true ? layerOf(options.stores?.(stores, id) ?? stores) : Layer.empty
       return this.#appOf(id).layer.pipe(
         Layer.provideMerge(
           backend.pipe(
             Layer.provide([VirtualNetwork.layerTransportOn(id), Discovery.layer(discovery(id)), store, memory(id)]),
-            Layer.provide([namesOf(id), cooling, options.transactions === true ? stores.layer : Layer.empty]),
+            Layer.provide([namesOf(id), cooling, ofWorld]),
             Layer.provideMerge(Node.layer({ ...knownOf(Known.node, settings), id: options.idOn?.(id) ?? id }))
           )
         )

@@ -1,0 +1,72 @@
+// A copy that is cut off neither ends what others have gone on with, nor brings back what they have ended.
+import { assert, describe, it } from "@effect/vitest"
+import { backends, LEASE_MS, NAME, openCarts } from "./carts.ts"
+
+describe.each([true, false])("names and rows in one store: %s", (isOneStore) => {
+  describe.each(backends)("on the %s backend", (backend) => {
+    it.each(["stop", "crash"] as const)(
+      "A late %s in run erases nothing that the next owner has taken",
+      async (task) => {
+        const carts = await openCarts({ backend, isOneStore, options: { restart: "temporary" } })
+        await carts.register("a", "first")
+        const [holder, other] = carts.sides()
+        carts.split(holder)
+        carts.loseStore(holder)
+        await carts.inRun(holder, task)
+        assert.strictEqual(await carts.add(other, 1), "first [1]")
+        await carts.heal()
+        assert.strictEqual(await carts.add(other, 2), "first [1,2]")
+        await carts.restart()
+        assert.strictEqual(await carts.call("a", "Show"), "first [1,2]")
+      }
+    )
+  })
+
+  /** The holder of a leased cart is cut off from everything, and another node has added to it. */
+  const withLoneLease = async () => {
+    const carts = await openCarts({ backend: "gossip", isOneStore })
+    await carts.register("a", "first", LEASE_MS)
+    await carts.add("a", 1)
+    const [holder, other] = carts.sides()
+    carts.split(holder)
+    carts.loseStore(holder)
+    assert.strictEqual(await carts.add(other, 2), "first [1,2]")
+    return { carts, holder, other }
+  }
+
+  it("The lease of an ended registration doesn't end the next one", async () => {
+    const { carts, holder, other } = await withLoneLease()
+    await carts.unregister(other)
+    await carts.register(other, "second")
+    await carts.add(other, 3)
+    carts.stores.change({ delay: { minMs: 800, maxMs: 800 } }, { node: holder })
+    await carts.arrival(({ method, node }) => node === holder && method === "commit")
+    await carts.cluster.heal()
+    await carts.heal()
+    assert.strictEqual(await carts.call(other, "Show"), "second [3]")
+  })
+
+  it("An expired name doesn't come back from a copy whose lease has started over", async () => {
+    const { carts, other } = await withLoneLease()
+    await carts.cluster.until("it has expired", () => !carts.cluster.isRegistered(other, NAME))
+    await carts.cluster.heal()
+    carts.stores.heal()
+    assert.strictEqual(await carts.add(other, 3), "NotRegistered")
+  })
+
+  it("A copy that starts while another clears a collection takes the row", async () => {
+    const carts = await openCarts({ backend: "gossip", ids: ["a", "b"], isOneStore })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    const [holder, other] = carts.sides()
+    carts.split(holder)
+    carts.stores.change({ delay: { minMs: 30, maxMs: 30 } }, { node: other })
+    await carts.arrival(({ args, method, node }) => node === other && method === "get" && args[1] === NAME)
+    assert.strictEqual(await carts.call(holder, "Clear"), "ok")
+    carts.cluster.world.crash(holder)
+    await carts.call(other, "Show")
+    assert.strictEqual(await carts.add(other, 2), "first [2]")
+    await carts.restart()
+    assert.strictEqual(await carts.call("a", "Show"), "first [2]")
+  })
+})
