@@ -53,9 +53,11 @@ const upsertRows = (
       SELECT v.column1, v.column2, v.column3, v.column4, v.column5
       FROM ${valuesOf([bytes, bytes, bytes, "BIGINT", bytes, bytes, ...hasRecords ? ["BIGINT"] : []], rows.length)}
       WHERE (v.column6 IS NULL OR ${idOfRow(tables)} IN (v.column6, v.column5))
-        ${hasRecords ? `AND (v.column7 IS NULL OR v.column7 = ${revision} OR ${idOfRow(tables)} = v.column5)` : ""} ${
-      isAlone ? `AND ${BRIEFLY}` : ""
-    }
+        ${
+      hasRecords
+        ? `AND (v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${idOfRow(tables)} = v.column5)`
+        : ""
+    } ${isAlone ? `AND ${BRIEFLY}` : ""}
       ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
       WHERE ${IS_LATER}
       RETURNING ${PLACE[dialect]}`,

@@ -5,7 +5,7 @@ import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { ProcessSnapshots } from "../process/processSnapshots.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
-import { areEnded } from "../protocol/rules/durableNames.ts"
+import { areEnded } from "../protocol/rules/lives.ts"
 import { type CopyFacts, isOfRegistration, type ProcessRow } from "../protocol/rules/rows.ts"
 import { isIn } from "../protocol/rules/snapshots.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
@@ -37,6 +37,7 @@ export const resolutionOf = (
   const { hosted, name, sworm, type } = process
   const snapshots = process.snapshots!
   const { ancestry, isEachCall, row: cursor } = snapshots
+  if (snapshots.storage.hasLife(process)) return cursor.isReset ? "replace" : "take"
   const view = directory.view(sworm, name)
   const hasEnded = row.head.version === 0
     ? row.epoch <= view.endedEpoch

@@ -6,7 +6,7 @@
  * once it is durable. A name that no node knows is looked up in the store and woken (`waking.ts`).
  */
 import { Deferred, Effect, Equal, Exit } from "effect"
-import type { NameStore } from "../NameStore.ts"
+import type { NameStore, StoredName, WrittenName } from "../NameStore.ts"
 import type { Host } from "../placement/hosts.ts"
 import type { Claim, Extras } from "../protocol/rules/claims.ts"
 import {
@@ -14,7 +14,8 @@ import {
   type DurableName,
   isUnstored,
   type NameWrite,
-  type WriteOutcome
+  type WriteOutcome,
+  written
 } from "../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import { storeKey } from "../protocol/wire/wire.ts"
@@ -23,19 +24,27 @@ import { Unavailable } from "../SwormError.ts"
 import { Alarms, later } from "../util/alarms.ts"
 import { outlive, within } from "../util/timeLimit.ts"
 import { NameReader } from "./nameReader.ts"
-import { type LentRecord, NameWriter, type NameWriterParts } from "./nameWriter.ts"
+import { type LentRecord, NameWriter, type NameWriterParts, recordOf } from "./nameWriter.ts"
 import { RecentRecords } from "./recentRecords.ts"
 import { StoreAccess } from "./storeAccess.ts"
 import { isInMemory } from "../util/storesInMemory.ts"
 import { withExtras } from "../protocol/rules/claimExtras.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
+import { stampMillis } from "../protocol/rules/stamp.ts"
 import { mayHaveRow } from "../snapshots/rowEnds.ts"
 import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 
 /** How long a registration or an end waits for the store. */
-const SETTLE_MS = 8000
+export const SETTLE_MS = 8000
 
 const NONE: ReadonlyArray<never> = []
+
+/** A record that a transaction is about to replace. */
+export interface RecordDraft {
+  /** May be outdated; the store then refuses the transaction. */
+  readonly known: DurableName | undefined
+  readonly after: (change: Pick<NameWrite, "claim" | "ended" | "endedEpoch">) => WrittenName
+}
 
 export class DurableNames {
   readonly #core: Core
@@ -43,11 +52,14 @@ export class DurableNames {
   readonly #access: StoreAccess | undefined
   readonly #writer: NameWriter | undefined
   readonly #reader: NameReader | undefined
+  readonly #recent: RecentRecords
   readonly #deadlines: Alarms
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
   /** The claim that a process had before its first change of metadata that the store has refused. */
   readonly #beforeRefusal = new WeakMap<object, Claim>()
+  /** The first claims of lives, until they are in the registry. */
+  readonly #written = new WeakSet<Claim>()
   #nextChange: Deferred.Deferred<void> | undefined
   #onRefusal: NameWriterParts["refused"] | undefined
   #onKeptMark: NameWriterParts["keptMark"]
@@ -59,10 +71,10 @@ export class DurableNames {
     this.#core = core
     this.#store = store
     this.#deadlines = new Alarms(nowMs, (millis, run) => fork(later(millis, run)))
+    const recent = this.#recent = new RecentRecords(nowMs)
     if (store === undefined) return
     core.parts.changed.listen(() => this.#changed())
     this.#access = new StoreAccess(store, core.reports, core.parts)
-    const recent = new RecentRecords(nowMs)
     this.#writer = new NameWriter({
       access: this.#access,
       recent,
@@ -70,12 +82,15 @@ export class DurableNames {
       hasRow: (sworm, claim) => mayHaveRow(core, sworm, claim),
       refused: (...refusal) => this.#onRefusal?.(...refusal),
       keptMark: (sworm, name) => this.#onKeptMark?.(sworm, name),
-      endedByForce: (sworm, name, epoch) => {
-        const detail = "its name was ended while it may have had pending sends"
-        core.reports.emit({ _tag: "SendsDropped", ref: { sworm, name, node: core.parts.node.id, epoch }, detail })
-      }
+      endedByForce: (sworm, name, epoch) => this.#reportForced(sworm, name, epoch)
     })
     this.#reader = new NameReader(this.#access, recent, fork)
+  }
+
+  #reportForced(sworm: string, name: string, epoch: number): void {
+    const { parts: { node }, reports } = this.#core
+    const detail = "its name was ended while it may have had pending sends"
+    reports.emit({ _tag: "SendsDropped", ref: { sworm, name, node: node.id, epoch }, detail })
   }
 
   /** Sets the listener that learns of each claim which the store has refused. */
@@ -156,6 +171,7 @@ export class DurableNames {
   claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
     if (claim?.mode !== "live" || !this.keeps(sworm)) return
     this.#changed()
+    if (this.#written.delete(claim)) return
     if (this.#following?.name === name && this.#following.sworm === sworm) return
     this.#writer!.put(sworm, name, this.#writeOf(sworm, name, claim, renewedMs))
   }
@@ -194,6 +210,7 @@ export class DurableNames {
       claim: claimToStore(claim, wallMs(), snapshots?.dueMs),
       keepsMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
       tombed: mayHaveRival ? directory.view(sworm, name).tombed : undefined,
+      livedMs: Math.max(stampMillis(claim.start), snapshots?.lastMs ?? 0),
       renewedMs,
       ended: NONE,
       endedEpoch: 0
@@ -264,6 +281,40 @@ export class DurableNames {
 
   /** Reads the record of a name. What this node has written before is in it. */
   read(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
-    return Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.read(sworm, name))
+    const stored = Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.read(sworm, name))
+    return Effect.flatMap(stored, (found) => this.#decode(found))
+  }
+
+  #decode(stored: StoredName | undefined): Effect.Effect<DurableName | undefined, string> {
+    return stored === undefined ? Exit.succeed(undefined) : this.access.decodeFound(stored)
+  }
+
+  /** Returns the record for the beginning or the end of a life: a recent one the first time, and after a refusal the stored one. */
+  draft(sworm: string, name: string): Effect.Effect<RecordDraft, string> {
+    return Effect.gen({ self: this }, function* () {
+      const { node, wallMs } = this.#core.parts
+      yield* this.#settled(sworm, name)
+      const { stored } = this.#recent.take(sworm, name) ?? { stored: yield* this.#reader!.read(sworm, name) }
+      // the reader has noted it
+      this.#recent.take(sworm, name)
+      const known = yield* this.#decode(stored)
+      const after: RecordDraft["after"] = ({ claim, ...end }) => {
+        const write = {
+          ...end,
+          claim: claim && this.#writeOf(sworm, name, claim).claim,
+          holder: node.section,
+          atMs: wallMs()
+        }
+        if (known?.claim?.extras?.hasSends === true) this.#reportForced(sworm, name, known.epoch)
+        return recordOf({ sworm, name, write }, written(known, write)[0], stored, false)
+      }
+      return { known, after }
+    })
+  }
+
+  /** Notes a record that a transaction has written, so that its claim needs no write, and the next write no read. */
+  noteWritten(record: WrittenName, claim: Claim): void {
+    this.#written.add(claim)
+    this.#recent.note(record.sworm, record.name, record)
   }
 }

@@ -7,7 +7,7 @@
 import { Effect, Option, Schedule, Stream } from "effect"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
-import { areEnded } from "../protocol/rules/durableNames.ts"
+import { areEnded } from "../protocol/rules/lives.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Host } from "../placement/hosts.ts"

@@ -1,14 +1,13 @@
 /** Reads records of durable names: those that are asked for at the same time are read together. */
 import { Deferred, Effect, Exit } from "effect"
 import type { StoredName } from "../NameStore.ts"
-import type { DurableName } from "../protocol/rules/durableNames.ts"
 import { inGroups } from "../util/slices.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
 
 const MAX_BATCH = 1000
 
-type RecordAnswer = Deferred.Deferred<DurableName | undefined, string>
+type RecordAnswer = Deferred.Deferred<StoredName | undefined, string>
 
 export class NameReader {
   readonly #access: StoreAccess
@@ -24,7 +23,7 @@ export class NameReader {
   }
 
   /** Reads one record; the error says what has failed. */
-  read(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
+  read(sworm: string, name: string): Effect.Effect<StoredName | undefined, string> {
     return Effect.suspend(() => {
       if (this.#asked.size === 0) this.#fork(Effect.andThen(Effect.yieldNow, this.#readAll))
       let names = this.#asked.get(sworm)
@@ -45,12 +44,10 @@ export class NameReader {
 
   #readBatch(sworm: string, batch: ReadonlyArray<readonly [string, RecordAnswer]>): Effect.Effect<void> {
     const read = this.#access.use("read names", (store) => store.read(sworm, batch.map(([name]) => name)))
-    const decoded = (stored: StoredName | undefined) =>
-      stored === undefined ? Exit.succeed(undefined) : this.#access.decodeFound(stored)
     return Effect.map(Effect.exit(read), (exit) => {
       for (const [at, [name, answer]] of batch.entries()) {
         if (exit._tag === "Success") this.#recent.note(sworm, name, exit.value[at])
-        Deferred.doneUnsafe(answer, exit._tag === "Failure" ? Exit.failCause(exit.cause) : decoded(exit.value[at]))
+        Deferred.doneUnsafe(answer, Exit.map(exit, (found) => found[at]))
       }
     })
   }

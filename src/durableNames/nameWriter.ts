@@ -12,7 +12,6 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import {
-  areEnded,
   combined,
   dueAt,
   type DurableName,
@@ -24,6 +23,7 @@ import {
   type WriteOutcome,
   written
 } from "../protocol/rules/durableNames.ts"
+import { areEnded } from "../protocol/rules/lives.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { StoredName, WrittenName } from "../NameStore.ts"
 import { keyOf } from "../util/keyOf.ts"
@@ -301,7 +301,7 @@ const settle = ({ outcomes }: UnwrittenName, outcome: WriteOutcome): void => {
 const NONE: ReadonlyArray<string> = []
 
 /** An ended record stays due, and so can be found, until its row is erased. */
-const recordOf = (
+export const recordOf = (
   { name, sworm, write: { atMs, erased } }: Pick<UnwrittenName, "name" | "sworm" | "write">,
   after: DurableName,
   before: StoredName | undefined,

@@ -5,10 +5,12 @@ import { DurableNames } from "./durableNames.ts"
 import { LeavingMemory } from "./leavingMemory.ts"
 import { StoredEnds } from "./storedEnds.ts"
 import { Waking } from "./waking.ts"
+import { Lives } from "./lives.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 
 export interface DurableParts {
   readonly durable: DurableNames
+  readonly lives: Lives
   readonly waking: Waking
   readonly storedEnds: StoredEnds
   readonly leavingMemory: LeavingMemory
@@ -23,6 +25,7 @@ export const makeDurable = (
   const waking = new Waking(core, durable, recall)
   return {
     durable,
+    lives: new Lives(core, durable, { rows, sharing }),
     waking,
     storedEnds: new StoredEnds(core, durable, { rows, sharing }),
     leavingMemory: new LeavingMemory(core, durable, sharing)

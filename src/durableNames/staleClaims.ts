@@ -4,7 +4,8 @@
  */
 import { Effect } from "effect"
 import { union } from "../protocol/rules/claims.ts"
-import { areEnded, claimToWake } from "../protocol/rules/durableNames.ts"
+import { claimToWake, isOverIn } from "../protocol/rules/durableNames.ts"
+import { areApart } from "../protocol/rules/lives.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -25,9 +26,9 @@ export const makeReplaceStale = (core: Core, durable: DurableNames): ReplaceStal
     const { claims, highestEpoch } = directory.view(sworm, name)
     if (record === undefined || claims.length === 0) return false
     const known = union(...claims.map(({ claim }) => claim.registrations))
-    const hasEnded = areEnded(known, record.ended.map(({ registration }) => registration))
+    const hasEnded = isOverIn(record, known)
     if (!hasEnded && (record.claim === undefined || record.epoch <= highestEpoch)) return false
-    if (record.claim === undefined) {
+    if (record.claim === undefined || areApart(known, record.claim.registrations)) {
       core.names.apply(sworm, name, { _tag: "End", registrations: known, epoch: highestEpoch, reason: "Unregistered" })
       return true
     }

@@ -14,7 +14,8 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
-import { areEnded, claimToWake, type DurableName, endOf } from "../protocol/rules/durableNames.ts"
+import { claimToWake, type DurableName, endOf } from "../protocol/rules/durableNames.ts"
+import { areEnded } from "../protocol/rules/lives.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { ASK_TIMEOUT_MS } from "../node/attempts.ts"
@@ -29,6 +30,7 @@ import type { RowEnd } from "../protocol/rules/rows.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import type { Recall } from "../snapshots/recall.ts"
 import { ReadAhead } from "../util/readAhead.ts"
+import type { Host } from "../placement/hosts.ts"
 
 /**
  * What became of a name that was unknown here. `"absent"`: no process has it. `"coming"`: one exists, and its claim is about
@@ -50,6 +52,13 @@ export interface Sleeping {
   readonly claim: Claim
 }
 
+interface LookedUp {
+  /** The record under the name itself, which may have ended. */
+  readonly record: DurableName | undefined
+  /** The process with that name or alias. */
+  readonly found: Sleeping | undefined
+}
+
 export class Waking {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -62,17 +71,22 @@ export class Waking {
   readonly #unreadable = new Set<string>()
 
   readonly #recall: Recall
-  /** Names that a look-up has just found absent: `ensure` registers them next. Its write of the record is conditional. */
-  readonly #absent: ReadAhead<{ readonly end: RowEnd | undefined }>
+  /** Look-ups that have just begun. If one finds nothing, a registration is likely to follow, as that of `ensure`. */
+  readonly #ahead: ReadAhead<Effect.Effect<LookedUp, string>>
 
   constructor(core: Core, durable: DurableNames, recall: Recall) {
     this.#recall = recall
-    this.#absent = new ReadAhead(core.parts.nowMs)
+    this.#ahead = new ReadAhead(core.parts.nowMs)
     this.#core = core
     this.#durable = durable
-    const { authority, directory, requests } = core.parts
+    const { authority, directory, processes, requests } = core.parts
     requests.answer(Method.wake, ({ name, sworm }) => this.#wakeHere(sworm, name))
-    requests.answer(Method.claimed, ({ name, sworm }) => Exit.succeed(directory.isClaimed(sworm, name)))
+    // a life is in the store before its claim is written
+    requests.answer(
+      Method.claimed,
+      ({ name, sworm }) =>
+        Exit.succeed(directory.isClaimed(sworm, name) || processes.get(sworm, name)?.status === "starting")
+    )
     requests.answer(Method.letsSleep, () => Exit.succeed(authority?.letsSleep === true))
   }
 
@@ -88,8 +102,8 @@ export class Waking {
 
   /** Drops what was read ahead of a name that has started or ended since. */
   nameChanged({ first, name, sworm }: Slot): void {
-    this.#absent.take(sworm, name)
-    for (const alias of first?.extras?.aliases ?? []) this.#absent.take(sworm, alias)
+    this.#ahead.take(sworm, name)
+    for (const alias of first?.extras?.aliases ?? []) this.#ahead.take(sworm, alias)
     if (first?.mode !== "released") this.#recall.ahead.take(sworm, name)
   }
 
@@ -98,11 +112,16 @@ export class Waking {
     return this.#unreadable.has(keyOf(sworm, name)) ? UNREADABLE_RECORD : this.#troubles.get(sworm)
   }
 
+  /** The host that looks a name up for all nodes. */
+  wakerOf(sworm: string, name: string): Host | undefined {
+    return rendezvous(hash32(name), this.#durable.keepers(sworm))
+  }
+
   /** Looks up a name that no node knows, and wakes it if it exists. */
   wake(sworm: string, name: string): Effect.Effect<Woken> {
     return Effect.suspend(() => {
       const { node, requests } = this.#core.parts
-      const home = rendezvous(hash32(name), this.#durable.keepers(sworm))
+      const home = this.wakerOf(sworm, name)
       const woken = home === undefined
         ? this.#declared.has(sworm) ? troubled(`no node that hosts "${sworm}" is there`) : absent
         : home.id === node.id
@@ -127,24 +146,24 @@ export class Waking {
     else if (this.#troubles.size > 0) this.#troubles.delete(sworm)
   }
 
-  /** Callers that ask for the same name at once share one look-up. */
-  #wakeHere(sworm: string, name: string): Effect.Effect<Woken> {
+  /** Callers that ask for the same name at once share one look-up. `hasWaited`: any that is under way has begun after the call. */
+  #wakeHere(sworm: string, name: string, hasWaited = false): Effect.Effect<Woken> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return coming
     if (!this.#durable.keeps(sworm)) return troubled(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
     const key = keyOf(sworm, name)
     const before = this.#underWay.get(key)
-    if (before !== undefined) return Deferred.await(before)
+    if (before !== undefined) {
+      // the name may have been registered since that look-up has read its record
+      const unlessOld = (woken: Woken) =>
+        woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, true)
+      return Effect.flatMap(Deferred.await(before), unlessOld)
+    }
     const result = Deferred.makeUnsafe<Woken>()
     this.#underWay.set(key, result)
     this.#recall.readAhead(sworm, name, false)
-    const look = Effect.matchEffect(this.#read(sworm, name), {
+    const look = Effect.matchEffect(this.#readAndKeep(sworm, name), {
       onFailure: troubled,
-      onSuccess: ({ found, record }) => {
-        if (found !== undefined) return this.#begin(sworm, found)
-        // on a strict backend only the owner of a name can rely on its record
-        if (this.#core.parts.authority === undefined) this.#absent.put(sworm, name, { end: record && endOf(record) })
-        return absent
-      }
+      onSuccess: ({ found }) => found === undefined ? absent : this.#begin(sworm, found)
     })
     // a caller that gives up does not stop it for the others
     this.#core.parts.fork(Effect.map(Effect.exit(look), (exit) => {
@@ -159,7 +178,20 @@ export class Waking {
     return Effect.map(this.#read(sworm, name), ({ found }) => found)
   }
 
-  #read(sworm: string, name: string) {
+  /** Begins the reads of a registration, unless a look-up has. On a strict backend they run while the name is acquired. */
+  readAhead(sworm: string, name: string): void {
+    if (this.#ahead.has(sworm, name)) return
+    this.#recall.readAhead(sworm, name, true)
+    this.#core.parts.fork(Effect.ignore(this.#readAndKeep(sworm, name)))
+  }
+
+  #readAndKeep(sworm: string, name: string): Effect.Effect<LookedUp, string> {
+    const result = Deferred.makeUnsafe<LookedUp, string>()
+    this.#ahead.put(sworm, name, Deferred.await(result))
+    return Effect.onExit(this.#read(sworm, name), (exit) => Deferred.done(result, exit))
+  }
+
+  #read(sworm: string, name: string): Effect.Effect<LookedUp, string> {
     const both = Effect.zip(this.#durable.read(sworm, name), Effect.exit(this.#findByAlias(sworm, name)), {
       concurrent: true
     })
@@ -234,12 +266,24 @@ export class Waking {
 
   /**
    * Called before a name is started by a registration: wakes the process that has it as its name or as an alias.
-   * Otherwise returns its stored end, or `undefined` if it was never registered.
+   * Otherwise returns its stored end, or `undefined` if it was never registered. `isConditional`: the store refuses the
+   * registration if the record has changed, so an earlier look-up will do.
    */
-  beforeStart(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
+  beforeStart(
+    sworm: string,
+    name: string,
+    isConditional: boolean
+  ): Effect.Effect<"woken" | RowEnd | undefined, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
-    const absent = this.#absent.take(sworm, name)
-    if (absent !== undefined) return Exit.succeed(absent.end)
+    const ahead = this.#ahead.take(sworm, name)
+    const readNow = () => this.#readBeforeStart(sworm, name)
+    return ahead === undefined || !isConditional ? readNow() : Effect.matchEffect(ahead, {
+      onFailure: readNow,
+      onSuccess: ({ found, record }) => found === undefined ? Exit.succeed(record && endOf(record)) : readNow()
+    })
+  }
+
+  #readBeforeStart(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
     this.#recall.readAhead(sworm, name, true)
     return Effect.flatMap(
       Effect.zip(this.#restoreIfStored(sworm, name), this.#findByAlias(sworm, name), { concurrent: true }),

@@ -8,7 +8,7 @@ import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { RowBase } from "../rows/rowCursor.ts"
 import { STORED } from "../process/storage.ts"
-import { commitId, isEndedRow, type ProcessRow } from "../protocol/rules/rows.ts"
+import { commitId, isEmptyRow, type ProcessRow } from "../protocol/rules/rows.ts"
 import { type BodyOf, Method } from "../requests/table.ts"
 import { mask, unmask } from "../schemas/masking.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
@@ -36,7 +36,7 @@ const detailOf = ({ detail }: { readonly detail: string }): string => detail
 const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, correction: Correction) {
   for (let base: RowBase | undefined, reads = 0; reads < MAX_READS; reads++) {
     const found: ProcessRow | undefined = yield* Effect.mapError(rows.read(correction, base?.over), detailOf)
-    if (found === undefined || isEndedRow(found)) return yield* Effect.fail(NO_STATE)
+    if (found === undefined || isEmptyRow(found)) return yield* Effect.fail(NO_STATE)
     const { data, row, type } = yield* plainStateOf(parts.processes.hosted(correction.sworm), found)
     if (revisionOf(row, mask(type.state, data)) !== correction.revision) return yield* Effect.fail(CHANGED)
     const state = withOtherState(row.state, yield* Effect.fromResult(unmask(type.state, data, correction.state)))

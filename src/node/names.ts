@@ -71,7 +71,7 @@ export class Names {
     const after = transition(before, event)
     if (after === undefined) return undefined
     if (after === before) return this.#versionWith(sworm, name)
-    if (event._tag === "End") {
+    if (event._tag === "End" && event.isStored !== true) {
       this.#parts.listener.part.ended(sworm, name, event.epoch, event.registrations, event.reason)
     }
     // the rest of a shortened tombstone ages from now on

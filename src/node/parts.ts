@@ -27,7 +27,7 @@ export interface NameListener {
   readonly free: (sworm: string, name: string) => void
   /** Called before this node's claim of a name is written or erased. */
   readonly claimed: (sworm: string, name: string, claim: Claim | undefined, before: Claim | undefined) => void
-  /** Called before a tombstone is written, with the registrations that end. */
+  /** Called before a tombstone is written, with the registrations that end, unless the stores have that end. */
   readonly ended: (
     sworm: string,
     name: string,

@@ -61,8 +61,8 @@ class LaterStarts {
   pausedWith: GivenState | undefined
   /** The fiber of the last one. */
   fiber: Fiber.Fiber<void> | undefined
-  /** Commits a `stop` that no turn has stored. */
-  ending: Fiber.Fiber<void> | undefined
+  /** Commits the end after a `stop`, and returns whether it holds. */
+  ending: Fiber.Fiber<boolean> | undefined
 }
 
 export class LocalProcess extends Arriving implements CollectingSelf, CommittingSelf, LoggingSelf {
@@ -249,11 +249,14 @@ export class LocalProcess extends Arriving implements CollectingSelf, Committing
     return this.#again?.isDraining === true
   }
 
-  /** Begins or ceases to refuse all messages except the internal ones of sends. */
+  /** Begins or ceases to refuse all messages except the internal ones of sends. While its end is committed, it refuses all. */
   drain(isDraining: boolean): void {
     const guard = this.#owner.guard?.(this.hosted)
-    this.#later.isDraining = isDraining
-    this.guard = isDraining ? (envelope) => envelope?.message.isOfSends === true && guard?.() !== false : guard
+    const isOver = this.#later.ending !== undefined
+    this.#later.isDraining = isDraining || isOver
+    this.guard = this.isDraining
+      ? (envelope) => !isOver && envelope?.message.isOfSends === true && guard?.() !== false
+      : guard
   }
 
   /** Ends a process that has called `stop`, and has stayed for its sends. */
@@ -390,7 +393,7 @@ export class LocalProcess extends Arriving implements CollectingSelf, Committing
     }
     if (!this.#staysForSends()) {
       const { snapshots } = this
-      const committed = snapshots?.lastAgenda?.isStopping === true ? undefined : snapshots?.commitEnd()
+      const committed = this.#hasStoredStop && !snapshots!.storage.hasLife(this) ? undefined : snapshots?.commitEnd()
       if (committed === undefined) return this.#owner.ended(this, "Ended", "")
       if (this.#later.ending === undefined) this.#endAfter(committed)
     }
@@ -398,20 +401,29 @@ export class LocalProcess extends Arriving implements CollectingSelf, Committing
     this.pump()
   }
 
+  get #hasStoredStop(): boolean {
+    return this.snapshots?.lastAgenda?.isStopping === true
+  }
+
   /** Refuses messages until its end is committed, or is void. */
   #endAfter(committed: Effect.Effect<boolean>): void {
-    this.drain(true)
-    const ended = Effect.map(committed, (is) => is ? this.#owner.ended(this, "Ended", "") : undefined)
+    const ended = Effect.tap(committed, (is) => Effect.sync(() => is && this.#owner.ended(this, "Ended", "")))
     this.#later.ending = Effect.runForkWith(this.type.context)(ended)
+    this.drain(true)
     this.#later.ending.addObserver(() => {
       this.#later.ending = undefined
-      this.drain(false)
+      this.drain(this.#hasStoredStop)
       if (this.status === "waking") this.wake()
     })
   }
 
   protected awaitEnd(): Effect.Effect<boolean> | undefined {
-    return this.status === "closed" ? this.#owner.awaitEnd?.(this) : undefined
+    const ending = this.#again?.ending
+    if (ending === undefined) return this.status === "closed" ? this.#owner.awaitEnd?.(this) : undefined
+    return Effect.flatMap(
+      Fiber.join(ending),
+      (is) => (is ? this.#owner.awaitEnd?.(this) : undefined) ?? Exit.succeed(is)
+    )
   }
 
   protected get refusal(): Exit.Exit<never, CallError> | undefined {
@@ -434,6 +446,7 @@ export class LocalProcess extends Arriving implements CollectingSelf, Committing
     if (!dropsState) this.retryTimers()
     if (this.status === "restarting") return this.#again?.restarts?.resume(dropsState) === true
     if (!dropsState || (this.status !== "running" && this.status !== "passive")) return false
+    if (this.#again?.ending !== undefined) return false
     this.#dropSends()
     this.#startAgain("Ended", "", undefined, false)
     return true

@@ -282,6 +282,11 @@ export class ProcessSnapshots {
     for (const settle of awaiting) settle(isStored)
   }
 
+  /** When `last` was taken, in ms since 1970. */
+  get lastMs(): number {
+    return this.#lastMs
+  }
+
   get lastImage(): Image | undefined {
     return this.#lastImage
   }
@@ -389,6 +394,12 @@ export class ProcessSnapshots {
       ? this.confirm
       : this.#commitLast
     return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_MS))
+  }
+
+  /** Called after an end that has failed. The commit finds that end in the store, or makes the store refuse it. */
+  commitAgain(): void {
+    this.expire()
+    this.schedule(RETRY_MS)
   }
 
   /** Commits an end that the process has decided, and returns whether it holds; `undefined` if it needs no commit. */

@@ -152,6 +152,8 @@ export class Changes {
   #change(sworm: string, name: string, change: Change): Effect.Effect<number | typeof AGAIN, NotRegistered> {
     return Effect.suspend((): Effect.Effect<number | typeof AGAIN, NotRegistered> => {
       if (this.#core.operations.isUnderWay(sworm, name) || this.#isArriving(sworm, name)) return again
+      // an expiry that is on its way to the store would end a lease that was renewed
+      if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayHaveEnded === true) return again
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })
       if (version === undefined) return Effect.fail(new NotRegistered({ sworm, name }))
       if (change._tag === "Renew") this.#leases.renew(sworm, name)

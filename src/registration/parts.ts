@@ -23,19 +23,19 @@ export interface RegistrationParts {
 
 export const makeRegistration = (
   core: Core,
-  { durable, storedEnds, waking }: Pick<DurableParts, "durable" | "storedEnds" | "waking">,
+  { durable, lives, storedEnds, waking }: Pick<DurableParts, "durable" | "lives" | "storedEnds" | "waking">,
   { recall }: Pick<SnapshotParts, "recall">
 ): RegistrationParts => {
   const leases = new Leases(core.parts.nowMs, new SharedRenewals(core, durable))
   const lookups = new Lookups(core, waking)
   const changes = new Changes(core, lookups, leases)
-  const registrar = new Registrar(core, changes, new Starter(core, recall, durable, waking), waking)
+  const registrar = new Registrar(core, changes, new Starter(core, recall, { durable, lives, waking }), waking)
   return {
     leases,
     lookups,
     changes,
     registering: new Registering(core, registrar, storedEnds),
-    ends: new Ends(core, lookups, changes, storedEnds, waking),
+    ends: new Ends(core, lookups, changes, { lives, storedEnds, waking }),
     garbageCollector: new GarbageCollector(core)
   }
 }

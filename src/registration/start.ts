@@ -14,12 +14,15 @@ import { NameTaken, type RegisterError, Unavailable, Unregistered } from "../Swo
 import { AGAIN, again } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { isAboutToEnd, known } from "./knownOutcome.ts"
-import { applyRecalled, type Recall, type StoredState } from "../snapshots/recall.ts"
+import { applyRecalled, type Recall, type Recalled, type StoredState } from "../snapshots/recall.ts"
 import type { Registered, Registration } from "../requests/messages/registration.ts"
 import { Method } from "../requests/table.ts"
 import type { DurableNames } from "../durableNames/durableNames.ts"
 import type { Waking } from "../durableNames/waking.ts"
+import type { Lives } from "../durableNames/lives.ts"
+import type { DurableParts } from "../durableNames/parts.ts"
 import { joinedRegistrations, type RowEnd } from "../protocol/rules/rows.ts"
+import { withLife } from "../protocol/rules/lives.ts"
 
 /** A registrar's request to start a process, or to claim an adopted name. */
 export interface StartCommand {
@@ -31,6 +34,8 @@ export interface StartCommand {
   readonly start: number
   /** Set if a durable name has ended before: what is stored of that registration is not continued. */
   readonly storedEnd?: RowEnd
+  /** Set by the host if the registration begins a life. */
+  readonly isLife?: boolean
 }
 
 /** Shared by all claims, most of which have empty lists. */
@@ -42,16 +47,26 @@ export type StartAttempt = Effect.Effect<Registered | typeof AGAIN, RegisterErro
 /** Without the name of a holder, the refusal of an external store is worth another attempt. */
 const onRefused = ({ ref }: Refused): StartAttempt => ref === undefined ? again : Effect.fail(new NameTaken({ ref }))
 
+/** The state whose lineage goes on: the older lineage of a copy behind a partition would win against a new one. */
+const continuedOf = (stored: StoredState | undefined): Recalled | undefined =>
+  stored?.mayRunElsewhere === true && stored.recalled?.isComplete === true ? stored.recalled : undefined
+
 export class Starter {
   readonly #core: Core
   readonly #recall: Recall
   readonly #durable: DurableNames
+  readonly #lives: Lives
   readonly #waking: Waking
 
-  constructor(core: Core, recall: Recall, durable: DurableNames, waking: Waking) {
+  constructor(
+    core: Core,
+    recall: Recall,
+    { durable, lives, waking }: Pick<DurableParts, "durable" | "lives" | "waking">
+  ) {
     this.#core = core
     this.#recall = recall
     this.#durable = durable
+    this.#lives = lives
     this.#waking = waking
     core.parts.requests.answer(
       Method.start,
@@ -70,10 +85,13 @@ export class Starter {
   #startAccepted(asked: StartCommand): StartAttempt {
     const { name, spec, sworm } = asked.registration
     if (spec === undefined || !this.#durable.keeps(sworm)) return this.#startInBackend(asked)
-    const { authority, directory } = this.#core.parts
-    if (authority === undefined || directory.isClaimed(sworm, name)) return this.#startDurable(asked)
+    const { authority, directory, processes } = this.#core.parts
+    const isLife = this.#lives.mayBegin(sworm, processes.hosted(sworm)?.types.get(spec.type))
+    const start = (): StartAttempt => this.#startDurable({ ...asked, isLife })
+    if (authority === undefined || directory.isClaimed(sworm, name)) return start()
+    if (isLife) this.#waking.readAhead(sworm, name)
     // otherwise another node could start the name and put it to sleep between the reads here and the start
-    return authority.owning(sworm, name, this.#above(asked), Effect.suspend(() => this.#startDurable(asked))).pipe(
+    return authority.owning(sworm, name, this.#above(asked), Effect.suspend(start)).pipe(
       Effect.catchTag("Refused", () => again),
       Effect.catchTag("Unavailable", this.#unlessLost)
     )
@@ -94,7 +112,9 @@ export class Starter {
   #startDurable(asked: StartCommand): StartAttempt {
     const { name, sworm } = asked.registration
     const operation = `register "${name}"`
-    return this.#waking.beforeStart(sworm, name).pipe(
+    // on a strict backend each start has a higher epoch, so a record would take any claim that is no life
+    const isConditional = asked.isLife === true || this.#core.parts.authority === undefined
+    return this.#waking.beforeStart(sworm, name, isConditional).pipe(
       Effect.mapError((detail) => new Unavailable({ operation, detail })),
       Effect.flatMap((before): StartAttempt =>
         before === "woken"
@@ -104,7 +124,9 @@ export class Starter {
           : this.#startInBackend({ ...asked, epoch: Math.max(asked.epoch, before.epoch + 1), storedEnd: before })
       ),
       Effect.flatMap((made): StartAttempt => {
-        if (made === AGAIN || made.section !== this.#core.parts.node.section) return Effect.succeed(made)
+        if (made === AGAIN || asked.isLife === true || made.section !== this.#core.parts.node.section) {
+          return Effect.succeed(made)
+        }
         // the name stays if the store doesn't answer in time: other callers may have been given it already
         return Effect.flatMap(
           this.#durable.settled(sworm, name, operation),
@@ -171,8 +193,30 @@ export class Starter {
   #started(asked: StartCommand, process: LocalProcess, stored: StoredState | undefined): StartAttempt {
     const { reg, registration: { name, sworm } } = asked
     const taken = known(this.#core, sworm, name, reg)
-    if (taken === undefined) return Exit.succeed(this.#claim(asked, process, stored, process.epoch))
-    return Effect.andThen(this.#core.launcher.abandon(process), taken)
+    if (taken !== undefined) return Effect.andThen(this.#core.launcher.abandon(process), taken)
+    return asked.isLife === true
+      ? this.#beginLife(asked, process, stored!)
+      : Exit.succeed(this.#claim(asked, process, stored, process.epoch))
+  }
+
+  /** Stores the registration, and then writes its claim: also beside that of an earlier life, which has arrived meanwhile. */
+  #beginLife(asked: StartCommand, process: LocalProcess, stored: StoredState): StartAttempt {
+    const { launcher, names, parts: { processes } } = this.#core
+    const { name, sworm } = process
+    const made = this.#claimOf(asked, process, stored, process.epoch)
+    const claim = names.withEarly(process, { ...made, registrations: withLife(made.registrations, made.epoch) })
+    const abandon = Effect.suspend(() => launcher.abandon(process))
+    return this.#lives.begin(process, claim, stored).pipe(
+      Effect.onError(() => abandon),
+      Effect.mapError(({ detail }) => new Unavailable({ operation: `register "${name}"`, detail })),
+      Effect.flatMap((base): StartAttempt => {
+        if (base === "over") return Effect.andThen(abandon, Effect.fail(new Unregistered({ sworm, name })))
+        // if the life has begun without this process, the next attempt wakes it
+        const isClosed = process.status !== "starting" || processes.get(sworm, name) !== process
+        if (base === "refused" || isClosed) return Effect.andThen(abandon, again)
+        return Exit.succeed(this.#write(asked, process, { ...stored, base }, claim))
+      })
+    )
   }
 
   /** Writes the claim of an adopted name, which starts no process. An external store still has to grant the name. */
@@ -211,37 +255,54 @@ export class Starter {
     stored: StoredState | undefined,
     least: number
   ): Registered {
+    return this.#write(asked, process, stored, this.#claimOf(asked, process, stored, least))
+  }
+
+  #claimOf(
+    asked: StartCommand,
+    process: LocalProcess | undefined,
+    stored: StoredState | undefined,
+    least: number
+  ): Claim {
     const { reg, registration: { leaseMs, metadata, name, spec, sworm }, start } = asked
     const core = this.#core
-    const { node, stamps, wallMs } = core.parts
+    const { stamps, wallMs } = core.parts
     const epoch = Math.max(this.#above(asked), (stored?.epoch ?? 0) + 1, least)
-    const atMs = wallMs()
-    // the older lineage of a copy behind a partition would win against a new one
-    const continued = stored?.mayRunElsewhere === true && stored.recalled?.isComplete === true
-      ? stored.recalled
-      : undefined
+    const continued = continuedOf(stored)
     const isJoined = continued !== undefined && process?.snapshots?.storage.storesOrders(process) === true
-    const claim: Claim = {
+    return {
       epoch,
       start,
       registrations: isJoined ? joinedRegistrations(stored!.base.head, reg) : [reg],
       mode: process === undefined ? "adopted" : "live",
       merged: NONE,
-      continuity: continued?.continuity ?? stamps.next(atMs),
+      continuity: continued?.continuity ?? stamps.next(wallMs()),
       // an adopted name has a spec if it answers messages
       spec: spec ?? core.parts.processes.adopted(sworm, name)?.spec,
       metadata,
       groups: NONE,
       extras: leaseMs === undefined ? undefined : { ...NO_EXTRAS, leaseMs }
     }
+  }
+
+  #write(
+    { registration: { name, sworm } }: StartCommand,
+    process: LocalProcess | undefined,
+    stored: StoredState | undefined,
+    claim: Claim
+  ): Registered {
+    const core = this.#core
+    const { node, wallMs } = core.parts
+    const { epoch } = claim
     const recalled = stored?.recalled
+    const continued = continuedOf(stored)
     // otherwise the stored state would count as that of another copy until the first write has replaced it
     if (recalled !== undefined) process?.snapshots?.ancestry.comesAfter(recalled.after, true)
     if (stored !== undefined) process?.snapshots?.row.advance(stored.base)
     if (process !== undefined && continued !== undefined) applyRecalled(core, process, continued)
     const first = process === undefined ? claim : core.names.withEarly(process, claim)
     const version = core.names.apply(sworm, name, { _tag: "Start", claim: first })
-    core.reports.started(sworm, name, epoch, atMs)
+    core.reports.started(sworm, name, epoch, wallMs())
     if (recalled !== undefined) {
       core.reports.emit({ _tag: "Restored", ref: { sworm, name, node: node.id, epoch }, ageMs: recalled.ageMs })
     }

@@ -1,9 +1,10 @@
 /**
  * Ends registrations (PROTOCOL R2, H2, H26): the holder writes a tombstone in place of its claim, and closes the process.
  */
-import { Effect, Exit } from "effect"
+import { Deferred, Effect, Exit } from "effect"
 import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
 import { lapseOf, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { hasLife } from "../protocol/rules/lives.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { NotRegistered, Unavailable } from "../SwormError.ts"
 import {
@@ -33,6 +34,8 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { STORED } from "../process/storage.ts"
 import type { ExpiredLease } from "./leases.ts"
 import type { Waking } from "../durableNames/waking.ts"
+import type { Lives } from "../durableNames/lives.ts"
+import type { DurableParts } from "../durableNames/parts.ts"
 
 export type UnregisterOutcome = Exit.Exit<void, NotRegistered | Unavailable>
 
@@ -44,6 +47,8 @@ interface Ending {
   registrations: ReadonlyArray<string>
   /** Set if a holder was asked and may have ended them: then a tombstone proves it. */
   mayHaveEnded: boolean
+  /** Set if the holder has stored the end before its answer, as it does for a life. */
+  isStored?: boolean
   /** The holder to which the first request was sent, if that was in a batch. */
   firstAsked?: SectionId
 }
@@ -61,17 +66,33 @@ const HAS_SENDS =
   "it has pending sends, or senders that are not done with it, and stays registered. Repeat this when their " +
   "other ends are back, or drop them by reset with dropState"
 
+const NOT_CONFIRMED = "its node or the store has not confirmed the end, so it may go on. Repeat this when both are back"
+
+/** The claim that a tombstone is limited to. */
+export interface EndedClaim {
+  readonly claim: Claim | undefined
+  /** Whether a transaction has ended its life. */
+  readonly isStored: boolean
+}
+
 export class Ends {
   readonly #core: Core
   readonly #stored: StoredEnds
   readonly #lookups: Lookups
   readonly #changes: Changes
   readonly #waking: Waking
+  readonly #lives: Lives
 
-  constructor(core: Core, lookups: Lookups, changes: Changes, stored: StoredEnds, waking: Waking) {
+  constructor(
+    core: Core,
+    lookups: Lookups,
+    changes: Changes,
+    { lives, storedEnds, waking }: Pick<DurableParts, "lives" | "storedEnds" | "waking">
+  ) {
+    this.#lives = lives
     this.#waking = waking
     this.#core = core
-    this.#stored = stored
+    this.#stored = storedEnds
     this.#lookups = lookups
     this.#changes = changes
     const { requests, sections } = core.parts
@@ -99,8 +120,8 @@ export class Ends {
   /** Waits until the ends are durable, if the names of the sworm are. */
   #kept(sworm: string, endings: ReadonlyArray<Ending>): Effect.Effect<void, Unavailable> {
     // without a registration it was an alias
-    const ended = endings.flatMap(({ name, registrations }): ReadonlyArray<EndedName> =>
-      registrations.length === 0 ? [] : [[name, registrations]]
+    const ended = endings.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
+      registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
     )
     return (ended.length === 0 ? undefined : this.#stored.kept(sworm, ended)) ?? Exit.void
   }
@@ -148,9 +169,8 @@ export class Ends {
     const why = (): string | undefined => {
       const { name, sworm } = ending
       if (this.#lacksHost(sworm)) return `no node that hosts "${sworm}" is there to store the end`
-      return this.#core.parts.directory.view(sworm, name).claims[0]?.claim.extras?.hasSends === true
-        ? HAS_SENDS
-        : undefined
+      const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
+      return claim?.extras?.hasSends === true ? HAS_SENDS : hasLife(claim) ? NOT_CONFIRMED : undefined
     }
     // each request has a timeout of its own
     return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true, why)
@@ -176,12 +196,18 @@ export class Ends {
     const { authority, directory } = this.#core.parts
     const written = mayHaveEnded ? this.#endedAt(ending) : undefined
     // two concurrent calls may both have ended it: an external store can't tell which one did
-    if (written !== undefined) return authority === undefined ? written : yield* Effect.fail(unknownEnd(ending))
+    if (written !== undefined && authority !== undefined) return yield* Effect.fail(unknownEnd(ending))
+    if (written !== undefined && !hasLife(ending)) return written
     const at = directory.find(sworm, name) ?? (yield* this.#lookups.locate(sworm, name))
+    // the life may have ended long before this call, and the next one have begun behind a split
+    if (written !== undefined) {
+      return at === undefined ? written : at === "moving" ? AGAIN : yield* Effect.fail(livesAgain(ending))
+    }
     if (at === undefined) {
       if (this.#core.names.isReturning(sworm, name)) return AGAIN
+      // a life can end without a tombstone
+      if (mayHaveEnded && (authority !== undefined || hasLife(ending))) return yield* Effect.fail(unknownEnd(ending))
       if (authority === undefined) return yield* Effect.fail(new NotRegistered({ sworm, name }))
-      if (mayHaveEnded) return yield* Effect.fail(unknownEnd(ending))
       // this node's view may be outdated
       if ((yield* authority.registered(sworm, name)) !== undefined) return AGAIN
       return yield* Effect.fail(new NotRegistered({ sworm, name }))
@@ -190,7 +216,7 @@ export class Ends {
     if (at !== "moving" && at.name !== name) {
       return yield* this.#changes.changed(sworm, at.name, { _tag: "Unalias", alias: name })
     }
-    const section = at === "moving" ? this.#registrarOf(name) : at.section
+    const section = at === "moving" ? this.#standInFor(sworm, name) : at.section
     return section === undefined ? AGAIN : yield* this.#endAt(section, ending)
   })
 
@@ -224,7 +250,9 @@ export class Ends {
     const { names, operations, parts: { nowMs, processes } } = this.#core
     const process = processes.get(sworm, name)
     const own = names.entry(sworm, name)?.claim
-    const end = () => this.#end(sworm, name, "LeaseExpired", names.entry(sworm, name)?.claim ?? own)
+    const isStored = process?.snapshots?.storage.hasLife(process) === true
+    const end = () =>
+      this.#end(sworm, name, "LeaseExpired", { claim: names.entry(sworm, name)?.claim ?? own, isStored })
     // the process goes on serving, and a turn may get its commit in first
     const isDue = (): boolean => lease.isExpired() && this.#settleSends(sworm, name) === undefined
     const committed = process?.snapshots?.storage.commitEnd(process, isDue)
@@ -247,20 +275,28 @@ export class Ends {
       const own = this.#core.names.entry(sworm, name)?.claim
       return own === undefined || this.#core.operations.isUnderWay(sworm, name)
         ? Effect.void
-        : Effect.asVoid(this.#endAccepted(sworm, name, own))
+        : Effect.asVoid(this.#endAccepted(sworm, name, { claim: own, isStored: hasLife(own) }))
     })
   }
 
-  /** Writes a tombstone for all known registrations of a name that has ended for good (H26), or for those of `only`. */
-  writeTombstone(sworm: string, name: string, reason: EndReason, only?: Claim): number {
+  /** Writes a tombstone for all known registrations of a name that has ended for good (H26), or for those of one claim. */
+  writeTombstone(sworm: string, name: string, reason: EndReason, ended?: EndedClaim): number {
     const { authority, directory } = this.#core.parts
+    const [only, isStored] = [ended?.claim, ended?.isStored]
     const view = directory.view(sworm, name)
     const known = only?.registrations ?? union(...view.claims.map(({ claim }) => claim.registrations))
     const epoch = only === undefined ? view.highestEpoch : Math.max(view.endedEpoch, only.epoch)
     // without an external store, another copy may exist behind a partition, and its lease may have been renewed
-    const isLapse = reason === "LeaseExpired" && authority === undefined
+    const isLapse = reason === "LeaseExpired" && authority === undefined && isStored !== true
     const registrations = isLapse ? known.map(lapseOf) : known
-    return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason })
+    return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored })
+  }
+
+  /** Waits, for a limited time, until a tombstone of this node has freed its name for all nodes. */
+  published(name: string, version: number): Effect.Effect<void> {
+    const { node: { section }, sections } = this.#core.parts
+    const stored = Effect.ignore(sections.stored(version, `end "${name}"`))
+    return briefly(Effect.andThen(stored, () => this.#notifyRegistrars([[name, { section, version }]])))
   }
 
   /** Waits, for a limited time, until the tombstone of an adopted name is replicated, and its registrar has it. */
@@ -272,9 +308,11 @@ export class Ends {
 
   // ---- requests
 
-  /** The registrar, which may end a name without a holder. */
-  #registrarOf(name: string): SectionId | undefined {
-    const registrar = this.#core.parts.members.member(registrarOf(this.#core.parts.members, name) ?? "")
+  /** The node that ends a name without a holder: its registrar, or for a life a host, which has the store. */
+  #standInFor(sworm: string, name: string): SectionId | undefined {
+    const { directory, members } = this.#core.parts
+    const host = hasLife(directory.view(sworm, name).claims[0]?.claim) ? this.#waking.wakerOf(sworm, name) : undefined
+    const registrar = members.member(host?.id ?? registrarOf(members, name) ?? "")
     return registrar === undefined ? undefined : sectionOf(registrar)
   }
 
@@ -301,6 +339,7 @@ export class Ends {
 
   #answered(ending: Ending, section: SectionId, answer: HolderAnswer): Effect.Effect<WritePosition | typeof AGAIN> {
     if (answer === "perhaps" || typeof answer === "number") ending.mayHaveEnded = true
+    ending.isStored = typeof answer === "number" && hasLife(ending) && this.#lives.areKeptBy(ending.sworm, section)
     if (typeof answer === "number") return Exit.succeed({ section, version: answer })
     if (!Array.isArray(answer) || ending.mayHaveEnded) return again
     // the holder has other registrations than this node knew: ends those
@@ -366,21 +405,71 @@ export class Ends {
     if (settled !== undefined) {
       return Effect.flatMap(settled, (is) => is ? this.#endIfHeld({ sworm, name, registrations }) : Exit.succeed(null))
     }
-    return authority !== undefined && directory.isStored(sworm) && processes.get(sworm, name) === undefined
-      ? this.#endOwned(authority, { sworm, name, registrations })
-      : this.#endAccepted(sworm, name)
+    if (authority !== undefined && directory.isStored(sworm) && processes.get(sworm, name) === undefined) {
+      return this.#endOwned(authority, { sworm, name, registrations })
+    }
+    const life = this.#lifeOf(sworm, name)
+    return life === undefined
+      ? this.#endAccepted(sworm, name)
+      : this.#locked(sworm, name, () => this.#endLife(sworm, name, life))
   }
+
+  /** Runs an end under the name's lock. It goes on if its caller leaves: the tombstone must follow the transaction. */
+  #locked(sworm: string, name: string, end: () => Effect.Effect<HolderAnswer>): Effect.Effect<HolderAnswer> {
+    const answer = Deferred.makeUnsafe<HolderAnswer>()
+    const ended = this.#core.operations.run(sworm, name, end) ?? Exit.succeed(null)
+    this.#core.parts.fork(Effect.onExit(ended, (exit) => Deferred.succeed(answer, answerOf(exit))))
+    return Deferred.await(answer)
+  }
+
+  #lifeOf(sworm: string, name: string): Claim | undefined {
+    const { names, parts: { directory } } = this.#core
+    if (!directory.isStored(sworm)) return undefined
+    const claim = names.entry(sworm, name)?.claim ?? directory.view(sworm, name).claims[0]?.claim
+    return this.#lives.has(sworm, claim) ? claim : undefined
+  }
+
+  /**
+   * Ends a life in the store, and then here. Its messages wait meanwhile, and are handled if that fails. If the life was over
+   * already, this copy goes, and the caller looks for the present one.
+   */
+  readonly #endLife = Effect.fnUntraced({ self: this }, function* (
+    this: Ends,
+    sworm: string,
+    name: string,
+    claim: Claim
+  ): Effect.fn.Return<HolderAnswer> {
+    const process = this.#core.parts.processes.get(sworm, name)
+    const isHeldBack = process?.isServing === true && !process.isDraining
+    if (isHeldBack) process.freezeNow()
+    const isForced = process === undefined && this.#mayForce(sworm, claim)
+    const ending = yield* Effect.orElseSucceed(
+      this.#lives.end({ sworm, name }, claim, isForced),
+      () => "perhaps" as const
+    )
+    if (ending === "perhaps" || ending === "bound") {
+      if (isHeldBack && process.isFrozen) process.serve(process.epoch)
+      process?.snapshots?.commitAgain()
+      return ending === "bound" ? null : ending
+    }
+    yield* this.#closeFirst(process)
+    const version = yield* this.#end(sworm, name, "Unregistered", { claim, isStored: true })
+    return ending === "over" ? null : yield* this.#accepted(version)
+  })
 
   /** Returns whether the sends and senders of a name are settled by now; `undefined` if it has none, or nobody could. */
   #settleSends(sworm: string, name: string): Effect.Effect<boolean> | undefined {
-    const { hosts, parts: { directory, processes } } = this.#core
+    const { directory, processes } = this.#core.parts
     const process = processes.get(sworm, name)
     if (process !== undefined) return process.settleSends()
     const claim = directory.view(sworm, name).claims[0]?.claim
-    if (claim?.extras?.hasSends !== true) return undefined
-    // only the record of a name reports an end by force, and lets its senders know that an outcome is unknown
-    const mayForce = directory.isStored(sworm) && whyTypeIsMissing(hosts, sworm, claim.spec?.type) !== undefined
-    return mayForce ? undefined : Exit.succeed(false)
+    return claim?.extras?.hasSends !== true || this.#mayForce(sworm, claim) ? undefined : Exit.succeed(false)
+  }
+
+  /** Only the record of a name reports an end by force, and lets its senders know that an outcome is unknown. */
+  #mayForce(sworm: string, { spec }: Claim): boolean {
+    const { hosts, parts: { directory } } = this.#core
+    return directory.isStored(sworm) && whyTypeIsMissing(hosts, sworm, spec?.type) !== undefined
   }
 
   /**
@@ -388,20 +477,22 @@ export class Ends {
    * same time, and a tombstone that races with that start would have an unknown outcome.
    */
   #endOwned(authority: Authority, { name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
-    const { names, operations } = this.#core
+    const { names } = this.#core
     let isBegun = false
     const end = Effect.suspend(() => {
       // the watch has caught up by now: the last holder may have set the mark of sends since this node looked
       isBegun = this.#held(sworm, name).some((id) => registrations.includes(id)) &&
         this.#settleSends(sworm, name) === undefined
-      return isBegun ? this.#endAccepted(sworm, name) : Exit.succeed(null)
+      if (!isBegun) return Exit.succeed(null)
+      const life = this.#lifeOf(sworm, name)
+      return life === undefined ? this.#endAccepted(sworm, name) : this.#endLife(sworm, name, life)
     })
     const owned = () =>
       Effect.orElseSucceed(
         authority.owning(sworm, name, names.nextEpoch(sworm, name), end),
         (): HolderAnswer => isBegun ? "perhaps" : null
       )
-    return operations.run(sworm, name, owned) ?? Exit.succeed(null)
+    return this.#locked(sworm, name, owned)
   }
 
   /**
@@ -417,7 +508,7 @@ export class Ends {
     return isOrphan ? union(...claims.map(({ claim }) => claim.registrations)) : []
   }
 
-  #end(sworm: string, name: string, reason: EndReason, only?: Claim): Effect.Effect<number> {
+  #end(sworm: string, name: string, reason: EndReason, only?: EndedClaim): Effect.Effect<number> {
     const core = this.#core
     countProcess()
     const process = core.parts.processes.get(sworm, name)
@@ -434,14 +525,16 @@ export class Ends {
   }
 
   /** Ends the name, and waits until an external store has accepted that. */
-  #endAccepted(sworm: string, name: string, only?: Claim): Effect.Effect<number | "perhaps" | null> {
-    const accepted = (version: number) =>
-      Effect.mapEager(this.#core.accepted(version), (is) => is ? version : "perhaps" as const)
+  #endAccepted(sworm: string, name: string, only?: EndedClaim): Effect.Effect<HolderAnswer> {
     return this.#endClosed(
       sworm,
       name,
-      () => Effect.flatMapEager(this.#end(sworm, name, "Unregistered", only), accepted)
+      () => Effect.flatMapEager(this.#end(sworm, name, "Unregistered", only), (version) => this.#accepted(version))
     )
+  }
+
+  #accepted(version: number): Effect.Effect<HolderAnswer> {
+    return Effect.mapEager(this.#core.accepted(version), (is) => is ? version : "perhaps")
   }
 
   /** Runs `end` after `#closeFirst`, which needs the name's lock. */
@@ -475,4 +568,11 @@ const unknownEnd = (ending: Ending): Unavailable =>
   new Unavailable({
     operation: operationOf(ending),
     detail: "it has ended, but the answer was lost: nobody knows whether this call ended it"
+  })
+
+const livesAgain = (ending: Ending): Unavailable =>
+  new Unavailable({
+    operation: operationOf(ending),
+    detail:
+      "the process that this node knew has ended, but the name is registered again. Repeat this to end that one, too"
   })

@@ -47,6 +47,8 @@ export class RowCursor {
   isReset = false
   /** Whether its state is from its args, and not committed: that commit drops the logs and collections of the row. */
   isAnew = false
+  /** Whether an end without an answer may be in the store, or on its way there. The next commit settles that. */
+  mayHaveEnded = false
   #collections: Generations | undefined
   /** When it last took a change of another copy from the row, which may have renewed its lease. */
   otherChangedMs = -Infinity

@@ -22,7 +22,7 @@ export interface RowCommit {
   readonly data: Uint8Array
   /** Has each key once. */
   readonly items: ReadonlyArray<ItemWrite>
-  /** Replaces the name's record, which must have the revision before. */
+  /** Replaces the name's record, which must have the revision before, or be missing for revision 1. */
   readonly record?: WrittenName | undefined
 }
 

@@ -60,13 +60,17 @@ export const supervisorOf = (engine: Engine): Supervisor => {
 }
 
 const host = Effect.fnUntraced(
-  function* ({ core: { parts }, names, readiness, rows, sends, sharing, sweeper, unmet }: Engine, hosted: Hosted) {
+  function* (
+    { core: { parts }, lives, names, readiness, rows, sends, sharing, sweeper, unmet }: Engine,
+    hosted: Hosted
+  ) {
     yield* unmet.require(hosted)
     yield* sends.check(hosted)
     const detail = whyCollectionsAreRefused(hosted, rows?.transactions !== undefined)
     if (detail !== undefined) yield* Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
     if ([...hosted.types.values()].some(takesSnapshots)) {
       yield* sharing.announce
+      if (hosted.names === "durable") lives.announce()
       sweeper?.begin()
     }
     yield* names.host(hosted)

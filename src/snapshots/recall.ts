@@ -3,7 +3,7 @@
  * partition several copies may have acknowledged calls: their states are merged.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { type Held, type Spec, union } from "../protocol/rules/claims.ts"
+import { type Held, registrationsOf, type Spec, union } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { afterAll, keptBySource, lineages, type Snapshot, storedFirst } from "../protocol/rules/snapshots.ts"
@@ -30,7 +30,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { RowBase } from "../rows/rowCursor.ts"
 import {
   type ClaimDetails,
-  isEndedRow,
+  isEmptyRow,
   isOfRegistration,
   isTombed,
   type ProcessRow,
@@ -46,6 +46,7 @@ import type { Unstored } from "./storeRequests.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 import { ReadAhead } from "../util/readAhead.ts"
 import { NO_GENERATIONS } from "../protocol/rules/collections.ts"
+import { hasLife, lifeIn } from "../protocol/rules/lives.ts"
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -108,6 +109,19 @@ export interface StoredState {
   readonly base: RowBase
 }
 
+/** Leaves out the snapshots of earlier lives, whose tombstones may be lost. A life with an empty row has acknowledged nothing. */
+const ofLife = (
+  found: ReadonlyArray<Snapshot>,
+  row: ProcessRow | undefined,
+  held: ReadonlyArray<Held>
+): ReadonlyArray<Snapshot> => {
+  const registrations = registrationsOf(held)
+  const life = lifeIn(registrations)
+  if (life === 0) return found
+  const own = row !== undefined && isOfRegistration(row, registrations) ? row : undefined
+  return own !== undefined && isEmptyRow(own) ? [] : found.filter((one) => one === own || one.epoch >= life)
+}
+
 const AFRESH = "It is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "To delete the state and start afresh, remove it from the snapshot store"
 
@@ -142,7 +156,8 @@ export class Recall {
 
   #isCached(sworm: string, spec: Spec, held?: ReadonlyArray<Held>): boolean {
     const type = this.#typeOf(sworm, spec.type)
-    return type !== undefined && this.#sharing.caches(sworm, type, held)
+    if (type === undefined) return false
+    return hasLife(held?.[0]?.claim) ? this.#sharing.canCache(type) : this.#sharing.caches(sworm, type, held)
   }
 
   #typeOf(sworm: string, type: string): HostedType | undefined {
@@ -171,11 +186,11 @@ export class Recall {
     const type = this.#typeOf(sworm, spec.type)
     const isCached = this.#isCached(sworm, spec, held)
     const ahead = this.ahead.take(sworm, name)
-    // a process without a row would show its first state without a commit
+    // a process without a stored state would show its first state without a commit
     const load = !isCached || anyway || ahead === undefined
       ? undefined
       : Effect.flatMap(ahead, (row) =>
-        row !== undefined && held.some(({ claim }) =>
+        row !== undefined && !isEmptyRow(row) && held.some(({ claim }) =>
             isOfRegistration(row, claim.registrations)
           )
           ? Exit.succeed(row)
@@ -186,7 +201,11 @@ export class Recall {
       : Effect.succeed<Gathered>({ found: [] })
     const all = Effect.flatMapEager(
       this.parked.fetch(slot),
-      (parked) => Effect.map(snapshots, (gathered) => ({ ...gathered, found: [...gathered.found, ...parked] }))
+      (parked) =>
+        Effect.map(
+          snapshots,
+          (gathered) => ({ ...gathered, found: ofLife([...gathered.found, ...parked], gathered.stored, held) })
+        )
     )
     const recovered = Effect.map(all, (gathered): Recovery => {
       const { failure, stored: row } = gathered
@@ -281,7 +300,7 @@ export class Recall {
       const ahead = this.ahead.take(sworm, name)
       const found = yield* ahead !== undefined && this.#isCached(sworm, spec) ? ahead : rows.load(process)
       const afresh: StoredState = { epoch: found?.epoch ?? 0, recalled: undefined, base: rows.baseOf(process, found) }
-      if (found === undefined || isEndedRow(found)) return afresh
+      if (found === undefined || isEmptyRow(found)) return afresh
       // its removal has failed, and a failover would take it for the state of this registration once the tombstone is gone
       const isOver = storedEnd !== undefined &&
         (found.head.version === 0 ? found.epoch <= storedEnd.epoch : isOfRegistration(found, storedEnd.registrations))

@@ -17,7 +17,7 @@ import { union } from "../protocol/rules/claims.ts"
 import { hash32 } from "../protocol/rules/hash.ts"
 import { logsIn, storedPartsOf } from "../protocol/rules/logs.ts"
 import {
-  isEndedRow,
+  isEmptyRow,
   NO_HEAD,
   type Precondition,
   preconditionAfter,
@@ -175,7 +175,7 @@ export class RowStore {
   baseOf(process: NamedProcess, row: ProcessRow | LoadedRow | undefined, before?: Precondition): RowBase {
     const head = row?.head ?? NO_HEAD
     const over = this.isFenced ? preconditionOf(row, before, this.#core.parts.wallMs()) : preconditionAfter(head)
-    if (row === undefined || isEndedRow(row)) {
+    if (row === undefined || isEmptyRow(row)) {
       return { over, head, continuity: 0, blocks: NONE, logs: NONE, parts: NONE }
     }
     const blocks = "blocks" in row
@@ -252,13 +252,13 @@ export class RowStore {
 
   #write(
     { name, sworm }: NamedProcess,
-    { snapshot }: RowChange,
+    { head, snapshot }: RowChange,
     write: (store: SnapshotStore) => Effect.Effect<boolean, unknown>
   ): Effect.Effect<boolean, Unstored> {
     const record = `${this.isFenced ? snapshot.epoch : ""} ${keyOf(sworm, name)}`
     // a periodic snapshot doesn't wait for a slow store: its replicas must get the next one
     return this.requests.run(
-      `${isEndedRow(snapshot) ? "forget" : "write"} "${name}"`,
+      `${isEmptyRow(snapshot) && head.registrations.length === 0 ? "forget" : "write"} "${name}"`,
       write,
       record,
       snapshot.isComplete

@@ -3,7 +3,7 @@
  * operator who finds that the reset was a mistake, and stays until the name ends.
  */
 import { Effect } from "effect"
-import { isEndedRow } from "../protocol/rules/rows.ts"
+import { isEmptyRow } from "../protocol/rules/rows.ts"
 import { keyedHash } from "../protocol/table/keyedHash.ts"
 import { encodeRow } from "../protocol/wire/rows.ts"
 import { ITEMS } from "../rows/transactions.ts"
@@ -26,7 +26,7 @@ export const setAside = (
     // a store returns no bytes of a record whose checksum is wrong
     const bytes = row === undefined
       ? yield* orMissing(requests.run(what, (store) => store.get(process.sworm, process.name)))
-      : isEndedRow(row)
+      : isEmptyRow(row)
       ? undefined
       : encodeRow(row, row.head)
     if (bytes === undefined) return undefined

@@ -25,7 +25,7 @@ import { Method } from "../requests/table.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 import { isLeft } from "./formerHolders.ts"
 import { stepDown } from "./stepDown.ts"
-import { claimAfter, isAmong, isEndedRow, isOfRegistration, type ProcessRow } from "../protocol/rules/rows.ts"
+import { claimAfter, isAmong, isEmptyRow, isOfRegistration, type ProcessRow } from "../protocol/rules/rows.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 
@@ -127,7 +127,7 @@ export class SnapshotMerger {
     const merge = () =>
       this.#whileFrozen(process, load, (row, claim) => {
         if (claim.epoch !== epoch || row?.holder !== refusing.holder || row.epoch !== refusing.epoch) return undefined
-        if (isEndedRow(row) || isAmong(snapshots.row.included, row.head)) return undefined
+        if (isEmptyRow(row) || isAmong(snapshots.row.included, row.head)) return undefined
         if (resolution === "take") return this.#take(process, claim, row)
         const after = afterAll(row.after, [row])
         const isBehind = snapshots.isIncludedIn(after, this.#core.parts.node.section)

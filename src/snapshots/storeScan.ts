@@ -5,7 +5,7 @@ import { SnapshotStoreError } from "../SwormError.ts"
 import type { HostedType } from "../hosted/hosted.ts"
 import { unpackState } from "../image/packedState.ts"
 import { endOfPrefix, entryPrefix, isExpiring, justAfter } from "../protocol/rules/collections.ts"
-import { isEndedRow, type ProcessRow } from "../protocol/rules/rows.ts"
+import { isEmptyRow, type ProcessRow } from "../protocol/rules/rows.ts"
 import { decodeRow } from "../protocol/wire/rows.ts"
 import { ITEMS, type RangeEntry, transactionsOf } from "../rows/transactions.ts"
 import { describe } from "../util/describe.ts"
@@ -42,7 +42,7 @@ const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({
   row: Option.getOrUndefined(Option.liftThrowable(decodeRow)(bytes))
 })
 
-const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEndedRow(row)
+const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEmptyRow(row)
 
 /** Restores the collections of a row that an earlier release has written. */
 const completed =

@@ -135,11 +135,12 @@ export class StoreSharing {
     return this.canCache(type) && (this.isShared(sworm, held) || collectionsOf(type.declared).size > 0)
   }
 
-  /** Answers for which a process has no room are entries, too. */
+  /** Answers for which a process has no room are entries, too. A life has begun in the store that all hosts share. */
   isCached(process: LocalProcess): boolean {
     const { snapshots, sworm, type } = process
     if (snapshots === undefined || !this.canCache(type)) return false
-    return this.caches(sworm, type) || (snapshots.row.collections?.size ?? 0) > 0 || isPending(lastWriteOf(process))
+    return this.caches(sworm, type) || (snapshots.row.collections?.size ?? 0) > 0 || isPending(lastWriteOf(process)) ||
+      snapshots.storage.hasLife(process)
   }
 
   /** Whether all present hosts could read the entries that a process writes. */

@@ -14,9 +14,11 @@ import type { Slot } from "../registry/nameEntries.ts"
 /** Limit for one node and all its sworms; the oldest are dropped. */
 const MAX = 1000
 
-/** Whether a name is as it was when its process failed at this epoch: free, or with a durable name held by that process. */
-const isStill = ({ claims: [top], endedEpoch }: Slot["view"], epoch: number): boolean =>
-  top === undefined ? endedEpoch <= epoch : top.claim.epoch === epoch && extrasOf(top.claim).isDown
+/** Whether a name is as its process has left it at this epoch: freed by the failure, or with a durable name still held. */
+const isStill = ({ claims: [top], endedEpoch, endReason = "GivenUp" }: Slot["view"], epoch: number): boolean =>
+  top === undefined
+    ? endedEpoch <= epoch && endReason === "GivenUp"
+    : top.claim.epoch === epoch && extrasOf(top.claim).isDown
 
 export class GivenUps {
   readonly #core: Core

@@ -7,6 +7,7 @@ import { type Claim, compareClaims, type Held, union } from "../protocol/rules/c
 import { applyChange, extrasOf, mergedExtras, withExtras } from "../protocol/rules/claimExtras.ts"
 import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { afterCopy, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
+import { hasLife, overlap } from "../protocol/rules/lives.ts"
 import { BadFrame } from "../protocol/wire/wire.ts"
 import { describe } from "../util/describe.ts"
 import { attempted, isDone, isOver } from "../util/done.ts"
@@ -88,7 +89,10 @@ export class Merging {
       // an adopted name yields to a process, as soon as that claim arrives here
       if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(NOT_NOW)
       const mayFreeze = process === undefined || ["running", "passive", "frozen"].includes(process.status)
-      if (!mayFreeze) return Exit.succeed(NOT_NOW)
+      // the claim of the later life ends the other copy
+      const isOtherLife = hasLife(claim) && hasLife(theirs.claim) &&
+        !overlap(claim.registrations, theirs.claim.registrations)
+      if (!mayFreeze || isOtherLife) return Exit.succeed(NOT_NOW)
       if (claim.merged.includes(id)) return this.#kept(process, id)
       if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(NOT_NOW)
       // the row has all that either copy has acknowledged

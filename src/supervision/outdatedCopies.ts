@@ -12,7 +12,8 @@
 import { Effect } from "effect"
 import { mergedExtras } from "../protocol/rules/claimExtras.ts"
 import { type Claim, includesAll, union } from "../protocol/rules/claims.ts"
-import { areEnded, type DurableName, isRival, type WriteOutcome } from "../protocol/rules/durableNames.ts"
+import { type DurableName, isOverIn, isRival, type WriteOutcome } from "../protocol/rules/durableNames.ts"
+import { areApart } from "../protocol/rules/lives.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -21,13 +22,15 @@ import { reportClaimedTimers } from "../snapshots/droppedStates.ts"
 import type { SnapshotMerger } from "../snapshots/snapshotMerger.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { DurableNames } from "../durableNames/durableNames.ts"
-import { isEndedRow, type ProcessRow } from "../protocol/rules/rows.ts"
+import { isEmptyRow, type ProcessRow } from "../protocol/rules/rows.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 import { hasDetailsInRow } from "../snapshots/mergeInto.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 
 const LOOK_MS = 1000
+/** The pause between attempts to close a copy that has ended. */
+const END_MS = 100
 /** How long the other copy must store nothing before this one overtakes it while a member is dead. */
 const QUIET_MS = 15_000
 
@@ -72,19 +75,23 @@ export class OutdatedCopies {
   refused(sworm: string, name: string, outcome: Exclude<WriteOutcome, "written">, stored: DurableName): void {
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined) return
-    if (outcome === "ended") {
-      const ended = stored.ended.map(({ registration }) => registration)
-      if (areEnded(claim.registrations, ended)) this.endedElsewhere({ sworm, name })
-      return
-    }
-    this.#note(sworm, name, stored, true)
+    if (outcome === "outdated") this.#note(sworm, name, stored, true)
+    else if (isOverIn(stored, claim.registrations)) this.endedElsewhere({ sworm, name })
   }
 
   endedElsewhere({ name, sworm }: NamedProcess): void {
     const { fork, processes } = this.#core.parts
     const process = processes.get(sworm, name)
-    if (process !== undefined) this.#ended.add(process)
-    fork(this.#ends.endHere(sworm, name))
+    if (process === undefined) return fork(this.#ends.endHere(sworm, name))
+    if (this.#ended.has(process)) return
+    this.#ended.add(process)
+    // an operation on the name delays the end. A process that commits its own end finds this one, and keeps its reason
+    const attempt = (tries: number): Effect.Effect<void> =>
+      processes.get(sworm, name) !== process ? Effect.void : Effect.andThen(
+        tries === 0 && process.isEnding ? Effect.void : this.#ends.endHere(sworm, name),
+        Effect.flatMap(Effect.sleep(END_MS), () => attempt(tries + 1))
+      )
+    fork(attempt(0))
   }
 
   /** The other copy may have no record: its name isn't durable, or it was lost between its writes to the two stores. */
@@ -98,7 +105,7 @@ export class OutdatedCopies {
         `cluster: changes here are not kept. If two clusters named "${node.cluster}" use the store, give each a store of its own`
       this.#core.reports.warn(text, "unknown holder")
     }
-    if (authority !== undefined || isEndedRow(row) || this.#claimOf(sworm, name) === undefined) return
+    if (authority !== undefined || isEmptyRow(row) || this.#claimOf(sworm, name) === undefined) return
     // without durable names, a node that is no member belongs to a second cluster, which must not be overtaken
     const isLost = members.member(nodeOf(holder)) === undefined
       ? processes.hosted(sworm)?.names === "durable"
@@ -119,11 +126,7 @@ export class OutdatedCopies {
   /** Whether the store of names keeps another copy: changes of this one are lost with it. */
   has(process: LocalProcess): boolean {
     const { epoch, name, sworm } = process
-    if (this.#ended.has(process)) {
-      // an operation on the name may have prevented the end
-      this.#core.parts.fork(Effect.suspend(() => process.isServing ? this.#ends.endHere(sworm, name) : Effect.void))
-      return true
-    }
+    if (this.#ended.has(process)) return true
     if (this.#copies.size === 0) return false
     const copy = this.#copies.get(keyOf(sworm, name))
     if (copy?.isRecord !== true) return false
@@ -204,6 +207,9 @@ export class OutdatedCopies {
     const { names, operations } = this.#core
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined || operations.isUnderWay(sworm, name)) return
+    if (other !== undefined && areApart(claim.registrations, other.registrations)) {
+      return void this.#copies.delete(keyOf(sworm, name))
+    }
     const process = this.#core.parts.processes.get(sworm, name)
     if (other !== undefined && process !== undefined && process.snapshots?.isEachCall !== true) {
       reportClaimedTimers(this.#core, process, claim, { claim: other, section: holder })

@@ -38,7 +38,7 @@ const ANSWERS_SHARE = 1 / 4
 /** How long the answer of a handler that has called `stop` waits for an external store. */
 const END_MS = 10_000
 
-/** Processes with durable names that have ended by themselves, and whether the external store has accepted that. */
+/** Processes with durable names that have ended by themselves, and whether that is final. */
 const acceptedEnds = new WeakMap<LocalProcess, Deferred.Deferred<boolean>>()
 
 export const ownerOf = (parts: OwnerParts): ProcessOwner => {
@@ -52,6 +52,12 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
 
   const armTimers = (process: LocalProcess): void =>
     timers.replace(process, process.alarmsOf(names.extras(process.sworm, process.name)?.timers ?? []))
+
+  const isFinal = ({ epoch, name, sworm }: LocalProcess): Effect.Effect<boolean> =>
+    Effect.match(storedEnds.finalEpoch(sworm, name, epoch), {
+      onFailure: () => false,
+      onSuccess: (last) => last !== undefined
+    })
 
   return {
     node,
@@ -94,7 +100,8 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       if (processes.get(sworm, name) !== process) return
       countProcess()
       const reason = how === "Ended" ? "Ended" : "Crashed"
-      const accepted = authority !== undefined && process.hosted.names === "durable"
+      const isStored = process.snapshots?.storage.hasLife(process) === true
+      const accepted = isStored || (authority !== undefined && process.hosted.names === "durable")
         ? Deferred.makeUnsafe<boolean>()
         : undefined
       if (accepted !== undefined) acceptedEnds.set(process, accepted)
@@ -103,13 +110,11 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       const end = (): void => {
         const claim = claimOf(process)
         closings.mark(process)
-        ends.writeTombstone(sworm, name, how, claim ?? own)
+        const version = ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored })
         if (accepted !== undefined) {
-          const isFinal = Effect.orElseSucceed(
-            Effect.map(storedEnds.finalEpoch(sworm, name, process.epoch), (last) => last !== undefined),
-            () => false
+          fork(
+            Deferred.complete(accepted, isStored ? Effect.as(ends.published(name, version), true) : isFinal(process))
           )
-          fork(Deferred.complete(accepted, isFinal))
         }
         if (how === "GivenUp" && claim !== undefined) givenUps.note(sworm, name, claim, detail)
         processes.remove(process)

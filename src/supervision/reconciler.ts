@@ -11,6 +11,7 @@ import { asEnded, type Claim } from "../protocol/rules/claims.ts"
 import { decide, type Decision, type LocalState } from "../protocol/rules/decide.ts"
 import { textOf } from "../protocol/wire/failures.ts"
 import { registrationId } from "../protocol/rules/ids.ts"
+import { hasLife } from "../protocol/rules/lives.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -261,7 +262,7 @@ export class Reconciler {
         const epoch = Math.max(slot.view.endedEpoch, mine!.epoch)
         const registrations = asEnded(slot.view, mine!.registrations)
         const reason = slot.view.endReason ?? "Unregistered"
-        core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason })
+        core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored: hasLife(mine) })
         // the adopted name was thought dead together with this node, or yields: an `unregister` would have come here
         const isLost = mine!.mode === "adopted"
         return this.#close(slot, process, "Unregistered", isLost ? { before: mine } : undefined)

@@ -53,8 +53,9 @@ export class Resetting {
     const { core, givenUps, takeovers } = this.#parts
     const { directory } = core.parts
     const isFreed = !directory.isClaimed(sworm, name) && givenUps.find(sworm, name) !== undefined
+    // a failure frees no durable name, so only its record can bring it back
     const maySleep = directory.isStored(sworm) && !directory.isClaimed(sworm, name)
-    const isDue = directory.ref(sworm, name) !== undefined || ((dropState || maySleep) && !isFreed)
+    const isDue = directory.ref(sworm, name) !== undefined || maySleep || (dropState && !isFreed)
     return isDue
       ? this.#resume(sworm, name, dropState)
       : takeovers.reset(sworm, name) ?? this.#register(sworm, name, dropState)

@@ -9,6 +9,7 @@
 import { Effect } from "effect"
 import { asEnded, type Claim, type Held, type NameEntry, registrationsOf, union } from "../protocol/rules/claims.ts"
 import { isLapse, lapsedIn, registrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { areApart, hasLife } from "../protocol/rules/lives.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
@@ -162,7 +163,8 @@ const settle = (core: Core, own: ReadonlyArray<OwnName>, mode: ReturnMode): Effe
       kept++
     } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
       // a durable name may be asleep, or have ended. Its record tells that only by the old registrations
-      if (processes.hosted(sworm)?.names === "durable" && others.length === 0) resume(core, one)
+      const isAlone = others.length === 0 || areApart(claim.registrations, registrationsOf(others))
+      if (hasLife(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)) resume(core, one)
       else registerAnew(core, one, registrationsOf(others))
       kept++
     } else if (!isWaiting(claim)) {

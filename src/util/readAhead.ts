@@ -23,6 +23,10 @@ export class ReadAhead<A> {
     this.#entries.set(keyOf(sworm, name), { value, atMs })
   }
 
+  has(sworm: string, name: string): boolean {
+    return this.#nowMs() - (this.#entries.get(keyOf(sworm, name))?.atMs ?? -Infinity) < MAX_AGE_MS
+  }
+
   take(sworm: string, name: string): A | undefined {
     if (this.#entries.size === 0) return undefined
     const key = keyOf(sworm, name)

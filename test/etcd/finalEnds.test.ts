@@ -7,7 +7,7 @@ import * as Etcd from "@sworm/sworm/etcd"
 import { memoryHarness } from "../conformance/suite.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
-import { isEndedRow } from "../../src/protocol/rules/rows.ts"
+import { isEmptyRow } from "../../src/protocol/rules/rows.ts"
 import { decodeRow } from "../../src/protocol/wire/rows.ts"
 
 const Till = Process.make("Till", {
@@ -60,7 +60,7 @@ const setUp = Effect.fnUntraced(function* (
     leave: Scope.close(scope, Exit.void),
     hasState: Effect.map(
       snapshots.get("Tills", "till"),
-      (stored) => stored !== undefined && !isEndedRow(decodeRow(stored))
+      (stored) => stored !== undefined && !isEmptyRow(decodeRow(stored))
     ),
     cutOff: (isCut: boolean) =>
       Effect.andThen(

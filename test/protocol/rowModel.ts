@@ -52,14 +52,14 @@ interface State extends Setup {
 type Steps = Generator<readonly [label: string, State]>
 
 const table = new MemoryRows()
-const depositsIn = (row?: Rows.ProcessRow) => row === undefined || Rows.isEndedRow(row) ? [] : [...row.state]
+const depositsIn = (row?: Rows.ProcessRow) => row === undefined || Rows.isEmptyRow(row) ? [] : [...row.state]
 const fenced = (s: State, epoch: number): State => epoch > (s.fence.epoch ?? -1) ? { ...s, fence: { epoch } } : s
 
 const written = (s: State, [row, over]: Write, version = row.head.version, id = row.head.id): State | undefined => {
   table.set("S", "n", s.fence)
   const commit = { sworm: "S", name: "n", version, id, over, data: row.state, items: [] }
   if (!Effect.runSync(table.transactions.commit(commit))) return undefined
-  const ended = Rows.isEndedRow(row)
+  const ended = Rows.isEmptyRow(row)
     ? [...new Set([...s.ended, ...s.row?.head.registrations ?? [], ...row.head.ended])]
     : s.ended
   return { ...s, row, fence: { epoch: version, copy: id }, ended }

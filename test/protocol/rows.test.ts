@@ -98,7 +98,7 @@ describe("an end", () => {
     const before = { ...live.head, ended: [..."abcdefgh"], setAside: ["k"] }
     const row = Rows.endedRow(before, { registrations: ["s"], epoch: 3 }, { holder: "5/a", id: "e.0", wallMs: 1.5 })
     assert.deepStrictEqual(row.head, { ...Rows.NO_HEAD, id: "e.0", ended: [..."cdefghsr"] })
-    assert.isTrue(Rows.isEndedRow(decodeRow(encodeRow(row, row.head))))
+    assert.isTrue(Rows.isEmptyRow(decodeRow(encodeRow(row, row.head))))
   })
 })
 

@@ -17,6 +17,7 @@ import {
 import type { RestartLimit } from "./restarts.ts"
 import type { SnapshotId } from "./snapshots.ts"
 import type { Suspicion } from "./suspicion.ts"
+import { areEnded, hasLife, lifeIn, overlap } from "./lives.ts"
 
 /**
  * How to start a process: all that must survive the loss of its node. `args` are encoded by the process type's schema.
@@ -215,6 +216,7 @@ export const viewOf = (entries: Iterable<readonly [SectionId, NameEntry]>): Name
     }
   }
   highestEpoch = Math.max(highestEpoch, endedEpoch)
+  if (claims.length + named.length > 1) named = withOutlived(named, claims)
   if (named.length === 0) {
     return { claims: inOrder(claims), tombed: NONE, lapsed: NONE, endedEpoch, endReason, highestEpoch }
   }
@@ -225,6 +227,25 @@ export const viewOf = (entries: Iterable<readonly [SectionId, NameEntry]>): Name
     else uncovered.push(held)
   }
   return { claims: inOrder(uncovered), tombed, lapsed, endedEpoch, endReason, highestEpoch }
+}
+
+/**
+ * Whether a life proves that another claim is over. One without a number has begun earlier if its epoch is lower. An adopted name
+ * is in no store, so it yields in any case.
+ */
+const outlives = (life: Claim, { epoch, mode, registrations }: Claim): boolean =>
+  !overlap(life.registrations, registrations) &&
+  (mode === "adopted" || (lifeIn(registrations) || epoch) < lifeIn(life.registrations))
+
+/** Adds the claims that a later life has ended to those that tombstones name: their own tombstones may be lost. */
+const withOutlived = (named: ReadonlyArray<string>, held: ReadonlyArray<Held>): ReadonlyArray<string> => {
+  if (!held.some(({ claim }) => hasLife(claim))) return named
+  const claims = held.map(({ claim }) => claim)
+  const living = claims.filter((claim) => hasLife(claim) && !areEnded(claim.registrations, named))
+  const over = claims.filter((claim) =>
+    (hasLife(claim) && !living.includes(claim)) || living.some((life) => outlives(life, claim))
+  )
+  return over.length === 0 ? named : union(...over.map(({ registrations }) => registrations), named)
 }
 
 const endsNamed = (

@@ -10,6 +10,7 @@ import { type Claim, type Replicas, union } from "./claims.ts"
 import { msgpack } from "../wire/codec.ts"
 import { decodeClaim, encodeClaim } from "../wire/entries.ts"
 import { isLapse, lapsedIn, type RegistrationId, type SectionId } from "./ids.ts"
+import { areApart, areEnded, hasLife, lifeIn, overlap } from "./lives.ts"
 import { asArray, asCount, asMillis, asText, fail } from "../wire/reading.ts"
 
 /** A registration that has ended for good. */
@@ -51,6 +52,8 @@ export interface NameWrite {
   readonly keepsMark?: boolean | undefined
   /** Set for a process with snapshots, which must not replace a rival: the registrations that are known to have ended. */
   readonly tombed?: ReadonlyArray<RegistrationId> | undefined
+  /** When the store is last known to have had the claim's life, in ms since 1970. */
+  readonly livedMs?: number | undefined
 }
 
 /**
@@ -64,17 +67,26 @@ export const KEEP_ENDS_MS = 7 * 24 * 60 * 60 * 1000
 /** Limit of ended registrations in a record, which is written as a whole. */
 const MAX_ENDED = 100
 
-export const areEnded = (
-  registrations: ReadonlyArray<RegistrationId>,
-  ended: ReadonlyArray<RegistrationId>
-): boolean => registrations.every((id) => ended.includes(id))
+/** The registrations whose ends a record lists. */
+export const endedOf = (record: DurableName | undefined): ReadonlyArray<RegistrationId> =>
+  record?.ended.map(({ registration }) => registration) ?? []
+
+/**
+ * Whether a record shows that these registrations don't have the name, and never will again. A life has its record from its
+ * beginning to its end, unless that was restored from before the beginning.
+ */
+export const isOverIn = (record: DurableName | undefined, registrations: ReadonlyArray<RegistrationId>): boolean => {
+  if (record === undefined) return false
+  if (areEnded(registrations, endedOf(record))) return true
+  return areApart(record.claim?.registrations ?? [], registrations) && record.epoch >= lifeIn(registrations)
+}
 
 /** The end of all registrations in a record. */
 export const endOf = (
-  { claim, ended, epoch }: DurableName
+  record: DurableName
 ): { readonly registrations: ReadonlyArray<RegistrationId>; readonly epoch: number } => ({
-  registrations: [...ended.map(({ registration }) => registration), ...claim?.registrations ?? []],
-  epoch
+  registrations: [...endedOf(record), ...record.claim?.registrations ?? []],
+  epoch: record.epoch
 })
 
 /** Whether a claim has had no snapshot yet, in any copy that it knows of. */
@@ -82,7 +94,7 @@ export const isUnstored = (claim: Claim): boolean => claim.extras?.replicas === 
 
 /** Whether a record is that of another registration, which was made while this claim was on its way to the store. */
 export const isRival = (record: Claim | undefined, claim: Claim): record is Claim =>
-  record !== undefined && isUnstored(claim) && !claim.registrations.some((id) => record.registrations.includes(id))
+  record !== undefined && isUnstored(claim) && !hasLife(claim) && !overlap(claim.registrations, record.registrations)
 
 /** Registrations as tombstones list them, without the marks of lapsed ones. */
 export const endedIn = (named: ReadonlyArray<string>): ReadonlyArray<RegistrationId> =>
@@ -122,10 +134,11 @@ export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: num
 export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
   const ended = union(before.ended, after.ended)
   const claim = after.claim ?? before.claim
-  const { keepsMark, tombed } = after.claim === undefined ? before : after
+  const { keepsMark, livedMs, tombed } = after.claim === undefined ? before : after
   return {
     ...after,
     keepsMark,
+    livedMs,
     tombed,
     renewedMs: after.renewedMs ?? before.renewedMs,
     erased: after.erased ?? before.erased,
@@ -135,11 +148,17 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
   }
 }
 
+/** Whether a life without a record may have ended, and been forgotten. Otherwise the store has lost its record. */
+const mayBeForgotten = ({ atMs, claim, livedMs = atMs }: NameWrite): boolean =>
+  hasLife(claim) && atMs - livedMs >= KEEP_ENDS_MS
+
 /** Returns the record after a write, and what became of the write. */
 export const written = (
   before: DurableName | undefined,
-  { atMs, claim, ended: named, endedEpoch, holder, keepsMark, renewedMs = before?.renewedMs, tombed }: NameWrite
+  write: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
+  const { atMs, claim, endedEpoch, holder, keepsMark, renewedMs = before?.renewedMs, tombed } = write
+  const named = before === undefined && mayBeForgotten(write) ? [...write.ended, ...claim!.registrations] : write.ended
   // an expiry may arrive after a failover, and the next copy's lease may have been renewed
   const continued = before?.claim !== undefined && before.claim.epoch > endedEpoch ? before.claim.registrations : []
   const more = [...new Set(endedIn(named.filter((id) => !isLapse(id) || !continued.includes(lapsedIn(id)))))]
@@ -148,13 +167,14 @@ export const written = (
   const ended = [...known, ...more.filter(isNew).map((registration) => ({ registration, atMs }))].slice(-MAX_ENDED)
   const ids = ended.map(({ registration }) => registration)
   const rest = before?.claim === undefined || areEnded(before.claim.registrations, ids) ? undefined : before.claim
-  const epoch = Math.max(before?.epoch ?? 0, endedEpoch)
+  // the late end of another registration must not make a life outdated
+  const epoch = Math.max(before?.epoch ?? 0, hasLife(rest) ? 0 : endedEpoch)
   const forcedEndMs = rest === undefined && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
   const forced = forcedEndMs !== undefined && atMs - forcedEndMs < KEEP_ENDS_MS ? { forcedEndMs } : {}
   const renewed = renewedMs === undefined || rest === undefined ? {} : { renewedMs }
   const kept: DurableName = { epoch, holder: before?.holder ?? holder, claim: rest, ended, ...forced, ...renewed }
   if (claim === undefined) return [kept, "written"]
-  if (areEnded(claim.registrations, ids)) return [kept, "ended"]
+  if (isOverIn({ ...kept, epoch: before?.epoch ?? 0 }, claim.registrations)) return [kept, "ended"]
   const isLater = before === undefined || claim.epoch > before.epoch ||
     (claim.epoch === before.epoch && holder === before.holder)
   const isSecond = tombed !== undefined && isRival(rest, claim) && !areEnded(rest.registrations, tombed)
@@ -162,7 +182,7 @@ export const written = (
   const wasMarked = rest?.extras?.hasSends === true
   const marked = keepsMark === true && wasMarked ? withExtras(claim, { hasSends: true }) : claim
   // the next registration may reach the store before the end of this one
-  const isReplaced = wasMarked && !claim.registrations.some((id) => rest.registrations.includes(id))
+  const isReplaced = wasMarked && !overlap(claim.registrations, rest.registrations)
   const after = { ...kept, epoch: Math.max(claim.epoch, epoch), holder, claim: marked }
   return [isReplaced ? { ...after, forcedEndMs: atMs } : after, "written"]
 }

@@ -8,7 +8,7 @@
  */
 import { applyChange, type Change, extrasOf, withExtras } from "./claimExtras.ts"
 import { type Claim, type NameView, union } from "./claims.ts"
-import { areEnded } from "./durableNames.ts"
+import { areEnded, hasLife, isLaterLife, overlap, withoutLives } from "./lives.ts"
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Snapshot } from "./snapshots.ts"
 import { type Generations, NO_GENERATIONS } from "./collections.ts"
@@ -132,14 +132,14 @@ export type RowVerdict = CopyFacts["resolution"] | "yield" | "end"
 
 export const verdictOn = (row: ProcessRow | undefined, copy: CopyFacts): RowVerdict => {
   if (row === undefined) return "replace"
-  if (areEnded(copy.registrations, row.head.ended)) return "end"
-  if (isAmong(copy.included, row.head) || (isEndedRow(row) && row.head.version > 0)) return "replace"
+  if (hasEndOf(row.head, copy.registrations)) return "end"
+  if (isAmong(copy.included, row.head) || (isEmptyRow(row) && row.head.version > 0)) return "replace"
   if (row.epoch > copy.epoch || (row.epoch === copy.epoch && row.holder !== copy.holder)) return "yield"
   return row.type === copy.type ? copy.resolution : "replace"
 }
 
 export const isOfRegistration = ({ head }: ProcessRow, registrations: ReadonlyArray<RegistrationId>): boolean =>
-  head.registrations.some((id) => registrations.includes(id))
+  overlap(head.registrations, registrations)
 
 // ---- orders
 
@@ -196,8 +196,12 @@ export const amended = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<Ord
 /** Limit of ended registrations in a head, which each commit writes. */
 const MAX_ENDED = 8
 
-/** An ended row has a type that no process has, so earlier releases ignore its state, too. */
-export const isEndedRow = ({ type }: Snapshot): boolean => type === ""
+/** Whether a row shows that these registrations have ended. */
+export const hasEndOf = (head: RowHead, registrations: ReadonlyArray<RegistrationId>): boolean =>
+  areEnded(registrations, head.ended) || isLaterLife(head.registrations, registrations)
+
+/** An end leaves an empty row, and a life begins with one. No process has its type, so earlier releases ignore its state, too. */
+export const isEmptyRow = ({ type }: Snapshot): boolean => type === ""
 
 /** The end of registrations up to an epoch. */
 export interface RowEnd {
@@ -207,10 +211,11 @@ export interface RowEnd {
 
 /** Whether an end replaces this row. A registration without a commit has continued from the row of an earlier one. */
 export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }: RowEnd): boolean => {
-  if (row === undefined || (isEndedRow(row) && row.head.garbage.length > 0)) return true
+  if (row !== undefined && hasLife(row.head)) return isOfRegistration(row, registrations)
+  if (row === undefined || (isEmptyRow(row) && row.head.garbage.length > 0)) return true
   if (isOfRegistration(row, registrations)) return true
   const isKnown = registrations.length > 0 && areEnded(registrations, row.head.ended)
-  return isEndedRow(row) ? registrations.length > 0 && !isKnown : !isKnown && row.epoch <= epoch
+  return isEmptyRow(row) ? registrations.length > 0 && !isKnown : !isKnown && row.epoch <= epoch
 }
 
 /** Whether the tombstones of a name apply to its row. Their epoch may be that of a copy which has outlived an earlier registration. */
@@ -219,18 +224,25 @@ export const isTombed = (
   { endedEpoch, endReason, tombed }: Pick<NameView, "endedEpoch" | "endReason" | "tombed">
 ): boolean => {
   if (endReason === "GivenUp" || epoch > endedEpoch) return false
-  return areEnded(head.registrations, tombed) || !areEnded(tombed.slice(-1), head.ended)
+  return areEnded(head.registrations, tombed) || (!hasLife(head) && !areEnded(tombed.slice(-1), head.ended))
 }
 
 /** The registrations of a process that continues from a row whose copy may still run. The end of either then ends both. */
 export const joinedRegistrations = (head: RowHead, own: RegistrationId): ReadonlyArray<RegistrationId> =>
-  union(head.registrations, [own]).slice(-MAX_ENDED)
+  union(withoutLives(head.registrations), [own]).slice(-MAX_ENDED)
+
+/** The commit that writes a row without a turn. */
+export interface RowStamp {
+  readonly holder: SectionId
+  readonly id: string
+  readonly wallMs: number
+}
 
 /** The row that an end leaves. It has no data of the process, and refuses the late commits of its copies. */
 export const endedRow = (
   before: RowHead,
   { epoch, registrations }: RowEnd,
-  { holder, id, wallMs }: { readonly holder: SectionId; readonly id: string; readonly wallMs: number }
+  { holder, id, wallMs }: RowStamp
 ): ProcessRow => ({
   epoch,
   seq: Number.MAX_SAFE_INTEGER,
@@ -245,3 +257,15 @@ export const endedRow = (
   handled: [[], [], []],
   head: { ...NO_HEAD, id, ended: union(before.ended, registrations, before.registrations).slice(-MAX_ENDED) }
 })
+
+/** The row with which a life begins: an empty one, or the state of a row that has not ended. */
+export const firstRow = (
+  before: RowHead,
+  continued: ProcessRow | undefined,
+  { epoch, registrations }: Claim,
+  stamp: RowStamp
+): ProcessRow => {
+  const row = continued ?? endedRow(before, { epoch, registrations: [] }, stamp)
+  const head = { ...row.head, id: stamp.id, registrations, details: undefined }
+  return { ...row, epoch, seq: 0, holder: stamp.holder, head }
+}

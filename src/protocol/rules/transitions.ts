@@ -91,6 +91,8 @@ export type Transition =
     readonly registrations: ReadonlyArray<string>
     readonly epoch: number
     readonly reason: EndReason
+    /** Whether the stores have this end already, as they have that of a life. */
+    readonly isStored?: boolean | undefined
   }
   | { readonly _tag: "Inherit"; readonly tombstone: Tombstone }
   /** The tombstone is not needed any more, except for these registrations. */

@@ -96,9 +96,10 @@ export class Stores {
     const { read, write } = this.#names
     const commitWithRecord = Effect.fnUntraced(function* (change: RowCommit) {
       const { name, record, sworm } = change
-      if (record === undefined) return yield* commit(change)
+      const isRepeated = record !== undefined && (yield* items(sworm, name, { keys: [] })).id === change.id
+      if (record === undefined || isRepeated) return yield* commit(change)
       const [before] = yield* read(sworm, [name])
-      return before?.revision === record.revision - 1 && (yield* commit(change)) && (yield* write([record]))[0]!
+      return (before?.revision ?? 0) === record.revision - 1 && (yield* commit(change)) && (yield* write([record]))[0]!
     })
     return {
       names,

@@ -1,6 +1,6 @@
 // An end erases all data of a name, and a kill between any two writes leaves it whole or absent.
 import { assert, expect, it } from "@effect/vitest"
-import { isEndedRow } from "../../../src/protocol/rules/rows.ts"
+import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
 import { encodeRow } from "../../../src/protocol/wire/rows.ts"
 import { eitherWay, NAME, type Opened } from "./wallets.ts"
 
@@ -88,7 +88,7 @@ eitherWay((start, transactions) => {
     const { add, coins, inRun, killedAt, pass, row, world } = await start(ALONE)
     await add("a", 1)
     await killedAt(2, () => inRun("a", "stop"))
-    assert.isTrue(isEndedRow(await row()))
+    assert.isTrue(isEmptyRow(await row()))
     world.start("a", []).machine.jump(8 * 24 * HOUR_MS)
     await pass(120_000)
     await expect(coins("a")).rejects.toThrow(/NotRegistered/)
@@ -108,7 +108,7 @@ eitherWay((start, transactions) => {
         return pass(5000)
       }
       await startAfter(7 * 24 - 0.5)
-      assert.strictEqual(isEndedRow(await row()), !isBack)
+      assert.strictEqual(isEmptyRow(await row()), !isBack)
       await (transactions && !isBack ? pass(HOUR_MS) : startAfter(8 * 24))
       assert.strictEqual(await bytes() === undefined, transactions && !isBack)
       assert.notInclude(await traces(NAME), "sweep")

@@ -17,7 +17,7 @@ import type { Ledger, Remains } from "./ledger.ts"
 import type { World } from "./nodes.ts"
 import { TILLS } from "./payments.ts"
 import type { Setup } from "./plan.ts"
-import { isEndedRow } from "../../../src/protocol/rules/rows.ts"
+import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
 
 /** The time in which sends have to be settled after the calm: a receiver asks a sender that was away once a minute. */
 export const SETTLE_MS = 180_000
@@ -32,7 +32,7 @@ export interface Content {
 /** Decodes a stored snapshot; returns `undefined` for the marker of an end. */
 export const contentOf = (bytes: Uint8Array): Content | undefined => {
   const snapshot = decodeSnapshot(msgpack.decode(bytes))
-  if (isEndedRow(snapshot)) return undefined
+  if (isEmptyRow(snapshot)) return undefined
   const { answers, state } = unpack(joinedBytes(snapshot.state))
   const { ledger } = decodeAttachments(undefined, answers, { nowMs: 0, wallMs: 0 })
   return { state, sends: ledger, takenMs: snapshot.takenMs }

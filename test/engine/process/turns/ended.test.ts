@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import type { SnapshotStore } from "@sworm/sworm"
 import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
-import { isEndedRow } from "../../../../src/protocol/rules/rows.ts"
+import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 type Operation = "put" | "remove" | "fence"
@@ -61,7 +61,7 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     await close(books, "a")
     await books.cluster.pass(65_000)
     const left = await Effect.runPromise(books.stores.snapshots.get("Bank", NAME))
-    assert.strictEqual(left && isEndedRow(decodeRow(left)), isFenced ? true : undefined)
+    assert.strictEqual(left && isEmptyRow(decodeRow(left)), isFenced ? true : undefined)
   })
 
   it("a copy behind a partition acknowledges nothing after the end", async () => {

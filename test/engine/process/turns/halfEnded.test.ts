@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
-import { isEndedRow } from "../../../../src/protocol/rules/rows.ts"
+import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 const close = (books: AccountCluster, by: string): void =>
@@ -36,7 +36,7 @@ describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
     books.cluster.world.stores.change({ away: "refusing" }, { store: "strict" })
     close(books, by)
     await books.cluster.pass(1000)
-    assert.isFalse(isEndedRow(decodeRow(Effect.runSync(books.stores.snapshots.get("Bank", NAME))!)))
+    assert.isFalse(isEmptyRow(decodeRow(Effect.runSync(books.stores.snapshots.get("Bank", NAME))!)))
     books.cluster.world.crash("a")
     books.cluster.world.stores.heal()
     await books.restart(10_000)
@@ -52,7 +52,7 @@ describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
         fenced: {
           ...fenced!,
           put: (...write) =>
-            write[1] === NAME && isEndedRow(decodeRow(write[2])) && ++removals === 1
+            write[1] === NAME && isEmptyRow(decodeRow(write[2])) && ++removals === 1
               ? Effect.never
               : fenced!.put(...write)
         }
@@ -75,7 +75,7 @@ describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
     books.stores.cut.add("a").add("b")
     close(books, by)
     await books.cluster.pass(3000)
-    assert.isFalse(isEndedRow(decodeRow(Effect.runSync(books.stores.snapshots.get("Bank", NAME))!)))
+    assert.isFalse(isEmptyRow(decodeRow(Effect.runSync(books.stores.snapshots.get("Bank", NAME))!)))
     for (const { id } of books.cluster.world.running) books.cluster.world.crash(id)
     books.stores.cut.clear()
     await books.restart()
