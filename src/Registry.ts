@@ -294,9 +294,26 @@ export interface Registry {
    * @internal
    */
   readonly stored?: StoredNames | undefined
+  /** @internal */
+  readonly untilLiving?: UntilLiving | undefined
   /** How much this node keeps, for metrics and alarms. */
   readonly tables: Effect.Effect<RegistryTables>
 }
+
+/** @internal */
+export type EnsureOutcome = Exit.Exit<ProcessRef, Exclude<RegisterError, NameTaken>>
+
+/**
+ * Repeats `find` for the names whose processes are ending. That returns for each name the process that has it, or else the
+ * outcome of its registration.
+ *
+ * @internal
+ */
+export type UntilLiving = <Request extends { readonly name: string }>(
+  sworm: string,
+  requests: ReadonlyArray<Request>,
+  find: (some: ReadonlyArray<Request>) => Effect.Effect<ReadonlyArray<ProcessRef | EnsureOutcome>>
+) => Effect.Effect<ReadonlyArray<EnsureOutcome>>
 
 /** How much a node keeps in memory. Once things are quiet, everything but `keys` returns to its former size. */
 export interface RegistryTables {

@@ -102,7 +102,10 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     args: Q["args"]["~type.make.in"],
     options?: RegisterOptions<Metadata>
   ) => Effect.Effect<ProcessRef, RegisterError>
-  /** Returns the process that has the name, or registers one if there is none. */
+  /**
+   * Returns the process that has the name, or registers one if there is none. It asks the node of that process: if the process
+   * is ending, it waits up to 30 seconds for that, and registers the next one.
+   */
   readonly whereisOrRegister: <Q extends P>(
     name: Key,
     type: Q,

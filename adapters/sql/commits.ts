@@ -99,6 +99,27 @@ const writeItems = (tables: Tables, dialect: Dialect, rows: ReadonlyArray<Encode
   return [...puts, ...removals]
 }
 
+/**
+ * The statements before and after the commits that write first records. `FOR UPDATE` locks no missing record, so PostgreSQL would
+ * let another transaction insert it after the row is written. A placeholder at revision 0 makes that one wait, or waits for it.
+ */
+const lockMissing = (
+  { names }: Tables,
+  dialect: Dialect,
+  rows: ReadonlyArray<EncodedCommit>
+): readonly [ReadonlyArray<Statement>, ReadonlyArray<Statement>] => {
+  const first = dialect === "pg" ? sortedByPlace(rows.filter(({ commit }) => commit.record?.revision === 1)) : []
+  if (first.length === 0) return [[], []]
+  const places = valuesOf([BYTES.pg, BYTES.pg], first.length)
+  const params = first.flatMap(({ name, sworm }) => [sworm, name])
+  const insert = `INSERT INTO ${names} (sworm, name, revision, data, writer)
+    SELECT v.column1, v.column2, 0, '', 0 FROM ${places} ON CONFLICT DO NOTHING`
+  // with a join, PostgreSQL would read the whole table until it has statistics
+  const unused = `SELECT n.ctid FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2 AND n.revision = 0`
+  const remove = `DELETE FROM ${names} WHERE ctid = ANY(ARRAY(SELECT (${unused}) FROM ${places}))`
+  return [[{ sql: insert, params }], [{ sql: remove, params }]]
+}
+
 export const commits = (tables: Tables, { dialect, send }: Database): WriteKind<EncodedCommit, boolean> => ({
   isConditional: true,
   placeOf: ({ key }) => key,
@@ -118,9 +139,10 @@ export const commits = (tables: Tables, { dialect, send }: Database): WriteKind<
       record === undefined ? [] : [{ sworm, name, record, id }]
     )
     const recording = records.length === 0 ? [] : planNames(tables, dialect, records, idOfRow(tables)).statements
+    const [locks, unlocks] = lockMissing(tables, dialect, rows)
     return {
-      statements: [...upserts, ...writeItems(tables, dialect, rows), ...recording],
-      results: (returned) => areWritten(rows, returned.slice(0, upserts.length).flat())
+      statements: [...locks, ...upserts, ...writeItems(tables, dialect, rows), ...recording, ...unlocks],
+      results: (returned) => areWritten(rows, returned.slice(locks.length, locks.length + upserts.length).flat())
     }
   }
 })

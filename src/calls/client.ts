@@ -11,7 +11,7 @@ import type { ErasedImplementation, HostedType, Message } from "../hosted/hosted
 import { describe } from "../util/describe.ts"
 import { begun, immediate } from "../util/effectInternals.ts"
 import { specOptions } from "../process/options.ts"
-import { manyAtOnce } from "./manyAtOnce.ts"
+import { foundBy, manyAtOnce, untilLivingIn } from "./manyAtOnce.ts"
 import { decodeEntry, type SwormKeys, type SwormMetadata } from "./keys.ts"
 import * as GroupMessages from "./groupMessages.ts"
 import { storedNames } from "./storedNames.ts"
@@ -170,10 +170,14 @@ export const makeClient = (parts: ClientParts): Erased => {
     Effect.catchTag(register(key, type, args, options), "NameTaken", ({ ref }) => Effect.succeed(ref))
 
   const whereisOrRegister: Register<EnsureError> = (key, type, args, options) =>
-    Effect.flatMap(
-      checked(() => registry.whereis(sworm, nameOf(key))),
-      (found) => Option.isSome(found) ? Effect.succeed(found.value) : registerOrFind(key, type, args, options)
-    )
+    checked(() => {
+      const name = nameOf(key)
+      const find = Effect.gen(function* () {
+        const found = yield* registry.whereis(sworm, name)
+        return [Option.isSome(found) ? found.value : foundBy(yield* Effect.exit(register(key, type, args, options)))]
+      })
+      return Effect.flatMap(untilLivingIn(registry)(sworm, [{ name }], () => find), ([outcome]) => outcome!)
+    })
 
   const { ensureAll, registerAll, unregisterAll } = manyAtOnce({ nameOf, registry, requestOf, supervisor, sworm })
 

@@ -1,9 +1,9 @@
 /** Methods of a sworm's client that take many names: each name has a result of its own. */
 import { Effect, Exit, Option } from "effect"
 import type * as Process from "../Process.ts"
-import type { Registry } from "../Registry.ts"
+import type { EnsureOutcome, Registry, UntilLiving } from "../Registry.ts"
 import type { StartRequest, Supervisor } from "../Supervisor.ts"
-import { InvalidInput } from "../SwormError.ts"
+import { InvalidInput, type ProcessRef, type RegisterError } from "../SwormError.ts"
 import type { Outcome, RegisterOptions, ToRegister } from "../SwormClient.ts"
 import { mapInSlices } from "../util/slices.ts"
 
@@ -42,6 +42,17 @@ const withAll = <Item, Read, A, E>(
     return yield* mapInSlices(all, ({ exit, name }) => ({ name, exit: exit ?? exits[at++]! }))
   })
 
+/** The process that has refused a registration, or else its outcome. */
+export const foundBy = (exit: Exit.Exit<ProcessRef, RegisterError>): ProcessRef | EnsureOutcome => {
+  const error = Option.getOrUndefined(Exit.findErrorOption(exit))
+  return error?._tag === "NameTaken" ? error.ref : exit as EnsureOutcome
+}
+
+/** A registry that is not the engine's is taken at its word. */
+export const untilLivingIn = ({ untilLiving }: Registry): UntilLiving =>
+  untilLiving ??
+    ((_, all, find) => Effect.map(find(all), (found) => found.map((one) => Exit.isExit(one) ? one : Exit.succeed(one))))
+
 export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: ManyParts) => {
   const requests = <A, E>(
     type: Process.Any,
@@ -55,21 +66,20 @@ export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: M
       act
     )
 
-  const ensure = Effect.fnUntraced(function* (all: ReadonlyArray<StartRequest>) {
-    const exits: Array<Exit.Exit<unknown, unknown>> = []
+  const find = Effect.fnUntraced(function* (all: ReadonlyArray<StartRequest>) {
+    const found: Array<ProcessRef | EnsureOutcome> = []
     const missing: Array<number> = []
     for (const [at, { name }] of all.entries()) {
-      const found = yield* registry.whereis(sworm, name)
-      if (Option.isSome(found)) exits[at] = Exit.succeed(found.value)
+      const ref = yield* registry.whereis(sworm, name)
+      if (Option.isSome(ref)) found[at] = ref.value
       else missing.push(at)
     }
     const started = yield* supervisor.startAll(missing.map((at) => all[at]!))
-    for (const [i, exit] of started.entries()) {
-      const error = Option.getOrUndefined(Exit.findErrorOption(exit))
-      exits[missing[i]!] = error?._tag === "NameTaken" ? Exit.succeed(error.ref) : exit
-    }
-    return exits
+    for (const [i, exit] of started.entries()) found[missing[i]!] = foundBy(exit)
+    return found
   })
+
+  const ensure = (all: ReadonlyArray<StartRequest>) => untilLivingIn(registry)(sworm, all, find)
 
   return {
     registerAll: (type: Process.Any, processes: Iterable<AnyToRegister>) =>

@@ -309,6 +309,16 @@ export class LocalProcess extends Arriving implements CollectingSelf, Committing
     return this.stopsAfter || this.#again?.ending !== undefined
   }
 
+  /** Whether its registration has ended or is about to, so that a caller may have been told. */
+  get isAtEnd(): boolean {
+    if (this.status === "closed" || this.#again?.ending !== undefined || this.snapshots?.row.mayHaveEnded === true) {
+      return true
+    }
+    const { restart } = this.spec
+    const isStopping = (agendaOf(this) ?? this.late?.state?.agenda)?.isStopping === true
+    return restart !== "permanent" && (isStopping || (restart === "temporary" && this.status === "restarting"))
+  }
+
   /** Handles messages from now on, queued ones first. During a restart or wake-up only the epoch is set. */
   serve(epoch: number): void {
     if (this.status === "restarting" || this.status === "waking") this.rise(epoch)

@@ -11,10 +11,12 @@ import { Registrar } from "./registrar.ts"
 import { Starter } from "./start.ts"
 import { Ends } from "./unregister.ts"
 import { SharedRenewals } from "./sharedRenewals.ts"
+import { LivingNames } from "./livingNames.ts"
 
 export interface RegistrationParts {
   readonly leases: Leases
   readonly lookups: Lookups
+  readonly living: LivingNames
   readonly changes: Changes
   readonly registering: Registering
   readonly ends: Ends
@@ -33,6 +35,7 @@ export const makeRegistration = (
   return {
     leases,
     lookups,
+    living: new LivingNames(core, durable),
     changes,
     registering: new Registering(core, registrar, storedEnds),
     ends: new Ends(core, lookups, changes, { lives, storedEnds, waking }),

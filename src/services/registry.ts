@@ -64,6 +64,7 @@ export const registryOf = (engine: Engine): Registry => {
     watch: (sworm, target) => warming.knowing(watches.watch(sworm, target)),
     monitor: (sworm, name) => warming.knowing(monitor(engine, sworm, name)),
     stored: engine.names,
+    untilLiving: engine.living.until,
     tables: Effect.sync(() => tables(engine))
   }
 }

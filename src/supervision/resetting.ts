@@ -130,7 +130,9 @@ export class Resetting {
     name: string,
     dropsState: boolean
   ): Effect.fn.Return<Resumed> {
-    const { core: { parts: { processes } }, takeovers } = this.#parts
+    const { core: { names, parts: { processes } }, takeovers } = this.#parts
+    // the request may be meant for an earlier run of this node, or have come while it leaves
+    if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
     if (processes.hosted(sworm)?.names !== "durable") return "not durable"
     const before = processes.get(sworm, name)
     if (!dropsState) return before === undefined ? "busy" : before.resume(false) ? "restarts" : "running"

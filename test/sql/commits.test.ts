@@ -1,7 +1,7 @@
 // A commit takes one round trip to PostgreSQL, with the guarantees of a transaction.
 import { assert } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"
-import { Context, Effect, Layer, Redacted } from "effect"
+import { Context, Effect, Fiber, Latch, Layer, Redacted } from "effect"
 import { SqlClient } from "effect/sql"
 import { SwormError } from "@sworm/sworm"
 import { fromClient } from "../../adapters/sql/client.ts"
@@ -71,6 +71,23 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
       yield* administer("alter table sworm_snapshots add check (name <> 'k')")
       yield* Effect.flip(transactionsOf(snapshots)!.commit(commitOf(1, { items })))
       assert.isUndefined(yield* snapshots.get("S", "a"))
+    }))
+
+  logging("write no row if another transaction is inserting the first record", () =>
+    Effect.gen(function* () {
+      const { administer, url } = yield* aDatabase()
+      const { snapshots } = yield* storesOn(clientAt(url))
+      const sql = Context.get(yield* Layer.build(clientAt(url)), SqlClient.SqlClient)
+      const isInserted = yield* Latch.make()
+      const first = transactionsOf(snapshots)!.commit(commitOf(1, { record: nameOf("a") }))
+      const committed = yield* Effect.forkChild(isInserted.whenOpen(first))
+      yield* sql.withTransaction(Effect.gen(function* () {
+        yield* sql`insert into sworm_names (sworm, name, revision, data, writer) values ('S', 'a', 1, '', 1)`
+        yield* isInserted.open
+        yield* Effect.repeat(sql`select 1 from pg_locks where not granted`, { until: ({ length }) => length > 0 })
+      }))
+      assert.isFalse(yield* Fiber.join(committed))
+      assert.isEmpty(yield* administer("select 1 from sworm_snapshots where name = 'a'"))
     }))
 
   logging("wait for the disk, whatever the default", () =>

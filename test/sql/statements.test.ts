@@ -95,8 +95,8 @@ describe.for([1, 32])("%i callers at once", (callers) => {
   it.effect("of new names share three reads and two transactions", () =>
     Effect.gen(function* () {
       const { add, countsOf } = yield* start(["first"])
-      // record, alias and row; then the record; then row and record
-      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 3, transactions: 2, statements: 3 })
+      // record, alias and row; then row and record, as the life begins and with its first call
+      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 3, transactions: 2, statements: 4 })
     }))
 
   it.effect("of sleeping names share three reads and two statements, whatever their groups", () =>

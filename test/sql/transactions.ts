@@ -94,6 +94,16 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       }
     })
 
+    given("write a first record with its row, or neither", function* (one, two) {
+      if (!one.hasRecords) return assert.isUndefined(transactionsOf(one.snapshots)!.names)
+      const first = commitOf(1, { name: "b", record: nameOf("b") })
+      assert.isFalse(yield* one.commit({ ...first, over: "w.0" }))
+      assert.deepStrictEqual(yield* two.names.read("S", ["b"]), [undefined])
+      for (const program of [one, two]) assert.isTrue(yield* program.commit(first))
+      assert.isFalse(yield* two.commit(commitOf(2, { name: "b", record: nameOf("b") })))
+      assert.strictEqual((yield* two.names.read("S", ["b"]))[0]?.revision, 1)
+    })
+
     given("decide each commit of a batch by itself", function* ({ commit, range }) {
       const names = Array.from({ length: 40 }, (_, at) => `${10 + at}`)
       const all = (commits: Array<RowCommit>) => Effect.forEach(commits, commit, { concurrency: "unbounded" })

@@ -9,11 +9,12 @@ const COINS = [1, 2, 3, 4, 5, 6, 7]
 const HOUR_MS = 3_600_000
 
 const unregister = ({ on }: Opened) => on("a", (all) => all.unregister(NAME))
+const close = (wallet: Opened) => wallet.close("a")
 
 eitherWay((start, transactions) => {
   it.each<[string, (wallet: Opened) => Promise<unknown>, number?]>([
     ["unregister", unregister],
-    ["a stop in a handler", ({ close }) => close("a")],
+    ["a stop in a handler", close],
     ["a stop in run", ({ inRun }) => inRun("a", "stop")],
     ["a temporary crash", ({ inRun }) => inRun("a", "crash")],
     ["an expiry", ({ pass }) => pass(6000), 5000]
@@ -24,11 +25,11 @@ eitherWay((start, transactions) => {
       await wallet.pay("a", ...COINS)
       assert.deepStrictEqual(await wallet.traces(), ["answers", "log", "row"])
       isKilled = await wallet.killedAt(writes, () => end(wallet))
-      assert.isTrue(isKilled || writes > 2)
+      assert.isTrue(isKilled || writes > (transactions ? 1 : 2))
       await wallet.restart()
       await wallet.pass(120_000)
-      // the first write of an end that the process decides only makes its record due
-      if (writes === 1 && end !== unregister && lease === undefined) {
+      // the record is made due before a turn stores its `stop`, and without transactions before the process ends itself
+      if (writes === 1 && (end === close || (!transactions && end !== unregister && lease === undefined))) {
         assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [COINS, COINS])
         continue
       }

@@ -3,6 +3,8 @@ import { Cause, Effect, Layer, Queue, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, Process, Sends, Sworm, SwormError } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
+import { decodeDurableName } from "../../../src/protocol/rules/durableNames.ts"
+import { decodeRow } from "../../../src/protocol/wire/rows.ts"
 import { TestCluster } from "../testCluster.ts"
 
 export const backends = ["strict", "gossip"] as const
@@ -13,7 +15,7 @@ export interface CartsOptions {
   readonly backend: typeof backends[number]
   readonly ids?: ReadonlyArray<string>
   /** `false` keeps the names in another store than the rows, so that no transaction has both. */
-  readonly isOneStore?: boolean
+  readonly isOneStore?: boolean | ((id: string) => boolean)
   readonly options?: Process.ProcessOptions
   /** Whether the sworm of a node that starts now has durable names. Default: always. */
   readonly isDurable?: () => boolean
@@ -21,7 +23,10 @@ export interface CartsOptions {
 
 const Shop = Process.make("Shop", { state: Schema.Int, snapshot: "eachCall", protocol: [Rpc.make("Left")] })
 
-const programOf = (options: Process.ProcessOptions | undefined) => {
+type Tasks = Map<string, Queue.Queue<"stop" | "crash">>
+
+/** Without durable names a cart has neither items nor sends. */
+const appOf = (isDurable: boolean, options: Process.ProcessOptions | undefined, tasks: Tasks) => {
   const Cart = Process.make("Cart", {
     args: { owner: Schema.String },
     state: Schema.String,
@@ -37,41 +42,39 @@ const programOf = (options: Process.ProcessOptions | undefined) => {
       Rpc.make("Crash")
     ]
   })
-  const items = Collection.of(Cart, "items", Schema.Boolean, { keys: "integer" })
-  const show = Effect.fnUntraced(function* (self: Parameters<typeof items.list>[0], state: Ref.Ref<string>) {
-    const { entries } = yield* items.list(self)
-    return `${yield* Ref.get(state)} [${entries.map(({ key }) => key)}]`
+  const items = isDurable ? Collection.of(Cart, "items", Schema.Boolean, { keys: "integer" }) : undefined
+  const show = Effect.fnUntraced(
+    function* (self: Parameters<NonNullable<typeof items>["list"]>[0], state: Ref.Ref<string>) {
+      const entries = items === undefined ? [] : (yield* items.list(self)).entries
+      return `${yield* Ref.get(state)} [${entries.map(({ key }) => key)}]`
+    }
+  )
+  class Carts extends Sworm.Service<Carts>()("Carts", {
+    processes: [Cart, Shop],
+    names: isDurable ? "durable" : "memory"
+  }) {}
+  const carts = Carts.toLayer(Sends.from(Cart, isDurable ? [Shop] : []), {
+    init: ({ args }) => Effect.succeed(args.owner),
+    run: Effect.fnUntraced(function* (self) {
+      tasks.set(self.node, yield* Queue.unbounded<"stop" | "crash">())
+      yield* (yield* Queue.take(tasks.get(self.node)!)) === "stop" ? self.stop : Effect.die("a crash")
+    }),
+    handlers: {
+      Add: ({ item }, self) => Effect.andThen(items!.set(self, item, true), show(self, self.state)),
+      Show: (_, self) => show(self, self.state),
+      Clear: (_, self) => items!.clear(self),
+      Remind: ({ inMs, item }, self) => self.timers.after("Add", inMs, { item }),
+      Close: (_, self) => self.stop,
+      Leave: (_, self) => Effect.andThen(self.send(Shop, "shop", "Left", undefined, { start: {} }), self.stop),
+      Crash: () => Effect.die("a crash")
+    },
+    returned: () => Effect.void
   })
-  const tasks = new Map<string, Queue.Queue<"stop" | "crash">>()
-  const appOf = (isDurable: boolean) => {
-    class Carts extends Sworm.Service<Carts>()("Carts", {
-      processes: [Cart, Shop],
-      names: isDurable ? "durable" : "memory"
-    }) {}
-    const carts = Carts.toLayer(Sends.from(Cart, isDurable ? [Shop] : []), {
-      init: ({ args }) => Effect.succeed(args.owner),
-      run: Effect.fnUntraced(function* (self) {
-        tasks.set(self.node, yield* Queue.unbounded<"stop" | "crash">())
-        yield* (yield* Queue.take(tasks.get(self.node)!)) === "stop" ? self.stop : Effect.die("a crash")
-      }),
-      handlers: {
-        Add: ({ item }, self) => Effect.andThen(items.set(self, item, true), show(self, self.state)),
-        Show: (_, self) => show(self, self.state),
-        Clear: (_, self) => items.clear(self),
-        Remind: ({ inMs, item }, self) => self.timers.after("Add", inMs, { item }),
-        Close: (_, self) => self.stop,
-        Leave: (_, self) => Effect.andThen(self.send(Shop, "shop", "Left", undefined, { start: {} }), self.stop),
-        Crash: () => Effect.die("a crash")
-      },
-      returned: () => Effect.void
-    })
-    const shops = Carts.toLayer(Shop, {
-      init: () => Effect.succeed(0),
-      handlers: { Left: (_, { state }) => Ref.update(state, (count) => count + 1) }
-    })
-    return { service: Carts, layer: Layer.provide(Carts.layer, [carts, shops]) }
-  }
-  return { Cart, appOf, tasks }
+  const shops = Carts.toLayer(Shop, {
+    init: () => Effect.succeed(0),
+    handlers: { Left: (_, { state }) => Ref.update(state, (count) => count + 1) }
+  })
+  return { Cart, service: Carts, layer: Layer.provide(Carts.layer, [carts, shops]) }
 }
 
 const nameOfFailure = (cause: Cause.Cause<{ readonly _tag: string }>): string => {
@@ -82,13 +85,19 @@ const nameOfFailure = (cause: Cause.Cause<{ readonly _tag: string }>): string =>
 export const openCarts = async (
   { backend, ids = ["a", "b", "c"], isDurable = () => true, isOneStore = true, options }: CartsOptions
 ) => {
-  const { Cart, appOf, tasks } = programOf(options)
-  const [durable, volatile] = [appOf(true), isDurable() ? undefined : appOf(false)]
+  const tasks: Tasks = new Map()
+  const [durable, volatile] = [appOf(true, options, tasks), appOf(false, options, tasks)]
+  const { Cart } = durable
   const callTimeout = "20 seconds"
-  const cluster = new TestCluster(() => isDurable() ? durable : volatile!, {
+  const last = new Map<string, Pick<Simulation.NodeStores, "names" | "snapshots">>()
+  const cluster = new TestCluster(() => isDurable() ? durable : volatile, {
     transactions: true,
     silenceTimeoutMs: 8000,
-    stores: ({ names, snapshots }) => ({ snapshots, names: isOneStore ? names : { ...names } }),
+    stores: ({ names, snapshots }, id) => {
+      const isOne = typeof isOneStore === "boolean" ? isOneStore : isOneStore(id)
+      last.set(id, { names, snapshots })
+      return { snapshots, names: isOne ? names : { ...names } }
+    },
     settings: { preset: "wan", callTimeout },
     strict: () => backend === "strict" ? { sleepingNames: true, leaseTtl: "10 seconds", callTimeout } : undefined
   })
@@ -112,6 +121,17 @@ export const openCarts = async (
     unregister: (id: string) => on(id, (carts) => carts.unregister(NAME)),
     /** Makes `run` of the copy on a node stop or crash. */
     inRun: (id: string, task: "stop" | "crash") => on(id, () => Queue.offer(tasks.get(id)!, task)),
+    /** The stores, as a node reaches them. */
+    storesOf: (id: string) => last.get(id)!,
+    /** The cart's record and row, read through a node. */
+    stored: async (id = "a") => {
+      const { names, snapshots } = last.get(id)!
+      const [[record], row] = await cluster.get(
+        id,
+        () => Effect.all([names.read("Carts", [NAME]), snapshots.get("Carts", NAME)])
+      )
+      return { record: record && decodeDurableName(record.data), row: row && decodeRow(row) }
+    },
     /** The node that has the cart, and another one. */
     sides: (): readonly [holder: string, other: string] => {
       const holder = cluster.whereis("a", NAME)!

@@ -1,0 +1,66 @@
+// What `whereisOrRegister` and `ensureAll` return exists: they wait for a process whose end has been answered.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { backends, type Carts, NAME, openCarts } from "./carts.ts"
+
+const ways = {
+  whereisOrRegister: ({ Cart, on }: Carts, id: string, owner: string) =>
+    on(id, (all) => all.whereisOrRegister(NAME, Cart, { owner })),
+  ensureAll: ({ Cart, on }: Carts, id: string, owner: string) =>
+    on(id, (all) => Effect.flatMap(all.ensureAll(Cart, [{ name: NAME, args: { owner } }]), ([one]) => one!.exit))
+}
+
+describe.each(Object.entries(ways))("%s", (_, ensure) => {
+  describe.each(backends)("on the %s backend", (backend) => {
+    it.each(
+      [
+        ["a stop", "Close", true],
+        ["a stop that waits for a send", "Leave", true],
+        ["a temporary crash", "Crash", true],
+        ["the stop of a name that is not durable", "Close", false]
+      ] as const
+    )("starts the next life after %s, on any node", async (_, tag, isDurable) => {
+      const carts = await openCarts({ backend, options: { restart: "temporary" }, isDurable: () => isDurable })
+      await carts.register("a", "first")
+      for (const id of "abc") {
+        await carts.call(id, tag)
+        assert.strictEqual(await ensure(carts, id, id), "ok")
+        assert.strictEqual(await ensure(carts, id, "nobody"), "ok")
+        await carts.cluster.pass(2000)
+        assert.strictEqual(await carts.call(id, "Show"), `${id} []`)
+      }
+    })
+
+    it("starts the next life after a stop that has outlasted all nodes", async () => {
+      const carts = await openCarts({ backend })
+      await carts.register("a", "first")
+      assert.strictEqual(await carts.call("a", "Leave"), "ok")
+      await carts.restart()
+      assert.strictEqual(await ensure(carts, "a", "second"), "ok")
+      assert.strictEqual(await carts.call("b", "Show"), "second []")
+    })
+
+    it("fails at its deadline if the end can't be stored", async () => {
+      const carts = await openCarts({ backend })
+      await carts.register("a", "first")
+      await carts.call("a", "Leave")
+      carts.stores.change({ away: "refusing" }, { store: "snapshots" })
+      const sinceMs = carts.cluster.nowMs
+      assert.strictEqual(await ensure(carts, "b", "second"), "Unavailable")
+      assert.closeTo(carts.cluster.nowMs - sinceMs, 30_500, 500)
+    })
+  })
+
+  it("doesn't return a copy whose life the other side of a split has ended", async () => {
+    const carts = await openCarts({ backend: "gossip" })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    const [holder, other] = carts.sides()
+    carts.split(holder)
+    await carts.add(other, 2)
+    await carts.unregister(other)
+    assert.strictEqual(await ensure(carts, holder, "second"), "ok")
+    await carts.heal()
+    assert.strictEqual(await carts.call(other, "Show"), "second []")
+  })
+})

@@ -1,0 +1,106 @@
+// The order of lives in the registry, the record and the row.
+import { assert, describe, it } from "@effect/vitest"
+import { type Claim, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
+import { type DurableName, KEEP_ENDS_MS, type NameWrite, written } from "../../src/protocol/rules/durableNames.ts"
+import { areEnded } from "../../src/protocol/rules/lives.ts"
+import { endedRow, firstRow, hasEndOf, isErasedBy, isTombed, NO_HEAD } from "../../src/protocol/rules/rows.ts"
+
+const idsOf = (text: string): ReadonlyArray<string> => text === "" ? [] : text.split(" ")
+
+/** A claim from a text like `"a #5@7"`: its registrations, and its epoch. The registration `socket` is adopted. */
+const claimOf = (text: string): Claim => {
+  const [ids = "", epoch] = text.split("@")
+  const mode = ids === "socket" ? "adopted" : "live"
+  const rest = { start: 1, merged: [], continuity: 1, spec: undefined, metadata: undefined, groups: [] }
+  return { ...rest, epoch: Number(epoch), registrations: idsOf(ids), mode }
+}
+
+it.each([
+  ["a #5", "", false],
+  ["a #5", "a #5", true],
+  ["a #5", "b #10", true],
+  ["a #10", "b #5", false],
+  ["a #5", "a", true],
+  ["a b #5", "a", false],
+  ["#5", "b", false],
+  ["a", "b #5", false],
+  ["a", "a #5", true]
+])(
+  "%j has ended after %j: %s",
+  (registrations, ended, expected) => assert.strictEqual(areEnded(idsOf(registrations), idsOf(ended)), expected)
+)
+
+it.each<[string, Array<string>, string, Array<string>]>([
+  ["a later life ends an earlier one at any epoch", ["a #5@90", "b #7@7"], "", ["b #7@7"]],
+  ["so does its tombstone", ["a #5@90"], "b #7", []],
+  ["an earlier tombstone ends no later life", ["b #7@7"], "a #5", ["b #7@7"]],
+  ["copies that were numbered apart are one life", ["a #7@7", "a #5@5"], "", ["a #7@7", "a #5@5"]],
+  ["a life ends an earlier claim without a number", ["a@6", "b #7@7"], "", ["b #7@7"]],
+  ["and none that may be later", ["c@8", "b #7@7"], "", ["c@8", "b #7@7"]],
+  ["an adopted name yields to a life", ["socket@8", "b #7@7"], "", ["b #7@7"]],
+  ["but not to one that has ended", ["socket@8", "b #7@7"], "b #7", ["socket@8"]]
+])("In the registry, %s", (_, claims, ended, left) => {
+  const entries: Array<NameEntry> = [
+    ...claims.map((text) => ({ claim: claimOf(text), tombstone: undefined })),
+    { claim: undefined, tombstone: { registrations: idsOf(ended), epoch: 1, reason: "Ended" } }
+  ]
+  const view = viewOf(entries.map((entry, at) => [`1/${at}`, entry] as const))
+  assert.deepStrictEqual(view.claims.map(({ claim }) => claim), left.map(claimOf))
+})
+
+describe("a record", () => {
+  const recordOf = (claim: string): DurableName => ({
+    epoch: 8,
+    holder: "1/a",
+    claim: claim === "" ? undefined : claimOf(claim),
+    ended: []
+  })
+  const write: NameWrite = { holder: "1/b", atMs: KEEP_ENDS_MS, claim: undefined, ended: [], endedEpoch: 0 }
+
+  it.each([
+    ["b #7@8", "b #7@9", "written"],
+    ["b #7@8", "b #7@7", "outdated"],
+    ["b #7@8", "a #5@90", "ended"],
+    ["b #7@8", "a@90", "ended"],
+    ["b@8", "b #9@9", "written"],
+    ["b@8", "a #5@90", "ended"],
+    ["", "a #5@90", "ended"],
+    // as after a restore
+    ["b #7@8", "c #9@9", "written"]
+  ])(
+    "of %j answers the claim %j with %s",
+    (stored, claim, outcome) =>
+      assert.strictEqual(written(recordOf(stored), { ...write, claim: claimOf(claim) })[1], outcome)
+  )
+
+  it("keeps the epoch of a life through the late end of an earlier one", () => {
+    const [{ claim, epoch }] = written(recordOf("b #7@8"), { ...write, ended: idsOf("a #5"), endedEpoch: 90 })
+    assert.deepStrictEqual([claim, epoch], [claimOf("b #7@8"), 8])
+  })
+
+  it.each([[0, "ended"], [1, "written"]])(
+    "that is missing answers a life that was stored at %i ms with %s",
+    (livedMs, outcome) =>
+      assert.strictEqual(written(undefined, { ...write, claim: claimOf("a #5@5"), livedMs })[1], outcome)
+  )
+})
+
+describe("the row of a life", () => {
+  const stamp = { holder: "1/a", id: "w.0", wallMs: 0 }
+  const row = firstRow(NO_HEAD, undefined, claimOf("b #7@7"), stamp)
+
+  it("shows the end of earlier lives only, also once it has ended itself", () => {
+    const ends = (head: typeof NO_HEAD) => ["a #5", "b #7", "b #6", "c #9"].map((ids) => hasEndOf(head, idsOf(ids)))
+    assert.deepStrictEqual(ends(row.head), [true, false, false, false])
+    assert.deepStrictEqual(ends(endedRow(row.head, claimOf("b #7@7"), stamp).head), [true, true, true, false])
+  })
+
+  it("is erased by its own end, and by no epoch", () => {
+    assert.deepStrictEqual(["b #7@1", "a #5@90", "a@90"].map((end) => isErasedBy(row, claimOf(end))), [
+      true,
+      false,
+      false
+    ])
+    assert.isFalse(isTombed(row, { endedEpoch: 90, endReason: "Ended", tombed: idsOf("a #5") }))
+  })
+})
