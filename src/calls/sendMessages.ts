@@ -76,18 +76,18 @@ const make = <Payload, Reply>(
 })
 
 const doneQuery: SendCodec<DoneQuery> = {
-  encode: ({ life, number, to }) => [life, number, to.sworm, to.name],
+  encode: ({ series, number, to }) => [series, number, to.sworm, to.name],
   decode: (data) => {
-    const [life, number, sworm, name] = asArray(data)
-    return { life: asText(life), number: asCount(number), to: { sworm: asText(sworm), name: asText(name) } }
+    const [series, number, sworm, name] = asArray(data)
+    return { series: asText(series), number: asCount(number), to: { sworm: asText(sworm), name: asText(name) } }
   }
 }
 
 const returned: SendCodec<Return> = {
-  encode: ({ copy, life, number, refusal }) => [life, number, encodeRefusal(refusal), copy],
+  encode: ({ copy, series, number, refusal }) => [series, number, encodeRefusal(refusal), copy],
   decode: (data) => {
-    const [life, number, refusal, copy] = asArray(data)
-    return { life: asText(life), number: asCount(number), refusal: decodeRefusal(refusal), copy: asText(copy) }
+    const [series, number, refusal, copy] = asArray(data)
+    return { series: asText(series), number: asCount(number), refusal: decodeRefusal(refusal), copy: asText(copy) }
   }
 }
 

@@ -24,7 +24,7 @@ export interface OwnSend {
   mayHaveArrived: boolean
 }
 
-const idOf = ({ life, number }: Rules.SendId): string => `${number} ${life}`
+const idOf = ({ series, number }: Rules.SendId): string => `${number} ${series}`
 
 /** A fenced write has all pending sends. With many, it waits this long for each of them, so that their lanes share it. */
 const CONFIRM_MS_PER_SEND = 0.1
@@ -34,7 +34,7 @@ export class Outbox {
   /** The fenced write that has not begun yet. */
   #nextConfirm: Fiber.Fiber<boolean> | undefined
   readonly process: LocalProcess
-  readonly #life: string
+  readonly #series: string
   /** Never goes back, even if a turn is undone: that turn may have been stored. */
   #lastNumber = 0
   readonly #own = new Map<number, OwnSend>()
@@ -43,27 +43,27 @@ export class Outbox {
   /** The turns of `returned`. */
   readonly #returning = new WeakSet<Turn>()
 
-  constructor(process: LocalProcess, life: string) {
+  constructor(process: LocalProcess, series: string) {
     this.process = process
-    this.#life = life
+    this.#series = series
   }
 
   /** Identifies this copy at its present epoch. */
   get copy(): string {
-    return `${this.#life}@${this.process.epoch}`
+    return `${this.#series}@${this.process.epoch}`
   }
 
   /** Adds a send to the running turn; returns the error if there is no room for it. */
   add(
     turn: Turn,
-    made: Omit<Rules.StoredSend, "life" | "number">,
+    made: Omit<Rules.StoredSend, "series" | "number">,
     continuity: number | undefined
   ): CallError | undefined {
     const { process } = this
     this.applyReceipts()
     const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
     const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
-    const send = { ...made, life: this.#life, number }
+    const send = { ...made, series: this.#series, number }
     const fits = (beside: Rules.Ledger): boolean => Rules.hasRoomFor(beside, send, this.#returning.has(turn))
     if (!fits(ledger)) {
       const ofTurn = Rules.withoutSends(ledger, ({ number }) => number <= turn.lastSendBefore)
@@ -74,8 +74,8 @@ export class Outbox {
     return undefined
   }
 
-  own({ life, number }: Rules.SendId): OwnSend | undefined {
-    const own = life === this.#life ? this.#own.get(number) : undefined
+  own({ series, number }: Rules.SendId): OwnSend | undefined {
+    const own = series === this.#series ? this.#own.get(number) : undefined
     return own?.epoch === this.process.epoch ? own : undefined
   }
 
@@ -133,7 +133,9 @@ export class Outbox {
     const ledgers = [this.process.snapshots?.lastImage?.ledger, ledgerOf(this.process)]
     const left = new Set(ledgers.flatMap((ledger) => ledger?.pending.map(idOf) ?? []))
     for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
-    for (const number of this.#own.keys()) if (!left.has(idOf({ life: this.#life, number }))) this.#own.delete(number)
+    for (const number of this.#own.keys()) {
+      if (!left.has(idOf({ series: this.#series, number }))) this.#own.delete(number)
+    }
   }
 
   // ---- turns
@@ -144,7 +146,7 @@ export class Outbox {
     const ledger = ledgerOf(this.process) ?? Rules.EMPTY_LEDGER
     if (!Rules.isDoneWith(ledger, query.to, query)) return false
     // otherwise this may be an outdated copy, whose image is from before the send
-    const hasHadIt = query.life === this.#life && ledger.lastNumber >= query.number
+    const hasHadIt = query.series === this.#series && ledger.lastNumber >= query.number
     if (!hasHadIt) changeLedger(this.process, Rules.touched)
     return true
   }

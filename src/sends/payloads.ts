@@ -63,7 +63,7 @@ const payloadOf = (message: Message, input: unknown): unknown => {
 export const encodeSend = (
   sender: HostedType,
   { key, options, payload: input, tag, to }: SendArguments
-): Omit<StoredSend, "life" | "number" | "pinned" | "span"> => {
+): Omit<StoredSend, "series" | "number" | "pinned" | "span"> => {
   const { nameOf, sworm, type } = receiverOf(sender, to)
   const message = type.messages.get(tag)
   if (message === undefined) throw invalidSend(`"${type.name}" has no message "${tag}"`)

@@ -33,7 +33,7 @@ const later = (detail: string): Rules.SendObstacle => ({ _tag: "Later", detail }
 const obstacleOf = (
   process: LocalProcess,
   { continuity, unfit }: ReceiverFacts,
-  { life, name, proof, sends, to, type }: Rules.SendBatch
+  { series, name, proof, sends, to, type }: Rules.SendBatch
 ): Rules.SendObstacle | undefined => {
   const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
   if (process.name !== name) return { _tag: "Alias", name: process.name }
@@ -47,7 +47,7 @@ const obstacleOf = (
   if (unfit !== undefined) return later(`it can't receive sends: ${unfit}`)
   // while it has sends of its own, their receivers may be waiting for it in the same way
   if (process.isDraining && ledger.pending.length === 0) return later("it is being unregistered")
-  if (Rules.recordOf(ledger, life, to) !== undefined) return undefined
+  if (Rules.recordOf(ledger, series, to) !== undefined) return undefined
   if (ledger.senders.length >= Rules.MAX_SENDERS) return later(`it remembers ${Rules.MAX_SENDERS} senders already`)
   return Rules.isNew(ledger, continuity, sends[0]!.number, proof)
     ? undefined
@@ -83,7 +83,7 @@ const handleOne = (
   { depths }: ReceiverFacts,
   envelope: Envelope,
   steps: TurnSteps,
-  { from, isLastTry, life, sends, to }: Rules.SendBatch,
+  { from, isLastTry, series, sends, to }: Rules.SendBatch,
   send: Delivered
 ): Effect.Effect<Rules.SendObstacle | undefined> => {
   const { number, tag } = send
@@ -106,7 +106,7 @@ const handleOne = (
         `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is undone`
       process.warn(`${text}: ${obstacle.detail}`, `send died ${process.sworm}`)
     } else if (obstacle === undefined || obstacle._tag === "Refused") {
-      const record = { sworm: from.sworm, name: from.name, life, number, to, refusal: obstacle?.refusal }
+      const record = { sworm: from.sworm, name: from.name, series, number, to, refusal: obstacle?.refusal }
       changeLedger(process, (ledger) => Rules.withRecord(ledger, record))
     }
     return obstacle
@@ -119,8 +119,8 @@ export const receive = Effect.fnUntraced(function* (
   envelope: Envelope,
   delivery: Rules.SendBatch
 ): Effect.fn.Return<Rules.Receipt> {
-  const { life, sends, to } = delivery
-  const record = Rules.recordOf(ledgerOf(process) ?? Rules.EMPTY_LEDGER, life, to)
+  const { series, sends, to } = delivery
+  const record = Rules.recordOf(ledgerOf(process) ?? Rules.EMPTY_LEDGER, series, to)
   let handled = sends.filter(({ number }) => number <= (record?.number ?? -1)).length
   if (record?.refusal !== undefined && sends[handled - 1]?.number === record.number) {
     return { handled: handled - 1, obstacle: { _tag: "Refused", refusal: record.refusal } }

@@ -26,7 +26,7 @@ interface Inquiry {
 
 const ids = new WeakMap<KnownSender, string>()
 const idOf = (record: KnownSender): string => {
-  if (!ids.has(record)) ids.set(record, `${record.number} ${record.life} ${record.to}`)
+  if (!ids.has(record)) ids.set(record, `${record.number} ${record.series} ${record.to}`)
   return ids.get(record)!
 }
 
@@ -69,10 +69,10 @@ export class Senders {
     })
   }
 
-  #ask({ life, name, number, sworm, to }: KnownSender, inquiry: Inquiry): Effect.Effect<void> {
+  #ask({ series, name, number, sworm, to }: KnownSender, inquiry: Inquiry): Effect.Effect<void> {
     inquiry.state = "asking"
     this.#asking++
-    const query = { life, number, to: { sworm: this.#process.sworm, name: to } }
+    const query = { series, number, to: { sworm: this.#process.sworm, name: to } }
     return Effect.map(this.#post.call({ sworm, name }, IsDone, query), (reached) => {
       this.#asking--
       // a process with pending sends neither ends nor runs on a host without durable names

@@ -99,10 +99,10 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     test: [repeated, "stays on record for as long"]
   },
   {
-    id: "send-life-reused",
-    what: "all copies of a sender have one life",
+    id: "send-series-reused",
+    what: "all copies of a sender have one series",
     rule: "sends: once",
-    edits: edit(storedSends, "`${this.#parts.core.parts.node.section}/${++this.#lives}`", "process.name"),
+    edits: edit(storedSends, "`${this.#parts.core.parts.node.section}/${++this.#lastSeries}`", "process.name"),
     test: [repeated, "restored from a backup"]
   },
   {

@@ -2,7 +2,7 @@
 import type { Ledger, Receipt, SendBatch, StoredSend } from "../../src/protocol/rules/sends.ts"
 
 const plain: StoredSend = {
-  life: "1800000000000/a/1",
+  series: "1800000000000/a/1",
   number: 1_800_000_000_123_000,
   sworm: "Bank",
   name: "bo",
@@ -24,7 +24,7 @@ const full: StoredSend = {
 }
 
 const refusal = { reason: "Failed", detail: "declined", error: Uint8Array.of(1) } as const
-const sender = { life: "1800000000000/b/2", number: 7, sworm: "Shops", name: "cy", to: "ada" }
+const sender = { series: "1800000000000/b/2", number: 7, sworm: "Shops", name: "cy", to: "ada" }
 
 export const ledger: Ledger = {
   pending: [plain, full],
@@ -37,7 +37,7 @@ export const ledger: Ledger = {
 
 export const delivery: SendBatch = {
   from: { sworm: "Bank", name: "ada" },
-  life: plain.life,
+  series: plain.series,
   to: "robert",
   name: "bo",
   type: "Account",

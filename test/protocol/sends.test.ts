@@ -9,7 +9,7 @@ const BO = { sworm: "Bank", name: "bo" }
 
 const send = (number: number, change: Partial<Rules.StoredSend> = {}): Rules.StoredSend => ({
   ...BO,
-  life: "one",
+  series: "one",
   number,
   pinned: undefined,
   type: "Account",
@@ -25,8 +25,8 @@ const sends = (count: number): ReadonlyArray<Rules.StoredSend> => Array.from({ l
 const ledgerOf = (...pending: ReadonlyArray<Rules.StoredSend>): Rules.Ledger => ({ ...EMPTY_LEDGER, pending })
 const numbersOf = ({ pending }: Rules.Ledger): ReadonlyArray<number> => pending.map(({ number }) => number)
 
-const handled = (ledger: Rules.Ledger, number: number, life = "one", to = "bo"): Rules.Ledger =>
-  Rules.withRecord(ledger, { sworm: "Bank", name: "ada", life, number, to, refusal: undefined })
+const handled = (ledger: Rules.Ledger, number: number, series = "one", to = "bo"): Rules.Ledger =>
+  Rules.withRecord(ledger, { sworm: "Bank", name: "ada", series, number, to, refusal: undefined })
 
 describe("a sender", () => {
   it.each([
@@ -63,7 +63,7 @@ describe("a sender", () => {
     ["100 at most", sends(101), 100],
     ["256 KiB at most", [send(1, sized(MAX_SEND_BYTES - 1)), send(2, sized(1)), send(3, sized(1))], 2],
     ["the first, however large", [send(1, sized(MAX_SEND_BYTES + 1)), send(2)], 1],
-    ["those of one life", [send(1), send(2, { life: "two" }), send(3)], 1],
+    ["those of one series", [send(1), send(2, { series: "two" }), send(3)], 1],
     ["those for one process of an alias", [send(1), send(2, { pinned: "cy" })], 1],
     ["those for one type", [send(1), send(2), send(3, { type: "Shop" })], 2],
     ["nothing of nothing", [], 0]
@@ -85,19 +85,19 @@ describe("a sender", () => {
     ["that send", send(5), false],
     ["an earlier one", send(4), false],
     ["a later one", send(6), true],
-    ["one of another life", send(5, { life: "two" }), true],
+    ["one of another series", send(5, { series: "two" }), true],
     ["one to another name", send(5, { name: "cy" }), true],
     ["one to another sworm", send(5, { sworm: "Other" }), true]
   ])("is done with a send, or not, while %s is pending", (_, pending, isDone) => {
-    assert.strictEqual(Rules.isDoneWith(ledgerOf(pending), BO, { life: "one", number: 5 }), isDone)
+    assert.strictEqual(Rules.isDoneWith(ledgerOf(pending), BO, { series: "one", number: 5 }), isDone)
   })
 })
 
 describe("a receiver", () => {
-  it("has one record for each life of a sender, and each name that it has used", () => {
+  it("has one record for each series of a sender, and each name that it has used", () => {
     const ledger = handled(handled(handled(handled(EMPTY_LEDGER, 1), 2), 3, "two"), 4, "one", "robert")
     const found = [["one", "bo"], ["two", "bo"], ["one", "robert"], ["two", "robert"]]
-      .map(([life, to]) => Rules.recordOf(ledger, life!, to!)?.number)
+      .map(([series, to]) => Rules.recordOf(ledger, series!, to!)?.number)
     assert.deepStrictEqual([found, ledger.senders.length], [[2, 3, 4, undefined], 3])
     assert.strictEqual(Rules.withoutRecords(ledger, () => false), ledger)
   })
@@ -144,8 +144,8 @@ const history = (seed: number): Record<"doubted" | "forgotten" | "handled", numb
   const random = seededRandom(seed)
   const pick = <A>(all: ReadonlyArray<A>): A | undefined => all[Math.floor(random() * all.length)]
   const counts = { doubted: 0, forgotten: 0, handled: 0 }
-  const senders = ["one", "two", "three"].map((life) => ({
-    life,
+  const senders = ["one", "two", "three"].map((series) => ({
+    series,
     ledger: EMPTY_LEDGER,
     proof: { continuity: 1, ticket: undefined } as Rules.Proof,
     sent: [] as Array<number>,
@@ -156,7 +156,7 @@ const history = (seed: number): Record<"doubted" | "forgotten" | "handled", numb
   let receiver = EMPTY_LEDGER
 
   const receive = (sender: Sender, number: number, proof: Rules.Proof): void => {
-    const record = Rules.recordOf(receiver, sender.life, "bo")
+    const record = Rules.recordOf(receiver, sender.series, "bo")
     if (record === undefined && !Rules.isNew(receiver, 1, number, proof)) {
       counts.doubted++
       sender.proof = { continuity: 1, ticket: Rules.ticketOf(receiver) }
@@ -165,7 +165,7 @@ const history = (seed: number): Record<"doubted" | "forgotten" | "handled", numb
     if (number > (record?.number ?? -1)) {
       counts.handled++
       sender.arrived.push(number)
-      receiver = handled(receiver, number, sender.life)
+      receiver = handled(receiver, number, sender.series)
     }
     // a receipt may be lost
     if (random() < 0.7) sender.ledger = Rules.withoutSends(sender.ledger, (one) => one.number <= number)
@@ -177,23 +177,23 @@ const history = (seed: number): Record<"doubted" | "forgotten" | "handled", numb
 
   for (let step = 0; step < 200; step++) {
     const sender = pick(senders)!
-    const { ledger, life } = sender
+    const { ledger, series } = sender
     const chance = random()
     if (chance < 0.15) {
       const number = Rules.nextNumber(ledger.lastNumber, random() * step)
-      sender.ledger = Rules.withSend(ledger, send(number, { life }))
+      sender.ledger = Rules.withSend(ledger, send(number, { series }))
       sender.sent.push(number)
     } else if (chance < 0.55) deliver(sender)
     else if (chance < 0.8 && network.length > 0) receive(...pick(network)!)
     else {
       const before = receiver
-      receiver = Rules.withoutRecords(receiver, (one) => one.life === life && Rules.isDoneWith(ledger, BO, one))
+      receiver = Rules.withoutRecords(receiver, (one) => one.series === series && Rules.isDoneWith(ledger, BO, one))
       if (receiver !== before) counts.forgotten++
     }
   }
   for (const sender of senders) {
     for (let tries = 0; tries < 1000 && sender.ledger.pending.length > 0; tries++) deliver(sender)
-    assert.deepStrictEqual(sender.arrived, sender.sent, `seed ${seed}, life ${sender.life}`)
+    assert.deepStrictEqual(sender.arrived, sender.sent, `seed ${seed}, series ${sender.series}`)
   }
   return counts
 }

@@ -80,7 +80,7 @@ it("random ledgers arrive unchanged, and share no bytes with their frame", () =>
   const text = (): string => list(() => pick("a", "\n", "é", "😀", " ", "/")).join("")
   const count = (): number => pick(0, below(300), below(2 ** 33), Number.MAX_SAFE_INTEGER - below(9))
   const bytes = (): Uint8Array => Uint8Array.from(list(() => 1 + below(255)))
-  const id = () => ({ life: text(), number: count(), sworm: text(), name: text() })
+  const id = () => ({ series: text(), number: count(), sworm: text(), name: text() })
   const refusal = (): Refusal => ({
     reason: pick("Failed", "Crashed", "NotRegistered", "OutcomeUnknown"),
     detail: text(),

@@ -10,7 +10,7 @@
  *                         --- yes ----------------->   next turn: without the sender
  * ```
  *
- * Each copy of a sender has a life of its own, and numbers its sends. A receiver keeps the highest number of each life, so a
+ * Each copy of a sender has a series of its own, and numbers its sends. A receiver keeps the highest number of each series, so a
  * repeated delivery changes nothing. A sender repeats a delivery until it has a receipt, and delivers nothing after a refused
  * send until it has stored that it came back. So the receiver needs the outcome of the last send only.
  *
@@ -40,7 +40,7 @@ export interface SendAddress {
 }
 
 export interface SendId {
-  readonly life: string
+  readonly series: string
   readonly number: number
 }
 
@@ -65,7 +65,7 @@ export interface Refusal {
   readonly error?: Uint8Array | undefined
 }
 
-/** A receiver's record of one life of a sender. */
+/** A receiver's record of one series of a sender. */
 export interface KnownSender extends SendId, SendAddress {
   /** The name that the sender has used for the receiver: sends are in order for each such name. */
   readonly to: string
@@ -120,7 +120,7 @@ export const nextNumber = (last: number, wallMs: number): number =>
 /** When a send was made, by its sender's clock. */
 export const sentMs = ({ number }: SendId): number => Math.floor(number / NUMBERS_PER_MS)
 
-export const isSameSend = (a: SendId, b: SendId): boolean => a.number === b.number && a.life === b.life
+export const isSameSend = (a: SendId, b: SendId): boolean => a.number === b.number && a.series === b.series
 
 export const isTo = (send: SendAddress, to: SendAddress): boolean => send.name === to.name && send.sworm === to.sworm
 
@@ -161,15 +161,15 @@ export const nextDelivered = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<S
   let bytes = 0
   const end = sends.findIndex((send, at) => {
     bytes += send.payload.byteLength
-    const isAlike = send.life === first!.life && send.pinned === first!.pinned && send.type === first!.type
+    const isAlike = send.series === first!.series && send.pinned === first!.pinned && send.type === first!.type
     return at > 0 && (!isAlike || at === MAX_DELIVERED || bytes > MAX_SEND_BYTES)
   })
   return end < 0 ? sends : sends.slice(0, end)
 }
 
 /** Whether a sender will never deliver these sends again, if this is its latest ledger. */
-export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { life, number }: SendId): boolean =>
-  !pending.some((send) => send.life === life && send.number <= number && isTo(send, to))
+export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { series, number }: SendId): boolean =>
+  !pending.some((send) => send.series === series && send.number <= number && isTo(send, to))
 
 // ---- the receiver
 
@@ -180,8 +180,8 @@ export interface Proof {
   readonly ticket: number | undefined
 }
 
-export const recordOf = ({ senders }: Ledger, life: string, to: string): KnownSender | undefined =>
-  senders.find((record) => record.life === life && record.to === to)
+export const recordOf = ({ senders }: Ledger, series: string, to: string): KnownSender | undefined =>
+  senders.find((record) => record.series === series && record.to === to)
 
 /** Whether a send from a sender without a record is known not to have come before. */
 export const isNew = (ledger: Ledger, continuity: number, number: number, proof: Proof | undefined): boolean =>
@@ -192,7 +192,7 @@ export const isNew = (ledger: Ledger, continuity: number, number: number, proof:
 export const ticketOf = (ledger: Ledger): number => ledger.lastSerial
 
 export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">): Ledger => {
-  const before = recordOf(ledger, record.life, record.to)
+  const before = recordOf(ledger, record.series, record.to)
   const serial = ledger.lastSerial + 1
   return {
     ...ledger,
@@ -229,10 +229,10 @@ export const emptied = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, p
 
 // ---- between them
 
-/** Sends of one life to one name, in order. */
+/** Sends of one series to one name, in order. */
 export interface SendBatch {
   readonly from: SendAddress
-  readonly life: string
+  readonly series: string
   /** The name that the sender has used, and the name of the process that is meant. */
   readonly to: string
   readonly name: string

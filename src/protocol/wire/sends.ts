@@ -33,7 +33,7 @@ export const decodeRefusal = (u: unknown): Refusal => {
 // ---- the ledger
 
 const encodeSend = (send: StoredSend): SendFields => [
-  send.life,
+  send.series,
   send.number,
   send.sworm,
   send.name,
@@ -46,9 +46,9 @@ const encodeSend = (send: StoredSend): SendFields => [
 ]
 
 const decodeSend = (u: unknown): StoredSend => {
-  const [life, number, sworm, name, pinned, type, tag, payload, start, span] = asArray(u)
+  const [series, number, sworm, name, pinned, type, tag, payload, start, span] = asArray(u)
   return {
-    life: asText(life),
+    series: asText(series),
     number: asCount(number),
     sworm: asText(sworm),
     name: asText(name),
@@ -64,8 +64,8 @@ const decodeSend = (u: unknown): StoredSend => {
   }
 }
 
-const encodeRecord = ({ life, name, number, refusal, serial, sworm, to }: KnownSender): SendFields => [
-  life,
+const encodeRecord = ({ series, name, number, refusal, serial, sworm, to }: KnownSender): SendFields => [
+  series,
   number,
   sworm,
   name,
@@ -75,9 +75,9 @@ const encodeRecord = ({ life, name, number, refusal, serial, sworm, to }: KnownS
 ]
 
 const decodeRecord = (u: unknown): KnownSender => {
-  const [life, number, sworm, name, to, serial, refusal] = asArray(u)
+  const [series, number, sworm, name, to, serial, refusal] = asArray(u)
   return {
-    life: asText(life),
+    series: asText(series),
     number: asCount(number),
     sworm: asText(sworm),
     name: asText(name),
@@ -117,10 +117,10 @@ const decodeProof = (u: unknown): Proof => {
   return { continuity: asCount(continuity), ticket: optional(ticket, asCount) }
 }
 
-export const encodeDelivery = ({ from, isLastTry, life, name, proof, sends, to, type }: SendBatch): SendFields => [
+export const encodeDelivery = ({ from, isLastTry, series, name, proof, sends, to, type }: SendBatch): SendFields => [
   from.sworm,
   from.name,
-  life,
+  series,
   to,
   name,
   type,
@@ -130,11 +130,11 @@ export const encodeDelivery = ({ from, isLastTry, life, name, proof, sends, to, 
 ]
 
 export const decodeDelivery = (u: unknown): SendBatch => {
-  const [sworm, sender, life, to, name, type, sends, proof, isLastTry] = asArray(u)
+  const [sworm, sender, series, to, name, type, sends, proof, isLastTry] = asArray(u)
   if (asArray(sends).length === 0) fail("a send")
   return {
     from: { sworm: asText(sworm), name: asText(sender) },
-    life: asText(life),
+    series: asText(series),
     to: asText(to),
     name: asText(name),
     type: asText(type),

@@ -117,7 +117,7 @@ describe("a receiver with 1,000 senders on record", () => {
     bank.code.set("crowd", (self) =>
       Effect.sync(() => {
         for (let at = 0; at < MAX_SENDERS; at++) {
-          changeLedger(self, (all) => withRecord(all, { ...record, life: `${at}` }))
+          changeLedger(self, (all) => withRecord(all, { ...record, series: `${at}` }))
         }
       }))
     await bank.done("a", BO, "code crowd")

@@ -7,8 +7,8 @@ import type { Proof, SendBatch, StoredSend } from "../../../src/protocol/rules/s
 import { Account, ADA, BO, CY, openAlone, openBank, Tellers } from "./tellers.ts"
 
 const deliveryOf = (send: StoredSend, proof?: Proof): SendBatch => {
-  const { life, name, type } = send
-  return { from: { sworm: "Bank", name: ADA }, life, to: name, name, type, sends: [send], proof, isLastTry: false }
+  const { series, name, type } = send
+  return { from: { sworm: "Bank", name: ADA }, series, to: name, name, type, sends: [send], proof, isLastTry: false }
 }
 
 /** Sends, and waits until the receiver has stored that. The sender stores its receipt only seconds later. */
@@ -104,7 +104,7 @@ describe("a sender", () => {
   it("vouches for a send of another copy only by a fenced write", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+opened")
-    const ask = () => bank.internal("a", ADA, IsDone, { life: "other", number: 1, to: { sworm: "Bank", name: BO } })
+    const ask = () => bank.internal("a", ADA, IsDone, { series: "other", number: 1, to: { sworm: "Bank", name: BO } })
     // the first question begins the ledger, which is a write of its own
     await ask()
     const before = bank.writes
@@ -115,9 +115,9 @@ describe("a sender", () => {
   it("takes no send back on the word of another copy", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} wait door`)
-    const { life, number } = bank.ledger(ADA).pending[0]!
+    const { series, number } = bank.ledger(ADA).pending[0]!
     const refusal = { reason: "NotRegistered", detail: "" } as const
-    const why = await bank.internal("a", ADA, TakeBack, { life, number, refusal, copy: `${life}@0` })
+    const why = await bank.internal("a", ADA, TakeBack, { series, number, refusal, copy: `${series}@0` })
     assert.deepStrictEqual([why, await bank.lines("a", ADA)], ["another copy of the sender has it", []])
   })
 
@@ -167,7 +167,7 @@ describe("a receiver", () => {
     const bank = await openAlone()
     const send = await delivered(bank, `>${BO} +credit`)
     const before = bank.writes
-    const { obstacle } = await bank.internal("a", BO, Deliver, deliveryOf({ ...send, life: "other", type: "Shop" }))
+    const { obstacle } = await bank.internal("a", BO, Deliver, deliveryOf({ ...send, series: "other", type: "Shop" }))
     const refusal = { reason: "NotRegistered", detail: 'it is a "Account", not a "Shop"' } as const
     assert.deepStrictEqual([obstacle, bank.writes - before], [{ _tag: "Refused", refusal }, 1])
   })
