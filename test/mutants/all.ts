@@ -10,6 +10,7 @@ import { etcdMutants } from "./etcd.ts"
 import { extraMutants } from "./extras.ts"
 import { keyMutants } from "./keys.ts"
 import { listingMutants } from "./listing.ts"
+import { lifeMutants } from "./lives.ts"
 import { membershipMutants } from "./membership.ts"
 import { moveMutants } from "./moves.ts"
 import type { Mutant } from "./mutant.ts"
@@ -45,6 +46,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...rivalMutants,
   ...storedMutants,
   ...commitMutants,
+  ...lifeMutants,
   ...extraMutants,
   ...pacingMutants,
   ...listingMutants,

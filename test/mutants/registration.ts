@@ -169,7 +169,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R2, H26",
     edits: edit(
       "src/supervision/processOwner.ts",
-      "    ends.writeTombstone(sworm, name, how)\n",
+      "ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored })",
       "    core.parts.sections.write(`n${sworm}\\n${name}`, undefined)\n"
     ),
     test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H26]"]

@@ -1,0 +1,128 @@
+/** Faults for each of the five rules of lives, and for the late ends of registrations without one. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const rules = "test/engine/lives/rules.test.ts"
+const lateEnds = "test/engine/lives/lateEnds.test.ts"
+
+export const lifeMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "life-without-order",
+    what: "the number of a life is not its epoch",
+    rule: "lives: 1",
+    edits: edit(
+      "src/registration/start.ts",
+      "withLife(made.registrations, made.epoch)",
+      "withLife(made.registrations, 1)"
+    ),
+    test: [rules, "Each life has a higher number"]
+  },
+  {
+    id: "life-beside-earlier-host",
+    what: "a life begins although a host keeps none",
+    rule: "lives: 1",
+    edits: edit("src/durableNames/lives.ts", "return isGone || !isHost ||", "return true || !isHost ||"),
+    test: [rules, "becomes a life once all hosts"]
+  },
+  {
+    id: "life-never-converted",
+    what: "a registration without a number gets none",
+    rule: "lives: 1",
+    edits: edit("src/commit/committer.ts", "if (!hasLife(claim)) lives.convert", "if (false) lives.convert"),
+    test: [rules, "becomes a life once all hosts"]
+  },
+  {
+    id: "life-begins-without-record",
+    what: "the first transaction of a life leaves out its record",
+    rule: "lives: 2",
+    edits: edit("src/durableNames/lives.ts", "{ items: [], record }", "{ items: [] }"),
+    test: [rules, "begins by one transaction"]
+  },
+  {
+    id: "life-begins-empty",
+    what: "a life begins with an empty row although the name has a state",
+    rule: "lives: 2",
+    edits: edit("src/durableNames/lives.ts", "stored.recalled !== undefined", "false"),
+    test: [rules, "switches to durable names"]
+  },
+  {
+    id: "life-ends-without-record",
+    what: "the last transaction of a life leaves out its record",
+    rule: "lives: 3",
+    edits: edit("src/snapshots/rowEnds.ts", "base, row, { items, record })", "base, row, { items })"),
+    test: [rules, "ends by one transaction"]
+  },
+  {
+    id: "unregister-ends-old-life",
+    what: "`unregister` succeeds with a life that had ended before",
+    rule: "lives: 3",
+    edits: edit("src/registration/unregister.ts", 'ending === "over" ? null', "false ? null"),
+    test: [rules, "ends the life that the store has"]
+  },
+  {
+    id: "strict-end-unconditional",
+    what: "on a strict backend a copy ends its name without a commit",
+    rule: "lives: 3",
+    edits: edit(
+      "src/commit/committer.ts",
+      "return this.#parts.sharing.isCached(process) ?",
+      "return this.storesOrders(process) ?"
+    ),
+    test: [lateEnds, "A late stop in run"]
+  },
+  {
+    id: "lives-meet",
+    what: "the claim of a later life doesn't end that of an earlier one",
+    rule: "lives: 4",
+    edits: edit("src/protocol/rules/claims.ts", "living.some((life) => outlives(life, claim))", "false"),
+    test: [rules, "whose tombstone is lost"]
+  },
+  {
+    id: "forgotten-life-returns",
+    what: "a copy writes its record again after the store has forgotten its end",
+    rule: "lives: 4",
+    edits: edit("src/protocol/rules/durableNames.ts", "atMs - livedMs >= KEEP_ENDS_MS", "false"),
+    test: [rules, "is forgotten stays ended"]
+  },
+  {
+    id: "life-replaces-row",
+    what: "after a refusal a copy replaces the row of its life",
+    rule: "lives: 5",
+    edits: edit("src/commit/resolution.ts", 'cursor.isReset ? "replace" : "take"', '"replace"'),
+    test: [lateEnds, "while another clears a collection"]
+  },
+  {
+    id: "cleared-row-repeated",
+    what: "a copy takes a row with a cleared collection for the one that it knows",
+    rule: "commits: 2",
+    edits: edit("src/commit/resolution.ts", " + collectionsOf(type.declared).size", ""),
+    test: [lateEnds, "while another clears a collection"]
+  },
+  {
+    id: "expiry-ends-all",
+    what: "an expiry ends all registrations that its node knows",
+    rule: "R2",
+    edits: edit("src/registration/unregister.ts", "claim: names.entry(sworm, name)?.claim ?? own", "claim: undefined"),
+    test: [lateEnds, "doesn't end the next one"]
+  },
+  {
+    id: "cached-copy-reregisters",
+    what: "a cached copy registers itself again after another has stored its expiry",
+    rule: "R3",
+    edits: edit("src/supervision/reconciler.ts", "!this.#parts.sharing.isCached(process)", "true"),
+    test: [lateEnds, "whose lease has started over"]
+  },
+  {
+    id: "ending-process-returned",
+    what: "`whereisOrRegister` returns a process that is ending",
+    rule: "lives",
+    edits: edit("src/registration/livingNames.ts", "?.isAtEnd === false", " !== undefined"),
+    test: ["test/engine/lives/ensuring.test.ts", "a stop that waits for a send"]
+  },
+  {
+    id: "old-look-up-shared",
+    what: "a caller takes the answer of a look-up that began before its call",
+    rule: "lives",
+    edits: edit("src/durableNames/waking.ts", 'woken !== "absent" || hasWaited', "true"),
+    test: [rules, "doesn't share a look-up"]
+  }
+]
