@@ -19,7 +19,7 @@ import { NameTaken, type ProcessRef, type RegisterError, Unavailable, Unregister
 import { keyOf } from "../util/keyOf.ts"
 import { registerMillis } from "./limits.ts"
 import type { Registering } from "./register.ts"
-import type { Ends } from "./unregister.ts"
+import type { Ends } from "./ends.ts"
 
 export interface AdoptingParts {
   readonly core: Core
@@ -144,7 +144,7 @@ class Adoption implements Adopted {
     this.#isClaimed = false
     if (adopted.get(this.#key) === this) adopted.delete(this.#key)
     if (this.#process !== undefined) processes.dismiss(this.#process)
-    const version = claim && ends.writeTombstone(sworm, name, "Unregistered", claim)
+    const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false })
     this.settled.openUnsafe()
     const closed = this.#process?.close("Unregistered") ?? Effect.void
     // an `adopt` that has timed out must not wait for the store once more

@@ -9,9 +9,10 @@ import { Lookups } from "./lookups.ts"
 import { Registering } from "./register.ts"
 import { Registrar } from "./registrar.ts"
 import { Starter } from "./start.ts"
-import { Ends } from "./unregister.ts"
+import { Unregistering } from "./unregister.ts"
 import { SharedRenewals } from "./sharedRenewals.ts"
 import { LivingNames } from "./livingNames.ts"
+import { Ends } from "./ends.ts"
 
 export interface RegistrationParts {
   readonly leases: Leases
@@ -20,6 +21,7 @@ export interface RegistrationParts {
   readonly changes: Changes
   readonly registering: Registering
   readonly ends: Ends
+  readonly unregistering: Unregistering
   readonly garbageCollector: GarbageCollector
 }
 
@@ -32,13 +34,15 @@ export const makeRegistration = (
   const lookups = new Lookups(core, waking)
   const changes = new Changes(core, lookups, leases)
   const registrar = new Registrar(core, changes, new Starter(core, recall, { durable, lives, waking }), waking)
+  const ends = new Ends(core, lives, waking)
   return {
     leases,
     lookups,
     living: new LivingNames(core, durable),
     changes,
     registering: new Registering(core, registrar, storedEnds),
-    ends: new Ends(core, lookups, changes, { lives, storedEnds, waking }),
+    ends,
+    unregistering: new Unregistering(core, ends, lookups, changes, { lives, storedEnds, waking }),
     garbageCollector: new GarbageCollector(core)
   }
 }

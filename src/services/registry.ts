@@ -14,7 +14,7 @@ import { askAsleep } from "../inspection/sleepingNames.ts"
 import { gated, gatedAll } from "../registration/changes.ts"
 
 export const registryOf = (engine: Engine): Registry => {
-  const { changes, core, ends, lookups } = engine
+  const { changes, core, unregistering, lookups } = engine
   const { warming } = core
   const { directory, options } = core.parts
   const { watches } = directory
@@ -31,8 +31,8 @@ export const registryOf = (engine: Engine): Registry => {
     entry: (sworm, name) => warming.known(() => Option.fromUndefinedOr(directory.entry(sworm, name))),
     count: (sworm, node) => warming.known(() => directory.count(sworm, node)),
     adopt: (sworm, name, adoption, answering) => adopt(engine, sworm, name, adoption ?? {}, answering),
-    unregister: (sworm, name) => Effect.andThen(gated("unregister"), ends.unregister(sworm, name)),
-    unregisterAll: (sworm, names) => gatedAll("unregister", names, () => ends.unregisterAll(sworm, names)),
+    unregister: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
+    unregisterAll: (sworm, names) => gatedAll("unregister", names, () => unregistering.unregisterAll(sworm, names)),
     alias: (sworm, alias, name) => giveAlias(engine, sworm, alias, name),
     setMetadata: (sworm, name, metadata) => {
       const invalid = checkMetadata(name, metadata, options.deltaBytes)

@@ -22,7 +22,7 @@ import { whyCollectionsAreRefused } from "../sends/requirements.ts"
 import { gated, gatedAll, gateOf } from "../registration/changes.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
-  const { changes, core, ends, givenUps, registering, resetting, witnesses } = engine
+  const { changes, core, unregistering, givenUps, registering, resetting, witnesses } = engine
   const { warming } = core
   const { directory, events } = core.parts
   return {
@@ -34,7 +34,7 @@ export const supervisorOf = (engine: Engine): Supervisor => {
         const registered = gatedAll("register", requests, () => registering.registerAll(requests.map(registrationOf)))
         return asking("registerAll", { sworm: first.sworm, names: requests.length }, registered)
       }),
-    terminate: (sworm, name) => Effect.andThen(gated("unregister"), ends.unregister(sworm, name)),
+    terminate: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     which: (sworm, node) =>
       Effect.flatMap(warming.known(() => which(core, sworm, node)), (children) => witnesses.correct(sworm, children)),
     countChildren: (sworm) =>

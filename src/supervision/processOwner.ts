@@ -16,7 +16,7 @@ import type { StoredSends } from "../sends/storedSends.ts"
 import type { DurableParts } from "../durableNames/parts.ts"
 import type { SupervisionParts } from "./parts.ts"
 import { overtake } from "./soleCopies.ts"
-import { CLOSE_MS } from "../registration/unregister.ts"
+import { briefly } from "../registration/ends.ts"
 import { moveOn } from "../handoff/moveOn.ts"
 import type { HandoffParts } from "../handoff/parts.ts"
 import type { RegistrationParts } from "../registration/parts.ts"
@@ -113,7 +113,10 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         const version = ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored })
         if (accepted !== undefined) {
           fork(
-            Deferred.complete(accepted, isStored ? Effect.as(ends.published(name, version), true) : isFinal(process))
+            Deferred.complete(
+              accepted,
+              isStored ? Effect.as(briefly(ends.published(name, version)), true) : isFinal(process)
+            )
           )
         }
         if (how === "GivenUp" && claim !== undefined) givenUps.note(sworm, name, claim, detail)
@@ -123,7 +126,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       }
       // an answer that waits for the end must not wait for a slow `stop` hook: the name is marked until that is over
       const close = (): Effect.Effect<unknown> =>
-        accepted === undefined ? process.close(reason) : Effect.timeoutOption(closings.close(process, reason), CLOSE_MS)
+        accepted === undefined ? process.close(reason) : briefly(closings.close(process, reason))
       // an external store starts the next copy as soon as the name is free, so this one closes first
       const last = authority === undefined
         ? undefined

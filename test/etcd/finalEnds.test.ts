@@ -27,7 +27,9 @@ const setUp = Effect.fnUntraced(function* (
   const harness = yield* backend === "etcd"
     ? harnessOn((name) => etcd.client({ name }), { sleepingNames })
     : memoryHarness()
-  const snapshots = SnapshotStore.makeMemory()
+  const { fenced, ...unfenced } = SnapshotStore.makeMemory()
+  // with conditional writes, an expiry is in the row before its process closes
+  const snapshots = lease === undefined ? { ...unfenced, fenced } : unfenced
   const names = NameStore.makeMemory()
   const cut = new Set<string>()
   const failure = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))

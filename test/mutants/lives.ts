@@ -55,7 +55,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "unregister-ends-old-life",
     what: "`unregister` succeeds with a life that had ended before",
     rule: "lives: 3",
-    edits: edit("src/registration/unregister.ts", 'ending === "over" ? null', "false ? null"),
+    edits: edit("src/registration/ends.ts", 'ending === "over" ? null', "false ? null"),
     test: [rules, "ends the life that the store has"]
   },
   {
@@ -101,7 +101,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "expiry-ends-all",
     what: "an expiry ends all registrations that its node knows",
     rule: "R2",
-    edits: edit("src/registration/unregister.ts", "claim: names.entry(sworm, name)?.claim ?? own", "claim: undefined"),
+    edits: edit("src/registration/ends.ts", "claim: names.entry(sworm, name)?.claim ?? own", "claim: undefined"),
     test: [lateEnds, "doesn't end the next one"]
   },
   {

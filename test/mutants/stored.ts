@@ -77,7 +77,11 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "ended-copy-overwrites",
     what: "a copy of an ended registration overwrites the state of the next one",
     rule: "rule 1",
-    edits: edit("src/protocol/rules/rows.ts", 'copy.registrations)) return "end"', 'copy.registrations)) return "replace"'),
+    edits: edit(
+      "src/protocol/rules/rows.ts",
+      'copy.registrations)) return "end"',
+      'copy.registrations)) return "replace"'
+    ),
     test: ["test/protocol/rows.test.ts", "nothing is lost or revived"]
   },
   {
