@@ -7,8 +7,9 @@
 //   --only A,B  of the script, only the steps of these numbers; for one seed
 //   --losses    only seeds in which a node with `"eachCall"` processes crashes or leaves
 //   --bank      simulates a bank with stores instead
+//   --lives     simulates names that begin and end all the time instead; it chooses its own nodes, and has 130 steps
 //   --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
-//   --without A,B  of the bank, switches these features off (`features` in test/simulation/bank/plan.ts)
+//   --without A,B  of the bank or the lives, switches these features off (`features` in their plan.ts)
 //   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
 //   --kind K    counts only violations of this kind, the word before their colon
 //   --hashes    writes the traces of the first 20 seeds for the tests, which compare them on every runtime
@@ -18,11 +19,14 @@ import process from "node:process"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { checkers as bankCheckers } from "../test/simulation/bank/checkers.ts"
-import { type Feature, features, planOf as bankPlanOf } from "../test/simulation/bank/plan.ts"
+import { features as bankFeatures, planOf as bankPlanOf } from "../test/simulation/bank/plan.ts"
 import { safeCheckers } from "../test/simulation/bank/safes/checkers.ts"
 import { simulate as simulateBank } from "../test/simulation/bank/simulate.ts"
 import { transferCheckers } from "../test/simulation/bank/transferCheckers.ts"
 import { checkers } from "../test/simulation/checkers/all.ts"
+import { checkers as livesCheckers } from "../test/simulation/lives/checkers.ts"
+import { features as livesFeatures, planOf as livesPlanOf, STEPS } from "../test/simulation/lives/plan.ts"
+import { play } from "../test/simulation/lives/play.ts"
 import { checkers as loadCheckers } from "../test/simulation/load/checkers.ts"
 import { planOf as loadPlanOf } from "../test/simulation/load/plan.ts"
 import { simulate as simulateLoad } from "../test/simulation/load/simulate.ts"
@@ -44,11 +48,12 @@ const { values } = parseArgs({
     seeds: { type: "string", default: "100" },
     from: { type: "string", default: "1" },
     nodes: { type: "string", default: "5" },
-    steps: { type: "string", default: "60" },
+    steps: { type: "string" },
     jobs: { type: "string", default: "2" },
     only: { type: "string" },
     losses: { type: "boolean", default: false },
     bank: { type: "boolean", default: false },
+    lives: { type: "boolean", default: false },
     load: { type: "boolean", default: false },
     without: { type: "string" },
     brief: { type: "boolean", default: false },
@@ -67,10 +72,10 @@ const count = (text: string, what: string): number => {
   return process.exit(2)
 }
 
-const featureOf = (text: string): Feature => {
-  const feature = features.find((one) => one === text)
-  if (feature !== undefined && values.bank) return feature
-  console.error(`--without needs --bank, and takes some of ${features.join()}; it got "${text}"`)
+const featureOf = (text: string): string => {
+  const features: ReadonlyArray<string> = values.lives ? livesFeatures : bankFeatures
+  if (features.includes(text) && (values.bank || values.lives)) return text
+  console.error(`--without needs --bank or --lives, and takes some of ${features.join()}; it got "${text}"`)
   return process.exit(2)
 }
 
@@ -81,12 +86,14 @@ if (without?.includes("gossip") && without.includes("strict")) {
 }
 const seeds = count(values.seeds, "seeds")
 const from = count(values.from, "from")
-const shape = { nodes: count(values.nodes, "nodes"), steps: count(values.steps, "steps") }
+const steps = values.steps ?? `${values.lives ? STEPS : 60}`
+const shape = { nodes: count(values.nodes, "nodes"), steps: count(steps, "steps") }
 const jobs = values.trace ? 1 : Math.max(1, Math.min(seeds, count(values.jobs, "jobs")))
 
 /** The flags that decide what a seed is, and whether it fails. */
 const flags = [
-  ...["--nodes", values.nodes, "--steps", values.steps],
+  ...values.lives ? ["--lives"] : ["--nodes", values.nodes],
+  ...["--steps", steps],
   ...values.bank ? ["--bank"] : [],
   ...values.load ? ["--load"] : [],
   ...without === undefined ? [] : ["--without", without.join()],
@@ -139,8 +146,13 @@ const runSeeds = async <P extends Scripted>(
 const runHere = (): Promise<Part> =>
   values.load
     ? runSeeds((seed: number) => ({ ...loadPlanOf(seed), script: [] }), simulateLoad)
+    : values.lives
+    ? runSeeds((seed) => livesPlanOf(seed, { ...shape, without }), play)
     : values.bank
-    ? runSeeds((seed) => bankPlanOf(seed, { ...shape, without }), simulateBank)
+    ? runSeeds(
+      (seed) => bankPlanOf(seed, { ...shape, without: bankFeatures.filter((one) => without?.includes(one)) }),
+      simulateBank
+    )
     : runSeeds((seed) => planOf(seed, shape), simulate)
 
 /** Runs some of the seeds in a process of its own. */
@@ -175,6 +187,8 @@ if (values.job) {
 } else {
   const used = values.load
     ? loadCheckers
+    : values.lives
+    ? livesCheckers
     : values.bank
     ? [...bankCheckers, ...transferCheckers, ...safeCheckers]
     : checkers

@@ -42,7 +42,8 @@ const fixedSeeds: ReadonlyArray<ScriptStage> = [
   simulation("simulation of seeds that lose a node", "--losses", "--seeds", "30", "--from", "151", "--nodes", "3"),
   ...["2", "3", "5"].map((nodes) =>
     simulation(`the bank on ${nodes} nodes`, "--bank", "--seeds", "30", "--from", `${nodes}001`, "--nodes", nodes)
-  )
+  ),
+  ...["1", "41", "81"].map((from) => simulation(`lives from seed ${from}`, "--lives", "--seeds", "40", "--from", from))
 ]
 
 /** `npm test`. */
@@ -76,9 +77,10 @@ export const ciPlan = (files: Files, share: Share, firstSeed: number, touched: F
   })
   return [
     ...inMemory,
-    // each share has one stage of the plain simulation, and one of the bank
+    // each share has one stage of the plain simulation, one of the bank, and one of lives
     ...fixedSeeds.filter((_, at) => at % 3 === share.index % 3),
     simulation("simulation, seeds of this commit", "--seeds", "30", "--from", `${firstSeed}`),
+    simulation("lives, seeds of this commit", "--lives", "--seeds", "20", "--from", `${firstSeed}`),
     { title: "mutants", script: "scripts/mutants.ts", args: ["--share", formatShare(share)] },
     ...inRealTime
   ]

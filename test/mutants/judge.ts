@@ -135,7 +135,7 @@ export class Judge {
   ): Promise<Verdict | undefined> {
     if (typeof seeds === "object" && seeds.length === 0) return undefined
     const { nodes, steps } = shapeOf(mutant)
-    const shaped = ["--nodes", `${nodes}`, "--steps", `${steps}`]
+    const shaped = mutant.lives === true ? ["--lives"] : ["--nodes", `${nodes}`, "--steps", `${steps}`]
     const which = typeof seeds === "number" ? ["--from", "1", "--count", `${seeds}`] : ["--seeds", seeds.join()]
     const text = await runIn(folder, PROBE, [...which, ...shaped])
     const probed = parsed<Probed>(text)
@@ -156,7 +156,7 @@ export class Judge {
       _tag: "Simulation",
       seed,
       violation,
-      repeat: `seed ${seed}${mutant.shape === undefined ? "" : ` ${shaped.join(" ")}`}`
+      repeat: `seed ${seed}${mutant.shape === undefined && mutant.lives !== true ? "" : ` ${shaped.join(" ")}`}`
     }
   }
 

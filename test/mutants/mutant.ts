@@ -17,6 +17,8 @@ export interface Mutant {
   readonly edits: ReadonlyArray<Edit>
   /** Seeds whose simulated histories have shown the fault. `npm test` runs them. */
   readonly seeds?: ReadonlyArray<number>
+  /** Whether the seeds are those of `npm run sim -- --lives`. */
+  readonly lives?: boolean
   /** Options of these simulations, if they differ from the usual ones. */
   readonly shape?: Shape
   /** A test that fails because of the fault: its file, and part of its title. */

@@ -1,6 +1,8 @@
 // Simulates seeds until one fails, in the copy that this file is part of; prints what it found as one line of JSON.
-//   --seeds 3,17 or --from 1 --count 100     --nodes N  --steps N
+//   --seeds 3,17 or --from 1 --count 100     --nodes N  --steps N, or --lives
 import { parseArgs } from "node:util"
+import { planOf as livesPlanOf } from "../simulation/lives/plan.ts"
+import { play } from "../simulation/lives/play.ts"
 import { planOf, simulate } from "../simulation/simulate.ts"
 
 /** The result: a failing seed with the broken promise, or that none fails. */
@@ -15,6 +17,7 @@ const { values } = parseArgs({
     seeds: { type: "string" },
     from: { type: "string", default: "1" },
     count: { type: "string", default: "0" },
+    lives: { type: "boolean", default: false },
     nodes: { type: "string", default: "5" },
     steps: { type: "string", default: "60" }
   }
@@ -37,7 +40,7 @@ process.on("uncaughtException", ({ message }) => {
 
 const probe = async (): Promise<Probed> => {
   for (seed of seeds) {
-    const [violation] = (await simulate(planOf(seed, shape))).violations
+    const [violation] = (await (values.lives ? play(livesPlanOf(seed)) : simulate(planOf(seed, shape)))).violations
     if (violation !== undefined) return { seed, violation, passed }
     passed++
   }

@@ -2,15 +2,20 @@
 import { assert, it } from "@effect/vitest"
 import { mutants } from "../mutants/all.ts"
 import { shapeOf } from "../mutants/mutant.ts"
-import { planOf, simulate } from "./simulate.ts"
+import { planOf as livesPlanOf } from "./lives/plan.ts"
+import { play } from "./lives/play.ts"
+import { planOf, type Result, simulate } from "./simulate.ts"
 
-const histories = new Map(mutants.flatMap((mutant) => {
+const histories = new Map<string, () => Promise<Result>>(mutants.flatMap((mutant) => {
   const shape = shapeOf(mutant)
   return (mutant.seeds ?? []).map((seed) =>
-    [`seed ${seed} with ${shape.nodes} nodes and ${shape.steps} steps`, planOf(seed, shape)] as const
+    mutant.lives === true
+      ? [`seed ${seed} of lives`, () => play(livesPlanOf(seed))] as const
+      : [`seed ${seed} with ${shape.nodes} nodes and ${shape.steps} steps`, () =>
+        simulate(planOf(seed, shape))] as const
   )
 }))
 
-it.each([...histories])("%s", async (_, plan) => {
-  assert.deepStrictEqual((await simulate(plan)).violations, [])
+it.each([...histories])("%s", async (_, run) => {
+  assert.deepStrictEqual((await run()).violations, [])
 })

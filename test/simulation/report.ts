@@ -15,6 +15,9 @@ export const lineOf = (step: Simulation.Step<unknown>): string =>
     "fault" in step ? JSON.stringify(step.fault) : `${step.node}: ${JSON.stringify(step.operation)}`
   }`
 
+const withStory = ({ stories }: Result, violation: string): string =>
+  [violation, stories?.get(violation) ?? []].flat().join("\n")
+
 /** Reports a failure with the shortest script found that breaks the same promise. `flags` select the plan's shape. */
 export const reportOf = async <P extends Scripted>(
   plan: P,
@@ -37,7 +40,7 @@ export const reportOf = async <P extends Scripted>(
     ...result.violations.slice(0, 5).map((violation) => `  ${violation}`),
     `the shortest script found that fails, ${script.length} of ${plan.script.length} steps:`,
     ...script.map(lineOf),
-    ...ofKind(last).slice(0, 3).map((violation) => `  => ${violation}`),
+    ...ofKind(last).slice(0, 3).map((violation) => `  => ${withStory(last, violation)}`),
     `the whole again:     ${command}`,
     `the shortest, traced: ${command} --trace --only ${script.map((step) => plan.script.indexOf(step)).join()}`,
     ""
@@ -48,9 +51,10 @@ export const report = (plan: Plan, result: Result, { nodes = 5, steps = 60 }: Sh
   reportOf(plan, result, simulate, `--nodes ${nodes} --steps ${steps}`)
 
 /** Reports a failure without shortening its script: the first violation of each kind. */
-export const briefReportOf = (seed: number, { violations }: Result): string => {
+export const briefReportOf = (seed: number, result: Result): string => {
+  const { violations } = result
   const firsts = violations.filter((one, at) => violations.findIndex((other) => kindOf(other) === kindOf(one)) === at)
-  return [`FAILED seed ${seed}`, ...firsts.map((violation) => `  ${violation}`)].join("\n")
+  return [`FAILED seed ${seed}`, ...firsts.map((violation) => `  ${withStory(result, violation)}`)].join("\n")
 }
 
 /** A failing seed, with the kinds of its violations. */

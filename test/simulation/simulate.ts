@@ -23,6 +23,8 @@ export interface Plan {
 
 export interface Result {
   readonly violations: ReadonlyArray<string>
+  /** For each violation, the part of the history that leads to it, if the workload tells that. */
+  readonly stories?: ReadonlyMap<string, string>
   readonly hash: string
   readonly trace: ReadonlyArray<string>
   /** How long after the calm everything was as promised, in ms of the simulated time. */
