@@ -1,6 +1,7 @@
 /** Chooses how a copy deals with a row whose commit it doesn't know: the `resolution` of `protocol/rules/rows.ts`. */
 import { collectionsOf } from "../hosted/collections.ts"
 import { type PackedState, unpackState } from "../image/packedState.ts"
+import { hasFinalStop } from "../image/formats.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { ProcessSnapshots } from "../process/processSnapshots.ts"
@@ -37,7 +38,8 @@ export const resolutionOf = (
   const { hosted, name, sworm, type } = process
   const snapshots = process.snapshots!
   const { ancestry, isEachCall, row: cursor } = snapshots
-  if (snapshots.storage.hasLife(process)) return cursor.isReset ? "replace" : "take"
+  const isReset = cursor.isReset && !hasFinalStop(row.state, claim.spec)
+  if (snapshots.storage.hasLife(process)) return isReset ? "replace" : "take"
   const view = directory.view(sworm, name)
   const hasEnded = row.head.version === 0
     ? row.epoch <= view.endedEpoch
@@ -45,7 +47,7 @@ export const resolutionOf = (
   // equal bytes say nothing about entries, which another copy may have written or cleared
   const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&
     row.head.collections.size + collectionsOf(type.declared).size === 0
-  if (hasEnded || isRepeated || cursor.isReset) return "replace"
+  if (hasEnded || isRepeated || isReset) return "replace"
   const isCached = sharing.isCached(process) || (sharing.canCache(type) && row.head.collections.size > 0)
   if (isCached && cursor.hasOrigin) return "take"
   // the image may have come from a replica, by a merge, or from a node with another store

@@ -36,7 +36,7 @@ import { type DurableNames, type RecordDraft, SETTLE_MS } from "./durableNames.t
 export type Beginning = RowBase | "refused" | "over"
 
 /** `"over"`: it had ended before. `"bound"`: it goes on, since the store may have sends or senders of it. */
-export type Ending = "ended" | "over" | "bound"
+export type EndOfLife = "ended" | "over" | "bound"
 
 const PAUSES = Schedule.exponential(50, 1.5)
 
@@ -188,8 +188,8 @@ export class Lives {
   }
 
   /** Ends the life of a claim over whichever row it has. `isForced`: also if it may have sends. */
-  end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<Ending, Unstored> {
-    const record = Effect.flatMap(this.#draft(process), (draft): Effect.Effect<WrittenName, Ending> => {
+  end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, Unstored> {
+    const record = Effect.flatMap(this.#draft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
       if (isOverIn(draft.known, claim.registrations)) return Exit.fail("over")
       const isBound = draft.known?.claim?.extras?.hasSends === true && !isForced
       return isBound ? Exit.fail("bound") : Exit.succeed(endIn(draft, claim))
@@ -201,7 +201,7 @@ export class Lives {
         if (why === "bound") this.#durable.claimed(process.sworm, process.name, this.#ownClaim(process))
         return typeof why === "string" ? Exit.succeed(why) : Exit.fail(why)
       },
-      onSuccess: (after) => Exit.succeed<Ending>(after === undefined ? "over" : "ended")
+      onSuccess: (after) => Exit.succeed<EndOfLife>(after === undefined ? "over" : "ended")
     })
   }
 

@@ -10,6 +10,7 @@ import type { HostedType, PlainCodec } from "../hosted/hosted.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { decodeTimer, encodeTimer } from "../protocol/wire/entries.ts"
 import { joined, KeyedAnswers, type Moment } from "../protocol/rules/keyedAnswers.ts"
+import type { Spec } from "../protocol/rules/claims.ts"
 import { asArray, asFlag, asTexts } from "../protocol/wire/reading.ts"
 import { decodeLedger, encodeLedger } from "../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../schemas/unknownFields.ts"
@@ -129,6 +130,18 @@ export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): 
     return decodeImage(type, state, decodeAttachments(type, answers, now))
   } catch (error) {
     return Exit.fail(error)
+  }
+}
+
+/** Whether a snapshot has a `stop` that ends the registration of this spec. Its state may be one that this node can't decode. */
+export const hasFinalStop = (packed: Uint8Array, spec: Spec | undefined): boolean => {
+  try {
+    const { answers } = unpack(packed)
+    const [id, , , agenda] = answers === undefined ? [] : asArray(msgpack.decodePart(answers, 0)[0])
+    return id === AGENDA_ID && decodeAgenda(agenda).isStopping && spec?.restart !== "permanent"
+  } catch {
+    // an empty or damaged snapshot has no agenda
+    return false
   }
 }
 

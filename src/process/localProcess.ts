@@ -520,10 +520,11 @@ export class LocalProcess extends Arriving implements CollectingSelf, Committing
     this.drain(false)
   }
 
-  /** Drops the state and the answers before a start from the args. Timers and sends stay. */
+  /** Drops the state and the answers before a start from the args. Timers and sends stay, and so does a `stop` that ends the name. */
   #beginAnew(): void {
     const agenda = agendaOf(this)
-    installAttachments(this, { agenda: agenda && { ...agenda, isStopping: false }, ledger: ledgerOf(this) })
+    const isStopping = agenda?.isStopping === true && this.spec.restart !== "permanent"
+    installAttachments(this, { agenda: agenda && { ...agenda, isStopping }, ledger: ledgerOf(this) })
     this.snapshots?.forget()
   }
 

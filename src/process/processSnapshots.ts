@@ -396,7 +396,7 @@ export class ProcessSnapshots {
     return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_MS))
   }
 
-  /** Called after an end that has failed. The commit finds that end in the store, or makes the store refuse it. */
+  /** Called if the store may have an end that this copy lacks. The commit finds it, or makes the store refuse it. */
   commitAgain(): void {
     this.expire()
     this.schedule(RETRY_MS)

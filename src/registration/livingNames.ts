@@ -4,20 +4,23 @@
  * looked for again, until it is free for the next registration.
  */
 import { Effect, Exit, Option } from "effect"
-import type { DurableNames } from "../durableNames/durableNames.ts"
 import { tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import { CurrentProcess } from "../process/currentProcess.ts"
 import { END_MS } from "../process/storage.ts"
 import type { Held } from "../protocol/rules/claims.ts"
-import { dueAt, isOverIn, LOST } from "../protocol/rules/durableNames.ts"
+import { dueAt, LOST } from "../protocol/rules/durableNames.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
+import { hasEndOf } from "../protocol/rules/rows.ts"
 import type { EnsureOutcome, UntilLiving } from "../Registry.ts"
 import { Method } from "../requests/table.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
+import { orMissing } from "../snapshots/storeRequests.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import { inGroups } from "../util/slices.ts"
+import { hasFinalStop } from "../image/formats.ts"
 
 /** How long the names of one call may wait while none of them is settled. It outlasts a failover. */
 const WAIT_MS = 30_000
@@ -38,11 +41,11 @@ const notLiving = (name: string): EnsureOutcome =>
 
 export class LivingNames {
   readonly #core: Core
-  readonly #durable: DurableNames
+  readonly #rows: RowStore | undefined
 
-  constructor(core: Core, durable: DurableNames) {
+  constructor(core: Core, rows: RowStore | undefined) {
     this.#core = core
-    this.#durable = durable
+    this.#rows = rows
     core.parts.requests.answer(Method.living, ({ names, sworm }) => this.#areLivingHere(sworm, names))
   }
 
@@ -125,10 +128,12 @@ export class LivingNames {
 
   #areLivingHere(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<boolean>> {
     const { authority, members } = this.#core.parts
-    if (authority !== undefined || !this.#durable.keeps(sworm) || isClusterWhole(members)) {
+    if (authority !== undefined || this.#rows === undefined || isClusterWhole(members)) {
       return Exit.succeed(names.map((name) => this.#isLivingHere(sworm, name)))
     }
-    return Effect.forEach(names, (name) => this.#isLivingInStore(sworm, name), { concurrency: "unbounded" })
+    return Effect.forEach(names, (name) => this.#isLivingInStore(this.#rows!, sworm, name), {
+      concurrency: "unbounded"
+    })
   }
 
   #isLivingHere(sworm: string, name: string): boolean {
@@ -137,15 +142,17 @@ export class LivingNames {
     return mode === "adopted" || (mode === "live" && processes.get(sworm, name)?.isAtEnd === false)
   }
 
-  /** The other side of a split may have ended a life. Its copy here goes once the record has refused its claim. */
-  #isLivingInStore(sworm: string, name: string): Effect.Effect<boolean> {
-    const claimOf = () => this.#core.names.entry(sworm, name)?.claim
-    if (!hasLife(claimOf())) return Exit.succeed(this.#isLivingHere(sworm, name))
-    return Effect.match(this.#durable.read(sworm, name), {
+  /** The other side of a split may have ended a life, or stored its `stop`. The copy here learns that by a commit. */
+  #isLivingInStore(rows: RowStore, sworm: string, name: string): Effect.Effect<boolean> {
+    const { names, parts: { processes } } = this.#core
+    const claim = names.entry(sworm, name)?.claim
+    if (claim === undefined || !hasLife(claim)) return Exit.succeed(this.#isLivingHere(sworm, name))
+    return Effect.match(orMissing(rows.read({ sworm, name })), {
       onFailure: () => false,
-      onSuccess: (record) => {
-        const isOver = isOverIn(record, claimOf()?.registrations ?? [])
-        if (isOver) this.#durable.claimed(sworm, name, claimOf())
+      onSuccess: (row) => {
+        const isOver = row !== undefined &&
+          (hasEndOf(row.head, claim.registrations) || hasFinalStop(row.state, claim.spec))
+        if (isOver) processes.get(sworm, name)?.snapshots?.commitAgain()
         return !isOver && this.#isLivingHere(sworm, name)
       }
     })

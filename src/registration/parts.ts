@@ -28,7 +28,7 @@ export interface RegistrationParts {
 export const makeRegistration = (
   core: Core,
   { durable, lives, storedEnds, waking }: Pick<DurableParts, "durable" | "lives" | "storedEnds" | "waking">,
-  { recall }: Pick<SnapshotParts, "recall">
+  { recall, rows }: Pick<SnapshotParts, "recall" | "rows">
 ): RegistrationParts => {
   const leases = new Leases(core.parts.nowMs, new SharedRenewals(core, durable))
   const lookups = new Lookups(core, waking)
@@ -38,7 +38,7 @@ export const makeRegistration = (
   return {
     leases,
     lookups,
-    living: new LivingNames(core, durable),
+    living: new LivingNames(core, rows),
     changes,
     registering: new Registering(core, registrar, storedEnds),
     ends,

@@ -13,6 +13,9 @@ import type { Takeovers } from "./takeover.ts"
 import { erase } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
+import { areEnded } from "../protocol/rules/lives.ts"
+import { registrationsOf } from "../protocol/rules/claims.ts"
+import { agendaOf } from "../image/image.ts"
 
 /** How long `reset` waits for the process to run. */
 const START_TIMEOUT_MS = 30_000
@@ -90,9 +93,11 @@ export class Resetting {
     const { directory } = core.parts
     const operation = `reset "${asked}"`
     const unknown = Effect.fail(new NotRegistered({ sworm, name: asked }))
-    const running = (name: string, above: number): Reset =>
+    const running = (last: ProcessRef, above: number): Reset =>
       retrying(core, operation, START_TIMEOUT_MS, () => {
-        const ref = directory.ref(sworm, name)
+        // it has ended or fallen asleep since
+        if (!directory.isClaimed(sworm, last.name)) return Exit.succeed(last)
+        const ref = directory.ref(sworm, last.name)
         return ref !== undefined && ref.epoch > above ? Exit.succeed(ref) : again
       })
     const attempt = (): Effect.Effect<ProcessRef | typeof AGAIN, NotRegistered | RegisterError> => {
@@ -104,10 +109,11 @@ export class Resetting {
       const type = directory.view(sworm, name).claims[0]?.claim.spec?.type
       const node = ref?.node ?? core.hosts.of(sworm, type)[0]?.id
       if (node === undefined) return again
+      const last = ref ?? { sworm, name, node, epoch: directory.view(sworm, name).highestEpoch }
       return Effect.flatMap(this.#ask(node, sworm, name, dropsState), (resumed): ReturnType<typeof attempt> => {
         if (resumed === "busy") return again
         if (resumed === "not durable") return takeovers.reset(sworm, name) ?? unknown
-        if (resumed !== "not stored") return running(name, resumed === "restarts" ? ref?.epoch ?? -1 : -1)
+        if (resumed !== "not stored") return running(last, resumed === "restarts" ? ref?.epoch ?? -1 : -1)
         const detail = "it has started from its args, but its new state is not stored yet: the old one may come back"
         return Effect.fail(new Unavailable({ operation, detail }))
       })
@@ -130,17 +136,19 @@ export class Resetting {
     name: string,
     dropsState: boolean
   ): Effect.fn.Return<Resumed> {
-    const { core: { names, parts: { processes } }, takeovers } = this.#parts
+    const { core: { names, parts: { directory, processes } }, takeovers } = this.#parts
     // the request may be meant for an earlier run of this node, or have come while it leaves
     if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
     if (processes.hosted(sworm)?.names !== "durable") return "not durable"
     const before = processes.get(sworm, name)
+    const registrations = registrationsOf(directory.view(sworm, name).claims)
     if (!dropsState) return before === undefined ? "busy" : before.resume(false) ? "restarts" : "running"
     const isBegun = before === undefined ? yield* takeovers.startFromArgs(sworm, name) : before.resume(true)
     const process = processes.get(sworm, name)
     if (!isBegun || process === undefined) return "busy"
     this.#reportDrop(process.ref)
     const { snapshots } = process
+    const isAtEnd = agendaOf(process)?.isStopping === true
     if (snapshots === undefined) return "restarts"
     // the order also drops a stored state that the process has yet to read
     snapshots.row.isReset = true
@@ -151,7 +159,8 @@ export class Resetting {
     count(1)
     const isStored = (): boolean => {
       snapshots.schedule(0)
-      return snapshots.isStored
+      // a process that has called `stop` may end without another snapshot
+      return snapshots.isStored || (isAtEnd && areEnded(registrations, directory.view(sworm, name).tombed))
     }
     const stored = yield* Effect.repeat(Effect.sleep(LOOK_MS), { until: isStored }).pipe(
       Effect.timeoutOption(STORE_TIMEOUT_MS),

@@ -91,7 +91,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     what: "a lease that has lapsed on one side of a split ends on the other, where it was renewed",
     rule: "R3, leases",
     edits: edit(
-      "src/registration/unregister.ts",
+      "src/registration/ends.ts",
       `const isLapse = reason === "LeaseExpired" && authority === undefined`,
       `const isLapse = reason === "LeaseExpired" && authority !== undefined`
     ),

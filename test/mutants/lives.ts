@@ -67,6 +67,8 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "return this.#parts.sharing.isCached(process) ?",
       "return this.storesOrders(process) ?"
     ),
+    lives: true,
+    seeds: [70],
     test: [lateEnds, "A late stop in run"]
   },
   {
@@ -87,8 +89,15 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "life-replaces-row",
     what: "after a refusal a copy replaces the row of its life",
     rule: "lives: 5",
-    edits: edit("src/commit/resolution.ts", 'cursor.isReset ? "replace" : "take"', '"replace"'),
+    edits: edit("src/commit/resolution.ts", 'isReset ? "replace" : "take"', '"replace"'),
     test: [lateEnds, "while another clears a collection"]
+  },
+  {
+    id: "reset-undoes-stop",
+    what: "`reset` revives a process whose `stop` waits for its sends",
+    rule: "lives: 5",
+    edits: edit("src/process/localProcess.ts", "{ ...agenda, isStopping }", "{ ...agenda, isStopping: false }"),
+    test: [rules, "reset doesn't undo a stop"]
   },
   {
     id: "cleared-row-repeated",

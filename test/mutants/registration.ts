@@ -146,7 +146,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a tombstone names the registrations of the first claim only",
     rule: "R2, H16",
     edits: edit(
-      "src/registration/unregister.ts",
+      "src/registration/ends.ts",
       "union(...view.claims.map(({ claim }) => claim.registrations))",
       "view.claims[0]?.claim.registrations ?? union()"
     ),
@@ -190,7 +190,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "unregister returns without its registrar if the connection to that breaks",
     rule: "R2",
     edits: edit(
-      "src/registration/unregister.ts",
+      "src/registration/notifyRegistrars.ts",
       '?.status === "alive" ? again : Effect.void',
       '?.status === "alive" ? Effect.void : Effect.void'
     ),

@@ -342,7 +342,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-unregister-at-once",
     what: "unregister and the end of a lease don't wait for pending sends",
     rule: "sends: ends",
-    edits: edit("src/registration/unregister.ts", "return process.settleSends()", "return undefined"),
+    edits: edit("src/registration/ends.ts", "return process.settleSends()", "return undefined"),
     test: [ends, "delivers its sends first"]
   },
   {

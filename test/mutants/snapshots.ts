@@ -131,7 +131,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "moved-copy-not-checked",
     what: "the target of a move trusts that its source was not outdated",
     rule: "H23",
-    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || cursor.hasMovedHere"),
+    edits: edit("src/commit/resolution.ts", "|| isReset", "|| isReset || cursor.hasMovedHere"),
     test: [catchUp, "when moves have raised it"]
   },
   {

@@ -113,7 +113,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "replica-overwrites-store",
     what: "a copy that has started from a replica replaces a newer row",
     rule: "rule 1",
-    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || !cursor.hasOrigin"),
+    edits: edit("src/commit/resolution.ts", "|| isReset", "|| isReset || !cursor.hasOrigin"),
     test: [unreadStore, "takes a newer stored state in"]
   },
   {

@@ -248,7 +248,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "node-snapshot-as-own",
     what: "a copy takes a later snapshot of its node for its own",
     rule: "rule 5",
-    edits: edit("src/commit/resolution.ts", "|| cursor.isReset", "|| cursor.isReset || row.holder === node.section"),
+    edits: edit("src/commit/resolution.ts", "|| isReset", "|| isReset || row.holder === node.section"),
     test: [outdated, "has left memory"]
   },
   {

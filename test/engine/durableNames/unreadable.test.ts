@@ -77,7 +77,7 @@ describe("a durable name", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(recordOf(stores, "hall"), bad)
 
     Effect.runSync(stores.names.write([{ ...good, revision: bad.revision + 1 }]))
-    await cluster.until("its timer wakes it", () => cluster.running().length === 1)
+    await cluster.until("its timer has woken it and fired", () => recordOf(stores, "hall").dueMs === undefined)
     assert.deepStrictEqual(await cluster.get("b", (rooms) => rooms.client(Room, "lobby").Lines()), ["rang"])
   })
 })

@@ -51,14 +51,14 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
     })
   })
 
-  it("doesn't return a copy whose life the other side of a split has ended", async () => {
+  it.each(["Close", "Leave"] as const)("doesn't return a copy after %s on the other side of a split", async (tag) => {
     const carts = await openCarts({ backend: "gossip" })
     await carts.register("a", "first")
     await carts.add("a", 1)
     const [holder, other] = carts.sides()
     carts.split(holder)
     await carts.add(other, 2)
-    await carts.unregister(other)
+    assert.strictEqual(await carts.call(other, tag), "ok")
     assert.strictEqual(await ensure(carts, holder, "second"), "ok")
     await carts.heal()
     assert.strictEqual(await carts.call(other, "Show"), "second []")

@@ -144,6 +144,20 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await carts.on("a", (all) => all.reset(NAME, { dropState: true })), "NotRegistered")
   })
 
+  it.each([false, true])(
+    "reset doesn't undo a stop that waits for a send (all nodes restart: %s)",
+    async (restarts) => {
+      const carts = await openCarts({ backend })
+      await carts.register("a", "first")
+      assert.strictEqual(await carts.call("a", "Leave"), "ok")
+      if (restarts) await carts.restart()
+      const outcome = await carts.on("a", (all) => all.reset(NAME, { dropState: true }))
+      assert.oneOf(outcome, restarts ? ["ok", "NotRegistered"] : ["ok"])
+      await carts.cluster.until("it has ended", () => !carts.cluster.isRegistered("a", NAME))
+      assert.strictEqual(await carts.call("a", "Show"), "NotRegistered")
+    }
+  )
+
   it("A registration becomes a life once all hosts keep lives", async () => {
     const carts = await openCarts({ backend, isOneStore: (id) => id !== "c" })
     await carts.register("a", "first")
