@@ -20,6 +20,7 @@ import * as Postgres from "../postgres/mod.ts"
 import * as Sql from "../sql/mod.ts"
 import * as WebSocketTransport from "../websocket/mod.ts"
 import { type Choice, choose, config, isOnThisMachine, type SetupOptions } from "./options.ts"
+import { layerLoneNode } from "./loneNode.ts"
 import { MustExist } from "../sql/tables.ts"
 
 /** The services of a node: those of its backend, and its identity. */
@@ -60,7 +61,9 @@ const backendOf = (
     case "Memory":
       return Layer.provideMerge(alone("encoded"), SnapshotStore.layerFencedMemory)
     case "Sqlite": {
-      const backend: Layer.Layer<SetupServices, SetupError> = peers === undefined ? alone("checked") : gossip
+      const backend: Layer.Layer<SetupServices, SetupError> = peers === undefined
+        ? Layer.provide(alone("checked"), layerLoneNode(database.file))
+        : gossip
       return Layer.provideMerge(backend, Sql.layerSqlite({ file: database.file }))
     }
     case "Postgres": {
@@ -115,8 +118,8 @@ export const layer = (options: SetupOptions): Layer.Layer<SetupServices | Snapsh
       : Observe.layer(observe === true ? {} : typeof observe === "string" ? { listen: observe } : observe)
     return Layer.effectDiscard(info(summaryOf(choice, options))).pipe(
       Layer.provide(observing),
-      // fresh, so that two setups in one program share no store in memory
-      Layer.provideMerge(Layer.fresh(backendOf(choice, options)))
+      // fresh, so that two setups in one program share no store in memory; suspended, so that the users of one share its node
+      Layer.provideMerge(Layer.suspend(() => Layer.fresh(backendOf(choice, options))))
     )
   }))
 

@@ -1,6 +1,5 @@
 /** Runs a node for a program that uses promises. */
 import { Context, Effect, Exit, FiberSet, Layer, Scope, Stream } from "effect"
-import process from "node:process"
 import { type ConvertResult, mapClient } from "../../src/calls/mapClient.ts"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
@@ -12,6 +11,7 @@ import { type AbortOptions, type CallPromise, iterableOf, type PromiseOf, promis
 import { layer, type SetupServices } from "./layers.ts"
 import type { SetupStartOptions } from "./options.ts"
 import type { PromisedSworm } from "./promised.ts"
+import { closeOnSignals } from "./signals.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 
 /** A running node. `Provided` are the services of the program's layer. */
@@ -25,12 +25,14 @@ export interface SetupNode<in Provided> {
     effect: Effect.Effect<A, E, Provided | SetupServices | SnapshotStore | Scope.Scope>,
     options?: AbortOptions
   ) => CallPromise<A, E>
-  /** Waits up to 5 seconds for this node's calls, hands its processes over, and leaves the cluster. Later calls fail. */
+  /**
+   * Waits up to 5 seconds for this node's calls, and as long for the requests of a `Web.fetchHandler`. Then it hands its
+   * processes over, and leaves the cluster. Later calls fail.
+   */
   readonly close: () => Promise<void>
 }
 
 const FINISH_MS = 5000
-const SIGNALS = ["SIGTERM", "SIGINT"] as const
 
 /** Starts a node with the program's layer. Rejects with the error of the setup, or of that layer. */
 export const start = async <Provided, E>(
@@ -71,16 +73,10 @@ export const start = async <Provided, E>(
   }
 
   const close = (): Promise<void> => {
-    // a second signal ends the program at once
-    for (const signal of SIGNALS) process.off(signal, onSignal)
     const finished = Effect.timeoutOption(FiberSet.awaitEmpty(calls), FINISH_MS)
-    return closing ??= Effect.runPromise(Effect.andThen(finished, Scope.close(scope, Exit.void)))
+    return closing ??= Effect.runPromise(Effect.andThen(finished, Scope.close(scope, Exit.void))).finally(stopListening)
   }
-  const onSignal = (): void => {
-    const isOnlyListener = SIGNALS.every((signal) => process.listenerCount(signal) === 1)
-    close().then(() => isOnlyListener && process.exit())
-  }
-  if (signals) { for (const signal of SIGNALS) process.prependListener(signal, onSignal) }
+  const stopListening = signals ? closeOnSignals(close) : undefined
 
   const clients = new Map<object, object>()
   return {

@@ -30,3 +30,16 @@ export const EXPOSED = { "access-control-expose-headers": "sworm-refused" } as c
 /** Refuses a request before anything has begun. */
 export const refuse = (status: number, error: string): HttpResponse =>
   HttpServerResponse.jsonUnsafe({ error }, { status, headers: NOT_BEGUN })
+
+/** Refuses a request while no routes are served. Any page may read that, since it tells nothing else. */
+export const notServing = ({ headers: { origin } }: HttpRequest): HttpResponse =>
+  HttpServerResponse.empty({
+    status: 503,
+    headers: {
+      ...NOT_BEGUN,
+      ...origin === undefined
+        ? {}
+        : { ...EXPOSED, "access-control-allow-origin": origin, "access-control-allow-credentials": "true" },
+      "cache-control": "no-store"
+    }
+  })

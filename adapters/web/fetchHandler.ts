@@ -1,17 +1,60 @@
 /** Routes as a function from `Request` to `Response`, for a server that the program has already. */
-import { Effect, type Layer, type Scope } from "effect"
-import { HttpEffect, HttpRouter } from "effect/http"
+import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
+import { HttpBody, HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { RequestsUnderWay } from "../internal/httpServer/underWay.ts"
+import { callError } from "../remote/frames.ts"
+import { type HttpResponse, notServing } from "./access.ts"
+import { CurrentLeaving, Leaving } from "./leaving.ts"
+import { statuses } from "./statuses.ts"
+
+const FINISH_MS = 5000
+
+const CUT_OFF = HttpServerResponse.jsonUnsafe(
+  callError("", "OutcomeUnknown", "this server has closed before the answer came"),
+  { status: statuses.OutcomeUnknown }
+)
+
+/** Ends a streamed body at the close. Its client sees a broken connection, and not the interruption of its call. */
+const untilClosed = (response: HttpResponse, closed: Latch.Latch): HttpResponse => {
+  const { body } = response
+  if (body._tag !== "Stream") return response
+  const chunks = Stream.takeWhile(body.stream, () => !closed.isOpen())
+  return HttpServerResponse.setBody(response, HttpBody.stream(chunks, body.contentType, body.contentLength))
+}
 
 /**
- * Returns the routes of `Web.layer` or `Web.layerAll` as a handler for Hono, `Bun.serve` and `Deno.serve`, until the scope closes.
- * It takes no WebSockets, so clients use HTTP.
+ * Returns the routes of `Web.layer` or `Web.layerAll` as a handler for Hono, `Bun.serve` and `Deno.serve`. It takes no WebSockets,
+ * so clients use HTTP. When the scope closes, the handler ends its streams, refuses new requests with the status 503, and waits
+ * up to 5 seconds for those that are under way.
  */
 export const fetchHandler = <E, R>(
   routes: Layer.Layer<never, E, R>
 ): Effect.Effect<(request: Request) => Promise<Response>, E, Exclude<R, HttpRouter.HttpRouter> | Scope.Scope> =>
   Effect.gen(function* () {
-    const app = yield* HttpRouter.toHttpEffect(routes as Layer.Layer<never>)
-    const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(app)
+    const [leaving, requests, closed] = [new Leaving(), new RequestsUnderWay(), Latch.makeUnsafe()]
+    const app = yield* Effect.provideService(
+      HttpRouter.toHttpEffect(routes as Layer.Layer<never>),
+      CurrentLeaving,
+      leaving
+    )
+
+    const serve = Effect.gen(function* () {
+      if (leaving.isLeaving) return notServing(yield* HttpServerRequest.HttpServerRequest)
+      // the scope of a request lasts until its body is sent
+      yield* Effect.acquireRelease(Effect.sync(() => requests.begin()), (end) => Effect.sync(end))
+      const response = yield* Effect.interruptible(Effect.raceFirst(app, Effect.as(closed.await, CUT_OFF)))
+      return untilClosed(response, closed)
+    })
+    const leave = Effect.gen(function* () {
+      leaving.announce()
+      if (!requests.isIdle) yield* Effect.timeoutOption(Effect.andThen(leaving.finish, requests.done), FINISH_MS)
+      closed.openUnsafe()
+    })
+    yield* Effect.addFinalizer(() => leave)
+
+    const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(
+      serve
+    )
     // servers pass a second argument, which effect would take for a context
     return (request) => handle(request)
   })

@@ -10,7 +10,7 @@ import { HttpServer, HttpServerResponse } from "effect/http"
 import { TransportError } from "../../src/SwormError.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { type Address, parseAddress } from "../websocket/address.ts"
-import { EXPOSED, type HttpRequest, type HttpResponse, NOT_BEGUN, refuse } from "./access.ts"
+import { type HttpRequest, type HttpResponse, notServing, refuse } from "./access.ts"
 import { CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { makeSockets } from "./sockets.ts"
@@ -48,19 +48,6 @@ const RECEIVE_MS = 300_000
 
 /** The longest delay that timers take. */
 const MAX_TIMER_MS = 2 ** 31 - 10_000
-
-/** Refuses a request while no routes are served. Any page may read that, since it tells nothing else. */
-const notServing = ({ headers: { origin } }: HttpRequest): HttpResponse =>
-  HttpServerResponse.empty({
-    status: 503,
-    headers: {
-      ...NOT_BEGUN,
-      ...origin === undefined
-        ? {}
-        : { ...EXPOSED, "access-control-allow-origin": origin, "access-control-allow-credentials": "true" },
-      "cache-control": "no-store"
-    }
-  })
 
 const make = Effect.fnUntraced(function* (
   { leaveTimeout = "30 seconds", maxConnections = 10_000, notice = "5 seconds", readyPath = "/ready", ...options }:

@@ -140,7 +140,12 @@ for (const [title, [words, program]] of Object.entries(mistakes)) {
 it.live("two programs on one file, without peers", () =>
   Effect.gen(function* () {
     const database = yield* newFile
-    const node = Layer.build(Layer.fresh(Layer.provide(Shared.Live, Setup.layer({ database }))))
+    // each program has globals of its own
+    const newProgram = Effect.sync(() => Reflect.deleteProperty(globalThis, Symbol.for("sworm/setup/filesInUse")))
+    const node = Effect.andThen(
+      newProgram,
+      Layer.build(Layer.fresh(Layer.provide(Shared.Live, Setup.layer({ database }))))
+    )
     const deposit = Effect.flatMap(Shared.Bank, (bank) => bank.ensure(Shared.Account, "ada", {}).Deposit({ cents: 1 }))
     const [a, b] = [yield* node, yield* node]
     const exits = yield* Effect.forEach([a, b, a, b], (one) => Effect.exit(Effect.provide(deposit, one)))

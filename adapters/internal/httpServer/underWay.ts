@@ -12,6 +12,10 @@ export class RequestsUnderWay {
   #begun = 0
   #idle: Deferred.Deferred<void> | undefined
 
+  get isIdle(): boolean {
+    return this.#count === 0
+  }
+
   /** Counts a request until the returned function is first called. */
   begin(): () => void {
     this.#count++
