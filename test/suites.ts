@@ -84,9 +84,9 @@ const byRuntime: ReadonlyArray<string> = [
   ...within("cluster/", "cluster", "memory", "moves", "overload"),
   ...within("", "simulation/hashes", "conformance/websocket", "etcd/runtimes", "etcd/gateway", "postgres/runtimes"),
   ...within("", "web/calls", "web/contract", "web/middleware", "web/server", "sql/sqlite", "sql/locks", "postgres/tls"),
-  ...within("", "web/promises", "workflow/contract", "workflow/races"),
+  ...within("", "web/promises", "workflow/contract", "workflow/races", "setup/guest"),
   ...within("observe/", "actions", "closedOutput", "find", "http", "imports", "proxy", "replaced", "sameId"),
-  ...within("observe/", "slow", "views"),
+  ...within("observe/", "slow", "statesInPipes", "views"),
   ...within("discovery/", "consul", "dns", "garbage", "kubernetes", "lists", "multicast", "proxies", "self"),
   ...within("examples/", "commands", "device", "flights", "room", "two-backends", "web"),
   ...["websocket/", "snapshots/"]

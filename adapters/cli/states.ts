@@ -2,6 +2,7 @@
 import { Effect, Option, Schema, Stream } from "effect"
 import { readFile } from "node:fs/promises"
 import process from "node:process"
+import { buffer } from "node:stream/consumers"
 import { Argument, Command, Flag } from "effect/cli"
 import type { ExportLine, ShownState } from "../../src/inspection/storedStates.ts"
 import { asLine } from "../../src/protocol/wire/text.ts"
@@ -9,6 +10,7 @@ import { textOf } from "../../src/protocol/wire/failures.ts"
 import { common, named, optional, reporting, swormOf, withTarget } from "./options.ts"
 import { good } from "./output.ts"
 import { Code, CommandError, get, post, streamLines } from "./request.ts"
+import { stderr, stdout, whileRead } from "./writing.ts"
 
 const PROGRESS_MS = 1000
 
@@ -34,32 +36,43 @@ const textIn = (bytes: Uint8Array): string =>
     bytes
   )
 
+const STDIN = "-"
+
+const sourceOf = (file: string): string => file === STDIN ? "standard input" : file
+
 const readCorrection = Effect.fnUntraced(function* (file: string) {
+  const source = sourceOf(file)
   const bytes = yield* Effect.tryPromise({
-    try: () => readFile(file),
-    catch: (error) => misused(`Cannot read ${file}: ${textOf(error)}`)
+    try: () => file === STDIN ? buffer(process.stdin) : readFile(file),
+    catch: (error) => misused(`Cannot read ${source}: ${textOf(error)}`)
   })
   const text = yield* Effect.try({
     try: () => textIn(bytes),
-    catch: () => misused(`${file} is neither UTF-8 nor UTF-16: save it as UTF-8`)
+    catch: () => misused(`${source} is neither UTF-8 nor UTF-16: save it as UTF-8`)
   })
   const data = yield* Effect.try({
     try: (): unknown => JSON.parse(text),
-    catch: (error) => misused(`${file} is no JSON: ${textOf(error)}`)
+    catch: (error) => misused(`${source} is no JSON: ${textOf(error)}`)
   })
   return yield* Effect.mapError(
     decodeFile(data),
-    () => misused(`${file} must be the output of "sworm state get", with only its state changed`)
+    () => misused(`${source} must be the output of "sworm state get", with only its state changed`)
   )
 })
 
 const setState = Command.make(
   "set",
-  { ...common, ...named, file: Argument.String("file") },
+  {
+    ...common,
+    ...named,
+    file: Argument.String("file").pipe(Argument.withDescription('A file, or "-" for standard input'))
+  },
   reporting(function* ({ file, name, sworm }) {
     const correction = yield* readCorrection(file)
     if (correction.name !== name || Option.exists(sworm, (given) => given !== correction.sworm)) {
-      return yield* misused(`${file} has the state of "${asLine(correction.name)}" of "${asLine(correction.sworm)}"`)
+      return yield* misused(
+        `${sourceOf(file)} has the state of "${asLine(correction.name)}" of "${asLine(correction.sworm)}"`
+      )
     }
     yield* post("/state", correction)
     return { json: { done: true }, text: good(`"${name}" has its new state`) }
@@ -91,20 +104,15 @@ export const reset = Command.make(
 )
 
 /** Waits until a slow reader has taken the text. */
-const written = (text: string): Effect.Effect<void, CommandError> =>
-  Effect.callback((resume) =>
-    void process.stdout.write(
-      text,
-      (error) => resume(error ? Effect.fail(refused(`Cannot write: ${error.message}`)) : Effect.void)
-    )
-  )
+const written = (text: string): Effect.Effect<unknown> =>
+  Effect.andThen(Effect.sync(() => stdout.write(text)), stdout.flush)
 
 const parseLine = Option.liftThrowable(JSON.parse)
 
 const exportAll = Effect.fnUntraced(function* (sworm: string, prefix: string | undefined) {
   const counts = { states: 0, entries: 0, unreadable: 0 }
   let end: { readonly error?: string } | undefined
-  const progress = Effect.sync(() => process.stderr.write(`${counts.states} states, ${counts.entries} entries\n`))
+  const progress = Effect.sync(() => stderr.line(`${counts.states} states, ${counts.entries} entries`))
   const isData = (text: string): boolean => {
     const line: ExportLine | NonNullable<typeof end> = Option.getOrElse(
       parseLine(text),
@@ -134,7 +142,7 @@ const exportAll = Effect.fnUntraced(function* (sworm: string, prefix: string | u
 export const exportStates = Command.make(
   "export",
   { ...common, sworm: Argument.String("sworm"), prefix: optional("prefix", "Only names that begin with this") },
-  (given) => withTarget(given)(exportAll(given.sworm, given.prefix))
+  (given) => withTarget(given)(whileRead(exportAll(given.sworm, given.prefix)))
 ).pipe(
   Command.withDescription("Prints the stored states, collections and logs of a sworm as JSON lines; it wakes no name")
 )

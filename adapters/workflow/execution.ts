@@ -5,6 +5,7 @@
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, View } from "../../mod.ts"
+import { HiddenText, JournalLog } from "./hidden.ts"
 
 /** The statuses of executions, as lists filter by them. */
 export const statuses = ["NotStarted", "Running", "Suspended", "Stuck", "Succeeded", "Failed", "Interrupted"] as const
@@ -27,7 +28,7 @@ export type Parent = typeof Parent.Type
 const Span = Schema.Struct({ traceId: Schema.String, spanId: Schema.String, sampled: Schema.Boolean })
 
 /** `result` is empty while it runs. */
-const ExecutionOutcome = Schema.Struct({ status: StatusSchema, result: Schema.String })
+const ExecutionOutcome = Schema.Struct({ status: StatusSchema, result: HiddenText })
 export type ExecutionOutcome = typeof ExecutionOutcome.Type
 
 const Interrupt = Schema.Literals(["no", "safe", "unsafe"])
@@ -38,7 +39,7 @@ const ExecutionState = Schema.Struct({
   /** Why it is stuck. */
   reason: Schema.String,
   /** The payload, and the results of steps (`entries.ts`). Of two entries with one key, the first counts. */
-  journal: Log.schema,
+  journal: JournalLog,
   /** Length of all entries. */
   size: Schema.Int,
   /** Number of entries that only mark the beginning of a step. */

@@ -9,6 +9,7 @@ import type { Insisting } from "./retry.ts"
 import type { Messenger } from "./messenger.ts"
 import { DURABLE_QUEUE, executionOf } from "./runningJobs.ts"
 import { warn } from "./warn.ts"
+import { HiddenText } from "./hidden.ts"
 
 /** How long an item belongs to a worker that gives no sign of life. */
 export const LEASE_MS = 30_000
@@ -40,7 +41,7 @@ export type ItemListed = typeof ItemListed.Type
 
 const ItemState = Schema.Struct({
   ...ItemListed.fields,
-  element: Schema.String,
+  element: HiddenText,
   attempts: Schema.Int,
   /** Identifies the take of its worker. */
   token: Schema.String,

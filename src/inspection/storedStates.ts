@@ -12,7 +12,7 @@ import type { ProcessRow } from "../protocol/rules/rows.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { readPart } from "../rows/logParts.ts"
 import { ITEMS } from "../rows/transactions.ts"
-import { mask, type MaskedValue } from "../schemas/masking.ts"
+import { entryMaskOf, mask, type MaskedValue } from "../schemas/masking.ts"
 import { collectionsIn, findRow, scanEntries, type ScannedRow, scanRows } from "../snapshots/storeScan.ts"
 import type { InspectedParts } from "./parts.ts"
 
@@ -77,11 +77,12 @@ const entryLines = (
   })
 }
 
-const logLines = (store: SnapshotStore, name: string, [field, log]: readonly [string, LogValue]) =>
+const logLines = (store: SnapshotStore, name: string, type: HostedType, [field, log]: [string, LogValue]) =>
   Stream.fromIterable(partKeysOf(log)).pipe(
     Stream.mapEffect((key) => readPart({ get: (part) => store.get(ITEMS, part) }, name, key)),
     Stream.concat(Stream.succeed(log.tail)),
     Stream.flattenIterable,
+    Stream.map(entryMaskOf(type.state, field)),
     Stream.map((value, key): ExportLine => ({ name, log: field, key, value })),
     Stream.catchIf(
       ({ isDamaged }) => isDamaged === true,
@@ -101,7 +102,7 @@ const linesOf = (
       return Stream.flatten(Stream.fromIterable<Stream.Stream<ExportLine, SnapshotStoreError>>([
         Stream.succeed({ name, type: type.name, state: shown, unreadable }),
         ...collectionsIn(row).map((collection) => entryLines(store, name, type, collection)),
-        ...Object.entries(logs).map((log) => logLines(store, name, log))
+        ...Object.entries(logs).map((log) => logLines(store, name, type, log))
       ]))
     }
   }))

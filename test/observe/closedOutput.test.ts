@@ -1,35 +1,16 @@
 // The command `sworm` when the reader of its output goes away, as in `sworm top | head`.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
-import { spawn } from "node:child_process"
 import { existsSync } from "node:fs"
 import { join } from "node:path"
-import process from "node:process"
 import { Membership } from "@sworm/sworm"
 import { root } from "../../scripts/run.ts"
-import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
 import { isAlive, timeout_ms } from "../cluster/harness.ts"
 import { freePort } from "../cluster/proxy.ts"
 import { needing } from "../support/needs.ts"
 import { pidsIn } from "./running.ts"
 import { Counter, start } from "./support.ts"
-
-const runtime = findRuntime(currentRuntimeName)!
-
-/** Runs the command in a shell, with `redirect` after it. `err` ends with the command's exit code. */
-const piped = (address: string, args: ReadonlyArray<string>, redirect: string) =>
-  Effect.callback<{ readonly out: string; readonly err: string }>((resume) => {
-    const command = [runtime.command, ...runtime.argsFor(join(root, "adapters/cli/main.ts"), args)]
-    const child = spawn("sh", ["-c", `{ "$@"; echo "exit $?" >&2; } ${redirect}`, "sh", ...command], {
-      env: { ...process.env, SWORM_URL: `http://${address}`, NO_COLOR: "1" },
-      detached: true
-    })
-    let [out, err] = ["", ""]
-    child.stdout.on("data", (data) => out += String(data))
-    child.stderr.on("data", (data) => err += String(data))
-    child.on("close", () => resume(Effect.succeed({ out, err })))
-    return Effect.sync(() => void process.kill(-child.pid!))
-  })
+import { piped } from "./command.ts"
 
 describe("the sworm command, when its output is closed", { timeout: timeout_ms }, () => {
   it.live("ends quietly if it would print forever", () =>

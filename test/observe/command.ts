@@ -29,3 +29,18 @@ export const sworm = (address: string, args: ReadonlyArray<string>, until?: RegE
     child.on("close", (code) => resume(Effect.succeed({ code, out, err })))
     return Effect.sync(() => void child.kill())
   })
+
+/** Runs the command in a shell, with `redirect` after it. `err` ends with the command's exit code. */
+export const piped = (address: string, args: ReadonlyArray<string>, redirect: string) =>
+  Effect.callback<{ readonly out: string; readonly err: string }>((resume) => {
+    const command = [runtime.command, ...runtime.argsFor(join(root, "adapters/cli/main.ts"), args)]
+    const child = spawn("sh", ["-c", `{ "$@"; echo "exit $?" >&2; } ${redirect}`, "sh", ...command], {
+      env: { ...process.env, SWORM_URL: `http://${address}`, SWORM_TOKEN: "t", NO_COLOR: "1" },
+      detached: true
+    })
+    let [out, err] = ["", ""]
+    child.stdout.on("data", (data) => out += String(data))
+    child.stderr.on("data", (data) => err += String(data))
+    child.on("close", () => resume(Effect.succeed({ out, err })))
+    return Effect.sync(() => void process.kill(-child.pid!))
+  })

@@ -123,6 +123,49 @@ describe("masking", () => {
     assert.match(`${corrected(Login, stored, { user: "ada", usr: "bo", password: hidden(0) })}`, /no such field[^]*usr/)
   })
 
+  it("keeps what JSON lacks, and what looks like its tags, through a correction", () => {
+    const Open = Schema.Struct({ n: Schema.Int, password: Secret, any: Schema.Any })
+    const lookalikes = [{ "~bigint": "5" }, { "~~date": 1 }, hidden(0), { "~log": 1 }]
+    const any = [5n, Uint8Array.of(1, 2), new Date(7), NaN, -Infinity, undefined, { a: undefined }, ...lookalikes]
+    for (const n of [1, "unreadable"]) {
+      const data = { n, password: TEXT, any }
+      const shown = JSON.parse(JSON.stringify(mask(plainCodec(Open), data).shown))
+      same(shown.any.slice(0, 2), [{ "~bigint": "5" }, { "~bytes": "AQI=" }])
+      same(corrected(Open, data, { ...shown, n: 2 }), { ...data, n: 2 })
+    }
+  })
+
+  it("refuses a tag with a mistaken text", () => {
+    const mistakes = [{ "~bigint": "x" }, { "~bytes": "?" }, { "~date": "4.3.2026" }, { "~number": "" }, {
+      "~bigint": "1",
+      a: 1
+    }]
+    for (const given of mistakes) {
+      assert.isTrue(Result.isFailure(unmask(plainCodec(Schema.Any), 1, given)), JSON.stringify(given))
+    }
+  })
+
+  it("takes a date that has one meaning, and guesses no other", () => {
+    const due = "2026-03-04T00:00:00.000Z"
+    for (const date of [Schema.Date, Schema.DateFromString, Schema.DateTimeUtc, Schema.Redacted(Schema.Date)]) {
+      const set = (text: string) => corrected(Schema.Struct({ due: date }), { due }, { due: text })
+      for (const text of [due, "2026-03-04", "2026-03-04T00:00:00Z", "2026-03-04T01:00+01:00"]) same(set(text), { due })
+      for (
+        const text of ["04.03.2026", "2026-02-30", "2026-02-30T00:00:00.000Z", "2026-03-04 10:00", "2026-03-04T10:00"]
+      ) {
+        assert.match(`${set(text)}`, /(would be stored as|doesn't fit)[^]*due/, text)
+      }
+    }
+  })
+
+  it("says what a value would become, and lets a HashMap have its own order", () => {
+    assert.match(`${corrected(Schema.FiniteFromString, "1", "0x10")}`, /would be stored as "16"/)
+    const pairs = [["a", 1], ["b", 2], ["c", 3]]
+    for (const given of [pairs, pairs.toReversed()]) {
+      assert.sameDeepMembers(corrected(Schema.HashMap(Schema.String, Schema.Int), [], given) as typeof pairs, pairs)
+    }
+  })
+
   it("keeps logs and undeclared fields", () => {
     const Diary = Schema.Struct({ n: Schema.Int, lines: Log.schema })
     const data = { n: 1, later: TEXT, lines: { ...Log.empty, id: "x", parts: 1, sealed: 5, tail: ["last"] } }
