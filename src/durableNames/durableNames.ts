@@ -238,13 +238,21 @@ export class DurableNames {
 
   /** Writes the end of registrations, as a tombstone lists them. */
   ended(sworm: string, name: string, ended: ReadonlyArray<string>, epoch: number): void {
-    if (!this.keeps(sworm) || ended.length === 0) return
-    const { node, wallMs } = this.#core.parts
-    this.#writer!.put(sworm, name, { holder: node.section, atMs: wallMs(), claim: undefined, ended, endedEpoch: epoch })
+    if (ended.length > 0) this.#put(sworm, name, { ended, endedEpoch: epoch })
   }
 
   /** Writes that the row of ended registrations is erased. */
   erased(sworm: string, name: string, erased: ReadonlyArray<RegistrationId>): void {
+    this.#put(sworm, name, { erased })
+  }
+
+  /** Stores that a process is about to forget its senders. */
+  dropSenders(sworm: string, name: string): Effect.Effect<unknown, string> {
+    this.#put(sworm, name, { dropsSenders: true })
+    return this.#settled(sworm, name)
+  }
+
+  #put(sworm: string, name: string, change: Partial<NameWrite>): void {
     if (!this.keeps(sworm)) return
     const { node, wallMs } = this.#core.parts
     this.#writer!.put(sworm, name, {
@@ -253,7 +261,7 @@ export class DurableNames {
       claim: undefined,
       ended: NONE,
       endedEpoch: 0,
-      erased
+      ...change
     })
   }
 

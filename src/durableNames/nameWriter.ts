@@ -239,7 +239,8 @@ export class NameWriter {
           return []
         }
         const [after, outcome] = written(known, pending.write)
-        const isForced = after.forcedEndMs !== undefined && after.forcedEndMs !== known?.forcedEndMs
+        const isForced = after.forcedEndMs !== undefined && after.forcedEndMs !== known?.forcedEndMs &&
+          pending.write.dropsSenders !== true
         if (isForced && !isRead) {
           unsure.add(pending)
           return []

@@ -512,11 +512,16 @@ export class LocalProcess extends Arriving implements CollectingSelf, Committing
     this.#later.fiber = Effect.runForkWith(this.type.context)(this.#restart(reason, detail, kept, counts))
   }
 
-  /** Drops the pending sends and the senders of a state that is reset. */
+  /** Whether a reset would forget senders. It does so only to let the process end, since they may repeat their sends. */
+  get forgetsSenders(): boolean {
+    return (ledgerOf(this)?.senders.length ?? 0) > 0 && this.#owner.sends?.hasDelayedEnd(this) === true
+  }
+
+  /** Drops the pending sends of a state that is reset. */
   #dropSends(): void {
     if (ledgerOf(this) === undefined) return
     this.#owner.sends?.dropped(this)
-    changeLedger(this, emptied)
+    changeLedger(this, this.forgetsSenders ? emptied : (ledger) => ({ ...ledger, pending: [] }))
     this.drain(false)
   }
 

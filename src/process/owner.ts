@@ -38,6 +38,8 @@ export interface SendsOwner<P> {
   settle(process: P): Effect.Effect<boolean> | undefined
   /** Reports the pending sends of a state that is about to be reset. */
   dropped(process: P): void
+  /** Whether an end of the process waits for its sends or senders, or has given that up. */
+  hasDelayedEnd(process: P): boolean
 }
 
 /** `P` is `LocalProcess`, whose file imports this one. */

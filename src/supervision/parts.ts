@@ -47,7 +47,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
     outdated,
     links: new Links(core),
     givenUps,
-    resetting: new Resetting({ core, givenUps, takeovers, registering, changes, rows, waking }),
+    resetting: new Resetting({ core, durable, givenUps, takeovers, registering, changes, rows, waking }),
     timers: yield* TimerQueues.make(core.parts.workload.pacer),
     snapshotQueue: yield* SnapshotQueues.makeQueue,
     residency: new Residency(core.parts.nowMs, (process) => {

@@ -1,6 +1,7 @@
 /** `reset`: starts a process that has crashed too often, or whose state no node can read. */
 import { Effect, Exit } from "effect"
 import type { Waking } from "../durableNames/waking.ts"
+import type { DurableNames } from "../durableNames/durableNames.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Changes } from "../registration/changes.ts"
@@ -12,6 +13,7 @@ import type { GivenUps } from "./givenUp.ts"
 import type { Takeovers } from "./takeover.ts"
 import { erase } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
+import { isClusterWhole } from "../snapshots/formerHolders.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { areEnded } from "../protocol/rules/lives.ts"
 import { registrationsOf } from "../protocol/rules/claims.ts"
@@ -22,6 +24,7 @@ const START_TIMEOUT_MS = 30_000
 
 export interface ResetParts {
   readonly core: Core
+  readonly durable: DurableNames
   readonly givenUps: GivenUps
   readonly takeovers: Takeovers
   readonly registering: Registering
@@ -140,6 +143,9 @@ export class Resetting {
     // the request may be meant for an earlier run of this node, or have come while it leaves
     if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
     if (processes.hosted(sworm)?.names !== "durable") return "not durable"
+    if (dropsState && this.#mayForgetSenders(sworm, name)) {
+      if (!(yield* Effect.isSuccess(this.#parts.durable.dropSenders(sworm, name)))) return "busy"
+    }
     const before = processes.get(sworm, name)
     const registrations = registrationsOf(directory.view(sworm, name).claims)
     if (!dropsState) return before === undefined ? "busy" : before.resume(false) ? "restarts" : "running"
@@ -168,6 +174,14 @@ export class Resetting {
     )
     return stored._tag === "Some" ? "restarts" : "not stored"
   })
+
+  /** Without a process, or while another copy may run, only the mark in the record tells. */
+  #mayForgetSenders(sworm: string, name: string): boolean {
+    const { authority, directory, members, processes } = this.#parts.core.parts
+    const process = processes.get(sworm, name)
+    if (!directory.isClaimed(sworm, name)) return false
+    return process === undefined || process.forgetsSenders || (authority === undefined && !isClusterWhole(members))
+  }
 
   #reportDrop(ref: ProcessRef): void {
     const detail = "it was reset with dropState, and starts from its args"

@@ -100,6 +100,13 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: [rules, "reset doesn't undo a stop"]
   },
   {
+    id: "reset-forgets-senders",
+    what: "a process that is reset handles a repeated send again",
+    rule: "lives",
+    edits: edit("src/process/localProcess.ts", "this.forgetsSenders ? emptied", "true ? emptied"),
+    test: ["test/engine/sends/repeated.test.ts", "not handled again after a reset"]
+  },
+  {
     id: "cleared-row-repeated",
     what: "a copy takes a row with a cleared collection for the one that it knows",
     rule: "commits: 2",

@@ -30,7 +30,7 @@ export interface DurableName {
   /** `undefined`: the name has ended. */
   readonly claim: Claim | undefined
   readonly ended: ReadonlyArray<EndedRegistration>
-  /** When the name last ended with the mark `hasSends`: sends of it may be lost, and senders forgotten. */
+  /** When the name last ended, or was reset, with the mark `hasSends`: sends of it may be lost, and senders forgotten. */
   readonly forcedEndMs?: number | undefined
   /** When any copy last stored a renewal of its lease. Only its changes count, since clocks differ. */
   readonly renewedMs?: number | undefined
@@ -52,6 +52,8 @@ export interface NameWrite {
   readonly keepsMark?: boolean | undefined
   /** Set for a process with snapshots, which must not replace a rival: the registrations that are known to have ended. */
   readonly tombed?: ReadonlyArray<RegistrationId> | undefined
+  /** Set before `reset` drops the senders of a process: they must not repeat what it has handled. */
+  readonly dropsSenders?: boolean | undefined
   /** When the store is last known to have had the claim's life, in ms since 1970. */
   readonly livedMs?: number | undefined
 }
@@ -142,6 +144,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
     tombed,
     renewedMs: after.renewedMs ?? before.renewedMs,
     erased: after.erased ?? before.erased,
+    dropsSenders: after.dropsSenders ?? before.dropsSenders,
     claim: claim === undefined || areEnded(claim.registrations, endedIn(ended)) ? undefined : claim,
     ended,
     endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)
@@ -169,7 +172,8 @@ export const written = (
   const rest = before?.claim === undefined || areEnded(before.claim.registrations, ids) ? undefined : before.claim
   // the late end of another registration must not make a life outdated
   const epoch = Math.max(before?.epoch ?? 0, hasLife(rest) ? 0 : endedEpoch)
-  const forcedEndMs = rest === undefined && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
+  const isDropped = rest === undefined || write.dropsSenders === true
+  const forcedEndMs = isDropped && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
   const forced = forcedEndMs !== undefined && atMs - forcedEndMs < KEEP_ENDS_MS ? { forcedEndMs } : {}
   const renewed = renewedMs === undefined || rest === undefined ? {} : { renewedMs }
   const kept: DurableName = { epoch, holder: before?.holder ?? holder, claim: rest, ended, ...forced, ...renewed }

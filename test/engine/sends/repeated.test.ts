@@ -59,6 +59,21 @@ describe("a send whose receipt is not stored", () => {
     assert.deepStrictEqual(all, [[], ["credit"], []])
   })
 
+  it.each([
+    ["is not handled again after a reset", false, []],
+    ["comes back as OutcomeUnknown after a reset that lets its receiver end", true, ["OutcomeUnknown: +credit"]]
+  ])("%s", async (_, isEnding, returned) => {
+    const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
+    await delivered(bank, `>${BO} +credit`)
+    // the sender can't store its receipt
+    holdWrites(bank, (name) => name === ADA && !bank.cluster.ids.has("c"))
+    if (isEnding) await bank.cluster.ask("b", (names) => names.unregister(BO))
+    await bank.cluster.get("b", (names) => names.reset(BO, { dropState: true }))
+    await bank.restart("c")
+    await bank.settled([ADA])
+    assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [returned, []])
+  })
+
   it("comes back as OutcomeUnknown if its receiver was ended by force", async () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
