@@ -72,7 +72,7 @@ export class Erasure {
   }
 
   #attempt(pending: PendingEnd, pauseMs: number): void {
-    let next: PendingEnd = { ...pending, base: undefined }
+    let next = pending
     const erased = Effect.flatMap(this.#finalEpoch(pending), (epoch) => {
       if (epoch === undefined) return Effect.void
       next = { ...next, epoch, isFinal: true }

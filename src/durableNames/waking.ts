@@ -97,7 +97,7 @@ export class Waking {
 
   /** Whether the names of a sworm are known to be durable, and no node could store a change of them. */
   lacksHost(sworm: string): boolean {
-    return this.#declared.has(sworm) && !this.#core.parts.directory.isStored(sworm)
+    return this.#declared.has(sworm) && !this.#durable.keeps(sworm) && this.#durable.keepers(sworm).length === 0
   }
 
   /** Drops what was read ahead of a name that has started or ended since. */

@@ -157,10 +157,10 @@ export class Ends {
       : this.#locked(sworm, name, () => this.#endLife(sworm, name, life))
   }
 
-  /** Runs an end under the name's lock. It goes on if its caller leaves: the tombstone must follow the transaction. */
+  /** Runs an end under the name's lock. It goes on without its caller, which may be a handler of the process that closes. */
   #locked(sworm: string, name: string, end: () => Effect.Effect<HolderAnswer>): Effect.Effect<HolderAnswer> {
     const answer = Deferred.makeUnsafe<HolderAnswer>()
-    const ended = this.#core.operations.run(sworm, name, end) ?? Exit.succeed(null)
+    const ended = this.#core.operations.run(sworm, name, () => Effect.suspend(end)) ?? Exit.succeed(null)
     this.#core.parts.fork(
       Effect.onExit(ended, (exit) => Deferred.succeed(answer, exit._tag === "Success" ? exit.value : "perhaps"))
     )
@@ -283,12 +283,11 @@ export class Ends {
   }
 
   /** Runs `end` after `#closeFirst`, which needs the name's lock. */
-  #endClosed<A>(sworm: string, name: string, end: () => Effect.Effect<A>): Effect.Effect<A | null> {
-    const { operations, parts: { authority, processes } } = this.#core
+  #endClosed(sworm: string, name: string, end: () => Effect.Effect<HolderAnswer>): Effect.Effect<HolderAnswer> {
+    const { authority, processes } = this.#core.parts
     const process = processes.get(sworm, name)
     if (authority === undefined || process === undefined) return end()
-    const closeFirst = () => Effect.flatMap(this.#closeFirst(process), end)
-    return Effect.suspend(() => operations.run(sworm, name, closeFirst) ?? Exit.succeed(null))
+    return this.#locked(sworm, name, () => Effect.flatMap(this.#closeFirst(process), end))
   }
 
   /** With an external store, closes the process before its tombstone: the next copy may start as soon as the name is free. */

@@ -6,21 +6,23 @@
 import { Effect, Exit, Option } from "effect"
 import { tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import { CurrentProcess } from "../process/currentProcess.ts"
-import { END_MS } from "../process/storage.ts"
-import type { Held } from "../protocol/rules/claims.ts"
-import { dueAt, LOST } from "../protocol/rules/durableNames.ts"
+import type { Mailbox } from "../process/mailbox.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import { hasEndOf } from "../protocol/rules/rows.ts"
+import type { SendBatch } from "../protocol/rules/sends.ts"
 import type { EnsureOutcome, UntilLiving } from "../Registry.ts"
 import { Method } from "../requests/table.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import { orMissing } from "../snapshots/storeRequests.ts"
+import { mayHaveRow } from "../snapshots/rowEnds.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import { inGroups } from "../util/slices.ts"
 import { hasFinalStop } from "../image/formats.ts"
+import type { Waking } from "../durableNames/waking.ts"
+import { Deliver } from "../calls/sendMessages.ts"
 
 /** How long the names of one call may wait while none of them is settled. It outlasts a failover. */
 const WAIT_MS = 30_000
@@ -39,11 +41,19 @@ const notLiving = (name: string): EnsureOutcome =>
     })
   )
 
+/** Whether the end of a process waits for the caller: that is its own code, or handles one of its sends. */
+const isAwaitedBy = (caller: Mailbox | undefined, { name, sworm }: ProcessRef): boolean => {
+  const sender = caller?.atHand?.message === Deliver ? (caller.atHand.payload as SendBatch).from : undefined
+  return [caller, sender].some((one) => one?.name === name && one.sworm === sworm)
+}
+
 export class LivingNames {
   readonly #core: Core
   readonly #rows: RowStore | undefined
+  readonly #waking: Waking
 
-  constructor(core: Core, rows: RowStore | undefined) {
+  constructor(core: Core, rows: RowStore | undefined, waking: Waking) {
+    this.#waking = waking
     this.#core = core
     this.#rows = rows
     core.parts.requests.answer(Method.living, ({ names, sworm }) => this.#areLivingHere(sworm, names))
@@ -74,13 +84,14 @@ export class LivingNames {
     sworm: string,
     refs: ReadonlyArray<ProcessRef>
   ): Effect.fn.Return<ReadonlySet<ProcessRef>> {
-    const isInInit = (yield* CurrentProcess)?.status === "starting"
+    const caller = yield* CurrentProcess
     const living = new Set<ProcessRef>()
     const byNode = new Map<string, Array<ProcessRef>>()
     for (const ref of refs) {
-      if (this.#needsNoHolder(ref, isInInit)) living.add(ref)
-      else if (byNode.has(ref.node)) byNode.get(ref.node)!.push(ref)
-      else byNode.set(ref.node, [ref])
+      const node = isAwaitedBy(caller, ref) ? undefined : this.#witnessOf(ref)
+      if (node === undefined) living.add(ref)
+      else if (byNode.has(node)) byNode.get(node)!.push(ref)
+      else byNode.set(node, [ref])
     }
     const confirm = Effect.fnUntraced(
       { self: this },
@@ -97,23 +108,18 @@ export class LivingNames {
   })
 
   /**
-   * Whether a name that waits for its start counts as living. Only the start finds a stored `stop` of a durable name, but it
-   * may never come, or wait for the `init` that asks.
+   * The node that can tell whether a process is ending: its holder, or while it waits for its start, a host that has its row.
+   * Without either the claim counts, unless a `stop` may be waiting for its sends.
    */
-  #needsNoHolder({ name, sworm }: ProcessRef, isInInit: boolean): boolean {
-    const { hosts, parts: { directory } } = this.#core
-    const [top] = directory.ref(sworm, name) === undefined ? directory.view(sworm, name).claims : []
-    if (top === undefined) return false
-    return !directory.isStored(sworm) || isInInit || this.#wakesWithoutStop(top) ||
-      whyNameHasNoHost(hosts, directory, sworm, name) !== undefined
+  #witnessOf({ name, node, sworm }: ProcessRef): string | undefined {
+    const waiting = this.#waitingClaim(sworm, name)
+    if (waiting === undefined) return node
+    return this.#waking.wakerOf(sworm, name)?.id ?? (waiting.extras?.hasSends === true ? node : undefined)
   }
 
-  /** Whether a claim has just been made from a record that is not due, as it would be after a `stop`. */
-  #wakesWithoutStop({ claim, section }: Held): boolean {
-    const { directory, wallMs } = this.#core.parts
-    const isWoken = claim.mode === "released" && !directory.isGone(section) &&
-      (claim.extras?.replicas ?? LOST).epoch === LOST.epoch
-    return isWoken && (dueAt(claim, wallMs()) ?? Infinity) > wallMs() + END_MS
+  #waitingClaim(sworm: string, name: string): Claim | undefined {
+    const { directory } = this.#core.parts
+    return directory.ref(sworm, name) === undefined ? directory.view(sworm, name).claims[0]?.claim : undefined
   }
 
   /** Returns `undefined` if the node doesn't answer. One of 0.1.3 can't tell, so its claims count. */
@@ -128,32 +134,30 @@ export class LivingNames {
 
   #areLivingHere(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<boolean>> {
     const { authority, members } = this.#core.parts
-    if (authority !== undefined || this.#rows === undefined || isClusterWhole(members)) {
-      return Exit.succeed(names.map((name) => this.#isLivingHere(sworm, name)))
-    }
-    return Effect.forEach(names, (name) => this.#isLivingInStore(this.#rows!, sworm, name), {
-      concurrency: "unbounded"
-    })
+    const mayBeSplit = authority === undefined && !isClusterWhole(members)
+    return Effect.forEach(names, (name) => this.#isLivingHere(sworm, name, mayBeSplit), { concurrency: "unbounded" })
   }
 
-  #isLivingHere(sworm: string, name: string): boolean {
+  #isLivingHere(sworm: string, name: string, mayBeSplit: boolean): Effect.Effect<boolean> {
     const { names, parts: { authority, processes } } = this.#core
-    const mode = authority?.holds() === false ? undefined : names.entry(sworm, name)?.claim?.mode
-    return mode === "adopted" || (mode === "live" && processes.get(sworm, name)?.isAtEnd === false)
+    if (authority?.holds() === false) return Exit.succeed(false)
+    const waiting = this.#waitingClaim(sworm, name)
+    if (waiting !== undefined) return this.#isLivingInStore(sworm, name, waiting)
+    const own = names.entry(sworm, name)?.claim
+    const isLiving = own?.mode === "adopted" || (own?.mode === "live" && processes.get(sworm, name)?.isAtEnd === false)
+    return isLiving && mayBeSplit && hasLife(own) ? this.#isLivingInStore(sworm, name, own) : Exit.succeed(isLiving)
   }
 
-  /** The other side of a split may have ended a life, or stored its `stop`. The copy here learns that by a commit. */
-  #isLivingInStore(rows: RowStore, sworm: string, name: string): Effect.Effect<boolean> {
-    const { names, parts: { processes } } = this.#core
-    const claim = names.entry(sworm, name)?.claim
-    if (claim === undefined || !hasLife(claim)) return Exit.succeed(this.#isLivingHere(sworm, name))
-    return Effect.match(orMissing(rows.read({ sworm, name })), {
+  /** A lost node, or the other side of a split, may have stored an end or a `stop`. A copy here learns that by a commit. */
+  #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean> {
+    if (this.#rows === undefined || !mayHaveRow(this.#core, sworm, claim)) return Exit.succeed(true)
+    return Effect.match(orMissing(this.#rows.read({ sworm, name })), {
       onFailure: () => false,
       onSuccess: (row) => {
         const isOver = row !== undefined &&
           (hasEndOf(row.head, claim.registrations) || hasFinalStop(row.state, claim.spec))
-        if (isOver) processes.get(sworm, name)?.snapshots?.commitAgain()
-        return !isOver && this.#isLivingHere(sworm, name)
+        if (isOver) this.#core.parts.processes.get(sworm, name)?.snapshots?.commitAgain()
+        return !isOver
       }
     })
   }

@@ -38,7 +38,7 @@ export const makeRegistration = (
   return {
     leases,
     lookups,
-    living: new LivingNames(core, rows),
+    living: new LivingNames(core, rows, waking),
     changes,
     registering: new Registering(core, registrar, storedEnds),
     ends,

@@ -202,7 +202,9 @@ export class Reconciler {
   #localState(slot: Slot, isGone: LocalState["isGone"], isHome: LocalState["isHome"]): LocalState {
     const { node, processes } = this.#core.parts
     const process = processes.get(slot.sworm, slot.name)
-    const adopted = this.#core.adopted.size > 0 && this.#core.adopted.has(keyOf(slot.sworm, slot.name))
+    // an `adopt` that is under way runs nothing yet, and may have woken the process with that name
+    const adopted = slot.entryOf(node.section)?.claim?.mode === "adopted" &&
+      this.#core.adopted.has(keyOf(slot.sworm, slot.name))
     const source = process?.status === "prepared" ? process.preparedFrom : undefined
     const hosted = processes.hosted(slot.sworm)
     // the source may have resumed the process: the prepared copy serves only if the source has certainly stopped (H20)

@@ -95,12 +95,13 @@ describe("the row of a life", () => {
     assert.deepStrictEqual(ends(endedRow(row.head, claimOf("b #7@7"), stamp).head), [true, true, true, false])
   })
 
-  it("is erased by its own end, and by no epoch", () => {
+  it("is erased by its own end or a later one, and by no epoch", () => {
     assert.deepStrictEqual(["b #7@1", "a #5@90", "a@90"].map((end) => isErasedBy(row, claimOf(end))), [
       true,
       false,
       false
     ])
+    assert.isTrue(isErasedBy(row, claimOf("c #9@9")))
     assert.isFalse(isTombed(row, { endedEpoch: 90, endReason: "Ended", tombed: idsOf("a #5") }))
   })
 })

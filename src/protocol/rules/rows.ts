@@ -211,7 +211,9 @@ export interface RowEnd {
 
 /** Whether an end replaces this row. A registration without a commit has continued from the row of an earlier one. */
 export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }: RowEnd): boolean => {
-  if (row !== undefined && hasLife(row.head)) return isOfRegistration(row, registrations)
+  if (row !== undefined && hasLife(row.head)) {
+    return isOfRegistration(row, registrations) || isLaterLife(registrations, row.head.registrations)
+  }
   if (row === undefined || (isEmptyRow(row) && row.head.garbage.length > 0)) return true
   if (isOfRegistration(row, registrations)) return true
   const isKnown = registrations.length > 0 && areEnded(registrations, row.head.ended)

@@ -39,6 +39,7 @@ const appOf = (isDurable: boolean, options: Process.ProcessOptions | undefined, 
       Rpc.make("Remind", { payload: { item: Schema.Int, inMs: Schema.Int } }),
       Rpc.make("Close"),
       Rpc.make("Leave"),
+      Rpc.make("Unregister"),
       Rpc.make("Crash")
     ]
   })
@@ -66,13 +67,20 @@ const appOf = (isDurable: boolean, options: Process.ProcessOptions | undefined, 
       Remind: ({ inMs, item }, self) => self.timers.after("Add", inMs, { item }),
       Close: (_, self) => self.stop,
       Leave: (_, self) => Effect.andThen(self.send(Shop, "shop", "Left", undefined, { start: {} }), self.stop),
+      Unregister: () => Effect.orDie(Effect.flatMap(Carts, (all) => all.unregister(NAME))),
       Crash: () => Effect.die("a crash")
     },
     returned: () => Effect.void
   })
   const shops = Carts.toLayer(Shop, {
     init: () => Effect.succeed(0),
-    handlers: { Left: (_, { state }) => Ref.update(state, (count) => count + 1) }
+    // the end of the cart waits for this handler
+    handlers: {
+      Left: () =>
+        Effect.asVoid(
+          Effect.orDie(Effect.flatMap(Carts, (all) => all.whereisOrRegister(NAME, Cart, { owner: "shop" })))
+        )
+    }
   })
   return { Cart, service: Carts, layer: Layer.provide(Carts.layer, [carts, shops]) }
 }
@@ -116,7 +124,7 @@ export const openCarts = async (
     register: (id: string, owner: string, lease?: number) =>
       on(id, (carts) => carts.register(NAME, Cart, { owner }, { lease })),
     add: (id: string, item: number) => on(id, (carts) => carts.client(Cart, NAME).Add({ item })),
-    call: (id: string, tag: "Show" | "Clear" | "Close" | "Leave" | "Crash") =>
+    call: (id: string, tag: "Show" | "Clear" | "Close" | "Leave" | "Unregister" | "Crash") =>
       on(id, (carts) => carts.client(Cart, NAME)[tag]()),
     unregister: (id: string) => on(id, (carts) => carts.unregister(NAME)),
     /** Makes `run` of the copy on a node stop or crash. */

@@ -40,6 +40,15 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
       assert.strictEqual(await carts.call("b", "Show"), "second []")
     })
 
+    it("returns a name that can't start", async () => {
+      const carts = await openCarts({ backend })
+      await carts.register("a", "first")
+      await carts.on("a", () => carts.storesOf("a").snapshots.put("Carts", NAME, Uint8Array.of(1)))
+      await carts.restart()
+      assert.strictEqual(await ensure(carts, "a", "second"), "ok")
+      assert.isEmpty(carts.cluster.running())
+    })
+
     it("fails at its deadline if the end can't be stored", async () => {
       const carts = await openCarts({ backend })
       await carts.register("a", "first")

@@ -123,6 +123,22 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await on(other, (all) => all.client(Cart, "old").Show()), "NotRegistered")
   })
 
+  it.each([true, false])("A handler can unregister its own name (durable: %s)", async (isDurable) => {
+    const carts = await openCarts({ backend, isDurable: () => isDurable })
+    await carts.register("a", "first")
+    await carts.call("a", "Unregister")
+    await carts.cluster.until("it has ended", () => !carts.cluster.isRegistered("a", NAME))
+    assert.strictEqual(await carts.register("a", "second"), "ok")
+  })
+
+  it("A refused adopt doesn't keep a sleeping process from starting", async () => {
+    const carts = await openCarts({ backend, ids: ["a"], options: { idleTimeout: "1 second" } })
+    await carts.register("a", "first")
+    await carts.cluster.until("it sleeps", () => carts.cluster.running().length === 0)
+    assert.strictEqual(await carts.on("a", (all) => Effect.scoped(all.adopt(NAME))), "NameTaken")
+    assert.strictEqual(await carts.add("a", 1), "first [1]")
+  })
+
   it("The stop of a permanent process ends no life", async () => {
     const carts = await openCarts({ backend, options: { restart: "permanent" } })
     await carts.register("a", "first")
@@ -280,6 +296,20 @@ describe("in a split", () => {
     await carts.restart()
     assert.strictEqual(await carts.call("a", "Clear"), expected)
   })
+})
+
+it("A name that is not durable any more erases the row of its life, also after an outage", async () => {
+  let isDurable = true
+  const carts = await openCarts({ backend: "gossip", ids: ["a"], isDurable: () => isDurable })
+  await carts.register("a", "first")
+  await carts.add("a", 1)
+  isDurable = false
+  await carts.restart()
+  await carts.register("a", "second")
+  carts.loseStore("a")
+  assert.strictEqual(await carts.unregister("a"), "ok")
+  await carts.heal()
+  assert.isTrue(isEmptyRow((await carts.stored()).row!))
 })
 
 it("A call doesn't share a look-up that has read the record before the name was registered", async () => {
