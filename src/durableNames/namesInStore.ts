@@ -73,8 +73,9 @@ export class NamesInStore implements Registry.StoredNames {
       const text = `This node runs no process of "${sworm}": it keeps the names in another store than "${first.id}". ` +
         "Give all nodes that host a sworm the same store, and start this one again"
       this.#core.reports.warn(text, `store of ${sworm}`)
+      // `unhost` comes first: on a strict backend, the write calls this method again at once
+      this.unhost(sworm)
       sections.write(swormKey(sworm), undefined)
-      this.#durable.unhost(sworm)
       fork(this.#giveAway(sworm))
     }
   }
