@@ -57,7 +57,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
     ...within("simulation/", "bank/safeSeeds", "load/simulate"),
     ...within("", "sql/lockedWrites"),
     ...within("workflow/", "costs", "generated/seeds", "operating"),
-    ...within("setup/", "clocks", "durable", "knownOptions"),
+    ...within("setup/", "clocks", "durable", "knownOptions", "values"),
     ...within("", "simulation/bank/transferSeeds", "simulation/hashes", "simulation/tally", "workflow/faults")
   ],
   always: [

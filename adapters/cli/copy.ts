@@ -7,6 +7,7 @@ import { type CopyProgress, copyStore } from "../sql/copy/copy.ts"
 import { faint, good } from "./output.ts"
 import { databaseAt, isAddress, isAmbiguous, withoutPassword } from "./postgres.ts"
 import { Code, CommandError } from "./request.ts"
+import { pathIn } from "../sql/location.ts"
 
 const PROGRESS_EVERY_MS = 1000
 
@@ -31,7 +32,8 @@ interface CopyArguments {
 }
 
 const run = Effect.fnUntraced(function* ({ fromPrefix, places, prefix, schema }: CopyArguments) {
-  const [file, address = process.env["DATABASE_URL"], ...rest] = places
+  const [source, address = process.env["DATABASE_URL"]?.trim(), ...rest] = places
+  const file = source && pathIn(source)
   // no message repeats an argument that may be an address
   if (file === undefined || /:\/\/|password=/.test(file) || !isAddress(address) || rest.length > 0) {
     return yield* new CommandError({ code: Code.usage, message: USAGE })
@@ -64,9 +66,9 @@ export const copy = Command.make("copy", {
   ),
   prefix: prefixFlag("prefix", "The prefix of the tables in PostgreSQL, as for Sql.layer"),
   schema: Flag.String("schema").pipe(
-    Flag.withDescription("The schema of the tables in PostgreSQL, as for Sql.layer"),
+    Flag.withDescription("The schema of the tables in PostgreSQL; default: SWORM_SCHEMA, or the search_path"),
     Flag.optional,
-    Flag.map(Option.getOrUndefined)
+    Flag.map(Option.getOrElse(() => process.env["SWORM_SCHEMA"]?.trim() || undefined))
   ),
   fromPrefix: prefixFlag("from-prefix", "The prefix of the tables in the file")
 }, run).pipe(

@@ -83,6 +83,11 @@ export class EnvFiles {
     return value === undefined || name in this.inherited ? value : expand(value, variables)
   }
 
+  /** Whether a variable has a value for a node, or will have one if the program loads one of the usual files itself. */
+  isSet(name: string): boolean {
+    return Boolean(this.current(name)) || usualFiles().some((file) => read(file)[name])
+  }
+
   #read(): Variables {
     return Object.assign({}, ...this.#loaded.map(read))
   }

@@ -9,6 +9,7 @@ import { askReady, awaitReady } from "./readiness.ts"
 import { startWatchdog } from "./watchdog.ts"
 import { parsePort, WebPorts } from "./webPorts.ts"
 import { stdout } from "./writing.ts"
+import { isAddress } from "./postgres.ts"
 
 export interface NodesOptions {
   readonly program: string
@@ -34,6 +35,8 @@ const MAX_DELAY_MS = 30_000
 
 /** The line that a node logs when it has joined its cluster or formed one. */
 const READY_LINE = / is ready: (it joined a cluster|the first node of a new cluster)/
+/** The line of a node that may yet be refused, although its port is open. */
+const WAITING_LINE = /This node waits to see whether/
 /** The runtimes' errors for a port that another program uses. */
 const PORT_IN_USE_LINE = /EADDRINUSE|AddrInUse|address already in use|port \d+ in use/i
 
@@ -46,6 +49,8 @@ export interface RunningNode {
   readonly failsStarts: Deferred.Deferred<void>
   /** When the node has logged that it is ready. */
   readyLoggedMs: number | undefined
+  /** Whether it has logged that it waits for nodes of another backend. */
+  hasWaited: boolean
   /** Whether it has logged that a port is in use. */
   hasPortConflict: boolean
   /** Whether the command waits for it to become ready. */
@@ -121,8 +126,7 @@ export class LocalNodes {
 
   /** Starts a process for the node at this position. */
   spawn(at: number): RunningNode {
-    const { args, nodes, program } = this.#options
-    const peers = new Set([...Array(nodes).keys(), ...this.#running.keys()])
+    const { args, program } = this.#options
     const child = spawn(process.execPath, [...this.#env.runtimeArgs, program, ...args], {
       stdio: ["ignore", "pipe", "pipe"],
       env: {
@@ -130,7 +134,7 @@ export class LocalNodes {
         ...this.#portVariable(at),
         SWORM_NUMBER: `${at + 1}`,
         SWORM_LISTEN: this.#listenOf(at),
-        SWORM_PEERS: Array.from(peers, (peer) => this.#listenOf(peer)).join(),
+        ...this.#peerVariables(),
         SWORM_SHOWN_AT: this.#shownAtOf(at)
       }
     })
@@ -141,6 +145,7 @@ export class LocalNodes {
       ended: Deferred.makeUnsafe<void>(),
       failsStarts: Deferred.makeUnsafe<void>(),
       readyLoggedMs: undefined,
+      hasWaited: false,
       hasPortConflict: false,
       isStarting: false,
       isLeaving: false
@@ -158,6 +163,7 @@ export class LocalNodes {
     for (const output of [child.stdout, child.stderr]) {
       createInterface({ input: output }).on("line", (line) => {
         if (READY_LINE.test(line)) node.readyLoggedMs ??= performance.now()
+        if (WAITING_LINE.test(line)) node.hasWaited = true
         if (FAILING_LINE.test(line)) Deferred.doneUnsafe(node.failsStarts, Effect.void)
         if (PORT_IN_USE_LINE.test(line)) node.hasPortConflict = true
         log(at, this.#webPorts.withPublicUrls(at, line))
@@ -189,9 +195,9 @@ export class LocalNodes {
 
   /** Waits until a node is ready; `false` if it ends before, or takes too long. */
   becomesReady(node: RunningNode, settle: Duration.Input = SETTLE): Effect.Effect<boolean> {
-    const addresses = { listen: this.#listenOf(node.at), shownAt: this.#shownAtOf(node.at) }
+    const addresses = { listen: this.#addressOf(node.at), shownAt: this.#shownAtOf(node.at) }
     return Effect.sync(() => void (node.isStarting = true)).pipe(
-      Effect.andThen(awaitReady(addresses, () => node.readyLoggedMs)),
+      Effect.andThen(awaitReady(addresses, () => node.readyLoggedMs, () => node.hasWaited)),
       Effect.andThen(Effect.sleep(settle)),
       Effect.andThen(Effect.map(askReady(addresses.shownAt), (isReady) => isReady !== false)),
       Effect.raceFirst(Effect.as(Deferred.await(node.failsStarts), false)),
@@ -234,8 +240,25 @@ export class LocalNodes {
     return first === undefined ? {} : { PORT: `${this.#webPorts.privatePort(at) ?? first + at}` }
   }
 
+  /** The user's `SWORM_PEERS` stays. `SWORM_DEFAULT_PEERS` tells `Setup.config` that the list is not the user's. */
+  #peerVariables(): Readonly<Record<string, string>> {
+    const positions = new Set([...Array(this.#options.nodes).keys(), ...this.#running.keys()])
+    const peers = Array.from(positions, (at) => this.#addressOf(at)).join()
+    const defaults = this.#env.isSet("SWORM_PEERS") ? {} : { SWORM_PEERS: peers, SWORM_DEFAULT_PEERS: peers }
+    return { SWORM_RUN_PEERS: peers, ...defaults }
+  }
+
+  /** Nodes listen on loopback, unless their variables are those of a cluster of several machines. */
   #listenOf(at: number): string {
-    return `127.0.0.1:${this.#options.port + at}`
+    const [listen, secret, database] = ["SWORM_LISTEN", "SWORM_SECRET", "DATABASE_URL"]
+      .map((name) => this.#env.current(name)?.trim())
+    const host = listen && secret && isAddress(database) ? listen.replace(/:\d+$/, "") : "127.0.0.1"
+    return `${host}:${this.#options.port + at}`
+  }
+
+  /** Where this machine reaches a node. */
+  #addressOf(at: number): string {
+    return this.#listenOf(at).replace(/^0\.0\.0\.0:/, "127.0.0.1:").replace("[::]", "[::1]")
   }
 
   #shownAtOf(at: number): string {

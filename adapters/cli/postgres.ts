@@ -49,7 +49,7 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
     }
   })
 
-export const isAddress = (text: string | undefined): text is string => /^postgres(ql)?:\/\//.test(text ?? "")
+export const isAddress = (text: string | undefined): text is string => /^postgres(ql)?:\/\//i.test(text ?? "")
 
 /** The part of an address between its scheme and its last `@`. */
 const userOf = (address: string): string => /^[^:]*:\/\/(.*)@/s.exec(address)?.[1] ?? ""

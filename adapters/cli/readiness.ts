@@ -29,7 +29,7 @@ export const askReady = (shownAt: string): Effect.Effect<boolean | undefined> =>
 
 const isOpen = (address: string): Effect.Effect<boolean> =>
   Effect.callback((resume) => {
-    const [host, port] = address.split(":")
+    const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address)!
     const socket = connect(Number(port), host)
     const end = (is: boolean) => (): void => {
       socket.destroy()
@@ -40,11 +40,12 @@ const isOpen = (address: string): Effect.Effect<boolean> =>
 
 /**
  * Completes when the node is ready; the caller sets the timeout. `loggedMs` returns when the node has logged that it is
- * ready, which counts for a program without `Observe.layer`.
+ * ready, which counts for a program without `Observe.layer`. With `mustLog`, an open port is not enough.
  */
 export const awaitReady = (
   { listen, shownAt }: Addresses,
-  loggedMs: () => number | undefined = () => undefined
+  loggedMs: () => number | undefined = () => undefined,
+  mustLog: () => boolean = () => false
 ): Effect.Effect<void> =>
   Effect.suspend(() => {
     let openSinceMs: number | undefined
@@ -56,7 +57,7 @@ export const awaitReady = (
       }
       const nowMs = performance.now()
       openSinceMs ??= nowMs
-      return nowMs - openSinceMs >= SILENT_MS || nowMs - (loggedMs() ?? Infinity) >= LOGGED_MS
+      return (nowMs - openSinceMs >= SILENT_MS && !mustLog()) || nowMs - (loggedMs() ?? Infinity) >= LOGGED_MS
     })
     return Effect.asVoid(Effect.repeat(look, { schedule: Schedule.spaced(LOOK_EVERY), until: (isReady) => isReady }))
   })

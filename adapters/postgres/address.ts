@@ -75,9 +75,10 @@ const read = (text: string): PgAddress => {
   const ignored: Array<string> = []
   let mayBeSecret = false
   for (const [name, value] of pairs) {
-    if (isParameter(name)) given[name] = value
+    if (name === "sslmode") given.sslmode = modeOf(value)
+    else if (isParameter(name)) given[name] = value
     // JDBC's form, which libpq accepts
-    else if (name === "ssl" && value === "true") given.sslmode ??= "require"
+    else if (name === "ssl" && /^true$/i.test(value)) given.sslmode ??= "require"
     // the primary is always chosen
     else if (name !== "target_session_attrs" || !["any", "read-write", "primary"].includes(value)) {
       ignored.push(mayBeSecret ? "one that follows the password" : name)
@@ -93,6 +94,9 @@ const read = (text: string): PgAddress => {
   const parameters = Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== ""))
   return { hosts: hostsOf(host, port), sslmode, parameters, ignored }
 }
+
+/** `no-verify` is node-postgres's name for `require`. */
+const modeOf = (text: string): string => text.toLowerCase().replace(/^no-verify$/, "require")
 
 const isParameter = (name: string): name is PgParameter => (PARAMETERS as ReadonlyArray<string>).includes(name)
 const isSslMode = (mode: string): mode is SslMode => (SSL_MODES as ReadonlyArray<string>).includes(mode)

@@ -20,7 +20,7 @@ import type { ClientBackendOptions, PostgresBackendOptions, SqlClientOptions, St
 import { checkOf, openPassiveStore, openStore, requireUsable } from "./opening.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import { makeSqlClient } from "./sqlClient.ts"
-import { rightsOfFencedStore } from "./tables.ts"
+import { nameInMark, rightsOfFencedStore } from "./tables.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
@@ -112,5 +112,9 @@ const on = <R>(
 ): Layer.Layer<Services, InvalidInput | PostgresError, Exclude<R, Scope.Scope> | Node | Transport> =>
   Layer.unwrap(
     Effect.map(Effect.tap(openStore(connected, options), requireUsable), (opened) =>
-      Engine.layerOnStore(opened.store, opened.checked, { raiseLimit: "raise maxKeptBytes", check: checkOf(opened) }))
+      Engine.layerOnStore(opened.store, opened.checked, {
+        raiseLimit: "raise maxKeptBytes",
+        check: checkOf(opened),
+        nameInMark: nameInMark(opened.settings.tables)
+      }))
   )

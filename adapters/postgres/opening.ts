@@ -13,7 +13,11 @@ import { refuseUnusable } from "./preparing.ts"
 import { PostgresStore, type StoreSettings } from "./store.ts"
 import { rightsOfBackend, type StoreTables, tablesOf } from "./tables.ts"
 
-const rules: Rules<ClientBackendOptions> = { ...storeRules, requestTimeout: interval(), pollInterval: interval() }
+export const postgresRules: Rules<ClientBackendOptions> = {
+  ...storeRules,
+  requestTimeout: interval(),
+  pollInterval: interval()
+}
 
 export interface OpenedStore {
   readonly store: PostgresStore
@@ -30,7 +34,7 @@ export const openPassiveStore = <R>(
   rightsOf: (tables: StoreTables) => NeededRights
 ): Effect.Effect<OpenedStore, InvalidInput | PostgresError, R> =>
   Effect.gen(function* () {
-    const checked = yield* usable("Postgres.layer", options, rules)
+    const checked = yield* usable("Postgres.layer", options, postgresRules)
     const { schema = "public", tablePrefix = "sworm_" } = checked
     if (!/^[a-z_][a-z0-9_]{0,29}$/.test(tablePrefix)) {
       const detail = `"${tablePrefix}" can't begin the names of tables: use up to 30 of a-z, 0-9 and _`

@@ -74,6 +74,9 @@ export const tablesOf = (schema: string, prefix: string): StoreTables => {
   }
 }
 
+/** The backend's name in the mark of a snapshot store. Nodes with other tables are another cluster. */
+export const nameInMark = ({ place }: StoreTables): string => `PostgreSQL (${place}*)`
+
 export const rightsOfBackend = (tables: StoreTables): NeededRights => {
   const { changes, end, entries, leases, prune, read, renew, restore, revision, state, transact } = tables
   return {

@@ -1,8 +1,8 @@
 /** Refuses a second node without peers on one SQLite file in one program, as after a hot reload: both would run each name. */
 import { Effect, Layer } from "effect"
 import { realpathSync, statSync } from "node:fs"
-import { resolve } from "node:path"
 import { InvalidInput } from "../../src/SwormError.ts"
+import { shownFile } from "../sql/location.ts"
 
 const FILES = Symbol.for("sworm/setup/filesInUse")
 
@@ -15,7 +15,7 @@ const identityOf = (file: string): string => `${statSync(file).ino} ${realpathSy
 const inUse = (file: string): InvalidInput =>
   new InvalidInput({
     what: "option database of Setup",
-    detail: `this program already runs a node on "${resolve(file)}", and both would run the same names. ` +
+    detail: `this program already runs a node on "${shownFile(file)}", and both would run the same names. ` +
       "Use that node, or wait for its close() before you start the next. " +
       'After a hot reload, see "Reload in a development server" in docs/recipes.md'
   })

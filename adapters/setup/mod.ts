@@ -23,6 +23,7 @@
  * @module setup
  */
 export { layer, layerConfig, layerStore, type SetupError, type SetupServices } from "./layers.ts"
-export { config, type SetupOptions, type SetupStartOptions } from "./options.ts"
+export { config } from "./config.ts"
+export type { SetupOptions, SetupStartOptions } from "./options.ts"
 export type { PromisedProcess, PromisedSworm } from "./promised.ts"
 export { type SetupNode, start } from "./start.ts"

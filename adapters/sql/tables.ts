@@ -14,6 +14,9 @@ const VERSION = 1
 /** Added to `neededVersion` while `sworm copy` fills the tables, so that nodes of every release refuse them. */
 export const INCOMPLETE = 1_000_000
 
+/** A row of `about` in PostgreSQL, which stores of 0.1.3 and earlier lack: `Setup` puts the backend into the stores' schema. */
+export const ONE_SCHEMA = "oneSchema"
+
 export interface Tables {
   /** The quoted name of their schema in PostgreSQL; `undefined` for that of the `search_path`. */
   readonly schema: string | undefined
@@ -99,6 +102,7 @@ export const prepareTables = (database: Database, tables: Tables): Effect.Effect
       ...creation(tables, dialect).map(plain),
       insert("version", String(VERSION)),
       insert("neededVersion", String(VERSION)),
+      ...dialect === "pg" ? [insert(ONE_SCHEMA, "true")] : [],
       insert("id", crypto.randomUUID())
     ])
     // fails if another node was first

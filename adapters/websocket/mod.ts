@@ -10,7 +10,7 @@ import * as Discovery from "../../src/Discovery.ts"
 import * as Node from "../../src/Node.ts"
 import { type InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { Transport } from "../../src/Transport.ts"
-import { variable } from "../../src/util/environment.ts"
+import { peersOfEnvironment, variable } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
 import { always, atLeast, type Rules, timer, unlessNaN, usable } from "../../src/util/numericOptions.ts"
 import * as Relaying from "../../src/transport/relaying.ts"
@@ -154,7 +154,7 @@ const make = Effect.fnUntraced(function* (
   )
   yield* Effect.addFinalizer(() => sockets.close)
   const transport = yield* Relaying.make(node.id, sockets)
-  const { discovery = Discovery.seeds(variable("SWORM_PEERS")?.split(",") ?? []) } = options
+  const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {
     cluster: node.cluster,
     address: own === undefined ? "" : formatAddress(own),

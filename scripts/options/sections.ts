@@ -12,6 +12,7 @@ export const sections = (): ReadonlyArray<string> => [
   "## Setup",
   "[`Setup.layer` and `Setup.start`](./setup.md) take these; `signals` is for `start` only.",
   tableOf("adapters/setup/options.ts", ["SetupOptions", "SetupStartOptions"]),
+  "They also take [the options of their layers](./setup.md#the-layers-that-it-stands-for), such as `cluster`, `labels` and `expect`.",
 
   "## Process.make",
   "`Process.make(name, options)` declares a [process type](./processes.md).",

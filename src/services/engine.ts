@@ -38,6 +38,7 @@ import { ComparesSettings } from "../process/settings.ts"
 import { makeRegistration } from "../registration/parts.ts"
 import { StoredSends } from "../sends/storedSends.ts"
 import { makeSnapshots } from "../snapshots/parts.ts"
+import { MarksAtStart, OwnBackend, requireOneBackend } from "../snapshots/oneBackend.ts"
 import { SnapshotStore } from "../SnapshotStore.ts"
 import { makeSupervision } from "../supervision/parts.ts"
 import { Transport } from "../Transport.ts"
@@ -47,6 +48,7 @@ import { listenersOf, onClusterChange, type RoomParts } from "./listeners.ts"
 import { Readiness } from "./readiness.ts"
 import { IsOneProgram, IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
 import { watchMistakes } from "../util/mistakes.ts"
+import { isInRealTime } from "../util/scheduler.ts"
 import { Committer } from "../commit/committer.ts"
 import { Erasure } from "../commit/erasure.ts"
 import type { EraseRow } from "../durableNames/dueNames.ts"
@@ -81,11 +83,15 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const { maxFrameBytes } = yield* Transport
   const nameStore = Option.getOrUndefined(yield* Effect.serviceOption(NameStore))
   const snapshotStore = Option.getOrUndefined(yield* Effect.serviceOption(SnapshotStore))
+  // other programs renew their marks in real time, for which a node on a clock of its own can't wait
+  const isGuarded = snapshotStore !== undefined && isInRealTime(yield* Effect.context<never>())
+  if (isGuarded) yield* Effect.orDie(requireOneBackend(snapshotStore))
 
   const { backend, connect, core } = yield* makeCore(given, makeBackend)
   const snapshots = makeSnapshots(core, snapshotStore)
   const durable = makeDurable(core, nameStore, snapshots)
   const { rows } = snapshots
+  if (isGuarded) rows?.requests.use.markAs((yield* OwnBackend).name, yield* MarksAtStart)
   const erasure = rows && new Erasure(core, rows, durable)
   const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.outlive, rows?.requests.use.end]
   yield* Effect.addFinalizer(() => Effect.forEach(lastWrites, (write) => write ?? Effect.void))

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Effect, Layer, type Scope } from "effect"
+import { Context, Effect, Layer, type Scope } from "effect"
 import type { Backend, EngineEvents } from "../backend/backend.ts"
 import { warnOfGossipOptions } from "../backend/foreignOptions.ts"
 import { type EngineOptions, engineRules, type ResolvedOptions } from "../backend/options.ts"
@@ -13,6 +13,7 @@ import { ownChannels } from "../strict/channels.ts"
 import { resolveStoreOptions, type StoreOptions, storeRules } from "../strict/options.ts"
 import type { SharedStore } from "../strict/sharedStore.ts"
 import { makeStoreBackend, type StoreHints } from "../strict/storeBackend.ts"
+import { Layout } from "../strict/layout.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
@@ -22,10 +23,11 @@ import { announced } from "./announcing.ts"
 import { makeEngine } from "./engine.ts"
 import { makeServices, type Services } from "./services.ts"
 import { forVisitors } from "./visiting.ts"
+import { GOSSIP, OwnBackend } from "../snapshots/oneBackend.ts"
 
 /**
  * Creates an engine and its services. Closing the scope leaves the cluster. Dies with `InvalidInput` if an option would
- * lose states.
+ * lose states, or if nodes of another backend use the snapshot store.
  */
 export const layer = <E, R>(
   makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>,
@@ -59,8 +61,20 @@ export const layerOnStore = (
           `maxKeptBytes (${resolved.maxKeptBytes}) can. Raise that, too`
       )
     }
+    const own = leasedIn(store, new Layout(resolved.prefix), hints.nameInMark ?? store.name)
     return Layer.provide(
       layer(makeStoreBackend(store, resolved, hints), options),
-      Layer.succeed(Transport)(ownChannels(transport))
+      Layer.succeedContext(Context.add(Context.make(Transport, ownChannels(transport)), OwnBackend, own))
     )
   }))
+
+const MEMBERS_MAX = 10_000
+
+const leasedIn = (store: SharedStore, layout: Layout, name: string): OwnBackend => ({
+  name,
+  backendOf: (node) =>
+    Effect.map(
+      store.range(layout.members, { limit: MEMBERS_MAX }),
+      ({ kvs }) => kvs.some(({ key }) => layout.isMemberKey(key, node)) ? name : GOSSIP
+    )
+})

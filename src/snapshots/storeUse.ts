@@ -8,23 +8,12 @@ import type { Core } from "../node/core.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"
 import { info } from "../util/log.ts"
 import { isTestClock } from "../util/clocks.ts"
+import { twoBackends } from "./oneBackend.ts"
+import { ageOfMark, encodeMark, EXPIRY_MS, MARK_KEY, MARK_TIMEOUT_MS, readMark, RENEW_MS } from "./storeMark.ts"
 
-/** A key that no sworm and name can have. */
-const KEY = ["", "used by cluster"] as const
-const TIMEOUT_MS = 2000
-const RENEW_MS = 5000
 const TEST_RENEWALS = 120
-/** Expiry of the mark after a crash of the whole cluster. */
-const EXPIRY_MS = 20_000
 /** How often a cluster that is kept out checks the mark, at most. */
 const LOOK_MS = 1000
-
-interface Mark {
-  readonly cluster: string
-  readonly node: string
-  /** Time of writing, in ms since 1970. */
-  readonly atMs: number
-}
 
 export class StoreUse {
   readonly #core: Core
@@ -36,10 +25,17 @@ export class StoreUse {
   /** Set with the first use: from then on the mark is checked and renewed. */
   #isRenewed = false
   #refusal: string | undefined
+  #backend: string | undefined
 
   constructor(core: Core, store: SnapshotStore) {
     this.#core = core
     this.#store = store
+  }
+
+  /** Names this node's backend in the mark. `isNow`: renews the mark without waiting for the first use. */
+  markAs(backend: string, isNow: boolean): void {
+    this.#backend = backend
+    if (isNow) this.#core.parts.fork(this.refusal)
   }
 
   /** Returns why this cluster must not use the store, if so. Called before each use. */
@@ -74,33 +70,31 @@ export class StoreUse {
   }
 
   get #claim(): Effect.Effect<void, unknown> {
-    // a damaged mark is written anew
-    const read = Effect.catch(
-      this.#store.get(...KEY),
-      (error) => error.isDamaged === true ? Effect.undefined : Effect.fail(error)
-    )
-    return Effect.flatMap(read, (bytes) => {
+    return Effect.flatMap(readMark(this.#store), (mark) => {
       const { node, wallMs } = this.#core.parts
-      const mark = bytes === undefined ? undefined : decode(bytes)
       const nowMs = wallMs()
-      const ageMs = mark === undefined ? Infinity : Math.abs(nowMs - mark.atMs)
+      const ageMs = ageOfMark(mark, nowMs)
       if (mark !== undefined && mark.cluster !== node.cluster && ageMs < EXPIRY_MS) {
-        return Effect.sync(() => this.#refuse(mark))
+        return Effect.sync(() => this.#refuse(mark.cluster, mark.node))
       }
       const wasRefused = this.#refusal !== undefined
       this.#refusal = undefined
       this.#isOurs = true
+      const backend = this.#backend
+      if (ageMs < 2 * RENEW_MS && backend !== undefined && mark?.backend !== undefined && mark.backend !== backend) {
+        this.#core.reports.warn(twoBackends(backend, mark.backend, mark.node), "two backends")
+      }
       // one node renews the mark for the whole cluster
-      if (mark?.cluster === node.cluster && ageMs < RENEW_MS) return Effect.void
-      const own: Mark = { cluster: node.cluster, node: node.id, atMs: nowMs }
-      const written = this.#store.put(...KEY, new TextEncoder().encode(JSON.stringify(own)))
+      if (ageMs < RENEW_MS && mark?.backend === backend) return Effect.void
+      const own = encodeMark({ cluster: node.cluster, node: node.id, atMs: nowMs, backend })
+      const written = this.#store.put(...MARK_KEY, own)
       return wasRefused
         ? Effect.andThen(written, info("The snapshot store is free: this cluster uses it now"))
         : written
     })
   }
 
-  #refuse({ cluster, node }: Mark): void {
+  #refuse(cluster: string, node: string): void {
     const own = this.#core.parts.node.cluster
     const refusal =
       `the snapshot store is in use by another cluster, "${cluster}" (node "${node}"). Give "${own}" a store of its ` +
@@ -130,22 +124,11 @@ export class StoreUse {
       const { members, node } = this.#core.parts
       const isLast = !members.view().present.some(({ id, status }) => id !== node.id && status === "alive")
       if (!this.#isOurs || !isLast || this.#refusal !== undefined) return Effect.void
-      return quietly(() => this.#store.remove(...KEY))
+      return quietly(() => this.#store.remove(...MARK_KEY))
     })
   }
 }
 
 /** Runs a store operation with a timeout, and ignores its errors. */
 const quietly = (ask: () => Effect.Effect<void, unknown>): Effect.Effect<void> =>
-  Effect.catchCause(Effect.timeout(Effect.suspend(ask), TIMEOUT_MS), () => Effect.void)
-
-const decode = (bytes: Uint8Array): Mark | undefined => {
-  try {
-    const { atMs, cluster, node } = JSON.parse(new TextDecoder().decode(bytes)) as Partial<Mark>
-    return typeof atMs === "number" && typeof cluster === "string" && typeof node === "string"
-      ? { atMs, cluster, node }
-      : undefined
-  } catch {
-    return undefined
-  }
-}
+  Effect.catchCause(Effect.timeout(Effect.suspend(ask), MARK_TIMEOUT_MS), () => Effect.void)

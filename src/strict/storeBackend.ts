@@ -56,6 +56,8 @@ export interface StoreHints {
   readonly raiseLimit?: string | undefined
   /** Runs when this node has joined, to check the configuration of the store. */
   readonly check?: Effect.Effect<void> | undefined
+  /** Tells this backend from others in the mark of a snapshot store; the same on all nodes. Default: the store's name. */
+  readonly nameInMark?: string | undefined
 }
 
 export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions, hints: StoreHints) =>

@@ -15,10 +15,15 @@ export interface Ran {
 const runtime = findRuntime(currentRuntimeName)!
 
 /** Runs the command until it ends, or until it has printed something. */
-export const sworm = (address: string, args: ReadonlyArray<string>, until?: RegExp): Effect.Effect<Ran> =>
+export const sworm = (
+  address: string,
+  args: ReadonlyArray<string>,
+  until?: RegExp,
+  env: Readonly<Record<string, string>> = {}
+): Effect.Effect<Ran> =>
   Effect.callback<Ran>((resume) => {
     const child = spawn(runtime.command, runtime.argsFor(join(root, "adapters/cli/main.ts"), args), {
-      env: { ...process.env, SWORM_URL: `http://${address}`, SWORM_TOKEN: "t", NO_COLOR: "1" }
+      env: { ...process.env, SWORM_URL: `http://${address}`, SWORM_TOKEN: "t", NO_COLOR: "1", ...env }
     })
     let [out, err] = ["", ""]
     child.stdout.on("data", (data) => {

@@ -174,3 +174,6 @@ export const startServer = (options: ServerOptions = {}): Effect.Effect<Server, 
       resume: signal("SIGCONT")
     }
   })
+
+export const withSearchPath = (url: string, path: string): string =>
+  `${url}?options=${encodeURIComponent(`-c search_path=${path}`)}`

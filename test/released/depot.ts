@@ -81,7 +81,7 @@ const CounterLayer = Depot.toLayer(Counter, {
 const App = Depot.layer.pipe(
   Layer.provide([BoxLayer, CounterLayer]),
   Layer.provideMerge(
-    Setup.layer({ id, database: place, listen: "127.0.0.1:0", peers: setup === "sqlite" ? seeds : undefined })
+    Setup.layer({ id, database: place, listen: "127.0.0.1:0", peers: setup === "postgres" ? undefined : seeds })
   ),
   Layer.provideMerge(Quiet)
 )

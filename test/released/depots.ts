@@ -15,16 +15,18 @@ export type DepotSetup = "sqlite" | "postgres"
 const sources = sourcesOf("depot.ts", "commands.ts")
 
 /** Creates an empty database, and returns a function that starts a node on it. */
-export const makeDepots = Effect.fnUntraced(function* (setup: DepotSetup) {
-  const database = yield* makeDatabase(setup)
-  return Effect.fnUntraced(function* (version: Version, id: string, beside: ReadonlyArray<Depot> = []) {
+export const makeDepots = (setup: DepotSetup) =>
+  Effect.map(makeDatabase(setup), ({ place }) => depotsOn({ setup, place }))
+
+/** The same for a database that exists. `"gossip"` has its stores in PostgreSQL. */
+export const depotsOn = (database: { readonly setup: DepotSetup | "gossip"; readonly place: string }) =>
+  Effect.fnUntraced(function* (version: Version, id: string, beside: ReadonlyArray<Depot> = []) {
     const folder = version === "today" ? unpack(sources).today : unpack(sources, version).released
     const options = { id, join: beside.map((other) => other.address()), ...database }
     const node = yield* start(same, options, { program: join(folder, "depot.ts") })
     yield* seeEachOther([node, ...beside as unknown as ReadonlyArray<TestNode>])
     return node as unknown as Depot
   })
-})
 
 /** The contents of an intact box. */
 export const boxOf = (life: number, ...values: ReadonlyArray<number>): Contents => ({

@@ -59,7 +59,7 @@ it.live("shows no password when the server is away, or its address is wrong", ()
 const account = `ada:${PASSWORD}@127.0.0.1/shop`
 it.each<unknown>([
   ...[undefined, null, "", " ", "undefined", 5, { password: PASSWORD }, Redacted.make("")],
-  ...[":memory", "sqlite://app.db", "file:app.db", "~/app.db", "$DATABASE_URL", `host=127.0.0.1 password=${PASSWORD}`],
+  ...[":memory", "sqlite:///app.db", "<url>", "~/app.db", "$DATABASE_URL", `host=127.0.0.1 password=${PASSWORD}`],
   ...["", "mysql://", "postgres:/", "postgres//", '"postgres://', "jdbc:postgresql://"].map((start) => start + account)
 ])("refuses the database %j", async (database) => {
   const error = await Setup.start(Live, { database } as never).then((node) => node.close(), (error) => error)

@@ -7,9 +7,7 @@ import type { Answer, Call, History, Injected } from "./history.ts"
 import type { Plan, Request, Setup } from "./plan.ts"
 import { programOf, type Services, type Witness } from "./program.ts"
 import { type Perform, performerOf } from "./requests.ts"
-
-/** The timings of `Setup`, from `adapters/setup/layers.ts`. */
-const TIMINGS = { preset: "wan", leaseTtl: 10_000, silenceTimeout: 12_000, callTimeout: 20_000 } as const
+import { TIMINGS } from "../../../adapters/setup/timings.ts"
 
 const backendOf = (
   { backend, callMs: callTimeout = TIMINGS.callTimeout }: Setup,

@@ -1,0 +1,126 @@
+/** Puts the public layers together, in the order that they need. `docs/setup.md` prints them. */
+import { Effect, Layer } from "effect"
+import type { SqlClient } from "effect/sql"
+import { MarksAtStart, OwnBackend } from "../../src/snapshots/oneBackend.ts"
+import * as SnapshotStore from "../../src/SnapshotStore.ts"
+import { ttlSeconds } from "../../src/strict/options.ts"
+import { InvalidInput, type SnapshotStoreError, type TransportError } from "../../src/SwormError.ts"
+import { variable } from "../../src/util/environment.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { knownOf } from "../../src/util/optionMistakes.ts"
+import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
+import * as Etcd from "../etcd/mod.ts"
+import * as Gossip from "../gossip/mod.ts"
+import * as Memory from "../memory/mod.ts"
+import * as Postgres from "../postgres/mod.ts"
+import * as Sql from "../sql/mod.ts"
+import * as WebSocketTransport from "../websocket/mod.ts"
+import type { Choice } from "./choice.ts"
+import type { SetupOptions } from "./options.ts"
+import { discoveryOf, isTexts } from "./peers.ts"
+import { gossipBeside, schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
+import { timeoutsFor, TIMINGS } from "./timings.ts"
+import { layerLoneNode } from "./loneNode.ts"
+
+/** The services of a node: those of its backend, and its identity. */
+export type SetupServices = Memory.Services
+
+export type SetupError = InvalidInput | SnapshotStoreError | TransportError | Postgres.PostgresError
+
+type NodeLayer<R = never> = Layer.Layer<SetupServices, SetupError, R>
+
+const defaultsOf = ({ backend }: Choice, { leaseTtl = TIMINGS.leaseTtl }: SetupOptions): Partial<SetupOptions> => {
+  const { callTimeout, preset, silenceTimeout } = TIMINGS
+  if (backend === "alone") return { callTimeout, formDelay: 0, redialInterval: "1 day" }
+  if (backend === "gossip") return { callTimeout, preset, silenceTimeout }
+  return {
+    ...timeoutsFor(1000 * ttlSeconds({ leaseTtl })),
+    leaseTtl,
+    listen: variable("SWORM_LISTEN") ?? "127.0.0.1:0"
+  }
+}
+
+const withDefaults = (choice: Choice, options: SetupOptions): SetupOptions => ({
+  ...options,
+  ...Object.fromEntries(
+    Object.entries(defaultsOf(choice, options)).map((
+      [name, value]
+    ) => [name, options[name as keyof SetupOptions] ?? value])
+  )
+})
+
+const transportOf = (options: SetupOptions, discovery?: WebSocketTransport.WebSocketOptions["discovery"]) =>
+  WebSocketTransport.layer({ ...knownOf(Known.webSockets, options), discovery })
+
+const alone = (options: SetupOptions, localMessages: "checked" | "encoded"): NodeLayer =>
+  Memory.layerNode({ ...knownOf(Known.memory, options), expect: undefined, localMessages }).pipe(
+    Layer.provide(VirtualNetwork.layer())
+  )
+
+const onGossip = (options: SetupOptions): NodeLayer =>
+  Layer.provideMerge(Gossip.layer(knownOf(Known.backend, options)), transportOf(options, discoveryOf(options)))
+
+const onEtcd = (options: SetupOptions): NodeLayer => {
+  const { etcd = [], requestTimeout } = options
+  const client = isTexts(etcd) ? { endpoints: etcd } : etcd
+  const backend: Etcd.BackendOptions = knownOf(Known.backend, options)
+  return Etcd.layer({ ...backend, requestTimeout, ...client, sleepingNames: true }).pipe(
+    Layer.catchTag(
+      "EtcdError",
+      ({ message }) => refused(new InvalidInput({ what: "option etcd of Setup", detail: message }))
+    ),
+    Layer.provideMerge(transportOf(options))
+  )
+}
+
+const refused = (error: InvalidInput): NodeLayer => Layer.effectContext(Effect.fail(error))
+
+/** Any backend, for stores in PostgreSQL. */
+const besidePostgres = ({ backend }: Choice, options: SetupOptions): NodeLayer<SqlClient.SqlClient> =>
+  Layer.unwrap(Effect.gen(function* () {
+    const database = yield* storesDatabase
+    const ofStores = options.schema ?? (yield* schemaOfStores(database))
+    if (backend === "etcd") return onEtcd(options)
+    if (backend === "gossip") {
+      const own = gossipBeside(database, options.schema ?? "public", options.cluster ?? "default")
+      return Layer.provide(onGossip(options), Layer.succeed(OwnBackend)(own))
+    }
+    const schema = options.schema ?? (yield* schemaOfBackend(database, ofStores))
+    const strict = Postgres.layerClient({ ...knownOf(Known.postgresOnClient, options), schema, sleepingNames: true })
+    return Layer.provideMerge(strict, transportOf(options))
+  }))
+
+const besideSqlite = ({ backend }: Choice, options: SetupOptions, file: string): NodeLayer => {
+  if (backend === "alone") return Layer.provide(alone(options, "checked"), layerLoneNode(file))
+  return backend === "etcd" ? onEtcd(options) : onGossip(options)
+}
+
+/** Marks the store at once. The engine dies when it refuses to start, since `Gossip.layer` has no errors; the setup fails. */
+const guarded = <R>(node: NodeLayer<R>): NodeLayer<R> =>
+  Layer.effectContext(
+    Layer.build(Layer.fresh(Layer.provide(node, Layer.succeed(MarksAtStart)(true)))).pipe(
+      Effect.catchDefect((defect) => defect instanceof InvalidInput ? Effect.fail(defect) : Effect.die(defect))
+    )
+  )
+
+export const backendOf = (
+  choice: Choice,
+  given: SetupOptions
+): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> => {
+  const { database } = choice
+  const options = withDefaults(choice, given)
+  switch (database._tag) {
+    case "Memory":
+      return Layer.provideMerge(alone(options, "encoded"), SnapshotStore.layerFencedMemory)
+    case "Sqlite":
+      return Layer.provideMerge(
+        guarded(besideSqlite(choice, options, database.file)),
+        Sql.layerSqlite({ file: database.file })
+      )
+    case "Postgres":
+      return guarded(besidePostgres(choice, options)).pipe(
+        Layer.provideMerge(Sql.layer({ schema: options.schema })),
+        Layer.provide(Postgres.layerSqlClient({ url: database.url, ssl: options.ssl }))
+      )
+  }
+}

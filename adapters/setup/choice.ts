@@ -1,0 +1,76 @@
+/** Checks the options of the setup, and chooses the database and the backend. */
+import { Redacted } from "effect"
+import { InvalidInput } from "../../src/SwormError.ts"
+import { peersOfEnvironment } from "../../src/util/environment.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { refusalOf } from "../../src/util/mistakes.ts"
+import { check } from "../../src/util/numericOptions.ts"
+import { mistakesIn } from "../../src/util/optionMistakes.ts"
+import { gossipRules } from "../gossip/Options.ts"
+import { postgresRules } from "../postgres/opening.ts"
+import { type DatabaseLocation, locationOf } from "../sql/location.ts"
+import { isLoopback, parseAddress } from "../websocket/address.ts"
+import type { SetupOptions } from "./options.ts"
+import { arePeers, isTexts } from "./peers.ts"
+
+export interface Choice {
+  readonly database: DatabaseLocation
+  readonly backend: "alone" | "gossip" | "postgres" | "etcd"
+}
+
+const invalid = (option: string, detail: string): InvalidInput =>
+  new InvalidInput({ what: `option ${option} of Setup`, detail })
+
+const FORMS =
+  'Give a file like "app.db", an address like "postgres://user:password@host/database", or ":memory:" in tests'
+
+export const databaseOf = (given: unknown): DatabaseLocation | InvalidInput => {
+  const value = Redacted.isRedacted(given) ? Redacted.value(given) : given ?? ""
+  if (typeof value !== "string") return invalid("database", `it is not a text. ${FORMS}`)
+  const location = locationOf(value)
+  return location._tag === "Fault" ? invalid("database", `${location.detail} ${FORMS}`) : location
+}
+
+export const isOnThisMachine = (text: string): boolean => {
+  const address = parseAddress(text.trim())
+  // the transport reports an address that it can't read
+  return address instanceof Error || isLoopback(address.host)
+}
+
+/** The backends' rules, with an error where their layers only warn. */
+const rules = Object.fromEntries(
+  Object.entries({ ...gossipRules, ...postgresRules }).map(([name, rule]) => [name, { ...rule, refuses: () => true }])
+)
+
+const wrongForm = ({ etcd, peers }: SetupOptions): InvalidInput | undefined => {
+  if (peers !== undefined && !arePeers(peers)) {
+    return invalid(
+      "peers",
+      'give a list, like ["127.0.0.1:4100", "127.0.0.1:4101"], a source, or several in Discover.from'
+    )
+  }
+  return etcd === undefined || isTexts(etcd) || isTexts(etcd?.endpoints)
+    ? undefined
+    : invalid("etcd", 'give a list of endpoints, like ["http://10.0.0.9:2379"]')
+}
+
+export const choose = (given: SetupOptions): Choice | InvalidInput => {
+  const options = { ...given }
+  const database = refusalOf(mistakesIn("Setup", Known.setup, given)) ?? check("Setup", options, rules).refused ??
+    wrongForm(options) ?? databaseOf(options.database)
+  if (database instanceof InvalidInput) return database
+  const { etcd, listen, peers = database._tag === "Sqlite" ? peersOfEnvironment() : undefined } = options
+  if ((etcd ?? peers) === undefined) return { database, backend: database._tag === "Postgres" ? "postgres" : "alone" }
+
+  const [option, backend] = etcd === undefined ? ["peers", "gossip"] as const : ["etcd", "etcd"] as const
+  if (database._tag === "Memory") {
+    return invalid(option, `nodes can't share ":memory:". Give them a file, or PostgreSQL`)
+  }
+  const far = [...isTexts(peers) ? peers : [], listen].find((one) => one !== undefined && !isOnThisMachine(one))
+  return database._tag === "Sqlite" && far !== undefined
+    ? invalid(
+      option,
+      `only nodes on this machine can share a file, and "${far}" is not on loopback. Use PostgreSQL for several machines`
+    )
+    : { database, backend }
+}

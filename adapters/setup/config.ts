@@ -1,0 +1,81 @@
+/** Reads the options of the setup from variables. */
+import { Config, Effect, type Redacted, Schema } from "effect"
+import { warnOfMistake } from "../../src/util/mistakes.ts"
+import { tlsFiles } from "../websocket/mod.ts"
+import type { SetupOptions } from "./options.ts"
+import * as Values from "./values.ts"
+
+const optional = <A>(config: Config.Config<A>): Config.Config<A | undefined> => Config.withDefault(config, undefined)
+
+/** A blank variable counts as missing. */
+const valueOf = <A>(name: string, { expected, read }: Values.ValueReader<A>): Config.Config<A | undefined> => {
+  const isReadable = Schema.makeFilter((text: string) => text === "" || read(text) !== undefined, { expected })
+  return Config.map(
+    optional(Config.schema(Schema.Trim.check(isReadable), name)),
+    (text) => text ? read(text) : undefined
+  )
+}
+
+const text = (name: string): Config.Config<string | undefined> => valueOf(name, Values.word)
+
+/** The list that `sworm run` gives to a node without peers is only a default, and must not choose gossip. */
+const peers = Config.map(
+  Config.all([optional(Config.String("SWORM_PEERS")), text("SWORM_DEFAULT_PEERS")]),
+  ([given, ofRun]) => given === undefined || given === ofRun ? undefined : Values.itemsOf(given)
+)
+
+/** All or none of these have to be set. */
+const TLS = ["SWORM_TLS_CERT", "SWORM_TLS_KEY", "SWORM_TLS_CA", "SWORM_TLS_NAME"]
+
+const tls = Config.flatMap(
+  Config.all(TLS.map(text)),
+  (given): Config.Config<SetupOptions["tls"]> =>
+    given.every((one) => one === undefined) ? Config.succeed(undefined) : Config.map(
+      Config.all(TLS.map((name) => Config.schema(Schema.Trim, name))),
+      ([cert, key, ca, name]) => tlsFiles({ cert: cert!, key: key!, ca: ca!, name: name! })
+    )
+)
+
+interface ObserveVariables {
+  readonly listen: string | undefined
+  readonly token: Redacted.Redacted | undefined
+  readonly states: boolean | undefined
+}
+
+/** Only `SWORM_SHOWN_AT` opens the port, and states are shown only with a token. */
+const observeOf = Effect.fnUntraced(function* ({ listen, states, token }: ObserveVariables) {
+  const missing = [...listen === undefined ? ["SWORM_SHOWN_AT"] : [], ...token === undefined ? ["SWORM_TOKEN"] : []]
+  const warnOf = (name: string) => warnOfMistake(`${name} has no effect without ${missing.join(" and ")}`)
+  if (states === true && missing.length > 0) yield* warnOf("SWORM_STATES")
+  if (token !== undefined && listen === undefined) yield* warnOf("SWORM_TOKEN")
+  return listen !== undefined && { listen, token, states: states && token !== undefined }
+})
+
+/** The options from the environment. */
+export const config: Config.Config<SetupOptions> = Config.all({
+  database: Config.Redacted("DATABASE_URL"),
+  peers,
+  etcd: valueOf("SWORM_ETCD", Values.list),
+  listen: text("SWORM_LISTEN"),
+  advertise: text("SWORM_ADVERTISE"),
+  secret: optional(Config.Redacted("SWORM_SECRET")),
+  tls,
+  observe: Config.mapEffect(
+    Config.all({
+      listen: text("SWORM_SHOWN_AT"),
+      token: optional(Config.Redacted("SWORM_TOKEN")),
+      states: valueOf("SWORM_STATES", Values.flag)
+    }),
+    observeOf
+  ),
+  id: text("SWORM_ID"),
+  cluster: text("SWORM_CLUSTER"),
+  labels: valueOf("SWORM_LABELS", Values.labels),
+  schema: text("SWORM_SCHEMA"),
+  expect: valueOf("SWORM_EXPECT", Values.nodeCount),
+  cordoned: valueOf("SWORM_CORDONED", Values.flag),
+  maxMemoryBytes: valueOf("SWORM_MAX_MEMORY_BYTES", Values.bytes),
+  callTimeout: valueOf("SWORM_CALL_TIMEOUT", Values.duration),
+  leaseTtl: valueOf("SWORM_LEASE_TTL", Values.duration),
+  shutdownTimeout: valueOf("SWORM_SHUTDOWN_TIMEOUT", Values.duration)
+})

@@ -1,0 +1,24 @@
+/** Turns each form of the option `peers` into the transport's `discovery`. */
+import { Effect, Predicate } from "effect"
+import * as Discovery from "../../src/Discovery.ts"
+import { variable } from "../../src/util/environment.ts"
+import { from } from "../discovery/combine.ts"
+import type { Source } from "../discovery/Source.ts"
+import type { WebSocketOptions } from "../websocket/mod.ts"
+import type { SetupOptions } from "./options.ts"
+
+export const isTexts = (value: unknown): value is ReadonlyArray<string> =>
+  Array.isArray(value) && value.every(Predicate.isString)
+
+export const arePeers = (value: unknown): boolean =>
+  isTexts(value) || Effect.isEffect(value) || ["look", "addresses"].some((key) => Predicate.hasProperty(value, key))
+
+const asDiscovery = (found: Source | Discovery.Discovery) => "addresses" in found ? Effect.succeed(found) : from(found)
+
+export const discoveryOf = ({ listen, peers }: SetupOptions): WebSocketOptions["discovery"] => {
+  if (peers === undefined) return undefined
+  if (!isTexts(peers)) return Effect.isEffect(peers) ? Effect.flatMap(peers, asDiscovery) : asDiscovery(peers)
+  // the nodes of one `sworm run` find each other even while the listed ones are away
+  const isOfRun = listen === undefined || listen === variable("SWORM_LISTEN")
+  return Discovery.seeds([...peers, ...isOfRun ? variable("SWORM_RUN_PEERS")?.split(",") ?? [] : []])
+}

@@ -1,0 +1,26 @@
+/** Finds the options that have no effect with the chosen database and backend. */
+import * as Known from "../../src/util/knownOptions.ts"
+import type { Choice } from "./choice.ts"
+import type { SetupOptions } from "./options.ts"
+
+const OF_TRANSPORT = Object.keys(Known.webSockets).filter((name) => !(name in Known.node))
+
+/** Options, whether they are unused, and why. Each backend warns by itself of the options of the other kind. */
+const groupsOf = ({ backend, database }: Choice): ReadonlyArray<readonly [ReadonlyArray<string>, boolean, string]> => [
+  [[...OF_TRANSPORT, "expect"], backend === "alone", "without peers or PostgreSQL, this node runs alone"],
+  [["schema", "ssl"], database._tag !== "Postgres", "the database is not PostgreSQL"],
+  [["notify", "pollInterval"], backend !== "postgres", "the backend is not PostgreSQL"],
+  [["requestTimeout"], backend === "alone" || backend === "gossip", "the backend is neither PostgreSQL nor etcd"],
+  [["peers"], backend === "etcd", "nodes find each other in etcd"]
+]
+
+/** Returns a warning for each. */
+export const unusedOptions = (choice: Choice, options: SetupOptions): ReadonlyArray<string> => [
+  ...groupsOf(choice).flatMap(([names, isUnused, why]) =>
+    names.filter((name) => isUnused && options[name as keyof SetupOptions] !== undefined)
+      .map((name) => `Option ${name} of Setup has no effect: ${why}. Leave it out`)
+  ),
+  ..."hasParameters" in choice.database
+    ? ['The part after "?" in the URL of a SQLite file has no effect. Leave it out']
+    : []
+]

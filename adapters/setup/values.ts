@@ -1,0 +1,63 @@
+/** Reads the values of variables as people write them. Each reader gets a trimmed text, and returns `undefined` for a wrong one. */
+import { Duration, Option } from "effect"
+
+export interface ValueReader<A> {
+  /** What to write, for the error. */
+  readonly expected: string
+  readonly read: (text: string) => A | undefined
+}
+
+export const flag: ValueReader<boolean> = {
+  expected: "true or false",
+  read: (text) => /^(true|yes|on|y|1)$/i.test(text) ? true : /^(false|no|off|n|0)$/i.test(text) ? false : undefined
+}
+
+const TIME_UNITS: ReadonlyArray<readonly [RegExp, number]> = [
+  [/^(ms|msecs?|millis?|milliseconds?)$/, 1],
+  [/^(s|secs?|seconds?)$/, 1000],
+  [/^(m|mins?|minutes?)$/, 60_000],
+  [/^(h|hrs?|hours?)$/, 3_600_000],
+  [/^(d|days?)$/, 86_400_000]
+]
+const TIME_PART = /(\d+(?:\.\d+)?)\s*([a-z]+)\s*/gi
+
+const msOf = ([, amount, unit]: RegExpMatchArray): number =>
+  Number(amount) * (TIME_UNITS.find(([names]) => names.test(unit!.toLowerCase()))?.[1] ?? NaN)
+
+/** A number without a unit is wrong: it means seconds to Kubernetes, and milliseconds to JavaScript. */
+export const duration: ValueReader<Duration.Duration> = {
+  expected: 'a time with its unit, like "30s", "1m30s" or "500 millis"',
+  read: (text) => {
+    const ms = Array.from(text.matchAll(TIME_PART), msOf).reduce((sum, part) => sum + part, 0)
+    const isRead = text.replace(TIME_PART, "") === "" && !Number.isNaN(ms)
+    return isRead ? Duration.millis(ms) : Option.getOrUndefined(Duration.fromInput(text as Duration.Input))
+  }
+}
+
+export const bytes: ValueReader<number> = {
+  expected: 'a number of bytes, or a size like "512Mi" or "2GB"',
+  read: (text) => {
+    const [, amount, prefix = " ", binary] =
+      /^(\d+(?:\.\d+)?(?:e\+?\d+)?)\s*(?:([kmgt])(i)?)?b?$/.exec(text.toLowerCase()) ?? []
+    return amount === undefined ? undefined : Number(amount) * (binary ? 1024 : 1000) ** " kmgt".indexOf(prefix)
+  }
+}
+
+export const nodeCount: ValueReader<number | "existing"> = {
+  expected: 'a number of nodes, or "existing"',
+  read: (text) => /^\d+$/.test(text) ? Number(text) : /^existing$/i.test(text) ? "existing" : undefined
+}
+
+export const itemsOf = (text: string): ReadonlyArray<string> => text.split(/[\s,;]+/).filter((item) => item !== "")
+
+export const list: ValueReader<ReadonlyArray<string>> = { expected: "a list with commas", read: itemsOf }
+
+export const word: ValueReader<string> = { expected: "a text", read: (text) => text }
+
+export const labels: ValueReader<Readonly<Record<string, string>>> = {
+  expected: 'labels like "zone=a,disk=ssd"',
+  read: (text) => {
+    const pairs = itemsOf(text.replace(/\s*=\s*/g, "=")).map((pair) => pair.split("="))
+    return pairs.every((pair) => pair.length === 2 && pair[0] !== "") ? Object.fromEntries(pairs) : undefined
+  }
+}
