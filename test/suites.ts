@@ -67,6 +67,7 @@ const paths: Readonly<Record<Suite, ReadonlyArray<string>>> = {
       "repository/docs",
       "repository/bench",
       "repository/deploy",
+      "examples/deploy",
       "sql/sqlite",
       "sql/locks",
       "web/middleware"

@@ -23,6 +23,8 @@ export const Conversation = Process.make("Conversation", {
   args: { tenant: Schema.String, customer: State.fields.customer },
   state: State,
   versions,
+  // a type with a `run` sleeps only if it sets this
+  idleTimeout: "1 minute",
   protocol: [
     // returns the message's number; a repeated id posts nothing
     Rpc.make("Post", {

@@ -17,7 +17,7 @@ const folders = (): ReadonlyArray<string> => [
 /** PostgreSQL refuses to run as root. */
 const identity = (): { readonly uid?: number; readonly gid?: number } => {
   if (process.getuid?.() !== 0) return {}
-  const idOf = (flag: string) => Number(spawnSync("id", [flag, "postgres"], { encoding: "utf8" }).stdout)
+  const idOf = (flag: string) => Number(spawnSync("id", [flag, "nobody"], { encoding: "utf8" }).stdout)
   return { uid: idOf("-u"), gid: idOf("-g") }
 }
 

@@ -61,6 +61,15 @@ describe("examples/chat", () => {
       yield* shows("Have you restarted it?,Have you restarted it?,Why?,How?")
     }).pipe(inApp()))
 
+  itVirtual("takes an idle conversation out of memory, and wakes it with its bot", () =>
+    Effect.gen(function* () {
+      const { chat, shows } = yield* open("acme/1/a", 1)
+      yield* Effect.sleep("3 minutes")
+      same(yield* (yield* Chats).count(), 0)
+      yield* chat.Post({ id: "how", author: "customer", text: "How?" })
+      yield* shows("Have you restarted it?,How?,m1")
+    }).pipe(inApp()))
+
   itVirtual("enforces the quota, and bills at midnight in Tokyo until the provider answers", () => {
     const tries: Array<string> = []
     const failingTwice = Layer.succeed(Outside)({

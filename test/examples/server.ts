@@ -1,7 +1,7 @@
 /** Starts examples that serve until they are stopped, as their header says, on the runtime of the test. */
 import { type ChildProcess, spawn } from "node:child_process"
 import { createServer } from "node:net"
-import { join } from "node:path"
+import { resolve } from "node:path"
 import process from "node:process"
 import { root } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
@@ -45,7 +45,7 @@ export class Server {
   constructor(...command: readonly [env: Readonly<Record<string, string>>, ...Command] | Command) {
     const [env, script, ...args] = isCommand(command) ? [{}, ...command] as const : command
     const runtime = findRuntime(currentRuntimeName)!
-    this.#child = spawn(runtime.command, runtime.argsFor(join(root, "examples", script), args), {
+    this.#child = spawn(runtime.command, runtime.argsFor(resolve(root, "examples", script), args), {
       cwd: root,
       env: { ...process.env, ...env }
     })
@@ -65,10 +65,10 @@ export class Server {
     return found
   }
 
-  /** Sends SIGTERM, as a supervisor does; returns the exit code. */
-  async stop(): Promise<number | null> {
+  /** Sends a signal, as a supervisor does; returns the exit code. */
+  async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<number | null> {
     // not by `this.#child.kill`: on Deno that also closes the pipes, and takes the child for ended
-    if (!this.hasEnded) process.kill(this.#child.pid!, "SIGTERM")
+    if (!this.hasEnded) process.kill(this.#child.pid!, signal)
     await until("it ends", () => this.hasEnded, () => this.output).catch((error) => {
       this.#child.kill("SIGKILL")
       throw error

@@ -1,0 +1,110 @@
+// Bundles examples/deploy as docs/deploy.md says, and runs it with the variables, ports and probes of the Kubernetes
+// manifest. Each pod has a loopback address of its own, which also replaces the manifest's "all interfaces".
+import { Effect } from "effect"
+import type { IEnvVar, IProbe } from "kubernetes-models/v1"
+import { execSync } from "node:child_process"
+import { randomInt, randomUUID } from "node:crypto"
+import { join } from "node:path"
+import { assert, expect } from "vitest"
+import { root } from "../../scripts/run.ts"
+import { startServer, withPostgres } from "../postgres/servers.ts"
+import { newFile } from "../setup/support.ts"
+import { needing, onLinux } from "../support/needs.ts"
+import { blocks, container, deployment } from "./manifests.ts"
+import { Server } from "./server.ts"
+
+type Secrets = Readonly<Record<string, string>>
+
+const NAMES = Array.from({ length: 30 }, (_, n) => `counter-${n}`)
+const WEB_PORT = container.startupProbe!.tcpSocket!.port
+
+const bundle = (file: string): void => {
+  const command = blocks("sh").find((text) => text.startsWith("npx esbuild"))!
+  execSync(command.replace("main.mjs", file), { cwd: join(root, "examples/deploy"), stdio: "pipe" })
+}
+
+const valueOf = ({ name, value, valueFrom }: IEnvVar, ip: string, secrets: Secrets): string => {
+  if (value !== undefined) return value.replace("[::]", ip)
+  if (valueFrom?.fieldRef?.fieldPath === "status.podIP") return ip
+  return secrets[valueFrom?.secretKeyRef?.key ?? ""] ?? assert.fail(`${name} has no value`)
+}
+
+class Pod extends Server {
+  readonly #ip: string
+
+  constructor(program: string, secrets: Secrets) {
+    const ip = [127, randomInt(1, 255), randomInt(1, 255), randomInt(1, 255)].join(".")
+    super(Object.fromEntries(container.env!.map((one) => [one.name, valueOf(one, ip, secrets)])), program)
+    this.#ip = ip
+  }
+
+  async status({ httpGet }: IProbe, init?: RequestInit): Promise<number> {
+    const response = await fetch(`http://${this.#ip}:${httpGet!.port}${httpGet!.path}`, init)
+    await response.arrayBuffer()
+    return response.status
+  }
+
+  async becomesReady(): Promise<void> {
+    await this.says(new RegExp(`${this.#ip}:${WEB_PORT}`))
+    await expect.poll(() => this.status(container.readinessProbe!), { timeout: 60_000 }).toBe(200)
+    expect(await this.status(container.livenessProbe!)).toBe(200)
+  }
+
+  /** Reads or increments all counters, and expects each to answer with `count`. */
+  async counts(method: "GET" | "POST", count: number): Promise<void> {
+    const ask = async (name: string): Promise<unknown> =>
+      (await fetch(`http://${this.#ip}:${WEB_PORT}/counters/${name}`, { method })).json()
+    expect(await Promise.all(NAMES.map(ask)), this.output).toEqual(NAMES.map(() => count))
+  }
+}
+
+const killAndReplace = async (start: () => Promise<Pod>, token: string): Promise<void> => {
+  const pods = await Promise.all(Array.from({ length: deployment.replicas! }, start))
+  expect(pods).toHaveLength(3)
+  let count = 0
+  const metrics = { httpGet: { ...container.readinessProbe!.httpGet!, path: "/metrics" } }
+  for (const pod of pods) {
+    expect(pod.output).toContain("the strict backend")
+    expect(pod.output).not.toContain("WARN")
+    expect(await pod.status(metrics)).toBe(401)
+    expect(await pod.status(metrics, { headers: { authorization: `Bearer ${token}` } })).toBe(200)
+    await pod.counts("POST", ++count)
+  }
+
+  await pods.shift()!.stop("SIGKILL")
+  pods.push(await start())
+  for (const pod of pods) await pod.counts("POST", ++count)
+
+  // a rollout, with calls while each old pod leaves
+  for (const old of pods.splice(0)) {
+    const next = await start()
+    pods.push(next)
+    const stopped = old.stop()
+    while (!old.hasEnded) await next.counts("POST", ++count)
+    expect(await stopped, old.output).toBe(0)
+  }
+  for (const pod of pods) await pod.counts("GET", count)
+
+  // without any node, only the database has the counts
+  for (const pod of pods) expect(await pod.stop(), pod.output).toBe(0)
+  await (await start()).counts("GET", count)
+}
+
+needing(withPostgres, onLinux).live(
+  "the pods of the Kubernetes manifest keep every count when one is killed, and all are replaced",
+  Effect.fnUntraced(function* () {
+    const program = join(yield* newFile, "../main.mjs")
+    bundle(program)
+    const secrets = { database: (yield* startServer()).url, secret: randomUUID(), token: randomUUID() }
+    const started: Array<Pod> = []
+    yield* Effect.addFinalizer(() => Effect.promise(() => Promise.all(started.map((pod) => pod.stop("SIGKILL")))))
+    const start = async (): Promise<Pod> => {
+      const pod = new Pod(program, secrets)
+      started.push(pod)
+      await pod.becomesReady()
+      return pod
+    }
+    yield* Effect.promise(() => killAndReplace(start, secrets.token))
+  }),
+  240_000
+)

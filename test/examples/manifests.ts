@@ -1,0 +1,29 @@
+/** The manifests of docs/deploy.md, parsed. */
+import type { IDeployment } from "kubernetes-models/apps/v1"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { parse, parseAllDocuments } from "yaml"
+import { root } from "../../scripts/run.ts"
+
+export const page = readFileSync(join(root, "docs/deploy.md"), "utf8")
+
+export const blocks = (language: string): ReadonlyArray<string> =>
+  Array.from(page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, "gms")), ([, text]) => text!)
+
+const isCompose = (text: string): boolean => text.startsWith("# compose")
+
+/** The objects for Kubernetes. */
+export const manifests = blocks("yaml").filter((text) => !isCompose(text)).flatMap((text) =>
+  parseAllDocuments(text).map((document) => {
+    if (document.errors.length > 0) throw document.errors[0]!
+    return document.toJS() as { readonly kind: string }
+  })
+)
+
+export const deployment = (manifests.find(({ kind }) => kind === "Deployment") as IDeployment).spec!
+export const pod = deployment.template.spec!
+export const container = pod.containers[0]!
+
+/** The program's service in Docker Compose. */
+export const compose: { readonly environment: object; readonly stop_grace_period: string } =
+  parse(blocks("yaml").find(isCompose)!).services.counters
