@@ -18,7 +18,7 @@ const moved = (value) => {
 // of a checkout, and of a workspace that it is part of, the installation is one of its own
 const installer = process.env.npm_config_local_prefix ?? process.env.INIT_CWD ?? root
 if (!isWithin(root, installer) && !isWithin(installer, root)) {
-  // npm has installed what the build needs, but for a Node that reads TypeScript: the task gets one
+  // npm has installed what the build needs, except for a runtime that reads TypeScript: the task gets one
   const build = process.features.typescript ? ["scripts/build.ts"] : ["scripts/task.mjs", "build"]
   const { status } = spawnSync(process.execPath, build, { cwd: root, stdio: "inherit" })
   if (status !== 0) process.exit(status ?? 1)

@@ -8,7 +8,7 @@ import { currentRuntimeName, findRuntime, type Runtime } from "./runtimes.ts"
 /** The folder of the repository. */
 export const root: string = dirname(dirname(fileURLToPath(import.meta.url)))
 
-/** The runtime for tools written for Node: Node if it is installed, otherwise the current one. */
+/** The runtime for tools written for Node: Node if it is new enough, otherwise the current one. */
 export const toolRuntime = (): Runtime => {
   const runtime = findRuntime("node") ?? findRuntime(currentRuntimeName)
   if (runtime === undefined) throw new Error(`Cannot start a ${currentRuntimeName} process from ${process.execPath}`)

@@ -95,7 +95,8 @@ function* candidates(name: RuntimeName): Generator<string> {
 
 /** The real binaries in node_modules, whether npm, Deno or Bun installed it (only npm runs install scripts). */
 const packaged: { readonly [Name in RuntimeName]: () => Array<string> } = {
-  node: () => [join(root, "node_modules/node/bin", `node${exe}`)],
+  // Node's makers publish no package
+  node: () => [],
   deno: () => [join(root, "node_modules/deno", `deno${exe}`), ...platformPackages("deno", "@deno", `deno${exe}`)],
   bun: () => [...platformPackages("bun", "@oven", `bin/bun${exe}`), join(root, "node_modules/bun/bin/bun.exe")]
 }

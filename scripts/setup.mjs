@@ -13,22 +13,19 @@ const marker = join(modules, ".sworm-setup")
 
 const readJson = (path) => existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : undefined
 
-/** Whether `npm ci` would change nothing: every required package of the lock file is installed in its version. */
-export const npmIsUpToDate = (lock, installed) => {
+/** Whether every required package of the lock file is installed in its version. Other packages may be there, too. */
+const npmIsUpToDate = (lock, installed) => {
   if (!lock || !installed) return false
-  const wanted = lock.packages
   const present = installed.packages
-  for (const [path, entry] of Object.entries(wanted)) {
+  for (const [path, entry] of Object.entries(lock.packages)) {
     if (path === "" || ((entry.optional || entry.devOptional || entry.peer) && !present[path])) continue
     if (present[path]?.version !== entry.version) return false
   }
-  return Object.keys(present).every((path) => wanted[path])
+  return true
 }
 
-// the package `node` downloads its binary in a script, so the binary is checked, too
 const npmTreeIsComplete = () =>
-  npmIsUpToDate(readJson(join(root, "package-lock.json")), readJson(join(modules, ".package-lock.json"))) &&
-  existsSync(join(modules, "node/bin", process.platform === "win32" ? "node.exe" : "node"))
+  npmIsUpToDate(readJson(join(root, "package-lock.json")), readJson(join(modules, ".package-lock.json")))
 
 const fingerprint = () =>
   createHash("sha256")

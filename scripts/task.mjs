@@ -3,8 +3,8 @@
 // It installs what is missing and then starts the task's script on a runtime that reads TypeScript.
 // Plain JavaScript, because Node 20 is enough to start it.
 //
-// The tasks in deno.json call this file by its path: a task that says `deno …` or `node …` would run
-// node_modules/.bin/deno, a native binary, as JavaScript once npm has installed the packages of those names.
+// The tasks in deno.json call this file by its path: a task that says `deno …` would run
+// node_modules/.bin/deno, a native binary, as JavaScript once npm has installed that package.
 import { spawn } from "node:child_process"
 import { existsSync, realpathSync } from "node:fs"
 import { constants } from "node:os"
@@ -36,19 +36,23 @@ const tasks = {
   "docs:dev": ["scripts/docs.ts", "dev"]
 }
 
-/** The runtime of this task if it can run TypeScript, otherwise the Node in node_modules. */
+const denoFlags = ["run", "-A", "--quiet"]
+
+/** The runtime of this task if it can run TypeScript, otherwise the Deno in node_modules. */
 const runtime = () => {
   const self = realpathSync(process.execPath)
-  if ("Deno" in globalThis) return [self, "run", "-A", "--quiet"]
+  if ("Deno" in globalThis) return [self, ...denoFlags]
   if ("Bun" in globalThis) return [self]
   // `bun run` calls a script's `node` with the Node on PATH, if there is one
   const packageManager = process.env.npm_config_user_agent ?? ""
   if (packageManager.startsWith("bun/") && process.env.npm_execpath) return [process.env.npm_execpath]
-  const installed = join(root, "node_modules/node/bin", process.platform === "win32" ? "node.exe" : "node")
-  if (existsSync(installed)) return [installed]
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number)
-  if (major >= 24 || (major === 22 && minor >= 18)) return [self]
-  console.error(`task: Node ${process.version} cannot run TypeScript; run \`npm ci\` without --ignore-scripts`)
+  if (process.features.typescript) return [self]
+  const deno = join(root, "node_modules/deno", process.platform === "win32" ? "deno.exe" : "deno")
+  if (existsSync(deno)) return [deno, ...denoFlags]
+  console.error(
+    `task: Node ${process.version} cannot run TypeScript, and Deno's install script has not run. ` +
+      "Use Node 22.18 or later, or run: node node_modules/deno/install.cjs"
+  )
   process.exit(1)
 }
 
@@ -65,6 +69,7 @@ const [script, ...args] = task
 // `deno task demo -- --json` hands over the `--` as well
 const child = spawn(command, [...options, script, ...args, ...rest.filter((arg, at) => at > 0 || arg !== "--")], {
   cwd: root,
+  env: { DENO_NO_UPDATE_CHECK: "1", ...process.env },
   stdio: "inherit"
 })
 for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => child.kill(signal))

@@ -8,9 +8,9 @@ import { execFileSync } from "node:child_process"
 import process from "node:process"
 import { currentShare } from "../test/support/share.ts"
 import { testFiles } from "../test/suites.ts"
-import { root } from "./run.ts"
+import { root, toolRuntime } from "./run.ts"
 import { runtimeNames } from "./runtimes.ts"
-import { allPlan, ciPlan, filesPlan, leftOutBy, quickPlan, SHARES, type Stage } from "./test/plans.ts"
+import { allPlan, ciPlan, filesPlan, leftOutBy, quickPlan, SHARES, type Stage, withoutNode } from "./test/plans.ts"
 import type { Result } from "./test/result.ts"
 import { runStage } from "./test/stages.ts"
 import { changedPaths, MAX_TOUCHED, touchedBy } from "./test/touched.ts"
@@ -67,7 +67,10 @@ const printCounts = (title: string, reasons: ReadonlyArray<string>): void => {
   }
 }
 
-const plan = planOf().filter((stage) => !("files" in stage) || stage.files.length > 0)
+const substitute = toolRuntime().name
+const replacesNode = substitute !== "node" && ["quick", "ci", "all"].includes(command)
+const stages = replacesNode ? withoutNode(planOf(), substitute) : planOf()
+const plan = stages.filter((stage) => !("files" in stage) || stage.files.length > 0)
 const results: Array<Result & { readonly title: string; readonly seconds: number }> = []
 for (const stage of plan) {
   const [title, since] = [titleOf(stage), performance.now()]
@@ -81,6 +84,7 @@ for (const { failures, title } of results) {
 }
 printCounts("Files left out:", leftOutBy(plan, files))
 printCounts("Tests skipped:", results.flatMap(({ skipped }) => skipped))
+if (replacesNode) console.log(`\nSkipped: all runs on Node, which need 22.18 or later. The tests ran on ${substitute}.`)
 console.log()
 for (const result of results) {
   console.log(`${String(result.seconds).padStart(6)} s  ${result.title}: ${sumOf([result])}`)

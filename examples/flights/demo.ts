@@ -72,7 +72,7 @@ const chooseRuntimes = (): ReadonlyArray<Runtime> => {
     const runtime = found[name]
     if (runtime !== undefined) return runtime
     const instead = there[index % there.length]!
-    process.stderr.write(`${name} is missing on this machine: its node runs on ${instead.name}\n`)
+    process.stderr.write(`${name} is missing or too old on this machine: its node runs on ${instead.name}\n`)
     return instead
   })
 }

@@ -104,13 +104,24 @@ export const allPlan = (files: Files): ReadonlyArray<Stage> => [
   { title: "mutants", script: "scripts/mutants.ts", args: [] }
 ]
 
+/** A plan for a machine without a current Node: its files go to `substitute`, unless they run there anyway, or start Node. */
+export const withoutNode = (plan: ReadonlyArray<Stage>, substitute: RuntimeName): ReadonlyArray<Stage> => {
+  const covered = new Set(plan.flatMap((stage) => "files" in stage && stage.runtime === substitute ? stage.files : []))
+  const moves = (file: string): boolean => !covered.has(file) && suiteOf(file) !== "whole"
+  return plan.map((stage) =>
+    "files" in stage && stage.runtime === "node"
+      ? { ...stage, runtime: substitute, files: stage.files.filter(moves) }
+      : stage
+  )
+}
+
 const reasons: Readonly<Record<Suite, string>> = {
   quick: 'in "npm test"',
   long: 'for their processor time: in ".ci/run" and "npm run test:all"',
   always: 'in real time: in ".ci/run" and "npm run test:all"',
   cases: 'in real time: in ".ci/run" and "npm run test:all"',
   shared: 'in real time: in "npm run test:all", and some with each commit in ".ci/run"',
-  whole: 'builds of the package and the site: in "npm run test:all"'
+  whole: 'builds of the package and the site: in "npm run test:all", with Node 22.18 or later'
 }
 
 /** The reason for each file that a plan leaves out, on all runtimes or on Deno and Bun. */

@@ -25,7 +25,7 @@ const failed = (why: string): Result => ({ passed: 0, failures: [why], skipped: 
 
 const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Promise<Result> => {
   const runtime = findRuntime(stage.runtime)
-  if (runtime === undefined) return failed("no executable that starts was found")
+  if (runtime === undefined) return failed(`no ${stage.runtime} that starts and runs TypeScript was found`)
   const file = join(reports, `result-${process.pid}.json`)
   mkdirSync(reports, { recursive: true })
   const args = runtime.argsFor(join(root, "node_modules/vitest/vitest.mjs"), [

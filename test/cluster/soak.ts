@@ -1,14 +1,14 @@
 // Measurements by hand of what tests don't judge: time. Nodes are operating-system processes with the `lan` preset on
 // loopback. The last line is one JSON object.
-//   node_modules/.bin/node test/cluster/soak.ts failover --runs 20      a node is killed: its 1,000 processes answer again
-//   node_modules/.bin/node test/cluster/soak.ts silent --runs 20        a node is frozen: the same
-//   node_modules/.bin/node test/cluster/soak.ts quiet --minutes 10      busy cores, blocked event loops: nobody is given up
-//   node_modules/.bin/node test/cluster/soak.ts faults --runs 20        each test of a real fault, so many times
-//   node_modules/.bin/node test/cluster/soak.ts replaced --runs 30      so many nodes replaced in a row, under 500 calls a second
-//   node_modules/.bin/node test/cluster/soak.ts durable --runs 50       all nodes killed, so many times: durable names are there
-//   node_modules/.bin/node test/cluster/soak.ts web --runs 10           web servers restarted under calls, each so many times
-//   node_modules/.bin/node test/cluster/soak.ts etcd --runs 200         histories on etcd, checked; --real: on servers
-//   node_modules/.bin/node test/cluster/soak.ts postgres --minutes 10   two nodes and their PostgreSQL killed and frozen
+//   node test/cluster/soak.ts failover --runs 20      a node is killed: its 1,000 processes answer again
+//   node test/cluster/soak.ts silent --runs 20        a node is frozen: the same
+//   node test/cluster/soak.ts quiet --minutes 10      busy cores, blocked event loops: nobody is given up
+//   node test/cluster/soak.ts faults --runs 20        each test of a real fault, so many times
+//   node test/cluster/soak.ts replaced --runs 30      so many nodes replaced in a row, under 500 calls a second
+//   node test/cluster/soak.ts durable --runs 50       all nodes killed, so many times: durable names are there
+//   node test/cluster/soak.ts web --runs 10           web servers restarted under calls, each so many times
+//   node test/cluster/soak.ts etcd --runs 200         histories on etcd, checked; --real: on servers
+//   node test/cluster/soak.ts postgres --minutes 10   two nodes and their PostgreSQL killed and frozen
 import { Effect, References, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"

@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { root } from "../../scripts/run.ts"
+import { findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
 import { needing, onNode } from "../support/needs.ts"
 
 const page = readFileSync(join(root, "docs/start.md"), "utf8")
@@ -25,7 +26,7 @@ class Terminal {
 
   constructor(command: string) {
     const [name, ...args] = command.split(" ")
-    this.child = spawn(join(root, "node_modules/.bin", name!), args, { cwd: folder })
+    this.child = spawn(findRuntime(name as RuntimeName)!.command, args, { cwd: folder })
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream?.on("data", (data: Uint8Array) => this.shows += String(data))
     }

@@ -22,8 +22,10 @@ import { root } from "../../scripts/run.ts"
 import { findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
 import { Browser, withChromium } from "../support/browser.ts"
 import { needing } from "../support/needs.ts"
+import { folderOfNode, withNode } from "../support/oldNodes.ts"
 
 const timeout_ms = 600_000
+const onNode20 = needing(withNode("20"))
 
 /** The code blocks of a section. */
 const blocksOf = (page: string, title: string): ReadonlyArray<string> => {
@@ -101,16 +103,6 @@ const byPath = (program: string): string =>
     /"@sworm\/sworm\/(\w+)"/g,
     '"../sworm/adapters/$1/mod.ts"'
   )
-
-/** Where that release of Node is: on this machine, or from npm. */
-const nodeOf = (release: string): string => {
-  for (const folder of (process.env["PATH"] ?? "").split(delimiter)) {
-    const { stdout } = spawnSync(join(folder, "node"), ["--version"], { encoding: "utf8" })
-    if (stdout?.startsWith(`v${release}.`)) return folder
-  }
-  sh(folder(`node${release}`), `npm init -y && npm install node@${release}`)
-  return join(place, `node${release}/node_modules/node/bin`)
-}
 
 beforeAll(() => {
   mkdirSync(runtimes)
@@ -219,11 +211,11 @@ describe("[U6] the installed package", () => {
     }
   }, timeout_ms)
 
-  it("runs on Node 20 when compiled, alone and in a bundle, and names the required version on older ones", () => {
+  onNode20.it("runs compiled and bundled on Node 20, and names the required version on older ones", () => {
     const esbuild = `${join(root, "node_modules/.bin/esbuild")} --format=esm --platform=node`
     copyFileSync(join(root, "test/package/pair.ts"), join(place, "package/pair.ts"))
     sh("package", `${esbuild} counter.ts --outfile=counter.mjs && ${esbuild} --bundle pair.ts --outfile=../pair.mjs`)
-    const node = nodeOf("20")
+    const node = folderOfNode("20")
     assert.match(sh("package", "node --version", node), /^v20\./)
     assert.strictEqual(sh("package", "node counter.mjs", node), "42\n")
     assert.match(sh("", "node pair.mjs", node), /^2 members$/m)
@@ -260,6 +252,11 @@ describe("[U6] the installed package", () => {
   it("is built by npm when it is installed from the repository's URL", () => {
     assert.match(sh(folder("url"), fromUrl), /^42$/m)
     assert.match(sh("url", "npx --no-install sworm --version"), /^sworm v/)
+  }, timeout_ms)
+
+  onNode20.it("is built likewise with Node 20, which runs no TypeScript", () => {
+    const line = `npm init -y && ${installOf(fromUrl)}\nnpx --no-install sworm --version`
+    assert.match(sh(folder("url20"), line, folderOfNode("20")), /^sworm v/m)
   }, timeout_ms)
 
   it("is installed from the repository's URL by Bun", () => {

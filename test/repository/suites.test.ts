@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs"
 import { assert, describe, expect, it } from "vitest"
 import { runtimeNames } from "../../scripts/runtimes.ts"
-import { allPlan, ciPlan, leftOutBy, quickPlan, SHARES, type Stage } from "../../scripts/test/plans.ts"
+import { allPlan, ciPlan, leftOutBy, quickPlan, SHARES, type Stage, withoutNode } from "../../scripts/test/plans.ts"
 import { isInShare, parseShare } from "../support/share.ts"
 import { dependsOnRuntime, isInMemory, listedPaths, suiteOf, testFiles } from "../suites.ts"
 import { touchedBy } from "../../scripts/test/touched.ts"
@@ -93,5 +93,14 @@ describe("a change", () => {
     assert.deepStrictEqual(touched, names.map((name) => `test/${name}.test.ts`))
     const plan = ciPlan(some, { index: 31, of: 32 }, 1, touched)
     assert.includeMembers(plan.flatMap((stage) => "files" in stage ? stage.files : []), [...touched])
+  })
+})
+
+describe("a machine without a current Node", () => {
+  it("runs each file of Node once on the substitute, except for those that start Node", () => {
+    const [quick] = quickPlan(files)
+    expect(withoutNode([quick!], "deno")).toEqual([{ ...quick, runtime: "deno" }])
+    const others = allPlan(files).filter((stage) => "files" in stage && stage.runtime !== "node")
+    expect(runsOf(withoutNode(allPlan(files), "deno"))).toEqual(runsOf(others))
   })
 })

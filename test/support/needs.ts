@@ -19,7 +19,7 @@ export interface Need {
 }
 
 /** For tests that would do the same on the other runtimes, as those that start nodes on all three. */
-export const onNode: Need = { isMet: currentRuntimeName === "node", otherwise: "the run on Node does the same" }
+export const onNode: Need = { isMet: currentRuntimeName === "node", otherwise: "only in the run on Node" }
 export const onLinux: Need = { isMet: process.platform === "linux", otherwise: "needs Linux" }
 
 export interface Tests {

@@ -1,5 +1,5 @@
 // Runs the bank for minutes, and judges it. The last line is one JSON object with the counts.
-//   node_modules/.bin/node test/cluster/bank/soak.ts sqlite|gossip-postgres|postgres [--minutes 10] [--seed 1]
+//   node test/cluster/bank/soak.ts sqlite|gossip-postgres|postgres [--minutes 10] [--seed 1]
 import { Cause, Effect, Exit } from "effect"
 import process from "node:process"
 import { parseArgs } from "node:util"
