@@ -17,7 +17,7 @@ import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { CounterLayer, Counters } from "../web/counters.ts"
 import { Routes } from "../web/routes.ts"
 
-const { EXPECT = "1", HTTP_LISTEN, PEERS_DNS } = process.env
+const { HTTP_LISTEN, PEERS_DNS, SWORM_EXPECT = "1" } = process.env
 const { SWORM_ADVERTISE, SWORM_LISTEN, SWORM_SECRET, SWORM_SHOWN_AT, SWORM_TOKEN } = process.env
 
 const Transport = WebSocketTransport.layer({
@@ -32,7 +32,7 @@ const App = HttpRouter.serve(Routes, { disableLogger: true }).pipe(
   Layer.provide(Counters.layer),
   Layer.provide(CounterLayer),
   Layer.provide(Observe.layer({ listen: SWORM_SHOWN_AT, token: SWORM_TOKEN })),
-  Layer.provide(Gossip.layer({ expect: Number(EXPECT) })),
+  Layer.provide(Gossip.layer({ expect: Number(SWORM_EXPECT) })),
   Layer.provide(Transport)
 )
 

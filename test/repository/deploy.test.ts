@@ -82,7 +82,7 @@ describe("examples/deploy, without a database", () => {
           HTTP_LISTEN: "127.0.0.1:0",
           SWORM_LISTEN: `127.0.0.1:${port + at}`,
           SWORM_SHOWN_AT: `127.0.0.1:${port + 2 + at}`,
-          EXPECT: "2",
+          SWORM_EXPECT: "2",
           SWORM_PEERS: `127.0.0.1:${port}`
         },
         "deploy/gossip.ts"
