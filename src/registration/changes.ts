@@ -58,10 +58,7 @@ export class Changes {
     core.parts.requests.answer(
       Method.change,
       ({ change, name, sworm }) =>
-        Effect.match(this.#change(sworm, name, change), {
-          onFailure: () => undefined,
-          onSuccess: (version) => version === AGAIN ? undefined : version
-        })
+        Effect.map(this.#change(sworm, name, change), (version) => version === AGAIN ? undefined : version)
     )
   }
 
@@ -149,13 +146,14 @@ export class Changes {
     return this.#core.names.entry(sworm, name)?.claim?.mode === "prepared"
   }
 
-  #change(sworm: string, name: string, change: Change): Effect.Effect<number | typeof AGAIN, NotRegistered> {
-    return Effect.suspend((): Effect.Effect<number | typeof AGAIN, NotRegistered> => {
+  #change(sworm: string, name: string, change: Change): Effect.Effect<number | typeof AGAIN> {
+    return Effect.suspend((): Effect.Effect<number | typeof AGAIN> => {
       if (this.#core.operations.isUnderWay(sworm, name) || this.#isArriving(sworm, name)) return again
       // an expiry that is on its way to the store would end a lease that was renewed
       if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayHaveEnded === true) return again
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })
-      if (version === undefined) return Effect.fail(new NotRegistered({ sworm, name }))
+      // the name has left this node since it was located
+      if (version === undefined) return again
       if (change._tag === "Renew") this.#leases.renew(sworm, name)
       const committed = isOrder(change) && change._tag !== "Renew" ? this.#commit(sworm, name, change) : Exit.void
       return Effect.map(
