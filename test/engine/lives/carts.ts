@@ -16,6 +16,8 @@ export interface CartsOptions {
   readonly ids?: ReadonlyArray<string>
   /** `false` keeps the names in another store than the rows, so that no transaction has both. */
   readonly isOneStore?: boolean | ((id: string) => boolean)
+  /** `false` lets a cart handle messages at once after a failover, without a probation. */
+  readonly hasRun?: boolean
   readonly options?: Process.ProcessOptions
   /** Whether the sworm of a node that starts now has durable names. Default: always. */
   readonly isDurable?: () => boolean
@@ -26,7 +28,7 @@ const Shop = Process.make("Shop", { state: Schema.Int, snapshot: "eachCall", pro
 type Tasks = Map<string, Queue.Queue<"stop" | "crash">>
 
 /** Without durable names a cart has neither items nor sends. */
-const appOf = (isDurable: boolean, options: Process.ProcessOptions | undefined, tasks: Tasks) => {
+const appOf = (isDurable: boolean, options: Process.ProcessOptions | undefined, tasks: Tasks | undefined) => {
   const Cart = Process.make("Cart", {
     args: { owner: Schema.String },
     state: Schema.String,
@@ -57,7 +59,7 @@ const appOf = (isDurable: boolean, options: Process.ProcessOptions | undefined, 
   }) {}
   const carts = Carts.toLayer(Sends.from(Cart, isDurable ? [Shop] : []), {
     init: ({ args }) => Effect.succeed(args.owner),
-    run: Effect.fnUntraced(function* (self) {
+    run: tasks && Effect.fnUntraced(function* (self) {
       tasks.set(self.node, yield* Queue.unbounded<"stop" | "crash">())
       yield* (yield* Queue.take(tasks.get(self.node)!)) === "stop" ? self.stop : Effect.die("a crash")
     }),
@@ -93,9 +95,9 @@ const nameOfFailure = (cause: Cause.Cause<{ readonly _tag: string }>): string =>
 }
 
 export const openCarts = async (
-  { backend, ids = ["a", "b", "c"], isDurable = () => true, isOneStore = true, options }: CartsOptions
+  { backend, hasRun = true, ids = ["a", "b", "c"], isDurable = () => true, isOneStore = true, options }: CartsOptions
 ) => {
-  const tasks: Tasks = new Map()
+  const tasks: Tasks | undefined = hasRun ? new Map() : undefined
   const [durable, volatile] = [appOf(true, options, tasks), appOf(false, options, tasks)]
   const { Cart } = durable
   const callTimeout = "20 seconds"
@@ -130,7 +132,7 @@ export const openCarts = async (
       on(id, (carts) => carts.client(Cart, NAME)[tag]()),
     unregister: (id: string) => on(id, (carts) => carts.unregister(NAME)),
     /** Makes `run` of the copy on a node stop or crash. */
-    inRun: (id: string, task: "stop" | "crash") => on(id, () => Queue.offer(tasks.get(id)!, task)),
+    inRun: (id: string, task: "stop" | "crash") => on(id, () => Queue.offer(tasks!.get(id)!, task)),
     /** The stores, as a node reaches them. */
     storesOf: (id: string) => last.get(id)!,
     /** The cart's record and row, read through a node. */

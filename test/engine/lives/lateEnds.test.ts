@@ -55,7 +55,7 @@ describe.each([true, false])("names and rows in one store: %s", (isOneStore) => 
   })
 
   it("A copy that starts while another clears a collection takes the row", async () => {
-    const carts = await openCarts({ backend: "gossip", ids: ["a", "b"], isOneStore })
+    const carts = await openCarts({ backend: "gossip", ids: ["a", "b"], hasRun: false, isOneStore })
     await carts.register("a", "first")
     await carts.add("a", 1)
     const [holder, other] = carts.sides()
