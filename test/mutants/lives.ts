@@ -69,7 +69,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     ),
     lives: true,
     seeds: [70],
-    test: [lateEnds, "A late stop in run"]
+    test: [lateEnds, "in run erases nothing"]
   },
   {
     id: "lives-meet",
