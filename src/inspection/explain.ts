@@ -20,6 +20,7 @@ import { isMarked } from "../placement/sendHosts.ts"
 import { whyTypeIsMissing } from "../placement/missingTypes.ts"
 import { whyWaiting } from "../supervision/whyWaiting.ts"
 import { findAsleep } from "./sleepingNames.ts"
+import { presentNames } from "../registry/presentNames.ts"
 
 const ASLEEP = "it sleeps: only the store of names knows it, and its next message wakes it"
 
@@ -258,7 +259,7 @@ export const plan = (core: Core, sworm: string, change: PlanChange): Plan | unde
     return true
   }
   const waiting: Array<readonly [name: string, from: string]> = []
-  for (const [{ name }, { claim, section }] of directory.present(sworm)) {
+  for (const [{ name }, { claim, section }] of presentNames(directory, sworm)) {
     const from = nodeOf(section)
     if (claim.spec === undefined || keeps.has(from)) continue
     if (!place(name, from)) waiting.push([name, from])

@@ -139,3 +139,9 @@ export const entryOf = ({ name, sworm }: Slot, { claim, section }: Held): Entry 
   groups: claim.groups,
   names: [name, ...extrasOf(claim).aliases]
 })
+
+/** Whether a look-up gives the same result. */
+export const isSameCopy = (a: Held | undefined, b: Held | undefined): boolean =>
+  a === undefined || b === undefined
+    ? a === b
+    : a.claim.epoch === b.claim.epoch && nodeOf(a.section) === nodeOf(b.section)

@@ -10,6 +10,7 @@ import { adopt } from "../registration/adopting.ts"
 import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { entryOf } from "../registry/nameEntries.ts"
+import { countPresent, presentMembers, presentNames, presentRefs } from "../registry/presentNames.ts"
 import { askAsleep } from "../inspection/sleepingNames.ts"
 import { gated, gatedAll } from "../registration/changes.ts"
 
@@ -26,10 +27,10 @@ export const registryOf = (engine: Engine): Registry => {
         : guarantee === "linearizable"
         ? linearizable(engine, sworm, name)
         : warming.known(() => ({ ref: Option.fromUndefinedOr(directory.ref(sworm, name)), guarantee })),
-    registered: (sworm) => warming.known(() => directory.refs(sworm)),
+    registered: (sworm) => warming.known(() => presentRefs(directory, sworm)),
     select: (sworm, query) => warming.known(() => select(core, sworm, query)),
     entry: (sworm, name) => warming.known(() => Option.fromUndefinedOr(directory.entry(sworm, name))),
-    count: (sworm, node) => warming.known(() => directory.count(sworm, node)),
+    count: (sworm, node) => warming.known(() => countPresent(directory, sworm, node)),
     adopt: (sworm, name, adoption, answering) => adopt(engine, sworm, name, adoption ?? {}, answering),
     unregister: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     unregisterAll: (sworm, names) => gatedAll("unregister", names, () => unregistering.unregisterAll(sworm, names)),
@@ -58,7 +59,7 @@ export const registryOf = (engine: Engine): Registry => {
         changes.change(sworm, name, { _tag: "Join", group })
     }),
     leave: (sworm, group, name) => changes.change(sworm, name, { _tag: "Leave", group }),
-    members: (sworm, group) => warming.known(() => directory.group(sworm, group)),
+    members: (sworm, group) => warming.known(() => presentMembers(directory, sworm, group)),
     groups: (sworm) => warming.known(() => directory.groups(sworm)),
     changes: directory.changes.stream,
     watch: (sworm, target) => warming.knowing(watches.watch(sworm, target)),
@@ -104,7 +105,7 @@ const tables = ({ core, keeper }: Engine): RegistryTables => {
 const select = ({ parts: { directory } }: Core, sworm: string, query: Query = {}): ReadonlyArray<Entry> => {
   const { group, node, prefix, type, where } = query
   const found: Array<Entry> = []
-  for (const [slot, top] of directory.present(sworm)) {
+  for (const [slot, top] of presentNames(directory, sworm)) {
     if (prefix !== undefined && !slot.name.startsWith(prefix)) continue
     if (node !== undefined && nodeOf(top.section) !== node) continue
     if (type !== undefined && top.claim.spec?.type !== type) continue

@@ -20,6 +20,7 @@ import { reportOptions } from "../util/mistakes.ts"
 import { takesSnapshots } from "./durability.ts"
 import { whyCollectionsAreRefused } from "../sends/requirements.ts"
 import { gated, gatedAll, gateOf } from "../registration/changes.ts"
+import { presentNames } from "../registry/presentNames.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
   const { changes, core, unregistering, givenUps, registering, resetting, witnesses } = engine
@@ -117,7 +118,7 @@ const which = (
   of: string | undefined
 ): Array<Child> => {
   const children: Array<Child> = of === undefined || of === node.id ? [...processes.of(sworm)].map(childOf) : []
-  for (const [slot, { claim, section }] of directory.present(sworm)) {
+  for (const [slot, { claim, section }] of presentNames(directory, sworm)) {
     const holder = nodeOf(section)
     if (holder === node.id || claim.spec === undefined || (of !== undefined && holder !== of)) continue
     const status = claim.mode === "prepared" ? "moving" : claim.extras?.isDown === true ? "restarting" : "running"
