@@ -6,9 +6,9 @@ import { Effect, Exit, FiberSet } from "effect"
 import type { Core } from "../node/core.ts"
 import { whyNameHasNoHost } from "../placement/missingTypes.ts"
 import type { WakeOutcome } from "../Registry.ts"
-import { later } from "../util/alarms.ts"
+import { Alarms, later } from "../util/alarms.ts"
 import { Places } from "../util/stallSemaphore.ts"
-import { TimeLimit } from "../util/timeLimit.ts"
+import { within } from "../util/timeLimit.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
 import type { Waking } from "./waking.ts"
 
@@ -27,13 +27,13 @@ export class PacedWaking {
   readonly #core: Core
   readonly #waking: Waking
   readonly #places: Places
-  readonly #look: TimeLimit
+  readonly #alarms: Alarms
 
   constructor(core: Core, waking: Waking) {
     this.#core = core
     this.#waking = waking
     this.#places = new Places(PLACES, STALL_MS, core.parts)
-    this.#look = new TimeLimit(LOOK_MS, core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
+    this.#alarms = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
   }
 
   /**
@@ -73,7 +73,7 @@ export class PacedWaking {
     const { hosts, parts: { directory }, wanted } = this.#core
     if (directory.find(sworm, name) !== undefined) return RUNNING
     const again = Effect.suspend(() => this.#wake(sworm, name, isUrgent))
-    const changed = Effect.andThen(this.#look.run(directory.changed(sworm, name), Effect.void), again)
+    const changed = Effect.andThen(within(this.#alarms, LOOK_MS, directory.changed(sworm, name), Effect.void), again)
     const arrived = Effect.suspend(() => {
       if (directory.find(sworm, name) !== undefined) return RUNNING
       const why = whyNameHasNoHost(hosts, directory, sworm, name)

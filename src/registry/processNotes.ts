@@ -1,5 +1,6 @@
 /** A bounded table of what has happened to the processes of this node. Repetitions are counted, and take no room. */
 import type { ProcessNote } from "../protocol/rules/history.ts"
+import { setRecent } from "../util/setRecent.ts"
 
 export interface NotedProcess {
   readonly sworm: string
@@ -24,9 +25,7 @@ export class ProcessNotes {
   add({ epoch, name, sworm }: NotedProcess, what: string, atMs: number): void {
     const key = `${sworm}\n${epoch}\n${what}\n${name}`
     const count = (this.#entries.get(key)?.count ?? 0) + 1
-    this.#entries.delete(key)
-    this.#entries.set(key, { id: ++lastId, sworm, name, epoch, atMs, count, what })
-    if (this.#entries.size > this.#size) this.#entries.delete(this.#entries.keys().next().value!)
+    setRecent(this.#entries, key, { id: ++lastId, sworm, name, epoch, atMs, count, what }, this.#size)
   }
 
   of(sworm: string, name: string): ReadonlyArray<ProcessNote> {

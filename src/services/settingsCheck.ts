@@ -19,6 +19,7 @@ import {
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import type { Hosted } from "../hosted/hosted.ts"
 import { info, logWarning, warn } from "../util/log.ts"
+import { setRecent } from "../util/setRecent.ts"
 import { settingsOf } from "../process/settings.ts"
 import type { Core } from "../node/core.ts"
 import { Quorum } from "../placement/quorum.ts"
@@ -146,9 +147,8 @@ export class Comparing {
     known: ReadonlyMap<string, Settings>
   ): Settings | undefined {
     if (known.has(print) || settings === undefined) return known.get(print)
-    if (this.#known.size >= MAX_KNOWN) this.#known.delete(this.#known.keys().next().value!)
     const theirs = { print, settings }
-    this.#known.set(print, theirs)
+    setRecent(this.#known, print, theirs, MAX_KNOWN)
     return theirs
   }
 

@@ -2,7 +2,7 @@
  * Sends snapshots to replicas. Of a large state only the difference to the last snapshot is sent, if the replica has that
  * one and supports differences.
  */
-import { Effect, Semaphore } from "effect"
+import { Effect } from "effect"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -11,6 +11,7 @@ import type { NoAnswer, Requests } from "../requests/requests.ts"
 import { type BodyOf, Method } from "../requests/table.ts"
 import type { PatchedSnapshot, ReplicaReply } from "../requests/messages/images.ts"
 import type { Taken } from "../process/storage.ts"
+import { KeyedSemaphore } from "../util/keyedSemaphore.ts"
 
 const MIB = 1024 * 1024
 /** Timeout of a replica. */
@@ -51,7 +52,7 @@ export const sendingOf = (
 
 export class SnapshotSender {
   readonly #requests: Requests
-  readonly #turns = new Map<string, { readonly permits: Semaphore.Semaphore; count: number }>()
+  readonly #turns = new KeyedSemaphore(MAX_UNDER_WAY_MIB)
 
   constructor(requests: Requests) {
     this.#requests = requests
@@ -64,14 +65,8 @@ export class SnapshotSender {
 
   #sendWhole(node: string, { bytes, whole }: SnapshotSending): Effect.Effect<ReplicaReply, NoAnswer> {
     if (bytes < MIB) return this.#requests.ask(node, Method.keep, whole(), TIMEOUT_MS)
-    const turns = this.#turns.get(node) ?? { permits: Semaphore.makeUnsafe(MAX_UNDER_WAY_MIB), count: 0 }
-    this.#turns.set(node, turns)
-    turns.count++
-    const share = Math.min(MAX_UNDER_WAY_MIB, Math.ceil(bytes / MIB))
-    const sent = turns.permits.withPermits(share)(
-      Effect.suspend(() => this.#requests.ask(node, Method.keep, whole(), LARGE_TIMEOUT_MS))
-    )
-    return Effect.ensuring(sent, Effect.sync(() => void (--turns.count === 0 && this.#turns.delete(node))))
+    const send = Effect.suspend(() => this.#requests.ask(node, Method.keep, whole(), LARGE_TIMEOUT_MS))
+    return this.#turns.withPermits(node, Math.min(MAX_UNDER_WAY_MIB, Math.ceil(bytes / MIB)), send)
   }
 
   send(section: SectionId, sending: SnapshotSending): Effect.Effect<ReplicaReply, NoAnswer> {

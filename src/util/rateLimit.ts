@@ -1,4 +1,5 @@
 /** Limits how often something is done: once in `everyMs` for each kind. */
+import { setRecent } from "./setRecent.ts"
 
 /** Maximum number of remembered kinds: other nodes may choose them, by their names or addresses. */
 const MAX_KINDS = 1000
@@ -25,9 +26,7 @@ export class RateLimit {
   /** Returns whether a kind is due, and counts it as done now if it is. */
   take(kind: string): boolean {
     if (!this.isDue(kind)) return false
-    this.#doneAtMs.delete(kind)
-    this.#doneAtMs.set(kind, this.#nowMs())
-    if (this.#doneAtMs.size > MAX_KINDS) this.#doneAtMs.delete(this.#doneAtMs.keys().next().value!)
+    setRecent(this.#doneAtMs, kind, this.#nowMs(), MAX_KINDS)
     return true
   }
 }

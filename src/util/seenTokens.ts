@@ -1,4 +1,5 @@
 /** The token with which a process has last read or written each of its fenced values. */
+import { setRecent } from "./setRecent.ts"
 
 /** Limit of keys that are remembered for a process. */
 const MAX_KEYS = 100
@@ -8,11 +9,7 @@ export class SeenTokens<Token> {
   #isComplete = true
 
   note(key: string, token: Token): void {
-    this.#tokens.delete(key)
-    this.#tokens.set(key, token)
-    if (this.#tokens.size <= MAX_KEYS) return
-    this.#tokens.delete(this.#tokens.keys().next().value!)
-    this.#isComplete = false
+    if (setRecent(this.#tokens, key, token, MAX_KEYS)) this.#isComplete = false
   }
 
   /** Whether the process has never used the key, or has last seen it with a token that passes the test. */

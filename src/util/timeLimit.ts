@@ -1,6 +1,6 @@
 /** Time limits for effects. */
 import { Effect, Fiber } from "effect"
-import { type After, Alarms, later } from "./alarms.ts"
+import { type Alarms, later } from "./alarms.ts"
 
 /**
  * Runs an effect. If it takes longer than `limitMs`, it is interrupted, and `late` runs instead. Frequent operations share one
@@ -36,23 +36,6 @@ export const outlive = (alarms: Alarms): Effect.Effect<void> =>
     Effect.context<never>(),
     (context) => alarms.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
   )
-
-export class TimeLimit {
-  readonly #limitMs: number
-  readonly #alarms: Alarms
-
-  constructor(limitMs: number, nowMs: () => number, after: After) {
-    this.#limitMs = limitMs
-    this.#alarms = new Alarms(nowMs, after)
-  }
-
-  run<A, E, L>(effect: Effect.Effect<A, E>, late: Effect.Effect<A, L>): Effect.Effect<A, E | L> {
-    return within(this.#alarms, this.#limitMs, effect, late)
-  }
-
-  /** Keeps the limit after the scope of `after` has closed. */
-  readonly outlive: Effect.Effect<void> = Effect.suspend(() => outlive(this.#alarms))
-}
 
 /** Lets an effect go on for this time after an interruption, which waits for it. */
 export const withGrace = <A, E>(effect: Effect.Effect<A, E>, graceMs: number): Effect.Effect<A, E> =>

@@ -2,21 +2,21 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
-import { afterInScope } from "../../../src/util/alarms.ts"
+import { afterInScope, Alarms } from "../../../src/util/alarms.ts"
 import { steadyMs } from "../../../src/util/clocks.ts"
-import { TimeLimit } from "../../../src/util/timeLimit.ts"
+import { outlive, within } from "../../../src/util/timeLimit.ts"
 
 const LATE = Effect.succeed("late")
 
 const start = Effect.gen(function* () {
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const limit = new TimeLimit(1000, steadyMs(yield* Clock.Clock), yield* Scope.provide(afterInScope, scope))
+  const alarms = new Alarms(steadyMs(yield* Clock.Clock), yield* Scope.provide(afterInScope, scope))
   const interrupted: Array<number> = []
   const begin = (ms: number) => {
     const work = Effect.onInterrupt(Effect.as(Effect.sleep(ms), "done"), () => Effect.sync(() => interrupted.push(ms)))
-    return Effect.forkChild(limit.run(work, LATE), { startImmediately: true })
+    return Effect.forkChild(within(alarms, 1000, work, LATE), { startImmediately: true })
   }
-  return { begin, interrupted, limit, scope }
+  return { alarms, begin, interrupted, scope }
 })
 
 describe("a time limit", () => {
@@ -34,11 +34,11 @@ describe("a time limit", () => {
 
   it.effect("holds after its scope has closed while its timer ran", () =>
     Effect.gen(function* () {
-      const { begin, limit, scope } = yield* start
+      const { alarms, begin, scope } = yield* start
       yield* begin(1)
       yield* TestClock.adjust(1)
       yield* Scope.close(scope, Exit.void)
-      yield* limit.outlive
+      yield* outlive(alarms)
       const slow = yield* begin(2000)
       yield* TestClock.adjust(2000)
       assert.strictEqual(yield* Fiber.join(slow), "late")
