@@ -25,7 +25,7 @@ import {
   STREAM,
   timerOf
 } from "../protocol/wire/callFrames.ts"
-import { findViewMessage } from "../following/viewMessages.ts"
+import { findViewMessage, whyUnknownView } from "../following/viewMessages.ts"
 import type { Message } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { CastReceiver, type CastReceiverParts } from "./castReceiver.ts"
@@ -132,7 +132,7 @@ export class CallDelivery {
       ? process.type.messages.get(tag) ?? findViewMessage(process.type.declared, tag)
       : findSendMessage(type, tag)
     if (message === undefined) {
-      const detail = `it is a "${process.type.name}", which has no "${tag}" of "${type}"`
+      const detail = whyUnknownView(type, tag) ?? `it is a "${process.type.name}", which has no "${tag}" of "${type}"`
       return this.#refuse(process, forwarded, "UnknownMessage", detail)
     }
     const decoded = message.payload.decode(payload)

@@ -16,7 +16,7 @@ import { Deferred, Effect, Exit, Fiber, type Schema, Stream } from "effect"
 import { RpcClient } from "effect/rpc"
 import type { Callee, Following } from "../Dispatch.ts"
 import type { Message } from "../hosted/hosted.ts"
-import { CallError, Forbidden } from "../SwormError.ts"
+import { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { errorOf } from "../util/done.ts"
 import { keyOf } from "../util/keyOf.ts"
@@ -25,7 +25,7 @@ import type { AnyView } from "../View.ts"
 import { applyFrame, type ViewFrame } from "../schemas/viewFrame.ts"
 import { LatestValue } from "./latestValue.ts"
 import { codecOf } from "./viewCodecs.ts"
-import { isUnknownView, MIN_EVERY_MS, viewMessage } from "./viewMessages.ts"
+import { MIN_EVERY_MS, viewMessage } from "./viewMessages.ts"
 import { shared } from "../schemas/structuralSharing.ts"
 
 /** How many followers one node may have. */
@@ -264,12 +264,7 @@ class FollowedView {
   #errorOf(exit: Exit.Exit<unknown, unknown>): CallError {
     const { name } = this.callee
     const error = errorOf(exit)
-    if (!(error instanceof CallError)) return new CallError({ name, reason: "Crashed", detail: describe(exit) })
-    if (error.reason !== "UnknownMessage" || error instanceof Forbidden || !isUnknownView(error.detail)) return error
-    const { name: view, type } = this.view
-    const detail = `its node doesn't know the view "${view}" of "${type.name}"`
-    const advice = "update that node, or declare the view in the module of its process type"
-    return new CallError({ name, reason: "UnknownMessage", detail: `${detail}: ${advice}` })
+    return error instanceof CallError ? error : new CallError({ name, reason: "Crashed", detail: describe(exit) })
   }
 
   /** Whether the error is no matter of time. */

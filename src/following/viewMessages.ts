@@ -62,5 +62,9 @@ export const findViewMessage = (
   return view === undefined ? undefined : viewMessage(type.name, view)
 }
 
-/** Whether a refusal says that the process's node doesn't know the view. */
-export const isUnknownView = (detail: string): boolean => detail.includes(PREFIX) && !detail.includes("its middleware")
+/** Explains the refusal of an unknown tag, if it is that of a view. */
+export const whyUnknownView = (type: string, tag: string): string | undefined => {
+  if (!tag.startsWith(PREFIX)) return undefined
+  const advice = "update that node, or declare the view in the module of its process type"
+  return `its node doesn't know the view "${tag.slice(PREFIX.length)}" of "${type}": ${advice}`
+}

@@ -23,13 +23,15 @@ const SEQ_STEP = 2 ** 32
 const MAX_READS = 4
 
 const CHANGED = "it has changed since it was read: get it again, and repeat your correction"
-const IN_DOUBT = "It may be stored: get it again"
 const BUSY = "it is busy, starting or moving just now: try again in a moment"
 
 export type Correction = BodyOf<typeof Method.correct>
 
 /** Fails with the reason for a refusal. */
 export type Correct = (correction: Correction) => Effect.Effect<void, string>
+
+/** The reason for a refusal, or the error of a write that may have been stored. */
+type NotCorrected = string | { readonly detail: string }
 
 const detailOf = ({ detail }: { readonly detail: string }): string => detail
 
@@ -43,11 +45,7 @@ const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, cor
     const snapshot = { ...row, state, seq: row.seq + SEQ_STEP, takenMs: Math.floor(parts.wallMs()) }
     const change = { snapshot, head: { ...row.head, id: commitId(rows.newId(), 0) }, items: [], parts: [], unused: [] }
     base = rows.baseOf(correction, found, base?.over)
-    const committed = yield* Effect.mapError(
-      rows.commit(correction, base, change),
-      ({ detail }) => `${detail}. ${IN_DOUBT}`
-    )
-    if (committed !== undefined) return
+    if ((yield* rows.commit(correction, base, change)) !== undefined) return
   }
   return yield* Effect.fail(BUSY)
 })
@@ -76,7 +74,7 @@ export const makeCorrect = ({ core, merger, rows, takeovers }: InspectedParts): 
     if (rows === undefined || (process !== undefined && process.snapshots === undefined)) {
       return yield* Effect.fail(NO_STATE)
     }
-    const correct = (): Effect.Effect<void, string> =>
+    const correct = (): Effect.Effect<void, NotCorrected> =>
       process === undefined || process.isPaused
         ? Effect.andThen(commit(core, rows, correction), process === undefined ? Effect.void : release(process))
         : whileFrozen(process, correction)
@@ -85,8 +83,11 @@ export const makeCorrect = ({ core, merger, rows, takeovers }: InspectedParts): 
       warn(`An operator may have replaced the state of "${name}" of "${sworm}": the store has not answered`),
       () => process === undefined ? Effect.void : release(process)
     )
-    const settled = () => Effect.tapError(correct(), (why) => why.endsWith(IN_DOUBT) ? afterDoubt : Effect.void)
-    yield* operations.run(sworm, name, settled) ?? Effect.fail(BUSY)
+    const settle = (why: NotCorrected): Effect.Effect<never, string> =>
+      typeof why === "string"
+        ? Effect.fail(why)
+        : Effect.andThen(afterDoubt, Effect.fail(`${why.detail}. It may be stored: get it again`))
+    yield* operations.run(sworm, name, () => Effect.catch(correct(), settle)) ?? Effect.fail(BUSY)
     yield* warn(
       `An operator has replaced the state of "${name}" of "${sworm}", which had the revision ${correction.revision}`
     )

@@ -7,6 +7,7 @@ import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Slot } from "../registry/nameEntries.ts"
 
+/** This prefix is part of the wire format: released nodes publish it, and know a store's outage only by it. */
 const STORE_AWAY = "its state is in the snapshot store, for which it waits: "
 const REMEDIES =
   "It waits, and its state is kept: run a program that can read it, or restore a damaged one from a backup. " +
