@@ -19,7 +19,10 @@ import { info } from "../util/log.ts"
 
 /** Limit for the members' answers, during which the refused write waits. */
 const ASK_MS = 1000
-/** A `boot` is a time of day. One that is decades old was made up, to stand for a living second copy in a test. */
+/**
+ * A node's `boot` is its start time. Programs may also give `Fenced.make` tokens of their own, with a counter as `boot`.
+ * Such a writer is no node of an earlier cluster, and may be alive, so it is never overtaken.
+ */
 const MAX_AGE_MS = 1e12
 
 /** Returns whether the process has an epoch above the stored token afterwards. */
