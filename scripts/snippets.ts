@@ -116,11 +116,11 @@ export const runSnippet = async (snippet: Snippet, folder: string): Promise<Outc
   return await run(runtime.command, runtime.argsFor(join(folder, snippet.file)), { capture: true, timeout: 30_000 })
 }
 
-const BATCH_MS_MAX = 90_000
+const BATCH_MS_MAX = 220_000
 
 /**
  * Runs several snippets one after the other in one process, which is several times faster. Returns results only for those
- * that succeeded; the others have to run separately.
+ * that succeeded.
  */
 export const runSnippets = async (
   snippets: ReadonlyArray<Snippet>,

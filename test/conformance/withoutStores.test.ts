@@ -1,4 +1,4 @@
-// Harnesses of the released versions take no stores, and still pass.
+// A harness need not take stores, but no case passes without having run.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Conformance } from "@sworm/sworm/testing"
@@ -15,8 +15,11 @@ describe("cases that need stores", () => {
     }
   })
 
-  itVirtual(
-    "start no node if a runner runs them regardless",
-    () => Effect.forEach(withStores, ({ effect }) => effect({ start: () => Effect.die("a node was started") }))
-  )
+  itVirtual("fail with that reason if a runner runs them regardless", () =>
+    Effect.gen(function* () {
+      for (const { effect } of withStores) {
+        const exit = yield* Effect.exit(effect({ start: () => Effect.die("a node was started") }))
+        assert.include(exit._tag === "Failure" ? String(exit.cause) : "passed", "takesStores")
+      }
+    }))
 })

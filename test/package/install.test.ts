@@ -331,7 +331,7 @@ describe("[U6] the installed package", () => {
     )
     const others = ["effect", "effect/*", "msgpackr", "ws"].map((name) => `--external:${name}`).join(" ")
     sh("package", `${esbuild} ${others} type.ts --outfile=../bundle/type.mjs`)
-    // mostly the check of its options
+    // the limit has room for `Process.make` and its check of options, but not for the engine
     assert.isBelow(statSync(join(place, "bundle/type.mjs")).size, 7000)
   }, timeout_ms)
 

@@ -46,11 +46,11 @@ export const itRuns = (snippets: ReadonlyArray<Snippet>, purpose: string, mistak
   }, compilerTime_ms)
 
   for (const snippet of programs) {
-    // a program that failed in the batch runs again alone, for a clear error
-    it(
-      `run: ${snippet.where}`,
-      () => isAsSaid(snippet, ended.get(snippet), mistake) ? undefined : verify(snippet, folder, mistake),
-      runTime_ms
-    )
+    it(`run: ${snippet.where}`, async () => {
+      if (isAsSaid(snippet, ended.get(snippet), mistake)) return
+      // the test has failed: a run of its own only gives a clearer error
+      await verify(snippet, folder, mistake)
+      expect.fail(`${snippet.where} passes alone, but failed in the batch:\n${ended.get(snippet)?.output ?? ""}`)
+    }, runTime_ms)
   }
 }

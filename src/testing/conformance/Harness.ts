@@ -45,7 +45,7 @@ export interface Harness {
   readonly start: (options: StartOptions) => Effect.Effect<BackendNode, unknown, Scope.Scope>
   /** Capabilities that the backend lacks, with the reason for which cases are skipped. */
   readonly missing?: Missing | undefined
-  /** Whether `start` provides its option `stores` to the backend. Otherwise the cases about durable names are skipped. */
+  /** Whether `start` provides its option `stores` to the backend. Otherwise the cases about durable names must be skipped. */
   readonly takesStores?: boolean | undefined
   /** Whether idle durable names leave memory. Cases then require that, and wake them from the stores. */
   readonly sleepingNames?: boolean | undefined
@@ -61,7 +61,7 @@ export interface ConformanceCase {
   /** Whether the case takes many seconds, as for a nightly run. */
   readonly slow: boolean
   readonly needs: ReadonlyArray<Capability>
-  /** Whether the case needs a harness with `takesStores`. On any other, it logs a warning and succeeds. */
+  /** Whether the case needs a harness with `takesStores`. On any other, skip it: it fails. */
   readonly needsStores?: boolean | undefined
   /** Fails or dies if the backend breaks the promise. Ends within a minute. */
   readonly effect: (harness: Harness) => Effect.Effect<void, unknown, Scope.Scope>

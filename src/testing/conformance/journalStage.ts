@@ -171,9 +171,8 @@ export const groupWithJournals = (
     needsStores,
     effect: (harness) =>
       Effect.suspend(() => {
-        // runners need not ask `skipReason`, and a harness without stores must pass with those, too
         if (needsStores && harness.takesStores !== true) {
-          return Effect.logWarning(`The case "${name}" is skipped: ${skipReason(one)}`)
+          return Effect.die(new Error(`Skip the case "${name}", as Conformance.skipReason says: ${skipReason(one)}`))
         }
         const shared = new Shared()
         const hosting = shared.hosting(harness, sworm, needsStores)
