@@ -1,5 +1,5 @@
 /** A call to a process on this node. Most are answered synchronously, and need no fiber that waits. */
-import { Effect, type Exit, type Tracer } from "effect"
+import { Effect, Exit, type Tracer } from "effect"
 import type { Headers } from "effect/http"
 import { CallError } from "../SwormError.ts"
 import type { Forwarded } from "../protocol/wire/callFrames.ts"
@@ -36,8 +36,8 @@ export interface Detours {
   readonly nowMs: () => number
   readonly deadlines: Alarms
   readonly pacer: Pacer
-  /** Forwards the call with its process, under this number. */
-  readonly forward: (call: LocalCall, timeoutMs: number) => readonly [seq: number, forwarded: Forwarded]
+  /** Forwards the call with its process, under a new number. */
+  readonly forward: (call: LocalCall, leftMs: number) => Forwarded
   /** Cancels a forwarded call. */
   readonly cancel: (call: LocalCall, seq: number) => void
   /** Locates the process again for a call that no handler has begun. */
@@ -141,15 +141,23 @@ export class LocalCall implements Envelope {
     else this.#resume(isSuperseded(exit) ? this.#again() : exit)
   }
 
+  /** Lets the waiting caller go on with this effect, which takes over the time limit and the cancellation. */
+  continueWith(rest: Effect.Effect<unknown, unknown>): void {
+    this.#resume?.(rest)
+  }
+
+  get outgoing(): OutgoingCall {
+    const { chain, from, headers, message, payload, process: { name, sworm }, span, timeoutMs } = this
+    return { sworm, name, message, payload, from, chain, span, headers, timeoutMs }
+  }
+
   #again(): Effect.Effect<unknown, unknown> {
-    const { chain, from, headers, message, payload, process: { name, sworm }, span } = this
-    const timeoutMs = this.#remainingMs()
-    return this.#detours.again({ sworm, name, message, payload, from, chain, span, headers, timeoutMs })
+    return this.#detours.again({ ...this.outgoing, timeoutMs: this.#remainingMs() })
   }
 
   forward(): Forwarded {
-    const [seq, forwarded] = this.#detours.forward(this, Math.max(1, this.#remainingMs()))
-    this.#forwardedAs = seq
+    const forwarded = this.#detours.forward(this, Math.max(1, this.#remainingMs()))
+    this.#forwardedAs = forwarded.seq
     return forwarded
   }
 
@@ -172,7 +180,7 @@ export class LocalCall implements Envelope {
       })
       this.#resume = (answer) => {
         deadlines.cancel(deadline)
-        done(yields ? Effect.andThen(Effect.yieldNow, answer) : answer)
+        done(yields && Exit.isExit(answer) ? Effect.andThen(Effect.yieldNow, answer) : answer)
       }
       return Effect.sync(() => {
         deadlines.cancel(deadline)

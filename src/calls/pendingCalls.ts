@@ -23,6 +23,7 @@ interface Pending extends CallAttempt {
   /** Copies sent to `node`, and how many of them it refused. */
   sent: number
   misses: number
+  answer?: Extract<Reply, { _tag: "Answer" }>
 }
 
 export class PendingCalls {
@@ -106,9 +107,15 @@ export class PendingCalls {
   reply(from: string, seq: number, reply: Reply): void {
     const call = this.#calls.get(seq)
     if (call === undefined || (reply._tag !== "Answer" && from !== call.node)) return
+    if (reply._tag === "Answer") call.answer = reply
     // one copy may be refused and another executed, so all copies have to be answered
     if (reply._tag === "Answer" || ++call.misses >= call.sent) return call.resume(reply)
     call.resendAtMs = this.#nowMs() + RESEND_MS
+  }
+
+  /** The response that has arrived between two attempts, if any. */
+  lateAnswer(seq: number): Pending["answer"] {
+    return this.#calls.get(seq)?.answer
   }
 
   /** Whether some copies were refused and others not answered: one of those may have been executed. */

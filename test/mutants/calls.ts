@@ -56,6 +56,13 @@ export const callMutants: ReadonlyArray<Mutant> = [
     ]
   },
   {
+    id: "move-is-no-attempt",
+    what: "a call that has moved with its process is repeated as if it had never been sent",
+    rule: "H21",
+    edits: edit("src/calls/caller.ts", "{ name, sentTo })", "{ name, sentTo: undefined })"),
+    test: ["test/engine/calls/deadlyCalls.test.ts", "kills two nodes at most"]
+  },
+  {
     id: "not-here-is-sure",
     what: "a refusal because the process is elsewhere counts for all copies of a call, also for an accepted one",
     rule: "H21",
