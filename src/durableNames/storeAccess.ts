@@ -10,6 +10,7 @@ import { Patience } from "../node/patience.ts"
 
 const TIMEOUT_MS = 5000
 
+/** This text is part of the wire format: released nodes answer `wake` with it, and compare it. */
 export const UNREADABLE_RECORD = "its record in the store of names can't be read, and is kept as it is. Run the " +
   "release that has written it, or restore the record from a backup"
 
