@@ -1,6 +1,8 @@
 /** Calls of this node that wait for a response, by number. */
 import type { Reply } from "../protocol/wire/callFrames.ts"
 import { MAX_OPEN_CALLS, type OpenCalls } from "../protocol/rules/openCalls.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import type { Locator } from "./locator.ts"
 
 /** A call without a response is repeated after this time, under its number: the call or the response may be lost. */
 const RESEND_MS = 500
@@ -13,6 +15,8 @@ const MAX_LAG = 8
 export interface CallAttempt {
   /** The same for all attempts under one number. */
   readonly name: string
+  /** Absent until the call is sent. */
+  readonly sworm?: string | undefined
   readonly node: string
   readonly resume: (reply: Reply) => void
   readonly resend: () => void
@@ -31,6 +35,7 @@ export class PendingCalls {
   readonly #calls = new Map<number, Pending>()
   /** The numbers of the calls to each name, in rising order. Kept only while a slow call makes watermarks necessary. */
   #byName: Map<string, Set<number>> | undefined
+  readonly #holders = new Map<number, Set<SectionId>>()
   #neededAtSeq = 0
   #lastSeq: number
   #lookedThroughAtMs: number
@@ -58,8 +63,8 @@ export class PendingCalls {
   }
 
   /** Registers an attempt. */
-  set(seq: number, { name, node, resend, resume }: CallAttempt): void {
-    this.#add(seq, { name, node, resume, resend, resendAtMs: this.#nowMs() + RESEND_MS, sent: 1, misses: 0 })
+  set(seq: number, { name, node, resend, resume, sworm }: CallAttempt): void {
+    this.#add(seq, { sworm, name, node, resume, resend, resendAtMs: this.#nowMs() + RESEND_MS, sent: 1, misses: 0 })
   }
 
   #add(seq: number, call: Pending): void {
@@ -72,6 +77,7 @@ export class PendingCalls {
   }
 
   delete(seq: number): void {
+    if (this.#holders.size > 0) this.#holders.delete(seq)
     if (this.#byName === undefined) return void this.#calls.delete(seq)
     const name = this.#calls.get(seq)?.name
     if (name === undefined) return
@@ -122,6 +128,20 @@ export class PendingCalls {
   isUncertain(seq: number): boolean {
     const { misses = 0, sent = 1 } = this.#calls.get(seq) ?? {}
     return sent > 1 && misses < sent
+  }
+
+  /** The holders that may have received a call. The caller adds those of its attempts. */
+  holders(seq: number): Set<SectionId> {
+    if (!this.#holders.has(seq)) this.#holders.set(seq, new Set())
+    return this.#holders.get(seq)!
+  }
+
+  /** Notes a node for calls that were sent elsewhere, if it has their process now: a move may have taken them along. */
+  noteMovesTo(node: string, directory: Locator): void {
+    for (const [seq, { name, node: sentTo, sworm }] of this.#calls) {
+      const at = sworm === undefined || sentTo === node ? undefined : directory.find(sworm, name)
+      if (at !== undefined && nodeOf(at.section) === node) this.holders(seq).add(at.section)
+    }
   }
 
   /** A node is unreachable. */

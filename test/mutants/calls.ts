@@ -63,6 +63,13 @@ export const callMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/calls/deadlyCalls.test.ts", "kills two nodes at most"]
   },
   {
+    id: "move-target-uncounted",
+    what: "a node that is lost with a call doesn't count if a move has brought the call there",
+    rule: "H21",
+    edits: edit("src/calls/caller.ts", "this.#pending.noteMovesTo(node, this.#parts.directory)", ""),
+    test: ["test/engine/calls/deadlyCalls.test.ts", "kills two nodes at most"]
+  },
+  {
     id: "not-here-is-sure",
     what: "a refusal because the process is elsewhere counts for all copies of a call, also for an accepted one",
     rule: "H21",

@@ -13,10 +13,15 @@ class Reports extends Sworm.Service<Reports>()("Reports", {
   redistribution: "passive"
 }) {}
 
-const ids = ["a", "b", "c", "d"]
+const ids = ["a", "b", "c", "d", "e"]
 const report = (reports: Reports["Service"]) => reports.client(Report, "r", { timeout: "50 seconds" })
 
-it.each(["strict", "gossip"])("a call that moves with its process kills two nodes at most (%s)", async (backend) => {
+it.each([
+  ["strict", "the source"],
+  ["strict", "a third node"],
+  ["gossip", "the source"],
+  ["gossip", "a third node"]
+])("a call that moves with its process kills two nodes at most (%s, from %s)", async (backend, from) => {
   const killed: Array<string> = []
   const kill = (id: string): Effect.Effect<never> => {
     killed.push(id)
@@ -32,12 +37,13 @@ it.each(["strict", "gossip"])("a call that moves with its process kills two node
   await cluster.form(...ids)
   const { node: source } = await cluster.get("a", (reports) => reports.register("r", Report, {}))
   const target = ids.find((id) => id !== source)!
-  await cluster.get(source, () => Handoff.Handoff.use((handoff) => handoff.cordon()))
+  const caller = from === "the source" ? source : ids.filter((id) => id !== source)[1]!
+  await cluster.get(caller, () => Handoff.Handoff.use((handoff) => handoff.cordon()))
   cluster.begin(source, (reports) => report(reports).Slow())
   await cluster.pass(10)
   cluster.moving("r", target, source)
   await cluster.pass(10)
-  const error = await cluster.get(source, (reports) => Effect.flip(report(reports).Deadly()))
+  const error = await cluster.get(caller, (reports) => Effect.flip(report(reports).Deadly()))
   assert.strictEqual(killed[0], target)
   assert.lengthOf(killed, 2)
   assert.strictEqual(error.reason, "OutcomeUnknown")
