@@ -55,7 +55,8 @@ const started = Effect.gen(function* () {
     authority: { registered: () => Effect.succeed(ref) },
     sections: { replica: { version: () => 3 } }
   }
-  const registration = { sworm, name, spec: undefined, metadata: undefined, leaseMs: undefined, aliasOf: undefined }
+  const spec = { type: "Bell", args: null, restart: "transient" } as const
+  const registration = { sworm, name, spec, metadata: undefined, leaseMs: undefined, aliasOf: undefined }
   const doubts = new LostAnswers({ parts } as unknown as Core, mine, registration)
   const learn = (claim: Claim): void => directory.apply(holding, nameKey(sworm, name), { claim, tombstone: undefined })
   return { learn, refused: doubts.refused(new NameTaken({ ref })) }
