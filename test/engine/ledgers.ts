@@ -3,13 +3,13 @@ import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
+import { account, accounting } from "../support/account.ts"
 import { TestCluster, type TestClusterOptions } from "./testCluster.ts"
 
 export const protocol = [
-  Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int }),
+  ...account.protocol,
   /** Answered after a while. */
   Rpc.make("Slow", { payload: { op: Schema.String, millis: Schema.Int }, success: Schema.Int }),
-  Rpc.make("Get", { success: Schema.Array(Schema.String) }),
   /** Like `Add`, but answers with a stream of all operations. */
   Rpc.make("Follow", { payload: { op: Schema.String }, success: Schema.String, stream: true }),
   Rpc.make("Crash"),
@@ -18,7 +18,7 @@ export const protocol = [
   Rpc.make("Stop")
 ] as const
 
-const state = Schema.Array(Schema.String)
+const { state } = account
 /** Allows all crashes of a history. */
 const restartLimit = { max: 1000, within: "1 second" } as const
 
@@ -39,8 +39,7 @@ interface State {
   readonly stop: Effect.Effect<void>
 }
 
-const append = ({ state }: State, op: string): Effect.Effect<number> =>
-  Ref.modify(state, (ops) => [ops.length + 1, [...ops, op]])
+const append = (self: State, op: string): Effect.Effect<number> => accounting.handlers.Add({ op }, self)
 
 export interface LedgerOptions extends Omit<Sworm.SwormOptions<ReadonlyArray<never>>, "processes"> {
   readonly run?: ((self: State) => Effect.Effect<unknown>) | undefined
@@ -56,14 +55,13 @@ const appOf = ({ merges = true, resolved, run, ...sworm }: LedgerOptions) => {
     return [...mine, ...theirs.filter((op) => !mine.includes(op))]
   }
   const implementation = {
-    init: () => Effect.succeed([] as ReadonlyArray<string>),
+    init: accounting.init,
     run,
     resolveConflict: merges ? resolveConflict : undefined,
     handlers: {
-      Add: ({ op }: { readonly op: string }, self: State) => append(self, op),
+      ...accounting.handlers,
       Slow: ({ millis, op }: { readonly op: string; readonly millis: number }, self: State) =>
         Effect.andThen(Effect.sleep(millis), append(self, op)),
-      Get: (_: unknown, { state }: State) => Ref.get(state),
       Follow: ({ op }: { readonly op: string }, self: State) => {
         Effect.runSync(append(self, op))
         return Stream.unwrap(Effect.map(Ref.get(self.state), (ops) => Stream.fromIterable(ops)))

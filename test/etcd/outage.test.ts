@@ -1,34 +1,21 @@
 // Nodes during an outage of etcd, in memory and real time with short leases: which stop, which continue, and with which
 // states.
 import { assert, describe } from "@effect/vitest"
-import { type Context, Effect, Exit, Layer, Metric, Option, Ref, Schema, Scope, Stream } from "effect"
-import { Rpc } from "effect/rpc"
+import { type Context, Effect, Exit, Layer, Metric, Option, Scope, Stream } from "effect"
 import { Membership, Node, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { waitUntil } from "../cluster/wait.ts"
 import { itVirtual } from "../support/virtualTime.ts"
+import { counter, counting } from "../support/counter.ts"
 
-const Counter = Process.make("Counter", {
-  state: Schema.Int,
-  protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Read", { success: Schema.Int })]
-})
-const Kept = Process.make("Kept", {
-  state: Schema.Int,
-  protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Read", { success: Schema.Int })],
-  snapshot: "eachCall"
-})
+const Counter = Process.make("Counter", counter)
+const Kept = Process.make("Kept", { ...counter, snapshot: "eachCall" })
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter, Kept] }) {}
 
 const App = Counters.layer.pipe(Layer.provide([
-  Counters.toLayer(Counter, {
-    init: () => Effect.succeed(0),
-    handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1), Read: (_, { state }) => Ref.get(state) }
-  }),
-  Counters.toLayer(Kept, {
-    init: ({ handoff }) => Effect.succeed(handoff ?? 0),
-    handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1), Read: (_, { state }) => Ref.get(state) }
-  })
+  Counters.toLayer(Counter, counting),
+  Counters.toLayer(Kept, { ...counting, init: ({ handoff }) => Effect.succeed(handoff ?? 0) })
 ]))
 
 type Has = Counters | Etcd.Services
@@ -94,7 +81,7 @@ const failures = Effect.map(Metric.snapshot, (all) =>
 
 /** Waits until the process answers, then adds. It waits by reading, because a late call to `Add` may count. */
 const answered = Effect.fnUntraced(function* (node: Running, name: string) {
-  const read = Effect.flatMap(clientOf(name, "300 millis"), (client) => client.Read())
+  const read = Effect.flatMap(clientOf(name, "300 millis"), (client) => client.Get())
   yield* waitUntil(`${name} answers on ${node.id}`, Effect.map(Effect.exit(node.run(read)), Exit.isSuccess))
   return yield* node.run(add(name))
 })

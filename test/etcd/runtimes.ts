@@ -1,21 +1,15 @@
 /** Two nodes over WebSockets on a strict store, and a separate program that uses the store, with the public layers. */
 import { assert } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Option, Ref, Schema, Scope, Stream } from "effect"
-import { Rpc } from "effect/rpc"
+import { Context, Effect, Exit, Layer, Option, Scope, Stream } from "effect"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import type * as Etcd from "@sworm/sworm/etcd"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { waitUntil } from "../cluster/wait.ts"
+import { counter, counting } from "../support/counter.ts"
 
-const Counter = Process.make("Counter", {
-  state: Schema.Int,
-  protocol: [Rpc.make("Add", { success: Schema.Int })]
-})
+const Counter = Process.make("Counter", counter)
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
-const CounterLayer = Counters.toLayer(Counter, {
-  init: () => Effect.succeed(0),
-  handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
-})
+const CounterLayer = Counters.toLayer(Counter, counting)
 
 type Backend = Layer.Layer<Etcd.Services, unknown, WebSocketTransport.Services>
 

@@ -1,7 +1,6 @@
 // The server ends the transaction of a lost client, and a locked row holds up only its own name.
 import { assert } from "@effect/vitest"
-import { Effect, Layer, Ref, Schema } from "effect"
-import { Rpc } from "effect/rpc"
+import { Effect, Layer } from "effect"
 import { Memory, Process, Sworm } from "@sworm/sworm"
 import * as Sql from "@sworm/sworm/sql"
 import { waitUntil } from "../cluster/wait.ts"
@@ -10,13 +9,11 @@ import { administrator, logging, onOneServer, ownClient, storesOn } from "./data
 import { startPooler, withPgbouncer } from "./pooler.ts"
 import { startRelay } from "./relay.ts"
 import { withPostgres } from "./servers.ts"
+import { counter, counting } from "../support/counter.ts"
 
-const Till = Process.make("Till", { state: Schema.Int, snapshot: "eachCall", protocol: [Rpc.make("Add")] })
+const Till = Process.make("Till", { ...counter, snapshot: "eachCall" })
 class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], names: "durable" }) {}
-const TillLayer = Tills.toLayer(Till, {
-  init: () => Effect.succeed(0),
-  handlers: { Add: (_, { state }) => Ref.update(state, (n) => n + 1) }
-})
+const TillLayer = Tills.toLayer(Till, counting)
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `n${at}`)
 const TOGETHER = { concurrency: "unbounded" } as const

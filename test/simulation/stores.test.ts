@@ -4,17 +4,17 @@ import { Effect, type Exit, Layer, Stream } from "effect"
 import { NameStore, SnapshotStore } from "@sworm/sworm"
 import type { SharedStore, WatchBatch } from "@sworm/sworm/backend"
 import { Simulation } from "@sworm/sworm/testing"
+import { makeWorld } from "../support/world.ts"
 
 type Use<A> = (stores: Simulation.NodeStores) => Effect.Effect<A, unknown>
 
 /** A world of the nodes "a" and "b", which only use stores. */
 const twoNodes = async () => {
-  const world = new Simulation.World<never>({ seed: 1, node: () => Layer.empty, promises: false })
-  const pass = (millis: number) => world.timeline.pass(world.timeline.nowMs + millis)
+  const { pass, world } = makeWorld<never>({ seed: 1, node: () => Layer.empty, promises: false })
   const begin = <A>(node: string, use: Use<A>) => world.run(node, use(world.stores.of(world.nodes.get(node)!.machine)))!
   const exitOf = async <A>(node: string, use: Use<A>): Promise<Exit.Exit<A, unknown>> => {
     const running = begin(node, use)
-    await world.timeline.pass(world.timeline.nowMs + 60_000, () => running.exit !== undefined)
+    await pass(60_000, () => running.exit !== undefined)
     return running.exit!
   }
   const ask = async <A>(node: string, use: Use<A>): Promise<A> => Effect.runSync(await exitOf(node, use))

@@ -1,23 +1,15 @@
 // Programs that host nothing reach processes that are in no node's memory: over real sockets.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
-import { Rpc } from "effect/rpc"
+import { Context, Effect, Layer, Stream } from "effect"
 import { Discovery, Membership, NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { waitUntil } from "./support.ts"
+import { counter, counting } from "../support/counter.ts"
 
-const Counter = Process.make("Counter", {
-  state: Schema.Int,
-  protocol: [Rpc.make("Add", { success: Schema.Int })],
-  snapshot: "eachCall",
-  idleTimeout: "100 millis"
-})
+const Counter = Process.make("Counter", { ...counter, snapshot: "eachCall", idleTimeout: "100 millis" })
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], names: "durable" }) {}
-const Hosting = Counters.layer.pipe(Layer.provide(Counters.toLayer(Counter, {
-  init: () => Effect.succeed(0),
-  handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
-})))
+const Hosting = Counters.layer.pipe(Layer.provide(Counters.toLayer(Counter, counting)))
 
 const run = <A>(app: Layer.Layer<A, never, Sworm.Backend>, options: WebSocketTransport.WebSocketOptions) =>
   Effect.tap(

@@ -1,11 +1,12 @@
 /** Simulated nodes with one wallet, and an operator who reaches their stores. */
 import { assert, describe } from "@effect/vitest"
-import { Cause, Effect, Layer, Option, Queue, Ref, Schema } from "effect"
+import { Effect, Layer, Option, Queue, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import { Simulation } from "@sworm/sworm/testing"
+import type { Simulation } from "@sworm/sworm/testing"
 import { decodeRow } from "../../../src/protocol/wire/rows.ts"
 import type { RowCommit } from "../../../src/rows/transactions.ts"
+import { makeWorld } from "../../support/world.ts"
 
 /** A text in the wallet's state, metadata, keys and log, by which its data is found in the store. */
 export const SECRET = "confidential"
@@ -83,7 +84,7 @@ const open = async (transactions: boolean, setup: Setup = {}, lease?: number) =>
       Layer.provide(Layer.succeed(SnapshotStore.SnapshotStore)(store(stores.snapshots, id))),
       Layer.provideMerge(stores.layer)
     )
-  const world = new Simulation.World({
+  const { form, pass, run, world } = makeWorld({
     ...{ seed: 1, transactions, promises: false },
     node: (id, seeds, _, stores) => id === "operator" ? stores.layer as never : nodeOf(id, seeds, stores)
   })
@@ -93,16 +94,6 @@ const open = async (transactions: boolean, setup: Setup = {}, lease?: number) =>
     if (method === "commit") { for (const [key] of (args[0] as RowCommit).items) keys.add(key) }
   })
 
-  const pass = (ms: number, isDone?: () => boolean) => world.timeline.pass(world.timeline.nowMs + ms, isDone)
-  const run = async <A>(
-    id: string,
-    effect: Effect.Effect<A, unknown, Layer.Success<ReturnType<typeof nodeOf>>>
-  ): Promise<A> => {
-    const running = world.run(id, effect)
-    await pass(40_000, () => running?.exit !== undefined || world.nodes.get(id)!.machine.isDead)
-    if (running?.exit?._tag === "Success") return running.exit.value
-    throw running?.exit === undefined ? new Error("no answer") : Cause.squash(running.exit.cause)
-  }
   const on = <A>(id: string, use: (wallets: typeof Wallets.Service) => Effect.Effect<A, unknown>) =>
     run(id, Effect.flatMap(Wallets, use))
   const inStore = <A>(use: (store: SnapshotStore.SnapshotStore) => Effect.Effect<A, unknown>) =>
@@ -125,8 +116,7 @@ const open = async (transactions: boolean, setup: Setup = {}, lease?: number) =>
     killAll()
     await meanwhile?.()
     world.network.heal()
-    for (const id of nodes) world.start(id, nodes.filter((other) => other !== id))
-    await pass(3000)
+    await form(nodes)
   }
 
   world.start("operator", [])

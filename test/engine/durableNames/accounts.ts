@@ -1,8 +1,8 @@
 /** Three simulated nodes with shared stores, and one account that has a sum and a log. */
-import { Cause, Effect, Layer, Ref, Schema } from "effect"
+import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Memory, Process, Sworm } from "@sworm/sworm"
-import { Simulation } from "@sworm/sworm/testing"
+import { makeWorld } from "../../support/world.ts"
 
 export const bankOf = ({ isDurable = true, sleeps = false } = {}) => {
   const Account = Process.make("Account", {
@@ -42,20 +42,14 @@ const without = (id: string) => ids.filter((other) => other !== id)
 
 export const startBank = async (options?: Parameters<typeof bankOf>[0], node: { forgetAfter?: number } = {}) => {
   const { Account, Bank, layer } = bankOf(options)
-  const world = new Simulation.World({
+  const { form, pass, run, world } = makeWorld({
     seed: 1,
     node: (id, seeds, _, stores) =>
       layer.pipe(Layer.provideMerge(Memory.layerNode({ id, seeds, ...node })), Layer.provide(stores.layer))
   })
-  const pass = (ms: number, isDone?: () => boolean) => world.timeline.pass(world.timeline.nowMs + ms, isDone)
-  const on = async <A>(id: string, use: (bank: typeof Bank.Service) => Effect.Effect<A, unknown>): Promise<A> => {
-    const running = world.run(id, Effect.flatMap(Bank, use))!
-    await pass(40_000, () => running.exit !== undefined)
-    if (running.exit?._tag === "Success") return running.exit.value
-    throw running.exit === undefined ? new Error("no answer") : Cause.squash(running.exit.cause)
-  }
-  for (const id of ids) world.start(id, without(id))
-  await pass(3000)
+  const on = <A>(id: string, use: (bank: typeof Bank.Service) => Effect.Effect<A, unknown>): Promise<A> =>
+    run(id, Effect.flatMap(Bank, use))
+  await form(ids)
   return {
     Account,
     world,

@@ -1,35 +1,22 @@
 // Moves whose source, target or both are lost at each step: one copy runs afterwards, with everything acknowledged if its
 // type asks for that, and each call is executed at most once and in order.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { Rpc } from "effect/rpc"
+import { Context, Effect, Exit, Layer, Option, Schedule } from "effect"
 import { Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
 import { TestCluster } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
+import { account, accounting } from "../../support/account.ts"
 
-const protocol = [
-  Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int }),
-  Rpc.make("Get", { success: Schema.Array(Schema.String) })
-] as const
-const state = Schema.Array(Schema.String)
+const { protocol, state } = account
 
 const Kept = Process.make("Kept", { state, protocol, snapshot: { every: "call", replicas: 2 } })
 const Plain = Process.make("Plain", { state, protocol })
 
 class Journeys extends Sworm.Service<Journeys>()("Journeys", { processes: [Kept, Plain], redistribution: "passive" }) {}
 
-const implementation = {
-  init: () => Effect.succeed([] as ReadonlyArray<string>),
-  handlers: {
-    Add: ({ op }: { readonly op: string }, { state }: { readonly state: Ref.Ref<ReadonlyArray<string>> }) =>
-      Ref.modify(state, (ops) => [ops.length + 1, [...ops, op]]),
-    Get: (_: unknown, { state }: { readonly state: Ref.Ref<ReadonlyArray<string>> }) => Ref.get(state)
-  }
-}
-
 const layer = Journeys.layer.pipe(
-  Layer.provide(Journeys.toLayer(Kept, implementation)),
-  Layer.provide(Journeys.toLayer(Plain, implementation))
+  Layer.provide(Journeys.toLayer(Kept, accounting)),
+  Layer.provide(Journeys.toLayer(Plain, accounting))
 )
 
 type Client = Context.Service.Shape<typeof Journeys>

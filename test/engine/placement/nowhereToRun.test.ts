@@ -1,24 +1,18 @@
 // A cluster that can't do something sends few frames and log lines about it.
 import { assert, describe } from "@effect/vitest"
-import { Clock, Context, Effect, Fiber, Layer, Logger, Option, Ref, Schema, Scope } from "effect"
-import { Rpc } from "effect/rpc"
+import { Clock, Context, Effect, Fiber, Layer, Logger, Option, Scope } from "effect"
 import { Memory, Placement, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { until } from "../support.ts"
+import { counter, counting } from "../../support/counter.ts"
 
-const Pin = Process.make("Pin", {
-  state: Schema.Int,
-  protocol: [Rpc.make("Add", { success: Schema.Int })]
-})
+const Pin = Process.make("Pin", counter)
 class Pins extends Sworm.Service<Pins>()("Pins", {
   processes: [Pin],
   placement: Placement.labels({ role: "pins" })
 }) {}
-const PinLayer = Pins.toLayer(Pin, {
-  init: () => Effect.succeed(0),
-  handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
-})
+const PinLayer = Pins.toLayer(Pin, counting)
 
 const start = (network: VirtualNetwork.VirtualNetwork, id: string, seeds: ReadonlyArray<string>, role = "none") =>
   Effect.gen(function* () {

@@ -3,8 +3,8 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Placement, Process, Sworm } from "@sworm/sworm"
-import { Simulation } from "@sworm/sworm/testing"
 import { TIMEOUT_MS } from "../support.ts"
+import { makeWorld } from "../../support/world.ts"
 
 const Job = Process.make("Job", { protocol: [Rpc.make("Tick")] })
 class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], placement: Placement.quorum(2) }) {}
@@ -21,7 +21,7 @@ interface Tick {
  */
 const history = async (seed: number): Promise<ReadonlyArray<Tick>> => {
   const ticks: Array<Tick> = []
-  const world = new Simulation.World({
+  const { form, pass, run, world } = makeWorld({
     seed,
     node: (id, seeds) => {
       const jobs = Jobs.toLayer(Job, {
@@ -31,17 +31,9 @@ const history = async (seed: number): Promise<ReadonlyArray<Tick>> => {
       return Layer.provideMerge(Layer.provide(Jobs.layer, jobs), Memory.layerNode({ id, seeds }))
     }
   })
-  const { timeline } = world
-  const pass = (millis: number) => timeline.pass(timeline.nowMs + millis)
-  const ids = ["a", "b", "c"]
-  for (const id of ids) world.start(id, ids.filter((other) => other !== id))
-  await pass(3000)
+  await form(["a", "b", "c"])
   const names = ["one", "two", "three", "four", "five", "six"]
-  const registering = world.run(
-    "a",
-    Effect.flatMap(Jobs, (jobs) => Effect.forEach(names, (name) => jobs.register(name, Job, {})))
-  )
-  await timeline.pass(timeline.nowMs + 10_000, () => registering?.exit !== undefined)
+  await run("a", Effect.flatMap(Jobs, (jobs) => Effect.forEach(names, (name) => jobs.register(name, Job, {}))))
   await pass(3000)
   world.network.partition(["a"], ["c"])
   await pass(6000 + seed * 37)

@@ -10,12 +10,9 @@ import * as Snapshots from "@sworm/sworm/snapshots"
 import { inSimulatedTime } from "../disk.ts"
 import { failureOf, TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
+import { account, accounting } from "../../support/account.ts"
 
-const protocol = [
-  Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int }),
-  Rpc.make("Get", { success: Schema.Array(Schema.String) })
-] as const
-const state = Schema.Array(Schema.String)
+const { protocol, state } = account
 
 const Ledger = Process.make("Ledger", { state, protocol, snapshot: "eachCall" })
 const Sketch = Process.make("Sketch", { state, protocol, snapshot: { every: "1 second" } })
@@ -35,15 +32,8 @@ class Books extends Sworm.Service<Books>()("Books", {
 
 class NewBooks extends Sworm.Service<NewBooks>()("Books", { processes: [Changed], placement: steer }) {}
 
-type Self = Process.Self<ReadonlyArray<string>>
-
 const implementation = {
-  init: () => Effect.succeed([]),
-  handlers: {
-    Add: ({ op }: { readonly op: string }, { state }: Self) =>
-      Ref.modify(state, (ops) => [ops.length + 1, [...ops, op]]),
-    Get: (_: unknown, { state }: Self) => Ref.get(state)
-  },
+  ...accounting,
   resolveConflict: (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => [...new Set([...mine, ...theirs])]
 }
 

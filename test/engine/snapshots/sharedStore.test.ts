@@ -1,23 +1,16 @@
 // Two clusters with the same snapshot store by mistake: one uses it, and the other learns at once why it can't.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Duration, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
+import { Context, Duration, Effect, Exit, Layer, Scope } from "effect"
 import { KeyValueStore } from "effect/persistence"
-import { Rpc } from "effect/rpc"
 import { TestClock } from "effect/testing"
 import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { lastWarnings } from "../../../src/util/log.ts"
+import { counter, counting } from "../../support/counter.ts"
 
-const Cart = Process.make("Cart", {
-  state: Schema.Int,
-  protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Get", { success: Schema.Int })],
-  snapshot: "eachCall"
-})
+const Cart = Process.make("Cart", { ...counter, snapshot: "eachCall" })
 class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart] }) {}
-const CartLayer = Carts.toLayer(Cart, {
-  init: () => Effect.succeed(0),
-  handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1), Get: (_, { state }) => Ref.get(state) }
-})
+const CartLayer = Carts.toLayer(Cart, counting)
 
 /** Lets time pass until it is done. */
 const passing = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<Exit.Exit<A, E>> =>

@@ -3,8 +3,8 @@ import { assert, describe, it } from "vitest"
 import { Effect, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, Memory, Process, SnapshotStore, Sworm } from "../../../mod.ts"
-import { Simulation } from "@sworm/sworm/testing"
 import { decodeRow } from "../../../src/protocol/wire/rows.ts"
+import { makeWorld } from "../../support/world.ts"
 
 type Store = SnapshotStore.SnapshotStore
 const IDS = ["a", "b", "c"]
@@ -47,7 +47,7 @@ const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Vari
       Count: (_, self) => Effect.map(numbers!.list(self, {}), ({ entries }) => entries.length)
     }
   })
-  const world = new Simulation.World({
+  const { exitOn, form, pass, world } = makeWorld({
     seed: 1,
     transactions: true,
     node: (id, seeds, _, stores) =>
@@ -58,20 +58,17 @@ const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Vari
         Layer.provide(stores.layer)
       )
   })
-  const pass = (ms: number, isDone?: () => boolean) => world.timeline.pass(world.timeline.nowMs + ms, isDone)
   const start = (id: string) => world.start(id, IDS.filter((other) => other !== id))
   const on = async <A>(
     id: string,
     use: (counters: Counters["Service"]) => Effect.Effect<A, unknown>
   ): Promise<A | undefined> => {
-    const running = world.run(id, Effect.flatMap(Counters, use))!
-    await pass(40_000, () => running.exit !== undefined)
-    return running.exit?._tag === "Success" ? running.exit.value : undefined
+    const exit = await exitOn(id, Effect.flatMap(Counters, use))
+    return exit?._tag === "Success" ? exit.value : undefined
   }
   const call = (id: string, tag: "Add" | "Get" | "Die" | "Count") =>
     on(id, (counters) => counters.client(Counter, "x")[tag]())
-  IDS.forEach(start)
-  await pass(3000)
+  await form(IDS)
   const holder = (await on("a", (counters) => counters.register("x", Counter, {}, { metadata: "open" })))!.node
   for (let n = 0; n < 5; n++) await call(holder, "Add")
   return { Counter, Counters, world, pass, start, on, call, holder, others: IDS.filter((id) => id !== holder) }

@@ -5,12 +5,12 @@ import { Rpc } from "effect/rpc"
 import { Handoff, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
 import { TestCluster } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
+import { account, accounting } from "../../support/account.ts"
 
-const state = Schema.Array(Schema.String)
+const { state } = account
 const protocol = [
-  Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int }),
+  ...account.protocol,
   Rpc.make("Slow", { payload: { millis: Schema.Int }, success: Schema.Int }),
-  Rpc.make("Get", { success: Schema.Array(Schema.String) }),
   Rpc.make("Crash")
 ] as const
 
@@ -33,18 +33,16 @@ class Ledgers extends Sworm.Service<Ledgers>()("Ledgers", {
 type Client = Context.Service.Shape<typeof Ledgers>
 
 const implementation = {
-  init: () => Effect.succeed([] as ReadonlyArray<string>),
+  init: accounting.init,
   resolveConflict: (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => [
     ...mine,
     ...theirs.filter((op) => !mine.includes(op)),
     "resolved"
   ],
   handlers: {
-    Add: ({ op }: { readonly op: string }, { state }: { readonly state: Ref.Ref<ReadonlyArray<string>> }) =>
-      Ref.modify(state, (ops) => [ops.length + 1, [...ops, op]]),
+    ...accounting.handlers,
     Slow: ({ millis }: { readonly millis: number }, { state }: { readonly state: Ref.Ref<ReadonlyArray<string>> }) =>
       Effect.andThen(Effect.sleep(millis), Ref.modify(state, (ops) => [ops.length + 1, [...ops, "slow"]])),
-    Get: (_: unknown, { state }: { readonly state: Ref.Ref<ReadonlyArray<string>> }) => Ref.get(state),
     Crash: () => Effect.die("asked to")
   }
 }

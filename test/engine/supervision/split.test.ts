@@ -1,25 +1,17 @@
 // A network split that heals: both sides continue, then one copy of each name is left.
 import { assert, describe } from "@effect/vitest"
-import { Context, Effect, Layer, Option, Ref, Schema } from "effect"
+import { Context, Effect, Layer, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Memory, Process, Supervisor, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { until } from "../support.ts"
+import { counter, counting } from "../../support/counter.ts"
 
-const Tally = Process.make("Tally", {
-  state: Schema.Int,
-  protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Get", { success: Schema.Int })]
-})
+const Tally = Process.make("Tally", counter)
 // passive, so that the surviving copy stays and nothing else changes its claim
 class Tallies extends Sworm.Service<Tallies>()("Tallies", { processes: [Tally], redistribution: "passive" }) {}
-const TallyLayer = Tallies.toLayer(Tally, {
-  init: () => Effect.succeed(0),
-  handlers: {
-    Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1),
-    Get: (_, { state }) => Ref.get(state)
-  }
-})
+const TallyLayer = Tallies.toLayer(Tally, counting)
 
 /**
  * Records running copies as `name@node`, from their start until their scope has closed, and which ones were superseded.
