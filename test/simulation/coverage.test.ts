@@ -34,7 +34,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, changeNothin
   [
     "Registry.Registry",
     `registry|${CLIENT}`,
-    "whereis lookup registered select entry count meta members groups changes watch monitor stored tables"
+    "whereis lookup registered select entry count meta members groups changes watch monitor stored untilLiving tables"
   ],
   ["Registry.StoredNames", "stored", "page all members"],
   ["Supervisor.Supervisor", `supervisor|${CLIENT}`, "which countChildren givenUp explain plan events"],
