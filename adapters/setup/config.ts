@@ -24,6 +24,13 @@ const peers = Config.map(
   ([given, ofRun]) => given === undefined || given === ofRun ? undefined : Values.itemsOf(given)
 )
 
+/** A list of blanks chooses gossip, as in 0.1.3, but is more often the line ending of a file from Windows. */
+const warnOfNoPeers = (list: ReadonlyArray<string> | undefined) =>
+  list?.length !== 0 ? Effect.void : warnOfMistake(
+    "SWORM_PEERS has no address, but chooses gossip: this node is a cluster of its own until another dials it. " +
+      "Remove the variable, or list the nodes"
+  )
+
 /** All or none of these have to be set. */
 const TLS = ["SWORM_TLS_CERT", "SWORM_TLS_KEY", "SWORM_TLS_CA", "SWORM_TLS_NAME"]
 
@@ -54,7 +61,7 @@ const observeOf = Effect.fnUntraced(function* ({ listen, states, token }: Observ
 /** The options from the environment. */
 export const config: Config.Config<SetupOptions> = Config.all({
   database: Config.Redacted("DATABASE_URL"),
-  peers,
+  peers: Config.mapEffect(peers, (list) => Effect.as(warnOfNoPeers(list), list)),
   etcd: valueOf("SWORM_ETCD", Values.list),
   listen: text("SWORM_LISTEN"),
   advertise: text("SWORM_ADVERTISE"),

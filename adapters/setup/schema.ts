@@ -22,19 +22,34 @@ export const storesDatabase: Effect.Effect<Database, SnapshotStoreError, SqlClie
 /** Returns the schema in which the `search_path` finds the stores. */
 export const schemaOfStores = Effect.fnUntraced(function* (database: Database) {
   const [row] = yield* database.read({
-    sql: `SELECT CAST(n.nspname AS TEXT) AS found, CAST(current_schema() AS TEXT) AS first
+    sql: `SELECT CAST(n.nspname AS TEXT) AS found, CAST(current_schema() AS TEXT) AS first,
+        current_setting('search_path') AS path, CAST(current_user AS TEXT) AS role
       FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = to_regclass('${PREFIX}about')`,
     params: []
   })
-  const { first, found } = row!
+  const { first, found, path, role } = row!
+  const named = schemasIn(String(path)).find((schema) => schema !== "$user")
   if (found !== first) {
     yield* warn(
       `The search_path begins with "${first}", but this node uses the tables that it has found in "${found}", and joins ` +
         `their cluster. Set the option schema: to "${found}" for these tables, or to "${first}" for new ones`
     )
+  } else if (found !== named && found !== role) {
+    // PostgreSQL skips such a schema silently
+    yield* warn(
+      `The search_path names "${named}", which is missing or closed to this role, so this node uses the tables in "${found}", ` +
+        `and joins their cluster. Set the option schema: to "${found}" for these tables, or to "${named}" for new ones`
+    )
   }
   return String(found)
 })
+
+/** The names in a `search_path`. PostgreSQL folds those without quotes to lower case. */
+const schemasIn = (path: string): ReadonlyArray<string> =>
+  Array.from(
+    path.matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g),
+    ([bare, quoted]) => quoted?.replaceAll('""', '"') ?? bare.toLowerCase()
+  )
 
 /**
  * The backend goes beside the stores. Up to 0.1.3 it was in `public`, whatever the `search_path`. It stays there for the stores of

@@ -1,10 +1,12 @@
 // One database is one cluster, in one schema.
 import { expect } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { Context, Effect, Layer } from "effect"
 import { fileURLToPath } from "node:url"
 import * as Postgres from "../../adapters/postgres/mod.ts"
 import * as Sql from "../../adapters/sql/mod.ts"
 import * as WebSocketTransport from "../../adapters/websocket/mod.ts"
+import { SnapshotStore } from "../../src/SnapshotStore.ts"
+import { encodeMark, MARK_KEY } from "../../src/snapshots/storeMark.ts"
 import { timeout_ms, waitUntil } from "../cluster/harness.ts"
 import { freePort } from "../examples/server.ts"
 import { sworm } from "../observe/command.ts"
@@ -91,11 +93,14 @@ tests.live("each search_path has a cluster of its own", () =>
       const node = yield* startWith({ database })
       expect(yield* node.deposit(7)).toBe(7)
       expect(yield* node.members).toHaveLength(1)
+      expect(node.warnings().join()).not.toContain("search_path")
     }
     expect(yield* depositWith({ database: url, schema: "staging" }, 1)).toBe(8)
     const behind = yield* startWith({ database: withSearchPath(url, "later,staging") })
     expect(yield* behind.deposit(1)).toBe(9)
     expect(behind.warnings().join()).toContain('The search_path begins with "later"')
+    const mistyped = yield* startWith({ database: withSearchPath(url, '"$user",Stagign,public') })
+    expect(mistyped.warnings().join()).toContain('The search_path names "stagign", which is missing')
   }), timeout_ms)
 
 tests.live("sworm copy takes the schema of the nodes", () =>
@@ -123,4 +128,15 @@ tests.live("a node with another store joins the strict backend once, and hosts n
     )
     expect(yield* other.deposit(1)).toBe(2)
     expect(other.lines.join()).not.toMatch(/call stack|Lost contact/)
+  }), timeout_ms)
+
+tests.live("a node warns of another backend that appears after its start", () =>
+  Effect.gen(function* () {
+    const { services, warnings } = yield* startWith({ database: (yield* startServer()).url })
+    const store = Context.getUnsafe(services, SnapshotStore)
+    const renew = Effect.suspend(() =>
+      store.put(...MARK_KEY, encodeMark({ cluster: "default", node: "late", atMs: Date.now(), backend: "etcd" }))
+    )
+    const hasWarned = () => warnings().join().includes('"late" uses the same store with another backend')
+    yield* waitUntil("it warns", Effect.map(Effect.orDie(renew), hasWarned))
   }), timeout_ms)

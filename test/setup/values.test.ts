@@ -102,3 +102,9 @@ it("warns of SWORM_STATES alone, which opens no port and shows no state", async 
     "Warn SWORM_STATES has no effect without SWORM_TOKEN"
   ])
 })
+
+it.each(["\r", " ", ","])("warns of SWORM_PEERS=%j, which chooses gossip as in 0.1.3", async (SWORM_PEERS) => {
+  const lines: Array<string> = []
+  expect(await read({ SWORM_PEERS }, lines)).toMatchObject({ peers: [] })
+  expect(lines.join()).toContain("SWORM_PEERS has no address")
+})
