@@ -7,7 +7,7 @@ import { type CopyProgress, copyStore } from "../sql/copy/copy.ts"
 import { faint, good } from "./output.ts"
 import { databaseAt, isAddress, isAmbiguous, withoutPassword } from "./postgres.ts"
 import { Code, CommandError } from "./request.ts"
-import { pathIn } from "../sql/location.ts"
+import { mayBeAddress, pathIn } from "../sql/location.ts"
 
 const PROGRESS_EVERY_MS = 1000
 
@@ -35,7 +35,7 @@ const run = Effect.fnUntraced(function* ({ fromPrefix, places, prefix, schema }:
   const [source, address = process.env["DATABASE_URL"]?.trim(), ...rest] = places
   const file = source && pathIn(source)
   // no message repeats an argument that may be an address
-  if (file === undefined || /:\/\/|password=/.test(file) || !isAddress(address) || rest.length > 0) {
+  if (file === undefined || mayBeAddress(file) || !isAddress(address) || rest.length > 0) {
     return yield* new CommandError({ code: Code.usage, message: USAGE })
   }
   if (isAmbiguous(address)) {

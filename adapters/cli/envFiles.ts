@@ -21,7 +21,8 @@ const expand = (value: string, variables: Variables): string =>
 /** The variables of a file; none if it is missing, or before Node 20.12, which has no `parseEnv`. */
 const read = (file: string): Variables => {
   try {
-    return util.parseEnv(readFileSync(file, "utf8"))
+    // the decoder drops a byte order mark, which would become part of the first name
+    return util.parseEnv(new TextDecoder().decode(readFileSync(file)))
   } catch {
     return {}
   }

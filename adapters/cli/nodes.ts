@@ -3,6 +3,7 @@ import { Deferred, Duration, Effect, FiberMap, type Scope } from "effect"
 import { type ChildProcess, spawn } from "node:child_process"
 import process from "node:process"
 import { createInterface } from "node:readline"
+import { formatAddress, parseAddress } from "../websocket/address.ts"
 import type { EnvFiles } from "./envFiles.ts"
 import { bad, faint, good } from "./output.ts"
 import { askReady, awaitReady } from "./readiness.ts"
@@ -252,8 +253,10 @@ export class LocalNodes {
   #listenOf(at: number): string {
     const [listen, secret, database] = ["SWORM_LISTEN", "SWORM_SECRET", "DATABASE_URL"]
       .map((name) => this.#env.current(name)?.trim())
-    const host = listen && secret && isAddress(database) ? listen.replace(/:\d+$/, "") : "127.0.0.1"
-    return `${host}:${this.#options.port + at}`
+    const given = listen && secret && isAddress(database) ? listen : "127.0.0.1"
+    const address = parseAddress(given)
+    // the node reports an address that it can't read
+    return formatAddress({ host: address instanceof Error ? given : address.host, port: this.#options.port + at })
   }
 
   /** Where this machine reaches a node. */

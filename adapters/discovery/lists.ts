@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises"
 import { isIPv6 } from "node:net"
 import process from "node:process"
 import { TransportError } from "../../src/SwormError.ts"
+import { peersOfEnvironment } from "../../src/util/environment.ts"
 import { warn } from "../../src/util/log.ts"
 import { formatAddress, parseAddress } from "../websocket/address.ts"
 import { type Source, SourceError } from "./Source.ts"
@@ -61,10 +62,16 @@ const reading = (where: string): (text: string) => Effect.Effect<ReadonlyArray<s
   }
 }
 
-/** Addresses from an environment variable, separated by commas or white space. If it is not set, there are none. */
+const listIn = (variable: string): string | undefined =>
+  (variable === "SWORM_PEERS" ? peersOfEnvironment()?.join() : undefined) ?? process.env[variable]
+
+/**
+ * Addresses from an environment variable, separated by commas or white space. If it is not set, there are none. `SWORM_PEERS`
+ * also stands for the nodes of `sworm run`.
+ */
 export const env = (variable: string): Source => {
   const read = reading(`The variable ${variable}`)
-  return { name: `The variable ${variable}`, look: Effect.suspend(() => read(process.env[variable] ?? "")) }
+  return { name: `The variable ${variable}`, look: Effect.suspend(() => read(listIn(variable) ?? "")) }
 }
 
 const POLL_MS = 1000

@@ -40,6 +40,10 @@ export const pathIn = (argument: string): string => {
   return location._tag === "Sqlite" && !isFile(argument) ? location.file : argument
 }
 
+/** Whether a command has got an address in place of a path. No message may repeat it. */
+export const mayBeAddress = (path: string): boolean =>
+  (/\w\w:\/\/|password=/i.test(path) || isEncodedUrl(path)) && !isFile(path)
+
 const atPath = (path: string): DatabaseLocation | LocationFault => {
   if (path === ":memory:") return { _tag: "Memory" }
   const doubt = whyNoPath(path)
