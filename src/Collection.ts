@@ -33,7 +33,13 @@
  */
 import { Effect, Option, type Schema } from "effect"
 import { type CallError, InvalidInput } from "./SwormError.ts"
-import { type CollectingSelf, collectionsOf, type DeclaredCollection, type EntryAccess } from "./hosted/collections.ts"
+import {
+  type CollectingInternals,
+  collectionsOf,
+  type DeclaredCollection,
+  type EntryAccess
+} from "./hosted/collections.ts"
+import { internalsOf } from "./hosted/ownCode.ts"
 import type { EntryKey } from "./protocol/rules/collections.ts"
 import { EntryCoder, UnfitEntry } from "./schemas/entryCoder.ts"
 import { versionedCodec } from "./schemas/versionedCodec.ts"
@@ -123,7 +129,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
 
   /** Runs an operation whose encoding or decoding may throw. Its errors are not the handler's: they undo its turn. */
   const checked = <A>(self: object, use: (entries: EntryAccess) => Effect.Effect<A, CallError>): Effect.Effect<A> => {
-    const { entries } = self as CollectingSelf
+    const { entries } = internalsOf(self) as CollectingInternals
     const used = Effect.catchDefect(
       Effect.suspend(() =>
         entries.declared.get(name) === declared

@@ -32,7 +32,7 @@
  * @module
  */
 import { Effect, Ref, Schema } from "effect"
-import { type LoggingSelf, type LogParts, typesWithLogs } from "./hosted/ownCode.ts"
+import { internalsOf, type LogParts, typesWithLogs } from "./hosted/ownCode.ts"
 import * as Process from "./Process.ts"
 import {
   clearedLog,
@@ -91,8 +91,6 @@ type LogFields<State> = { [Key in keyof State]: State[Key] extends Log ? Key : n
 
 const CONCURRENCY = { concurrency: 16 }
 
-const asLogging = (self: object): LoggingSelf => self as LoggingSelf
-
 /** Drops the entries from the state that are stored in parts. */
 const sealed = (log: Log, stored: ReadonlyArray<string>): Log =>
   stored.length === 0
@@ -131,12 +129,12 @@ export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["
           return Effect.die(new InvalidInput({ what: "entries of a log", detail: "give an array of texts" }))
         }
         if (entries.length === 0) return Effect.void
-        const { logParts, storedParts = [] } = asLogging(self)
+        const { logParts, storedParts = [] } = internalsOf(self)
         const log = sealed(get(self), storedParts)
-        return set(self, { ...log, id: log.id || logParts.newId(), tail: [...log.tail, ...entries] })
+        return set(self, { ...log, id: log.id || logParts!.newId(), tail: [...log.tail, ...entries] })
       }),
     read: (self, from = 0) =>
-      Effect.suspend(() => readFrom(asLogging(self).logParts, self.name, get(self), Math.max(0, from))),
+      Effect.suspend(() => readFrom(internalsOf(self).logParts!, self.name, get(self), Math.max(0, from))),
     clear: Effect.fnUntraced(function* (self) {
       const emptied = Effect.suspend(() => {
         const log = clearedLog(get(self))
@@ -144,7 +142,7 @@ export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["
       })
       const cleared = yield* Process.commit(self, emptied)
       if (cleared.length === 0) return
-      yield* Effect.forEach(cleared.flatMap(partKeysOf), asLogging(self).logParts.remove, {
+      yield* Effect.forEach(cleared.flatMap(partKeysOf), internalsOf(self).logParts!.remove, {
         ...CONCURRENCY,
         discard: true
       })

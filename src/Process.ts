@@ -17,7 +17,7 @@ import {
 } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { HandoffAnswer } from "./Handoff.ts"
-import type { BusyTimers, CommittingSelf } from "./hosted/ownCode.ts"
+import { type BusyTimers, internalsOf } from "./hosted/ownCode.ts"
 import type { CallError } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
@@ -257,7 +257,7 @@ export const commit = <A, E, R>(
   change: Effect.Effect<A, E, R>,
   options?: CommitOptions
 ): Effect.Effect<A, E | CallError, R> =>
-  (self as unknown as CommittingSelf).commit(
+  internalsOf(self).commit(
     change,
     Duration.toMillis(reportOptions("Process.commit", Known.commit, options)?.timeout ?? 30_000)
   )

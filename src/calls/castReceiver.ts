@@ -3,7 +3,7 @@
  * once. A cast for a process that is elsewhere is forwarded (PROTOCOL H22).
  */
 import type { Effect, Exit } from "effect"
-import type { CastLog, CastNumber, CastProgress } from "../protocol/rules/casts.ts"
+import { CastLog, type CastNumber, type CastProgress } from "../protocol/rules/casts.ts"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { asCount, asText, Channel, optional } from "../protocol/wire/wire.ts"
@@ -35,6 +35,8 @@ export class CastReceiver {
   readonly #parts: CastReceiverParts
   /** Processes with known senders. */
   readonly #logged = new Set<LocalProcess>()
+  /** The last cast that a process has received from each sender. */
+  readonly #logs = new WeakMap<LocalProcess, CastLog<Numbered>>()
   /** Processes with casts that wait for a missing earlier one. */
   readonly #gaps = new Set<LocalProcess>()
   readonly #toWake: CastsToWake
@@ -93,7 +95,7 @@ export class CastReceiver {
   arrive(process: LocalProcess, message: Numbered): void {
     const log = this.#log(process)
     const now = this.#parts.nowMs()
-    if (process.awaitsCommit(now)) log.hold(now)
+    if (process.existing.arrival?.awaitsCommit(now)) log.hold(now)
     this.#handAll(process, log, log.receive(message.caller, message.cast, message, now), now, message.caller)
   }
 
@@ -124,8 +126,11 @@ export class CastReceiver {
   }
 
   #log(process: LocalProcess): CastLog<Numbered> {
-    if (process.casts === undefined) this.#logged.add(process)
-    return process.logCasts()
+    if (!this.#logs.has(process)) {
+      this.#logs.set(process, new CastLog())
+      this.#logged.add(process)
+    }
+    return this.#logs.get(process)!
   }
 
   /**
@@ -152,7 +157,7 @@ export class CastReceiver {
   #arm(): void {
     if (this.#timerRuns) return
     let due = Infinity
-    for (const { casts } of this.#gaps) due = Math.min(due, casts?.dueMs ?? Infinity)
+    for (const process of this.#gaps) due = Math.min(due, this.#logs.get(process)?.dueMs ?? Infinity)
     if (due === Infinity) return
     this.#timerRuns = true
     this.#parts.after(Math.max(1, due - this.#parts.nowMs()), () => {
@@ -165,8 +170,8 @@ export class CastReceiver {
   #lookAtGaps(): void {
     const now = this.#parts.nowMs()
     for (const process of [...this.#gaps]) {
-      const log = process.casts
-      if (log !== undefined && process.awaitsCommit(now)) {
+      const log = this.#logs.get(process)
+      if (log !== undefined && process.existing.arrival?.awaitsCommit(now)) {
         log.hold(now)
         continue
       }
@@ -187,8 +192,8 @@ export class CastReceiver {
     if (nowMs - this.#sweptAtMs < SWEEP_MS) return
     this.#sweptAtMs = nowMs
     for (const process of this.#logged) {
-      if (process.casts?.expire(nowMs) === true) process.forgetCasts()
-      if (process.casts === undefined || process.status === "closed") this.#logged.delete(process)
+      if (this.#logs.get(process)?.expire(nowMs) === true) this.#logs.delete(process)
+      if (!this.#logs.has(process) || process.status === "closed") this.#logged.delete(process)
     }
   }
 
@@ -196,7 +201,7 @@ export class CastReceiver {
 
   /** The progress of a frozen process with each sender, without casts that are still in its mailbox. */
   progress(process: LocalProcess): ReadonlyArray<CastProgress> {
-    return process.casts?.progress(process.queued.flatMap(({ cast }) => cast ?? []).map(senderOf)) ?? []
+    return this.#logs.get(process)?.progress(process.queued.flatMap(({ cast }) => cast ?? []).map(senderOf)) ?? []
   }
 
   /** Takes over the progress of another copy; `isAll` if this copy continues from its state. */
@@ -206,7 +211,7 @@ export class CastReceiver {
 
   /** Removes and returns casts that wait for an earlier one, for the next holder. */
   takeEarly(process: LocalProcess): ReadonlyArray<Forwarded> {
-    return process.casts?.takeEarly() ?? []
+    return this.#logs.get(process)?.takeEarly() ?? []
   }
 }
 

@@ -32,6 +32,7 @@ import { CastReceiver, type CastReceiverParts } from "./castReceiver.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { type Envelope, NO_CHAIN } from "../process/envelope.ts"
 import { wasShed, wasUntaken } from "../process/untaken.ts"
+import { gather } from "../process/admission.ts"
 import { type EncodedResponse, encodeExit, encodeReply, TOO_LARGE } from "./responses.ts"
 import { findSendMessage } from "./sendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
@@ -85,7 +86,7 @@ export class CallDelivery {
   adopt(process: LocalProcess, moved: ReadonlyArray<Forwarded>): void {
     const waiting = process.takeWaiting()
     const isLater = ({ cast, isMoved }: Envelope): boolean => cast === undefined && isMoved !== true
-    process.gather(() => {
+    gather(process, () => {
       for (const envelope of waiting) if (!isLater(envelope)) process.receive(envelope)
       for (const message of moved) {
         if (isNumbered(message)) this.casts.adopt(process, message)

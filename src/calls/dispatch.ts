@@ -13,7 +13,7 @@ import type { Forwarded } from "../protocol/wire/callFrames.ts"
 import { Caster } from "./caster.ts"
 import type { CastReceiver } from "./castReceiver.ts"
 import { steadyMs } from "../util/clocks.ts"
-import { CurrentProcess } from "../process/currentProcess.ts"
+import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
 import { afterInScope, later } from "../util/alarms.ts"
 import { DroppedCasts, type OnDropped } from "./droppedCasts.ts"
 import { currentHeaders } from "./headers.ts"
@@ -30,7 +30,6 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { LocalProcesses } from "../process/localProcesses.ts"
 import { rareWarnings } from "../util/log.ts"
 import { NO_CHAIN } from "../process/envelope.ts"
-import type { Mailbox } from "../process/mailbox.ts"
 import { calling, casting, isTraced } from "../process/tracing.ts"
 import { unfitPayload } from "../schemas/misfits.ts"
 import { CallReceiver } from "./receiver.ts"
@@ -161,8 +160,8 @@ export const make = Effect.fnUntraced(function* (
     (here === undefined || tracesHere) && isTraced(fiber)
 
   /** Caches the last context: consecutive calls mostly have the same. */
-  let known: { readonly context: Context.Context<never>; readonly process: Mailbox | undefined } | undefined
-  const processOf = (fiber: Fiber.Fiber<unknown, unknown>): Mailbox | undefined => {
+  let known: { readonly context: Context.Context<never>; readonly process: CallingProcess | undefined } | undefined
+  const processOf = (fiber: Fiber.Fiber<unknown, unknown>): CallingProcess | undefined => {
     if (known?.context !== fiber.context) known = { context: fiber.context, process: fiber.getRef(CurrentProcess) }
     return known.process
   }
@@ -191,7 +190,7 @@ export const make = Effect.fnUntraced(function* (
     const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
     const fiber = Fiber.getCurrent()!
     const process = processOf(fiber)
-    const chain = process?.chainOn(fiber)
+    const chain = process?.waits.chainOn(fiber)
     const from = chain === undefined ? undefined : process
     const here = processes.answering(sworm, name)
     if (needsSpan(fiber, here)) {
@@ -200,9 +199,9 @@ export const make = Effect.fnUntraced(function* (
         message,
         (span) => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
       )
-      return from === undefined ? made : from.calling(made)
+      return from === undefined ? made : from.waits.calling(made)
     }
-    return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN) : from.calling(
+    return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN) : from.waits.calling(
       Effect.suspend(() => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!))
     )
   }

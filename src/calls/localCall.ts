@@ -7,10 +7,10 @@ import type { Alarms } from "../util/alarms.ts"
 import type { Message } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Envelope } from "../process/envelope.ts"
-import type { Mailbox } from "../process/mailbox.ts"
 import type { Timing } from "../process/callLatency.ts"
 import { isOpen } from "../process/status.ts"
 import { isUntaken, shedCall } from "../process/untaken.ts"
+import type { CallingProcess } from "../process/currentProcess.ts"
 import type { WorkLane } from "../util/lane.ts"
 import { mayWait, type Pacer } from "../util/pacer.ts"
 import { errorOf } from "../util/done.ts"
@@ -22,7 +22,7 @@ export interface OutgoingCall {
   readonly message: Message
   readonly payload: unknown
   /** The process whose handler makes the call, and the chain of those that wait for it. */
-  readonly from: Mailbox | undefined
+  readonly from: CallingProcess | undefined
   readonly chain: ReadonlyArray<string>
   readonly timeoutMs: number
   /** Set if it is part of a trace. */
@@ -58,7 +58,7 @@ const isSuperseded = (exit: Exit.Exit<unknown, unknown>): boolean => {
 export class LocalCall implements Envelope {
   readonly message: Message
   readonly payload: unknown
-  readonly from: Mailbox | undefined
+  readonly from: CallingProcess | undefined
   readonly chain: ReadonlyArray<string>
   readonly span: Tracer.AnySpan | undefined
   readonly headers: Headers.Headers | undefined
@@ -79,7 +79,7 @@ export class LocalCall implements Envelope {
     timeoutMs: number,
     message: Message,
     payload: unknown,
-    from: Mailbox | undefined,
+    from: CallingProcess | undefined,
     chain: ReadonlyArray<string>,
     span: Tracer.AnySpan | undefined,
     headers: Headers.Headers | undefined

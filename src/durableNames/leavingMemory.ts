@@ -101,7 +101,7 @@ export class LeavingMemory {
     if (claim === undefined || process.status !== "passive" || process.waiting > 0 || process.isFollowed) return false
     const isStored = process.snapshots !== undefined && this.#core.parts.hasSnapshotStore
     if (!isStored && expireAnswers(process)) return false
-    if (process.quarantine !== undefined) return false
+    if (process.probation?.quarantine !== undefined) return false
     const { leaseMs, link } = extrasOf(claim)
     const nowMs = this.#core.parts.wallMs()
     const dueMs = dueAt(claim, nowMs) ?? Infinity

@@ -9,7 +9,6 @@ import { Effect, Ref } from "effect"
 import type { HandoffAnswer } from "../Handoff.ts"
 import type { ErasedImplementation } from "../hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { ReadingSelf } from "../process/readingSelf.ts"
 
 /** Time limit for the first answer, and its largest share of `handoffTimeout`: `beginHandoff` may wait for `run` to end. */
 const LIMIT_MS = 1000
@@ -23,7 +22,7 @@ export const askFirst = (
 ): Effect.Effect<HandoffAnswer<unknown> | undefined> =>
   Effect.suspend(() => {
     const before = Ref.getUnsafe(process.state)
-    const self = new ReadingSelf(process, before)
+    const self = process.readingSelf(before)
     const { state } = self
     // an answer from another source, such as `held`, may equal the state by chance
     let hasRead = false

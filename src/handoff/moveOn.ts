@@ -1,6 +1,6 @@
 /** Moves a process on to another node: a move has brought it here, but it can't acquire its resource on this node. */
 import { Effect } from "effect"
-import type { Late } from "../process/arriving.ts"
+import type { Late } from "../process/arrival.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffError } from "../SwormError.ts"
 import { sectionOf } from "../backend/views.ts"
@@ -25,17 +25,17 @@ export const moveOn = (core: Core, mover: Mover, process: LocalProcess, late: La
     : core.placing.elsewhere(hosted, name, type.name, tried)?.id
   if (to === undefined) return false
   const untilMs = late.untilMs ?? nowMs() + options.handoffTimeoutMs
-  process.triedAt(tried, untilMs)
+  process.arrival.triedAt(tried, untilMs)
   const goOn = ({ message, reason }: HandoffError): Effect.Effect<void> => {
     // the last move may not have ended at that node
     const isOut = reason !== "Busy" || nowMs() >= untilMs
-    if (isOut) process.triedAt([...tried, to], untilMs)
+    if (isOut) process.arrival.triedAt([...tried, to], untilMs)
     // a move that had frozen the process has resumed it already
     if (process.status === "passive") process.serve(process.epoch)
     return debug(message)
   }
   const move = Effect.suspend(() => {
-    if (!process.awaitMove()) return Effect.void
+    if (!process.arrival.awaitMove()) return Effect.void
     return Effect.matchEffect(mover.move(process, to), {
       onFailure: goOn,
       onSuccess: () => info(`"${name}" could not start on "${node.id}" and has moved on to "${to}"`)

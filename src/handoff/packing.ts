@@ -58,8 +58,13 @@ export class Packer {
     const { evicted, parts: { options } } = this.#core
     const ask = asked(process)
     if (ask === undefined || !process.hasRun || evicted.has(process)) return Effect.undefined
+    // unlike `freeze`, this lets `run` go on
+    const idle = Effect.suspend(() => {
+      process.freezeNow()
+      return process.handlers.idle()
+    })
     return Effect.flatMap(
-      process.freezeMailbox(),
+      idle,
       () => process.isFrozen && !process.isEnding ? askFirst(process, ask, options.handoffTimeoutMs) : Effect.undefined
     )
   }
@@ -75,7 +80,7 @@ export class Packer {
         return Effect.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
       }
       if (first !== undefined && stillHolds(first, process)) return this.#encode(process, target, first)
-      const answered = asked(process)?.(process) ?? Effect.sync(() => usualAnswer(process))
+      const answered = asked(process)?.(process.self) ?? Effect.sync(() => usualAnswer(process))
       return Effect.flatMap(answered, (answer) => this.#encode(process, target, answer))
     })
   }
@@ -160,8 +165,8 @@ const isPackedAtOnce = (core: Core, process: LocalProcess): boolean =>
   process.freezesAtOnce && asked(process) === undefined && !storesBeforeMove(core, process)
 
 /** The type's `beginHandoff`. With `acquire` it is called only while the process holds its resource. */
-const asked = ({ isResident, late, type: { implementation } }: LocalProcess): ErasedImplementation["beginHandoff"] =>
-  implementation?.acquire === undefined || (isResident && late === undefined) ? implementation?.beginHandoff : undefined
+const asked = ({ code, late, type: { implementation: hooks } }: LocalProcess): ErasedImplementation["beginHandoff"] =>
+  hooks?.acquire === undefined || (code.isResident && late === undefined) ? hooks?.beginHandoff : undefined
 
 /** The answer for types without `beginHandoff`. */
 const usualAnswer = ({ late, options, state, type }: LocalProcess): HandoffAnswer<unknown> =>

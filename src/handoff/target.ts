@@ -106,7 +106,7 @@ export class MoveTarget {
     const isForked = hasOtherCopy(view, [source, core.parts.node.section])
     const prepared = (process: LocalProcess): Prepared => {
       if (isForked) core.forked.add(process)
-      process.prepared(source, claim.epoch)
+      process.arrival.prepared(source, claim.epoch)
       this.#refusals.noteUnopened(process, tried)
       process.snapshots?.ancestry.comesAfterCopy(source, claim, true)
       process.snapshots?.row.arrive(offered.row)
@@ -149,12 +149,11 @@ export class MoveTarget {
   #commit({ epoch, index, isLast, messages, name, sworm }: Commit): void {
     const { dispatch, nowMs, processes } = this.#core.parts
     const process = processes.get(sworm, name)
-    if (process === undefined || process.hasPart(epoch, index + 1)) return
-    process.partCame(epoch, index + 1)
+    if (process === undefined || !process.arrival.takesPart(epoch, index + 1)) return
     dispatch.adopt(process, messages.map((message) => arriving(message, nowMs())))
     const claim = this.#core.names.entry(sworm, name)?.claim
     const isPrepared = process.status === "prepared" && claim?.mode === "prepared" && claim.epoch === epoch
     if (isLast && isPrepared) this.#core.names.apply(sworm, name, { _tag: "Serve" })
-    process.partReceived(isLast)
+    process.arrival.partReceived(isLast)
   }
 }

@@ -3,6 +3,7 @@ import type { Effect } from "effect"
 import type { RangeEntry, RowRange } from "../rows/transactions.ts"
 import type { CallError } from "../SwormError.ts"
 import type { HostedType, PlainCodec } from "./hosted.ts"
+import type { SelfInternals } from "./ownCode.ts"
 
 /** The collections of one process, with encoded keys and values. An error undoes the turn, whether or not it is caught. */
 export interface EntryAccess {
@@ -18,9 +19,7 @@ export interface EntryAccess {
   refuse(detail: string): Effect.Effect<never, CallError>
 }
 
-export interface CollectingSelf {
-  readonly entries: EntryAccess
-}
+export type CollectingInternals = SelfInternals & { readonly entries: EntryAccess }
 
 export interface DeclaredCollection {
   readonly codec: PlainCodec

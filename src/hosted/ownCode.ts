@@ -1,4 +1,4 @@
-/** The members of a running process that `Process.commit`, `Process.markBusy` and `Log` reach through its `self`. */
+/** The members of a running process that `Process.commit`, `Process.markBusy`, `Collection` and `Log` reach through its `self`. */
 import type { Effect } from "effect"
 import type { CallError, SnapshotStoreError } from "../SwormError.ts"
 
@@ -10,15 +10,20 @@ export interface LogParts {
   readonly newId: () => string
 }
 
-export interface CommittingSelf {
+export interface SelfInternals {
+  /** `undefined` without a snapshot store. */
+  readonly logParts: LogParts | undefined
+  /** Keys of the stored parts whose entries the state still has. */
+  readonly storedParts: ReadonlyArray<string> | undefined
   commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R>
 }
 
-export interface LoggingSelf {
-  readonly logParts: LogParts
-  /** Keys of the stored parts whose entries the state still has. */
-  readonly storedParts: ReadonlyArray<string>
-}
+/** The key of the method of `self` that returns them. The package doesn't export it. */
+export const INTERNALS: unique symbol = Symbol("sworm/internals")
+
+/** A `self` that a test has made by hand stands for its own internals. */
+export const internalsOf = (self: object): SelfInternals =>
+  (self as { [INTERNALS]?: () => SelfInternals })[INTERNALS]?.() ?? self as SelfInternals
 
 export interface BusyTimers {
   markBusy(isBusy: boolean): Effect.Effect<void>

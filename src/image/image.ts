@@ -39,6 +39,12 @@ export interface Image extends Attachments {
   readonly unknownFields?: UnknownFields | undefined
 }
 
+/** An image with which a process starts: its state replaces the one that `init` returns. */
+export interface GivenState extends Image {
+  /** Age of the snapshot that it is from; `undefined` if it is not from a snapshot. */
+  readonly ageMs?: number | undefined
+}
+
 /** A process, as this room sees it. */
 export interface Carrier {
   readonly type: HostedType

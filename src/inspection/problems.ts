@@ -67,8 +67,8 @@ const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): ReadonlyAr
   }
   for (const process of processes.all()) {
     const { name, sworm } = process
-    if (process.quarantine !== undefined) {
-      add("quarantine", `"${name}" of "${sworm}" is in quarantine: ${process.quarantine}`)
+    if (process.probation?.quarantine !== undefined) {
+      add("quarantine", `"${name}" of "${sworm}" is in quarantine: ${process.probation?.quarantine}`)
     }
     if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
     for (const { hasCrashed, id } of keptTimersOf(process)) {

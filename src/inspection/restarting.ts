@@ -21,12 +21,12 @@ export const makeRestart = (engine: InspectedParts): RestartByHand => {
   const here = (sworm: string, name: string): boolean => {
     const process = processes.get(sworm, name)
     if (process === undefined) return false
-    if (process.isPaused) return process.resume(false)
-    const isHeldBack = process.quarantine !== undefined ||
+    if (process.isPaused) return process.restarts.resume(false)
+    const isHeldBack = process.probation?.quarantine !== undefined ||
       (process.status === "passive" && keptTimersOf(process).length > 0)
-    if (!isHeldBack) return process.restartByHand()
+    if (!isHeldBack) return process.restarts.byHand()
     // the timers wake it
-    process.resume(false)
+    process.restarts.resume(false)
     return true
   }
   requests.answer(Method.restart, ({ name, sworm }) => Exit.succeed(here(sworm, name)))

@@ -7,10 +7,10 @@ import { countProcess, onExitOfBegun } from "../util/effectInternals.ts"
 import type { Hosted, HostedType } from "../hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { decodeAttachments, decodeImage } from "../image/formats.ts"
+import type { GivenState } from "../image/image.ts"
 import { momentOf } from "../process/keyedCalls.ts"
-import type { Late } from "../process/arriving.ts"
+import type { Late } from "../process/arrival.ts"
 import { LocalProcess } from "../process/localProcess.ts"
-import type { GivenState } from "../process/processCode.ts"
 import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
 import type { Quorum } from "../placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
@@ -136,7 +136,7 @@ export class Launcher {
     processes.add(process)
     this.#core.parts.listener.part.made(process)
     const { isBusy } = this.#core.parts.workload.pacer
-    const begun = late === undefined ? process.startNow(handoff) : process.startLate(late)
+    const begun = late === undefined ? process.code.startNow(handoff) : process.arrival.startLate(late)
     if (!isDone(begun)) {
       if (!isBusy) this.slow.add(hostedType)
       return this.#finish(process, Effect.flatMap(begun, () => this.#started(process, handoff)))

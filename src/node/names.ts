@@ -94,7 +94,7 @@ export class Names {
   withEarly(process: LocalProcess, claim: Claim): Claim {
     const early = process.takeEarly()
     const listed = extrasOf(claim).timers
-    const timers = process.firstTimers(listed, early)
+    const timers = process.timetable.firstTimers(listed, early)
     const changed = early.reduce(applyChange, claim)
     return timers === extrasOf(changed).timers ? changed : withExtras(changed, { timers })
   }

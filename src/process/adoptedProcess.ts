@@ -10,7 +10,7 @@ import { describe } from "../util/describe.ts"
 import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
 import { warn } from "../util/log.ts"
 import { withScheduler } from "../util/scheduler.ts"
-import type { Failed } from "./mailbox.ts"
+import type { Failed } from "./envelope.ts"
 
 /** Replaces the codecs of args and state, which an adopted object doesn't have even if its type declares them. */
 const unused = (codec: PlainCodec): PlainCodec => ({ ...codec, encode: Exit.succeed, decode: Exit.succeed })
@@ -78,7 +78,7 @@ export class AdoptedProcess extends LocalProcess {
     super(ownerOf(owner), hostedOf(sworm, type), type, name, { type: type.name, args: {}, restart: "temporary" }, 0)
   }
 
-  protected override crash(exit: Failed): void {
+  override crash(exit: Failed): void {
     const { name, sworm, type } = this
     Effect.runForkWith(type.context)(warn(`A message to "${name}" of "${sworm}" died: ${describe(exit)}`, exit.cause))
   }

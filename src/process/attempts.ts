@@ -60,8 +60,9 @@ export const attemptOfSend = (
   }
 }
 
-interface RunningProcess extends Self<unknown, never> {
-  readonly isBusy: boolean
+export interface RunningProcess {
+  readonly self: Self<unknown, never>
+  readonly timetable: { readonly isBusy: boolean }
   receive(envelope: Envelope): void
 }
 
@@ -72,10 +73,10 @@ export const runOnProbation = (
   { quarantine, run }: ErasedImplementation
 ): Effect.Effect<unknown, unknown> =>
   Effect.callback<unknown, unknown>((resume) => {
-    const own = Effect.suspend(() => run!(process))
-    const wasBusy = process.isBusy
+    const own = Effect.suspend(() => run!(process.self))
+    const wasBusy = process.timetable.isBusy
     const labelNow = (): string | undefined =>
-      quarantine !== undefined ? quarantine.attempt(Ref.getUnsafe(process.state)) : "its run"
+      quarantine !== undefined ? quarantine.attempt(Ref.getUnsafe(process.self.state)) : "its run"
     const label = labelNow()
     if (label === undefined) return resume(own)
     let onBegun: (() => void) | undefined
@@ -90,8 +91,9 @@ export const runOnProbation = (
       label,
       isEndless: quarantine === undefined && !wasBusy,
       begin: (ended) => isWaiting ? goOn(Effect.ensuring(own, Effect.sync(ended))) : ended(),
-      isOver: () => labelNow() !== label || (wasBusy && !process.isBusy),
-      quarantined: instead && ((why, release) => goOn(Effect.andThen(Effect.map(instead(why, process), release), own)))
+      isOver: () => labelNow() !== label || (wasBusy && !process.timetable.isBusy),
+      quarantined: instead &&
+        ((why, release) => goOn(Effect.andThen(Effect.map(instead(why, process.self), release), own)))
     })
     if (isWaiting) holdMessages(process, Effect.callback<void>((done) => void (onBegun = () => done(Exit.void))))
     return Effect.sync(() => void (isWaiting = false))

@@ -1,8 +1,15 @@
-import { Context } from "effect"
-import type { Mailbox } from "./mailbox.ts"
+import { Context, type Effect } from "effect"
+import type { ProcessBasics } from "./basics.ts"
+import type { WaitGraph } from "./waitGraph.ts"
+
+/** A process, as the calls and registrations that its code makes see it. */
+export interface CallingProcess extends ProcessBasics {
+  readonly waits: WaitGraph
+  readonly handlers: { readonly heldTurns: Effect.Effect<boolean> | undefined }
+}
 
 /** The process whose code is running: set for its handlers, `init` and everything they fork. */
-export const CurrentProcess: Context.Reference<Mailbox | undefined> = Context.Reference<Mailbox | undefined>(
+export const CurrentProcess: Context.Reference<CallingProcess | undefined> = Context.Reference(
   "sworm/CurrentProcess",
-  { defaultValue: () => undefined }
+  { defaultValue: (): CallingProcess | undefined => undefined }
 )

@@ -13,10 +13,15 @@ import { failedCall } from "./untaken.ts"
 /** A process as a node of the wait-for graph, in which a cycle is a deadlock. */
 export interface WaitingProcess {
   readonly name: string
-  /** The process on this node that has a pending call of this one. */
-  readonly waitingFor: WaitingProcess | undefined
-  waitFor(process: WaitingProcess | undefined): void
+  readonly waits: {
+    /** The process on this node that has a pending call of this one. */
+    readonly waitingFor: WaitingProcess | undefined
+    waitFor(process: WaitingProcess | undefined): void
+  }
 }
+
+/** The exit with which a process crashed. */
+export type Failed = Exit.Failure<unknown, unknown>
 
 /** A message in the mailbox, with its sender and the way to reply. */
 export interface Envelope {

@@ -50,8 +50,8 @@ export interface Remembering {
   readonly type: HostedType
   nowMs(): number
   wallMs(): number
-  /** Limit for all answers, encoded: they move in one request with the state. */
-  readonly maxAnswerBytes: number
+  /** Its node limits the bytes of all answers, since they move in one request with the state. */
+  readonly owner: { readonly maxAnswerBytes: number }
   readonly spilledAnswers?: SpilledAnswers | undefined
   /** Called with the first answer, so that answers expire without further messages. */
   remembers(): void
@@ -140,7 +140,7 @@ const handleFirst = (
       `"${message.tag}" is being handled, and waits for this call with the same key`
     )
   }
-  const isFull = known.isFull(process.nowMs(), process.maxAnswerBytes)
+  const isFull = known.isFull(process.nowMs(), process.owner.maxAnswerBytes)
   const spilled = isFull ? process.spilledAnswers : undefined
   if (isFull && spilled?.hasRoom !== true) return refuse(process, envelope, overloaded(process, known))
   const first = Effect.suspend(() => {
@@ -195,7 +195,7 @@ const remember = (
   const add = (kept: PlainAnswer): void =>
     known.add(id, kept, momentOf(process), process.type.options.rememberKeysMs, origin)
   try {
-    add(weigh(answer[1]) > process.maxAnswerBytes ? TOO_LARGE : answer)
+    add(weigh(answer[1]) > process.owner.maxAnswerBytes ? TOO_LARGE : answer)
   } catch (error) {
     // a value that its schema accepts may still have no encoding: a cycle, a symbol
     add(unsendable(textOf(error)))

@@ -3,13 +3,13 @@
  * are stored. Their commit never waits for the handler.
  */
 import { Effect, type Fiber } from "effect"
-import type { Mailbox } from "./mailbox.ts"
 import { CurrentTurn } from "./turn.ts"
+import type { CallingProcess } from "./currentProcess.ts"
 
 /** Returns the wait for the code on a fiber, or `undefined` if it has none. The code is interrupted if the turns are undone. */
 export const outputGate = <E>(
   fiber: Fiber.Fiber<unknown, unknown>,
-  process: Mailbox | undefined,
+  process: CallingProcess | undefined,
   timeoutMs: number,
   late: (detail: string) => E
 ): Effect.Effect<void, E> | undefined => {
@@ -17,7 +17,7 @@ export const outputGate = <E>(
   const isShared = (): boolean =>
     process!.options.snapshot?.groupCommit === true || process!.atHand?.message.isOfSends === true
   if (turn?.isVoid === true && isShared()) return Effect.interrupt
-  const earlier = turn === undefined ? undefined : process!.heldTurns
+  const earlier = turn === undefined ? undefined : process!.handlers.heldTurns
   if (earlier === undefined) return undefined
   const detail = `it was not begun, since earlier changes of "${process!.name}" were not stored within ${timeoutMs} ms`
   return Effect.flatMap(

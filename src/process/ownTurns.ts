@@ -28,7 +28,7 @@ export const OwnTurn: Message = {
   untimed: Infinity
 }
 
-interface TurnTaker {
+export interface TurnTaker {
   readonly name: string
   readonly status: ProcessStatus
   readonly queued: ReadonlyArray<Envelope>
@@ -37,7 +37,7 @@ interface TurnTaker {
   readonly snapshots: { readonly isEachCall: boolean } | undefined
   readonly isServing: boolean
   readonly hasRun: boolean
-  isInTurn(turn: Turn): boolean
+  readonly handlers: { isInTurn(turn: Turn): boolean }
 }
 
 /** The answer to a commit that has left the mailbox without a turn. */
@@ -84,7 +84,7 @@ export const commitOwnTurn = <A, E, R>(
       return Effect.die(new InvalidInput({ what: "commit", detail }))
     }
     const turn = Context.get(context, CurrentTurn)
-    if (turn !== undefined && process.isInTurn(turn)) {
+    if (turn !== undefined && process.handlers.isInTurn(turn)) {
       return callError(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
     }
     const provided = Effect.flatMap(

@@ -6,9 +6,8 @@ import type { Timer } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
-import type { Late } from "./arriving.ts"
-import type { Envelope } from "./envelope.ts"
-import type { Failed } from "./mailbox.ts"
+import type { Late } from "./arrival.ts"
+import type { Envelope, Failed } from "./envelope.ts"
 import type { Timings } from "./callLatency.ts"
 import type { Alarms } from "../util/alarms.ts"
 import type { Workload } from "./workload.ts"
@@ -32,7 +31,7 @@ export interface SendsOwner<P> {
   /** Adds changes of the ledger to a turn that is about to be stored. */
   beforeCommit(process: P): void
   stored(process: P): void
-  /** Whether the process has to stay for its sends or senders. If so, `endDrained` is called when they are settled. */
+  /** Whether the process has to stay for its sends or senders. If so, `ending.stop` is called when they are settled. */
   delaysEnd(process: P): boolean
   /** Drains the process for a limited time, and returns whether it may end now; `undefined` if it may anyway. */
   settle(process: P): Effect.Effect<boolean> | undefined

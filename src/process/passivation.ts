@@ -80,7 +80,7 @@ export class Residency {
         const busy: Array<LocalProcess> = []
         for (const [process, usedAtMs] of used) {
           if (now - usedAtMs < timeout) break
-          if (!this.#passivate(process) && process.isBusy) busy.push(process)
+          if (!this.#passivate(process) && process.timetable.isBusy) busy.push(process)
         }
         // busy processes may stay for long, and each sweep would go through all of them
         for (const process of busy) this.used(process)

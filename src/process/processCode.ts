@@ -1,44 +1,28 @@
 /**
- * Runs the user's code of a process: `acquire`, `init`, the handlers, `run` and `stop`. When each of them is called is
- * decided by `LocalProcess`.
+ * Runs the user's code of a process: `acquire`, `init`, `run` and `stop`, and keeps the resources that it opens.
  *
  * Normal case: `start` calls `acquire`, whose result is `held`, and `init`, which returns the state. If the process was
- * moved, woken or restored, that state replaces the one from `init`. `invoke` calls the handler of a message; `run` runs
- * beside the handlers. In the end `closeResources` ends the streams that are being read, interrupts `run`, calls `stop`,
- * and closes the scope.
+ * moved, woken or restored, that state replaces the one from `init`. `run` runs beside the handlers. In the end `close`
+ * ends the streams that are being read, interrupts `run`, calls `stop`, and closes the scope.
  *
  * Faults:
  * - If `init` fails, is interrupted or exceeds `startTimeout`, the resources acquired so far are released.
  * - A handler that can't be interrupted is abandoned after `HANDLER_END_MS`.
  * - `stop` and finalizers that exceed `shutdownTimeout` continue in the background.
  */
-import { Context, Deferred, Duration, Effect, Exit, Fiber, Ref, Scope, type Stream } from "effect"
-import type { FencingToken, Self, StopReason } from "../Process.ts"
-import type { Spec } from "../protocol/rules/claims.ts"
+import { type Context, Deferred, Duration, Effect, Exit, Fiber, Scope, type Stream } from "effect"
+import type { StopReason, Timers } from "../Process.ts"
 import { StartFailed } from "../SwormError.ts"
-import type { ErasedImplementation, Hosted, HostedType, Message, ResolvedProcessOptions } from "../hosted/hosted.ts"
+import type { ErasedImplementation } from "../hosted/hosted.ts"
+import { type Carrier, type GivenState, installAttachments, installUnknownFields } from "../image/image.ts"
 import { describe } from "../util/describe.ts"
-import { optionsFor } from "./options.ts"
-import { type Image, installAttachments, installUnknownFields } from "../image/image.ts"
-import { handleOnce, type SpilledAnswers } from "./keyedCalls.ts"
-import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
-import { Mailbox } from "./mailbox.ts"
-import { protect } from "./middleware.ts"
-import { OwnTurn } from "./ownTurns.ts"
-import { ReadingSelf } from "./readingSelf.ts"
-import { CurrentTurn } from "./turn.ts"
-import type { ProcessTimers } from "./timers/api.ts"
-import { closedInTime, closeInTime, Resources } from "./resources.ts"
 import { reportMistake } from "../util/mistakes.ts"
 import { UNMEASURED } from "../util/pacer.ts"
-import { type Probation, runOnProbation } from "./attempts.ts"
-import { checkRead } from "./codeMistakes.ts"
-
-/** An image with which a process starts: its state replaces the one that `init` returns. */
-export interface GivenState extends Image {
-  /** Age of the snapshot that it is from; `undefined` if it is not from a snapshot. */
-  readonly ageMs?: number | undefined
-}
+import { type Probation, type RunningProcess, runOnProbation } from "./attempts.ts"
+import type { CallingProcess } from "./currentProcess.ts"
+import type { Failed } from "./envelope.ts"
+import { closedInTime, closeInTime, Resources } from "./resources.ts"
+import type { Workload } from "./workload.ts"
 
 type Init = ErasedImplementation["init"]
 type Started = ReturnType<Init>
@@ -49,101 +33,33 @@ const STOPPED = Exit.fail("it was stopped while it started")
 /** Time limit for interrupted handlers to end. */
 const HANDLER_END_MS = 1000
 
-/** The outcome of `acquire`; allocated only for processes that have one. */
-interface AcquiredValue {
-  held: unknown
-  /** Whether `acquire` is running or has failed: then `stop` is not called. */
-  isAcquiring: boolean
+interface StartingProcess extends CallingProcess, Carrier, RunningProcess {
+  readonly node: string
+  readonly timers: Timers<never>
+  readonly workload: Workload
+  readonly probation: Probation | undefined
+  readonly handlerFibers: ReadonlyArray<Fiber.Fiber<unknown, unknown>>
+  beginWith(state: unknown): void
+  crash(exit: Failed): void
 }
 
-export abstract class Resident extends Mailbox implements Self<unknown, never> {
-  readonly hosted: Hosted
-  readonly type: HostedType
-  readonly options: ResolvedProcessOptions
-  readonly name: string
-  /** The same object as in the claim. */
-  readonly spec: Spec
-  #epoch: number
-  #state: Ref.Ref<unknown> | undefined
-  /** The state until `state` is first read. Many processes never get a message, and need no `Ref`. */
-  #firstState: unknown
-  /** The state before the current message, for messages that only read. */
-  #finishedState: unknown
+export class ProcessCode {
+  readonly #process: StartingProcess
   #isResident = false
-  #acquired: AcquiredValue | undefined
-  #args: unknown
+  #held: unknown
+  /** Whether `acquire` is running or has failed: then `stop` is not called. */
+  #isAcquiring = false
   #resources: Resources | undefined
   /** Completes when the resources that were closed last are released. */
-  protected closing: Deferred.Deferred<void> | undefined
+  #closing: Deferred.Deferred<void> | undefined
 
-  constructor(hosted: Hosted, type: HostedType, name: string, spec: Spec, epoch: number) {
-    super()
-    this.hosted = hosted
-    this.type = type
-    this.options = optionsFor(type.options, spec.options)
-    this.name = name
-    this.spec = spec
-    this.#epoch = epoch
-  }
-
-  abstract get node(): string
-  abstract get token(): FencingToken
-  abstract get timers(): ProcessTimers
-  abstract wallMs(): number
-  abstract get isBusy(): boolean
-  /** Set if it was taken over. */
-  protected abstract readonly probation: Probation | undefined
-  /** Limit for the answers to messages with a key. */
-  abstract get maxAnswerBytes(): number
-  abstract get spilledAnswers(): SpilledAnswers | undefined
-  /** Called with the first answer to a message with a key: expired ones are forgotten from then on. */
-  abstract remembers(): void
-  abstract warn(text: string, kind: string): void
-  /** Whether each of its turns is stored before it is answered. */
-  protected abstract readonly isAtomic: boolean
-  /** The image that was stored last, if each turn is. */
-  protected abstract readonly storedImage: Image | undefined
-  /** Begins the turn of a message; returns its reply if the handler is not to run. */
-  protected abstract beginTurn(envelope: Envelope): Exit.Exit<unknown, unknown> | undefined
-
-  /** Runs the turn of an internal message of stored sends. */
-  protected abstract handleOfSends(envelope: Envelope): Effect.Effect<unknown, unknown>
-
-  get sworm(): string {
-    return this.hosted.id
-  }
-
-  get epoch(): number {
-    return this.#epoch
-  }
-
-  protected set epoch(epoch: number) {
-    this.#epoch = epoch
+  constructor(process: StartingProcess) {
+    this.#process = process
   }
 
   /** The result of `acquire`, until it is released. */
   get held(): unknown {
-    return this.#acquired?.held
-  }
-
-  get args(): unknown {
-    if (this.#args === undefined) {
-      const decoded = this.type.args.decode(this.spec.args)
-      if (decoded._tag === "Success") this.#args = decoded.value
-    }
-    return this.#args
-  }
-
-  get state(): Ref.Ref<unknown> {
-    if (this.#state === undefined) {
-      this.#state = Ref.makeUnsafe(this.#firstState)
-      this.#firstState = undefined
-    }
-    return this.#state
-  }
-
-  get stop(): Effect.Effect<void> {
-    return Effect.map(CurrentTurn, (turn) => this.changeFor(turn, "stop", () => this.stopSoon()))
+    return this.#held
   }
 
   /** Whether the process holds its resources; a passive one does not. */
@@ -152,10 +68,11 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   }
 
   get #opened(): Resources | undefined {
-    return this.#isResident ? this.#resources ??= new Resources(this.type.context, this) : undefined
+    return this.#isResident ? this.#resources ??= new Resources(this.#process.type.context, this.#process) : undefined
   }
 
-  protected get context(): Context.Context<never> | undefined {
+  /** Services for the process's code; `undefined` unless it is resident. */
+  get context(): Context.Context<never> | undefined {
     return this.#opened?.context
   }
 
@@ -174,49 +91,48 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
    * when a node receives thousands.
    */
   startNow(handoff: GivenState | undefined): Effect.Effect<void, StartFailed> {
-    const implementation = this.type.implementation
+    const process = this.#process
+    const implementation = process.type.implementation
     if (implementation === undefined) {
-      return Exit.fail(this.#startFailed(`"${this.type.name}" is not implemented here`))
+      return Exit.fail(this.#startFailed(`"${process.type.name}" is not implemented here`))
     }
-    const args = this.type.args.decode(this.spec.args)
+    const args = process.type.args.decode(process.spec.args)
     if (args._tag === "Failure") return Exit.fail(this.#startFailed(`the args do not decode: ${describe(args)}`))
-    if (handoff !== undefined && this.status === "starting") installAttachments(this, handoff)
-    const { pacer } = this.workload
+    if (handoff !== undefined && process.status === "starting") installAttachments(process, handoff)
+    const { pacer } = process.workload
     const begun = pacer.isBusy
       ? Effect.flatMap(
         pacer.wait(pacer.lifecycle),
-        () => this.status === "closed" ? Exit.succeed(STOPPED) : this.#init(implementation, args.value, handoff)
+        () => process.status === "closed" ? Exit.succeed(STOPPED) : this.#init(implementation, args.value, handoff)
       )
       : this.#init(implementation, args.value, handoff)
     return Effect.flatMapEager(begun, (exit) => this.#started(exit, handoff))
   }
 
   /** Sets the state without calling `init`: the process acquires its resources later. */
-  protected rest(handoff: GivenState | undefined): Effect.Effect<void, StartFailed> {
-    const args = this.type.args.decode(this.spec.args)
+  rest(handoff: GivenState | undefined): Effect.Effect<void, StartFailed> {
+    const process = this.#process
+    const args = process.type.args.decode(process.spec.args)
     if (args._tag === "Failure") return Exit.fail(this.#startFailed(`the args do not decode: ${describe(args)}`))
-    this.#state = undefined
-    this.#firstState = handoff?.state
-    installUnknownFields(this, handoff)
-    if (handoff !== undefined) installAttachments(this, handoff)
+    process.beginWith(handoff?.state)
+    installUnknownFields(process, handoff)
+    if (handoff !== undefined) installAttachments(process, handoff)
     return Exit.void
   }
 
   #started(exit: Exit.Exit<unknown, unknown>, handoff: GivenState | undefined): Effect.Effect<void, StartFailed> {
+    const process = this.#process
     if (exit._tag === "Failure") {
       return Effect.andThen(this.#closeScope(exit), Exit.fail(this.#startFailed(describe(exit))))
     }
-    if (
-      !this.type.hasState && exit.value !== undefined && this.hosted.names === "durable" &&
-      this.hosted.durable !== false
-    ) {
+    const isDurable = process.hosted.names === "durable" && process.hosted.durable !== false
+    if (isDurable && !process.type.hasState && exit.value !== undefined) {
       reportMistake(
-        `The init of "${this.type.name}" returns a state that is not stored: give Process.make its schema as the option state`
+        `The init of "${process.type.name}" returns a state that is not stored: give Process.make its schema as the option state`
       )
     }
-    this.#state = undefined
-    this.#firstState = handoff === undefined ? exit.value : handoff.state
-    installUnknownFields(this, handoff)
+    process.beginWith(handoff === undefined ? exit.value : handoff.state)
+    installUnknownFields(process, handoff)
     return Exit.void
   }
 
@@ -225,40 +141,43 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     args: unknown,
     handoff: GivenState | undefined
   ): Effect.Effect<Exit.Exit<unknown, unknown>> {
-    const { epoch, name, sworm, timers } = this
+    const process = this.#process
+    const { epoch, name, sworm, timers } = process
     this.#isResident = true
     const snapshotAge = handoff?.ageMs === undefined ? undefined : Duration.millis(handoff.ageMs)
     const context = { args, sworm, name, epoch, handoff: handoff?.state, snapshotAge, timers, held: undefined }
-    if (acquire !== undefined) this.#acquired = { held: this.held, isAcquiring: true }
-    const beganMs = this.workload.pacer.begin()
+    this.#isAcquiring = acquire !== undefined
+    const beganMs = process.workload.pacer.begin()
     let started: Started
     try {
       started = acquire === undefined ? init(context) : this.#initWith(acquire(context), init, context)
     } catch (defect) {
       started = Exit.die(defect)
     }
-    if (beganMs !== UNMEASURED) this.workload.ran(beganMs, this)
+    if (beganMs !== UNMEASURED) process.workload.ran(beganMs, process)
     // a synchronous `init` needs neither a fiber nor a timeout
     return Exit.isExit(started) ? Exit.succeed(started) : this.#initInTime(started)
   }
 
   #initWith(acquiring: Started, init: Init, context: Parameters<Init>[0]): Started {
     return Effect.flatMap(acquiring, (held) => {
-      this.#acquired = { held, isAcquiring: false }
+      this.#held = held
+      this.#isAcquiring = false
       return init({ ...context, held })
     })
   }
 
   #initInTime(started: Started): Effect.Effect<Exit.Exit<unknown, unknown>> {
+    const process = this.#process
     const inTime = Effect.provideContext(started, this.context!).pipe(
       Effect.timeoutOrElse({
-        duration: this.options.startTimeoutMs,
-        orElse: () => Effect.fail(`init took longer than ${this.options.startTimeoutMs} ms`)
+        duration: process.options.startTimeoutMs,
+        orElse: () => Effect.fail(`init took longer than ${process.options.startTimeoutMs} ms`)
       })
     )
-    return this.workload.pacer.lifecycleTurn.pipe(
-      Effect.flatMap(() => this.status === "closed" ? STOPPED : inTime),
-      Effect.tap(() => Effect.sync(() => this.workload.resumed(this))),
+    return process.workload.pacer.lifecycleTurn.pipe(
+      Effect.flatMap(() => process.status === "closed" ? STOPPED : inTime),
+      Effect.tap(() => Effect.sync(() => process.workload.resumed(process))),
       // releases what `init` has acquired so far
       Effect.onInterrupt(() => this.#closeScope(Exit.void)),
       Effect.exit,
@@ -270,10 +189,10 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   #closeScope(exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> {
     return Effect.suspend(() => {
       const resources = this.#release()
-      if (this.#acquired !== undefined) this.#acquired.held = undefined
+      this.#held = undefined
       if (resources === undefined) return Effect.void
-      const closed = this.closing = Deferred.makeUnsafe<void>()
-      return closeInTime(resources, Effect.void, this.options.shutdownTimeoutMs, closed, exit)
+      const closed = this.#closing = Deferred.makeUnsafe<void>()
+      return closeInTime(resources, Effect.void, this.#process.options.shutdownTimeoutMs, closed, exit)
     })
   }
 
@@ -286,81 +205,21 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
   }
 
   #startFailed(detail: string): StartFailed {
-    return new StartFailed({ name: this.name, node: this.node, detail })
+    return new StartFailed({ name: this.#process.name, node: this.#process.node, detail })
   }
 
-  // ---- handlers and `run`
+  // ---- `run` and streams
 
-  protected startRun(): void {
-    const { probation, type: { implementation } } = this
+  startRun(): void {
+    const process = this.#process
+    const { probation, type: { implementation } } = process
     if (implementation?.run === undefined) return
     const run = probation === undefined
-      ? Effect.suspend(() => implementation.run!(this))
-      : runOnProbation(this, probation, implementation)
+      ? Effect.suspend(() => implementation.run!(process.self))
+      : runOnProbation(process, probation, implementation)
     this.#opened?.run(run, (exit) => {
-      if (this.status === "running") this.crash(exit)
+      if (process.status === "running") process.crash(exit)
     })
-  }
-
-  protected invoke(envelope: Envelope): Effect.Effect<unknown, unknown> {
-    const { message } = envelope
-    if (this.type.hasReads === true && this.atHand === envelope) this.#finishedState = Ref.getUnsafe(this.state)
-    if (message.hasKey === true || this.isAtomic) {
-      const refusal = this.beginTurn(envelope)
-      if (refusal !== undefined) return refusal
-    }
-    const result = this.#protected(envelope)
-    if (!message.isStream) {
-      return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
-    }
-    const open = (stream: unknown) => this.#opened!.open(this.name, stream as Stream.Stream<unknown, unknown>)
-    return Effect.mapEager(result, open)
-  }
-
-  /** Calls the handler of a stored send, in the turn of its delivery. */
-  invokeSent({ answer, forward }: Envelope, message: Message, payload: unknown): Effect.Effect<unknown, unknown> {
-    const result = this.#protected({ message, payload, from: undefined, chain: NO_CHAIN, answer, forward })
-    return message.isUninterruptible === true ? Effect.uninterruptible(result) : result
-  }
-
-  /** Calls a handler within the middleware of its message. */
-  #protected(envelope: Envelope): Effect.Effect<unknown, unknown> {
-    if (envelope.message.middleware === undefined) return this.#handle(envelope)
-    const scope = Context.get(this.context! as Context.Context<Scope.Scope>, Scope.Scope)
-    return protect(this, envelope, scope, () => this.#handle(envelope))
-  }
-
-  #handle(envelope: Envelope): Effect.Effect<unknown, unknown> {
-    const handled = this.#callHandler(envelope)
-    return envelope.turn === undefined ? handled : envelope.turn.watch(handled)
-  }
-
-  #callHandler(envelope: Envelope): Effect.Effect<unknown, unknown> {
-    const { message, payload, timer } = envelope
-    const handler = this.type.implementation!.handlers[message.tag]
-    if (handler === undefined || message.type !== this.type.name) {
-      if (message.isOfSends === true) return this.handleOfSends(envelope)
-      if (message === OwnTurn) return (payload as () => Effect.Effect<unknown, unknown>)()
-      const detail = `it is a "${this.type.name}", which has no "${message.tag}" of "${message.type}"`
-      return callError(this, "UnknownMessage", detail)
-    }
-    // each message of a timer is meant, also if it has the same payload again
-    if (message.hasKey === true && timer === undefined) {
-      return handleOnce(this, envelope, () => handler(payload, this) as Effect.Effect<unknown, unknown>)
-    }
-    const self = message.isRead === true ? this.#reader(envelope) : this
-    if (self !== this && !message.isStream) {
-      return checkRead(message, self.state, () => handler(payload, self) as Effect.Effect<unknown, unknown>)
-    }
-    const result = handler(payload, self)
-    return message.isStream ? Exit.succeed(result) : result as Effect.Effect<unknown, unknown>
-  }
-
-  /** The process as a message that only reads sees it: with the stored state, or that before the current message. */
-  #reader(envelope: Envelope): ReadingSelf {
-    if (this.isFree || this.atHand === envelope) return new ReadingSelf(this, Ref.getUnsafe(this.state))
-    const { storedImage } = this
-    return new ReadingSelf(this, storedImage === undefined ? this.#finishedState : storedImage.state)
   }
 
   /** Whether `run` is active. */
@@ -368,17 +227,22 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     return this.#resources?.hasRun === true
   }
 
-  protected stopRun(): Effect.Effect<void> {
+  stopRun(): Effect.Effect<void> {
     return Effect.suspend(() => this.#resources?.stopRun() ?? Effect.void)
   }
 
+  /** Ties a reply stream to the resources: it fails when they are closed. */
+  openStream(stream: Stream.Stream<unknown, unknown>): Stream.Stream<unknown, unknown> {
+    return this.#opened!.open(this.#process.name, stream)
+  }
+
   /** Number of the process's reply streams that are being read. */
-  protected get readStreams(): number {
+  get readStreams(): number {
     return this.#resources?.readStreams ?? 0
   }
 
   /** Whether `run`, a stream or a fiber in the process's scope may still change the state. */
-  protected get isActive(): boolean {
+  get isActive(): boolean {
     return this.#resources !== undefined && (!this.#resources.isEmpty || this.#resources.hasStreamed)
   }
 
@@ -386,40 +250,39 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
 
   /** Whether the process can be closed without waiting for anything. */
   get endsAtOnce(): boolean {
-    if (this.options.shutdownTimeoutMs === 0) return true
-    if (this.handlers().length > 0) return false
-    if (!this.#isResident) return this.closing === undefined || Deferred.isDoneUnsafe(this.closing)
-    return this.type.implementation?.stop === undefined && this.#resources?.isEmpty !== false
+    if (this.#process.options.shutdownTimeoutMs === 0) return true
+    if (this.#process.handlerFibers.length > 0) return false
+    if (!this.#isResident) return this.#closing === undefined || Deferred.isDoneUnsafe(this.#closing)
+    return this.#process.type.implementation?.stop === undefined && this.#resources?.isEmpty !== false
   }
 
   /** Interrupts the handlers and waits for them, so that their resources are released before those of the process. */
-  protected interruptHandler(): Effect.Effect<void> {
-    const fibers = this.handlers()
+  interruptHandlers(): Effect.Effect<void> {
+    const fibers = this.#process.handlerFibers
     if (fibers.length === 0) return Effect.void
     for (const fiber of fibers) fiber.interruptUnsafe()
-    const wait = Math.min(HANDLER_END_MS, this.options.shutdownTimeoutMs)
+    const wait = Math.min(HANDLER_END_MS, this.#process.options.shutdownTimeoutMs)
     return Effect.timeoutOrElse(Effect.asVoid(Fiber.awaitAll(fibers)), { duration: wait, orElse: () => Effect.void })
   }
 
   /** Releases all resources of the process; completes when that is done, or after `shutdownTimeout`. */
-  protected closeResources(reason: StopReason): Effect.Effect<void> {
-    return Effect.suspend(() => this.closeResourcesNow(reason, Infinity))
+  close(reason: StopReason): Effect.Effect<void> {
+    return Effect.suspend(() => this.closeNow(reason, Infinity))
   }
 
-  /** Like `closeResources`, but begins immediately and returns an exit if there is nothing to wait for. */
-  protected closeResourcesNow(reason: StopReason, limitMs: number): Effect.Effect<void> {
-    const { shutdownTimeoutMs } = this.options
+  /** Like `close`, but begins immediately and returns an exit if there is nothing to wait for. */
+  closeNow(reason: StopReason, limitMs: number): Effect.Effect<void> {
+    const process = this.#process
+    const { shutdownTimeoutMs } = process.options
     const waitMs = Math.min(shutdownTimeoutMs, limitMs)
-    const stop = shutdownTimeoutMs === 0 || this.#acquired?.isAcquiring === true
-      ? undefined
-      : this.type.implementation?.stop
+    const stop = shutdownTimeoutMs === 0 || this.#isAcquiring ? undefined : process.type.implementation?.stop
     const wasResident = this.#isResident
     const resources = stop === undefined ? this.#resources : this.#opened
     this.#release()
-    resources?.endStreams(this.name, reason)
+    resources?.endStreams(process.name, reason)
     if (!wasResident) {
       // an earlier call may still be releasing them
-      return this.closing === undefined ? Effect.void : closedInTime(this.closing, waitMs)
+      return this.#closing === undefined ? Effect.void : closedInTime(this.#closing, waitMs)
     }
     if (resources === undefined) return Effect.void
     if (stop === undefined && resources.isEmpty) {
@@ -429,13 +292,24 @@ export abstract class Resident extends Mailbox implements Self<unknown, never> {
     const { held } = this
     const clearHeld = Effect.sync(() => {
       // the process may have restarted meanwhile, and hold something new
-      if (this.#acquired !== undefined && this.#acquired.held === held) this.#acquired.held = undefined
+      if (this.#held === held) this.#held = undefined
     })
-    const hook = stop === undefined
-      ? clearHeld
-      : Effect.ensuring(Effect.provideContext(Effect.suspend(() => stop(reason, this)), resources.context), clearHeld)
-    const closed = this.closing = Deferred.makeUnsafe<void>()
-    const inTurn = Effect.andThen(this.workload.pacer.lifecycleTurn, hook)
+    const hook = stop === undefined ? clearHeld : Effect.ensuring(
+      Effect.provideContext(Effect.suspend(() => stop(reason, process.self)), resources.context),
+      clearHeld
+    )
+    const closed = this.#closing = Deferred.makeUnsafe<void>()
+    const inTurn = Effect.andThen(process.workload.pacer.lifecycleTurn, hook)
     return closeInTime(resources, Effect.andThen(resources.stopRun(), inTurn), waitMs, closed)
+  }
+
+  /** Waits for the resources that were closed last, up to `shutdownTimeout`; `undefined` if there were none. */
+  awaitClosed(): Effect.Effect<void> | undefined {
+    return this.#closing && closedInTime(this.#closing, this.#process.options.shutdownTimeoutMs)
+  }
+
+  /** Gives up finalizers that are beyond their time limit: they are not awaited again. */
+  abandonClosing(): void {
+    this.#closing = undefined
   }
 }

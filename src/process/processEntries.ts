@@ -30,7 +30,7 @@ export interface CollectingProcess {
   readonly name: string
   readonly snapshots: ProcessSnapshots | undefined
   readonly type: HostedType
-  isInTurn(turn: Turn): boolean
+  readonly handlers: { isInTurn(turn: Turn): boolean }
   warn(text: string, kind: string): void
 }
 
@@ -184,7 +184,7 @@ export class ProcessEntries implements EntryAccess {
       }
       const current = fiber.getRef(CurrentTurn)
       if (current?.isVoid === true) return Effect.interrupt
-      const turn = current !== undefined && this.#process.isInTurn(current) ? current : undefined
+      const turn = current !== undefined && this.#process.handlers.isInTurn(current) ? current : undefined
       const generations = turn === undefined ? snapshots!.row.collections : this.generations
       if (generations === undefined) return this.#confirmed(() => this.#withView(use))
       return use({ access, turn, generations, lastWrite: turn && lastWriteOf(this.#process) })

@@ -1,11 +1,11 @@
 /**
  * Snapshots of one process: its state is replicated to other nodes, so that it survives the loss of this one. This file
- * decides when a snapshot is taken; `commit/committer.ts` replicates and stores it, `snapshots/recall.ts` restores it.
+ * takes a snapshot; `commit/committer.ts` replicates and stores it, `snapshots/recall.ts` restores it.
  *
  * Normal case, `snapshot: "eachCall"`: each turn ends with a snapshot, for which its reply waits (`commits.ts`).
  *
  * Normal case, `snapshot: { every }`: a message schedules a snapshot, which is taken between two messages. Replies don't
- * wait for it.
+ * wait for it (`snapshotCadence.ts`).
  *
  * Faults:
  * - A replica does not acknowledge: the snapshot is tried again after `RETRY_MS`, with another node if there is one.
@@ -13,16 +13,15 @@
  * - The state doesn't match its schema: with `eachCall` that crashes the process, otherwise it is logged.
  * - The process crashes: it restarts from `last`.
  */
-import { Cause, Effect, Exit, Fiber, Schedule, Semaphore } from "effect"
+import { Cause, Effect, Exit, Fiber, Semaphore } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import type { SnapshotPlan } from "../hosted/hosted.ts"
-import { warn } from "../util/log.ts"
 import { decodeImage, unpackImage } from "../image/formats.ts"
 import { type Agenda, agendaOf, capture, type Image, install, setAgenda } from "../image/image.ts"
 import { Ancestry } from "./ancestry.ts"
-import { type CommittingProcess, TurnCommits } from "./commits.ts"
+import { TurnCommits } from "./commits.ts"
 import { momentOf } from "./keyedCalls.ts"
 import type { BeforeAnswer } from "./envelope.ts"
 import { bytesOf, equal, type PackedState, unpackState } from "../image/packedState.ts"
@@ -38,17 +37,12 @@ import {
   RETRY_MS,
   type StorageOwner,
   STORED,
-  SUPERSEDED,
   type Taken
 } from "./storage.ts"
+import { type ScheduledProcess, SnapshotCadence } from "./snapshotCadence.ts"
 import { packSavepoint, restore, type Savepoint, savepointOf } from "../image/savepoint.ts"
 import { areSame } from "../protocol/wire/patches.ts"
 import { isPending } from "../protocol/rules/collections.ts"
-
-/** Delay after the snapshot store has refused a snapshot; longer, since an operator has to change something. */
-const REFUSED_RETRY_MS = 5000
-/** Interval of snapshots for changes that `run` makes, which no message follows. For `eachCall`. */
-const RUN_LOOK_MS = 1000
 
 /** Number of a process's first snapshots that are checked for fields which the schema lacks. */
 const CHECKED_SNAPSHOTS = 8
@@ -57,12 +51,8 @@ const CHECKED_SNAPSHOTS = 8
 const ORDER_MS = 2000
 
 /** The process of which snapshots are taken. */
-interface KeptProcess extends CommittingProcess {
-  readonly sworm: string
+interface KeptProcess extends ScheduledProcess {
   readonly epoch: number
-  readonly isFree: boolean
-  readonly isYetToStart: boolean
-  readonly hasRun: boolean
   nowMs(): number
   wallMs(): number
   /** Called when `last` has changed. */
@@ -75,6 +65,7 @@ export class ProcessSnapshots {
   readonly ancestry: Ancestry = new Ancestry()
   readonly row: RowCursor = new RowCursor()
   readonly storage: StorageOwner<KeptProcess>
+  readonly cadence: SnapshotCadence
   readonly #process: KeptProcess
   #seq = 0
   /** The state from which the process restarts after a crash: the newest replicated one, or else the one it started with. */
@@ -114,16 +105,13 @@ export class ProcessSnapshots {
   #awaitingStored: Array<(isStored: boolean) => void> | undefined
   /** Serializes replication: a later snapshot must not overtake an earlier one. */
   readonly #turn = Semaphore.makeUnsafe(1)
-  /** Whether a periodic snapshot became due while a message was being handled. */
-  #isDue = false
   #storeMs = 0
-  /** Whether a warning was logged that the state can't be encoded. */
-  #isUnfit = false
 
   constructor(plan: SnapshotPlan, process: KeptProcess, storage: StorageOwner<KeptProcess>) {
     this.storage = storage
     this.plan = plan
     this.#process = process
+    this.cadence = new SnapshotCadence(process, this)
     this.#commits = this.isEachCall ? new TurnCommits(process, this) : undefined
   }
 
@@ -357,7 +345,7 @@ export class ProcessSnapshots {
 
   /** Replicates the present image, unless the replicas have it. */
   readonly commitPresent: Effect.Effect<CommitOutcome> = Effect.suspend(() => {
-    this.#isDue = false
+    this.cadence.taken()
     const saved = this.save()
     return typeof saved === "string"
       ? Effect.succeed<CommitOutcome>({ _tag: "Unfit", detail: saved })
@@ -400,16 +388,6 @@ export class ProcessSnapshots {
   commitAgain(): void {
     this.expire()
     this.schedule(RETRY_MS)
-  }
-
-  /** Commits an end that the process has decided, and returns whether it holds; `undefined` if it needs no commit. */
-  commitEnd(): Effect.Effect<boolean> | undefined {
-    const attempt = this.storage.commitEnd(this.#process)
-    if (attempt === undefined) return undefined
-    const isOpen = (outcome: CommitOutcome): boolean =>
-      outcome !== STORED && outcome !== SUPERSEDED && this.#process.status !== "closed"
-    const settled = Effect.repeat(attempt, { while: isOpen, schedule: Schedule.spaced(RETRY_MS) })
-    return Effect.map(settled, (outcome) => outcome === STORED)
   }
 
   /** Replicates the last snapshot again. */
@@ -481,9 +459,7 @@ export class ProcessSnapshots {
     }
     // the process restarts from the last snapshot: there is no new state to replicate
     if (Exit.isFailure(exit) && Cause.hasDies(exit.cause)) return undefined
-    // taken before the next message starts: with a busy mailbox the process is never idle
-    if (this.#isDue) Effect.runForkWith(this.#process.type.context)(this.#commitNow(this.commitPresent))
-    else this.schedule(this.plan.everyMs)
+    this.cadence.handled()
     return undefined
   }
 
@@ -494,50 +470,5 @@ export class ProcessSnapshots {
     this.expire()
     this.row.voidCommits()
     this.#commits!.giveUp()
-  }
-
-  /** Called when the process begins to serve. Schedules the first snapshot of a given state, or of changes by `run`. */
-  serves(): void {
-    if (this.packed !== undefined || agendaOf(this.#process) !== undefined || this.row.orders.length > 0) {
-      this.schedule(0)
-    } else if (this.#process.type.implementation?.run !== undefined) this.schedule(this.#lookMs)
-  }
-
-  /** Called when a turn is undone. A periodic snapshot may have come due during it, and no reply follows to take that. */
-  undone(): void {
-    if (this.isEachCall) this.serves()
-    else this.schedule(0)
-  }
-
-  get #lookMs(): number {
-    return this.isEachCall ? RUN_LOOK_MS : this.plan.everyMs
-  }
-
-  /** Runs when the scheduled time comes. During a message, the new state is replicated when that has been handled. */
-  readonly due: Effect.Effect<void> = Effect.suspend(() => {
-    const { isFree, isYetToStart, status } = this.#process
-    if (status !== "running" && status !== "passive" && !isYetToStart) return Effect.void
-    if (!isFree) this.#isDue = true
-    return this.#commitNow(this.commit)
-  })
-
-  #commitNow(commit: Effect.Effect<CommitOutcome>): Effect.Effect<void> {
-    return Effect.flatMap(commit, (outcome) => {
-      const { name, sworm } = this.#process
-      // asking the store of names begins the merge with a copy that only the store knows
-      if (outcome === SUPERSEDED) {
-        return Effect.map(
-          this.storage.isOutdated(this.#process),
-          (is) => this.schedule(is ? REFUSED_RETRY_MS : RETRY_MS)
-        )
-      }
-      const unfit = outcome._tag === "Unfit" ? outcome.detail : undefined
-      const isNew = unfit !== undefined && !this.#isUnfit
-      this.#isUnfit = unfit !== undefined
-      if (outcome === FAILED) this.schedule(RETRY_MS)
-      else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
-      else if (this.#process.hasRun) this.schedule(this.#lookMs)
-      return isNew ? warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`) : Effect.void
-    })
   }
 }

@@ -4,8 +4,7 @@ import type { StopReason } from "../Process.ts"
 import { textOf } from "../protocol/wire/failures.ts"
 import { CallError } from "../SwormError.ts"
 import { openStream } from "../util/openStream.ts"
-import { CurrentProcess } from "./currentProcess.ts"
-import type { Mailbox } from "./mailbox.ts"
+import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
 
 /** Created when the process's code first needs a fiber: for most processes it never does. */
 export class Resources {
@@ -16,7 +15,7 @@ export class Resources {
   #run: Fiber.Fiber<unknown, unknown> | undefined
   #streams: OpenStreams | undefined
 
-  constructor(services: Context.Context<never>, process: Mailbox) {
+  constructor(services: Context.Context<never>, process: CallingProcess) {
     this.context = Context.add(Context.add(services, Scope.Scope, this.scope), CurrentProcess, process)
   }
 

@@ -4,7 +4,7 @@ import { type Envelope, isRead } from "./envelope.ts"
 import { shedCall } from "./untaken.ts"
 import type { Workload } from "./workload.ts"
 
-interface BusyProcess {
+export interface BusyProcess {
   readonly sworm: string
   readonly name: string
   readonly workload: Workload

@@ -26,15 +26,15 @@ import type { PendingWrite } from "../protocol/rules/collections.ts"
 export interface TurnOwner extends Carrier {
   /** Whether its code has called `stop`. */
   readonly isEnding: boolean
-  /** Its timers, if they are not in its image. */
-  readonly looseTimers: TimerList | undefined
-  /** Sets what is not in its image. */
-  goBack(isEnding: boolean, looseTimers: TimerList | undefined): void
+  readonly isAtomic: boolean
+  readonly ending: { setDue(isDue: boolean): void }
+  readonly timetable: { readonly listedTimers: TimerList | undefined; listTimers(timers: TimerList): void }
 }
 
 interface Checkpoint {
   readonly image: Image
   readonly isEnding: boolean
+  /** The timers, if they are not in the image. */
   readonly looseTimers: TimerList | undefined
   /** Changes that were made outside the turn since, by what they change. */
   readonly others: Map<string, () => void>
@@ -43,7 +43,7 @@ interface Checkpoint {
 const checkpointOf = (process: TurnOwner): Checkpoint => ({
   image: capture(process),
   isEnding: process.isEnding,
-  looseTimers: process.looseTimers,
+  looseTimers: process.isAtomic ? undefined : process.timetable.listedTimers,
   others: new Map()
 })
 
@@ -147,7 +147,8 @@ export class Turn {
     const { image, isEnding, looseTimers, others } = this.#before
     install(this.#process, { ...image, answers: answersOf(this.#process) })
     restore?.()
-    this.#process.goBack(isEnding, looseTimers)
+    this.#process.ending.setDue(isEnding)
+    if (looseTimers !== undefined) this.#process.timetable.listTimers(looseTimers)
     for (const change of [...others.values()]) change()
   }
 }

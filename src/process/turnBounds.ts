@@ -1,26 +1,20 @@
 /** The beginning and the end of a turn (`turn.ts`): whether its handler runs, and whether it commits or is undone. */
 import { Cause, Exit } from "effect"
 import { ledgerOf } from "../image/image.ts"
-import type { Timer } from "../protocol/rules/claims.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import { callError, type Envelope } from "./envelope.ts"
-import type { SendsOwner } from "./owner.ts"
-import type { ProcessStatus } from "./status.ts"
-import type { ProcessSnapshots } from "./processSnapshots.ts"
+import type { OwnerOf } from "./owner.ts"
 import { Turn, type TurnOwner } from "./turn.ts"
+import type { ProcessBasics } from "./basics.ts"
+import type { Timetable } from "./timers/timetable.ts"
 
 type HandlerReply = Exit.Exit<unknown, unknown>
 
-export interface TurningProcess extends TurnOwner {
-  readonly name: string
-  readonly status: ProcessStatus
-  readonly isAtomic: boolean
+export interface TurningProcess extends ProcessBasics, TurnOwner {
+  readonly owner: Pick<OwnerOf<this>, "sends">
   readonly hasRun: boolean
-  readonly snapshots: ProcessSnapshots | undefined
-  readonly handled: ReadonlyArray<Envelope>
-  beginsFiring(firing: Timer): boolean
-  hasFired(firing: Timer): void
-  noteStop(): void
+  readonly handlers: { readonly running: ReadonlyArray<{ readonly envelope: Envelope }> }
+  readonly timetable: TurnOwner["timetable"] & Pick<Timetable<never>, "beginsFiring" | "hasFired" | "noteStop">
 }
 
 /** Returns the reply of a message whose handler is not to run. */
@@ -30,16 +24,11 @@ export const beginTurn = (process: TurningProcess, envelope: Envelope): HandlerR
   const tooDeep = process.isAtomic ? nestingOf(payload) : undefined
   if (tooDeep !== undefined && firing === undefined) return callError(process, "Encoding", `its payload ${tooDeep}`)
   envelope.turn = new Turn(process)
-  return firing === undefined || process.beginsFiring(firing) ? undefined : Exit.void
+  return firing === undefined || process.timetable.beginsFiring(firing) ? undefined : Exit.void
 }
 
 /** Returns the reply of a turn that has nothing to commit. */
-export const endTurn = <P extends TurningProcess>(
-  process: P,
-  envelope: Envelope,
-  exit: HandlerReply,
-  sends: SendsOwner<P> | undefined
-): HandlerReply | undefined => {
+export const endTurn = (process: TurningProcess, envelope: Envelope, exit: HandlerReply): HandlerReply | undefined => {
   const { firing, turn } = envelope
   if (process.status !== "running" && process.status !== "frozen") return undefined
   if (turn?.isVoid === true) {
@@ -48,23 +37,23 @@ export const endTurn = <P extends TurningProcess>(
   }
   const isCut = turn?.isCut(exit) === true
   if (isCut) undo(process, envelope, turn)
-  if (firing !== undefined) process.hasFired(firing)
+  if (firing !== undefined) process.timetable.hasFired(firing)
   if (isCut) {
     const overload = turn.takeOverload()
     return overload === undefined ? exit : Exit.fail(overload)
   }
   if (exit._tag === "Failure" && Cause.hasDies(exit.cause)) return undefined
-  if (process.isEnding) process.noteStop()
-  if (ledgerOf(process) !== undefined) sends?.beforeCommit(process)
+  if (process.isEnding) process.timetable.noteStop()
+  if (ledgerOf(process) !== undefined) process.owner.sends?.beforeCommit(process)
   return undefined
 }
 
 const undo = (process: TurningProcess, envelope: Envelope, turn: Turn): void => {
-  const { handled } = process
+  const handled = process.handlers.running.map((handler) => handler.envelope)
   const inner = handled[handled.indexOf(envelope) + 1]
   if (inner !== undefined) return inner.turn === undefined ? undefined : turn.leaveTo(inner.turn)
   turn.undo(handled.length === 1 && !process.hasRun ? () => restoreState(process) : undefined)
-  process.snapshots?.undone()
+  process.snapshots?.cadence.undone()
 }
 
 const restoreState = ({ isAtomic, snapshots }: TurningProcess): void => isAtomic ? snapshots!.restoreState() : undefined

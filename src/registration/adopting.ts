@@ -85,7 +85,7 @@ class Adoption implements Adopted {
     const { adopted, parts: { nowMs } } = this.#parts.core
     const { name, sworm } = this.#registration
     return Effect.gen({ self: this }, function* () {
-      if (this.#process?.status === "starting") yield* Effect.orDie(this.#process.start(undefined))
+      if (this.#process?.status === "starting") yield* Effect.orDie(this.#process.code.start(undefined))
       for (const untilMs = nowMs() + registerMillis(undefined); nowMs() < untilMs;) {
         if (this.#status === "over") return yield* new Unregistered({ sworm, name })
         const first = adopted.get(this.#key) ?? this

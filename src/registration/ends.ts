@@ -206,7 +206,7 @@ export class Ends {
   #settleSends(sworm: string, name: string): Effect.Effect<boolean> | undefined {
     const { directory, processes } = this.#core.parts
     const process = processes.get(sworm, name)
-    if (process !== undefined) return process.settleSends()
+    if (process !== undefined) return process.owner.sends?.settle(process)
     const claim = directory.view(sworm, name).claims[0]?.claim
     return claim?.extras?.hasSends !== true || this.#mayForce(sworm, claim) ? undefined : Exit.succeed(false)
   }

@@ -6,8 +6,8 @@
 import { Effect, Exit, Option } from "effect"
 import { tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { CurrentProcess } from "../process/currentProcess.ts"
-import type { Mailbox } from "../process/mailbox.ts"
+import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import { hasEndOf } from "../protocol/rules/rows.ts"
@@ -21,6 +21,7 @@ import { mayHaveRow } from "../snapshots/rowEnds.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import { inGroups } from "../util/slices.ts"
 import { hasFinalStop } from "../image/formats.ts"
+import { agendaOf } from "../image/image.ts"
 import type { Waking } from "../durableNames/waking.ts"
 import { Deliver } from "../calls/sendMessages.ts"
 
@@ -42,9 +43,17 @@ const notLiving = (name: string): EnsureOutcome =>
   )
 
 /** Whether the end of a process waits for the caller: that is its own code, or handles one of its sends. */
-const isAwaitedBy = (caller: Mailbox | undefined, { name, sworm }: ProcessRef): boolean => {
+const isAwaitedBy = (caller: CallingProcess | undefined, { name, sworm }: ProcessRef): boolean => {
   const sender = caller?.atHand?.message === Deliver ? (caller.atHand.payload as SendBatch).from : undefined
   return [caller, sender].some((one) => one?.name === name && one.sworm === sworm)
+}
+
+/** Whether the registration of a process has ended or is about to, so that a caller may have been told. */
+const isAtEnd = (process: LocalProcess): boolean => {
+  const { existing, late, snapshots, spec: { restart }, status } = process
+  if (status === "closed" || existing.ending?.isCommitting === true || snapshots?.row.mayHaveEnded === true) return true
+  const isStopping = (agendaOf(process) ?? late?.state?.agenda)?.isStopping === true
+  return restart !== "permanent" && (isStopping || (restart === "temporary" && status === "restarting"))
 }
 
 export class LivingNames {
@@ -144,7 +153,8 @@ export class LivingNames {
     const waiting = this.#waitingClaim(sworm, name)
     if (waiting !== undefined) return this.#isLivingInStore(sworm, name, waiting)
     const own = names.entry(sworm, name)?.claim
-    const isLiving = own?.mode === "adopted" || (own?.mode === "live" && processes.get(sworm, name)?.isAtEnd === false)
+    const process = processes.get(sworm, name)
+    const isLiving = own?.mode === "adopted" || (own?.mode === "live" && process !== undefined && !isAtEnd(process))
     return isLiving && mayBeSplit && hasLife(own) ? this.#isLivingInStore(sworm, name, own) : Exit.succeed(isLiving)
   }
 

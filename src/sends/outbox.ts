@@ -180,7 +180,7 @@ export class Outbox {
     this.#returning.add(turn)
     return new TurnSteps(process, turn).run(() => {
       changeLedger(process, (ledger) => Rules.withoutRefused(ledger, send))
-      return returned!(decoded.value, process)
+      return returned!(decoded.value, process.self)
     }, (exit) => {
       if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
       if (before !== undefined && !equal(before, stateBytesOf(process))) onRefund!(send)

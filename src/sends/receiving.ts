@@ -5,6 +5,7 @@ import { agendaOf, changeLedger, ledgerOf } from "../image/image.ts"
 import type { Envelope } from "../process/envelope.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { decodeSpan, receiving } from "../process/tracing.ts"
+import { invokeSent } from "../process/invocation.ts"
 import * as Rules from "../protocol/rules/sends.ts"
 import { CallError, Overloaded, StoreUnavailable } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
@@ -94,7 +95,7 @@ const handleOne = (
     return Effect.succeed(later(`its node can't read the send: ${why}. It is kept for a program that can`))
   }
   const span = decodeSpan(send.span)
-  const handle = (): Effect.Effect<unknown, unknown> => process.invokeSent(envelope, message, payload.value)
+  const handle = (): Effect.Effect<unknown, unknown> => invokeSent(process, envelope, message, payload.value)
   const traced = span === undefined ? handle : () => receiving(process, message, span, handle)
   return steps.run(traced, (exit, isOverloaded) => {
     const full = isOverloaded ? Rules.whenFull(depths()) : undefined

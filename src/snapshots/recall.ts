@@ -10,7 +10,6 @@ import { afterAll, keptBySource, lineages, type Snapshot, storedFirst } from "..
 import type { HostedType } from "../hosted/hosted.ts"
 import { mergeImages, type Side } from "../image/merge.ts"
 import { momentOf } from "../process/keyedCalls.ts"
-import type { GivenState } from "../process/processCode.ts"
 import { Unavailable } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import { reportDropped } from "./droppedStates.ts"
@@ -26,6 +25,7 @@ import {
 } from "./gathering.ts"
 import { parkedBy, ParkedStates } from "./parkedStates.ts"
 import { applyHandled, decodeHandled } from "../image/handled.ts"
+import type { GivenState } from "../image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { RowBase } from "../rows/rowCursor.ts"
 import {

@@ -160,7 +160,7 @@ export class SnapshotMerger {
     ancestry.comesAfter(afterAll(row.after, [row]), true)
     cursor.advance(this.#rows!.baseOf(process, row))
     cursor.otherChangedMs = parts.nowMs()
-    process.reloaded()
+    process.existing.ending?.annul()
     const { extras, groups, merged, metadata, registrations } = claimAfter(row, claim, cursor.orders)
     const epoch = Math.max(names.nextEpoch(sworm, name), row.epoch + 1)
     const other = { registrations, groups, extras, metadata, merged }

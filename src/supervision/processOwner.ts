@@ -51,7 +51,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
   const claimOf = ({ name, sworm }: LocalProcess): Claim | undefined => names.entry(sworm, name)?.claim
 
   const armTimers = (process: LocalProcess): void =>
-    timers.replace(process, process.alarmsOf(names.extras(process.sworm, process.name)?.timers ?? []))
+    timers.replace(process, process.timetable.alarmsOf(names.extras(process.sworm, process.name)?.timers ?? []))
 
   const isFinal = ({ epoch, name, sworm }: LocalProcess): Effect.Effect<boolean> =>
     Effect.match(storedEnds.finalEpoch(sworm, name, epoch), {
@@ -70,7 +70,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     timings,
     workload: core.parts.workload,
     renew: (process) => {
-      const { isFollowing, name, sworm } = process
+      const { name, restarts: { isFollowing }, sworm } = process
       const claim = claimOf(process)
       if (claim?.mode !== "live" || processes.get(sworm, name) !== process) return undefined
       const epoch = names.nextEpoch(sworm, name)
@@ -173,7 +173,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         snapshotQueue.forget(process)
         return residency.forget(process)
       }
-      if (process.isResident) core.firstStarts.succeeded()
+      if (process.code.isResident) core.firstStarts.succeeded()
       if (names.extras(process.sworm, process.name) === undefined) return
       armTimers(process)
       links.serves(process)

@@ -205,7 +205,7 @@ export class Reconciler {
     // an `adopt` that is under way runs nothing yet, and may have woken the process with that name
     const adopted = slot.entryOf(node.section)?.claim?.mode === "adopted" &&
       this.#core.adopted.has(keyOf(slot.sworm, slot.name))
-    const source = process?.status === "prepared" ? process.preparedFrom : undefined
+    const source = process?.status === "prepared" ? process.existing.arrival?.preparedFrom : undefined
     const hosted = processes.hosted(slot.sworm)
     // the source may have resumed the process: the prepared copy serves only if the source has certainly stopped (H20)
     const mayRun = source !== undefined && hosted !== undefined && !this.#core.quorum.hasStopped(hosted, source)
@@ -214,8 +214,8 @@ export class Reconciler {
       isGone: mayRun ? (section) => section !== source && isGone(section) : isGone,
       isHome,
       running: process === undefined ? adopted ? "live" : "no" : this.#running(process),
-      preparedFrom: process?.preparedFrom,
-      preparedAbove: process?.preparedAbove,
+      preparedFrom: process?.existing.arrival?.preparedFrom,
+      preparedAbove: process && (process.existing.arrival?.preparedAbove ?? 0),
       // the expiry of a cached process has erased its row, so a renewed copy would go on with an old state
       isRenewed: () =>
         (process === undefined || !this.#parts.sharing.isCached(process)) &&

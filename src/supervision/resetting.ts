@@ -148,8 +148,8 @@ export class Resetting {
     }
     const before = processes.get(sworm, name)
     const registrations = registrationsOf(directory.view(sworm, name).claims)
-    if (!dropsState) return before === undefined ? "busy" : before.resume(false) ? "restarts" : "running"
-    const isBegun = before === undefined ? yield* takeovers.startFromArgs(sworm, name) : before.resume(true)
+    if (!dropsState) return before === undefined ? "busy" : before.restarts.resume(false) ? "restarts" : "running"
+    const isBegun = before === undefined ? yield* takeovers.startFromArgs(sworm, name) : before.restarts.resume(true)
     const process = processes.get(sworm, name)
     if (!isBegun || process === undefined) return "busy"
     this.#reportDrop(process.ref)
@@ -180,7 +180,8 @@ export class Resetting {
     const { authority, directory, members, processes } = this.#parts.core.parts
     const process = processes.get(sworm, name)
     if (!directory.isClaimed(sworm, name)) return false
-    return process === undefined || process.forgetsSenders || (authority === undefined && !isClusterWhole(members))
+    return process === undefined || process.ending.forgetsSenders ||
+      (authority === undefined && !isClusterWhole(members))
   }
 
   #reportDrop(ref: ProcessRef): void {

@@ -16,7 +16,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "handled-as-untaken",
     what: "a call whose handler fails with the error of another call counts as not handled, and is repeated",
     rule: "H21",
-    edits: edit("src/process/mailbox.ts", "return exitForCaller(exit)", "return exit"),
+    edits: edit("src/process/replies.ts", "return exitForCaller(exit)", "return exit"),
     test: [
       "test/engine/registration/endedNames.test.ts",
       "differs from one whose handler failed with the error of another process of that name"
@@ -129,7 +129,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "mailbox-overtaken",
     what: "a caller that a reply resumes overtakes the mailbox",
     rule: "order of messages",
-    edits: edit("src/process/mailbox.ts", "depth < MAX_DEPTH && this.waiting === 0", "depth < MAX_DEPTH"),
+    edits: edit("src/process/admission.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
     test: ["test/engine/process/fairness.test.ts", "take turns"]
   },
   {

@@ -99,9 +99,9 @@ export const castMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move doesn't wait for casts that arrive with the commit",
     rule: "H22",
     edits: edit(
-      "src/process/arriving.ts",
-      `this.status === "prepared" || (this.#arrival`,
-      `this.status === "prepared" && (this.#arrival`
+      "src/process/arrival.ts",
+      `status === "prepared" || this.#untilMs`,
+      `status === "prepared" && this.#untilMs`
     ),
     test: [tests, "[H22] a direct cast waits for all parts of the forwarded mailbox while they arrive"]
   },

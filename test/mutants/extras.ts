@@ -11,8 +11,8 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "links",
     edits: edit(
       "src/supervision/links.ts",
-      "linkedFailures.isDue(process, link) && process.follow()",
-      "process.isFollowing && process.follow()"
+      "linkedFailures.isDue(process, link) && process.restarts.follow()",
+      "process.restarts.isFollowing && process.restarts.follow()"
     ),
     seeds: [1],
     test: ["test/engine/supervision/links.test.ts", "declared again"]

@@ -96,14 +96,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "reset-undoes-stop",
     what: "`reset` revives a process whose `stop` waits for its sends",
     rule: "lives: 5",
-    edits: edit("src/process/localProcess.ts", "{ ...agenda, isStopping }", "{ ...agenda, isStopping: false }"),
+    edits: edit("src/process/restarts.ts", "{ ...agenda, isStopping }", "{ ...agenda, isStopping: false }"),
     test: [rules, "reset doesn't undo a stop"]
   },
   {
     id: "reset-forgets-senders",
     what: "a process that is reset handles a repeated send again",
     rule: "lives",
-    edits: edit("src/process/localProcess.ts", "this.forgetsSenders ? emptied", "true ? emptied"),
+    edits: edit("src/process/ending.ts", "this.forgetsSenders ? emptied", "true ? emptied"),
     test: ["test/engine/sends/repeated.test.ts", "not handled again after a reset"]
   },
   {
@@ -131,7 +131,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "ending-process-returned",
     what: "`whereisOrRegister` returns a process that is ending",
     rule: "lives",
-    edits: edit("src/registration/livingNames.ts", "?.isAtEnd === false", " !== undefined"),
+    edits: edit("src/registration/livingNames.ts", " && !isAtEnd(process)", ""),
     test: ["test/engine/lives/ensuring.test.ts", "a stop that waits for a send"]
   },
   {

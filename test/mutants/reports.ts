@@ -6,7 +6,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "refusal-interrupts-run",
     what: "`run` is interrupted before `beginHandoff` refuses",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", "process.freezeMailbox()", "process.freeze()"),
+    edits: edit("src/handoff/packing.ts", "process.handlers.idle()", "process.freeze()"),
     test: ["test/engine/handoff/refusedMoves.test.ts", "is not interrupted by a move that it refuses"]
   },
   {

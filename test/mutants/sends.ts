@@ -35,7 +35,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-after-turn",
     what: "a fiber sends after the end of its handler",
     rule: "sends: turn",
-    edits: edit(storedSends, "turn === undefined || !process.isInTurn(turn)", "turn === undefined"),
+    edits: edit(storedSends, "turn === undefined || !process.handlers.isInTurn(turn)", "turn === undefined"),
     test: [sends, "has outlived its handler"]
   },
   {
@@ -342,7 +342,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-unregister-at-once",
     what: "unregister and the end of a lease don't wait for pending sends",
     rule: "sends: ends",
-    edits: edit("src/registration/ends.ts", "return process.settleSends()", "return undefined"),
+    edits: edit("src/registration/ends.ts", "return process.owner.sends?.settle(process)", "return undefined"),
     test: [ends, "delivers its sends first"]
   },
   {
@@ -356,7 +356,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-reset-silent",
     what: "reset drops the sends of a running process without a report",
     rule: "sends: ends",
-    edits: edit("src/process/localProcess.ts", "this.#owner.sends?.dropped(this)", ""),
+    edits: edit("src/process/ending.ts", "process.owner.sends?.dropped(process)", ""),
     test: [ends, "drops the pending sends of a running process"]
   },
   {

@@ -1,7 +1,7 @@
 /** Faults in the rules of stored data: docs/guarantees.md numbers them. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const process = "src/process/localProcess.ts"
+const restarts = "src/process/restarts.ts"
 const commits = "src/process/commits.ts"
 const listsOtherClaim = edit(
   "src/supervision/outdatedCopies.ts",
@@ -9,7 +9,7 @@ const listsOtherClaim = edit(
   "merged: [...claim.merged, `${epoch}/${holder}`]"
 )
 const ancestry = "src/process/ancestry.ts"
-const timed = "src/process/timers/state.ts"
+const timed = "src/process/timers/timetable.ts"
 const recall = "src/snapshots/recall.ts"
 const orders = "test/engine/process/turns/orders.test.ts"
 const atomic = "test/engine/process/turns/atomic.test.ts"
@@ -37,7 +37,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "durable-given-up",
     what: "a durable name ends when its process exceeds the restart limit",
     rule: "rule 1",
-    edits: edit(process, 'if (this.hosted.names !== "durable") return', "if (this.hosted.names !== null) return"),
+    edits: edit(
+      restarts,
+      'if (process.hosted.names !== "durable") return',
+      "if (process.hosted.names !== null) return"
+    ),
     test: [orders, "refuses calls for a pause"]
   },
   {
@@ -76,7 +80,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "timers-before-commit",
     what: "a timer is set before its turn commits",
     rule: "rule 2",
-    edits: edit(timed, "if (!this.isAtomic) return this.listTimers(timers)", "this.listTimers(timers)"),
+    edits: edit(timed, "if (!process.isAtomic) return this.listTimers(timers)", "this.listTimers(timers)"),
     test: [atomic, "that dies takes back the timers"]
   },
   {
@@ -111,7 +115,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "unstored-read",
     what: "a message reads a state that is not stored",
     rule: "rule 3",
-    edits: edit("src/process/followable.ts", "return isStored && (", "return ("),
+    edits: edit("src/process/handlers.ts", "return isStored && (", "return ("),
     test: [atomic, "waits while the state that its process has started from"]
   },
   {
@@ -138,7 +142,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 4",
     edits: edit(
       timed,
-      "if (Retries.countDeath(this, firing, this.wallMs())) return false",
+      "if (Retries.countDeath(process, firing, process.wallMs())) return false",
       "if (firing !== null) return true"
     ),
     test: [timers, "is tried again after growing pauses"]
@@ -239,7 +243,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/timers/state.ts", "this.snapshots?.row.hasMovedHere === true ? undefined : ", ""),
+      ...edit("src/process/timers/timetable.ts", "process.snapshots?.row.hasMovedHere === true ? undefined : ", ""),
       ...withoutUndo
     ],
     test: [outdated, "if it moves first"]

@@ -22,12 +22,13 @@ interface TimerOwner {
   readonly name: string
   readonly type: HostedType
   wallMs(): number
-  timersBeside(id: string): ReadonlyArray<Timer>
-  setTimer(timer: Timer): void
-  clearTimer(id: string): void
-  setBusy(isBusy: boolean): void
-  /** Makes a change for the code of this turn, or for code outside any. */
-  changeFor(turn: Turn | undefined, what: string, change: () => void): void
+  readonly timetable: {
+    timersBeside(id: string): ReadonlyArray<Timer>
+    setTimer(timer: Timer): void
+    clearTimer(id: string): void
+    setBusy(isBusy: boolean): void
+  }
+  readonly handlers: { changeFor(turn: Turn | undefined, what: string, change: () => void): void }
 }
 
 type When = (wallMs: number) => { readonly atMs: number; readonly everyMs: number | undefined }
@@ -74,12 +75,15 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
     return (id) =>
       Effect.map(
         CurrentTurn,
-        (turn) => this.#process.changeFor(turn, `timer ${id}`, () => this.#process.clearTimer(id))
+        (turn) => this.#process.handlers.changeFor(turn, `timer ${id}`, () => this.#process.timetable.clearTimer(id))
       )
   }
 
   markBusy(isBusy: boolean): Effect.Effect<void> {
-    return Effect.map(CurrentTurn, (turn) => this.#process.changeFor(turn, "busy", () => this.#process.setBusy(isBusy)))
+    return Effect.map(
+      CurrentTurn,
+      (turn) => this.#process.handlers.changeFor(turn, "busy", () => this.#process.timetable.setBusy(isBusy))
+    )
   }
 
   /** Sets a timer. Dies with `InvalidInput` if that is impossible, since it is a bug in the program. */
@@ -97,7 +101,7 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       reportOptions("a timer", Known.timer, options)
       const timer: Timer = { id: options?.id ?? tag, atMs, everyMs, tag, payload: encoded.value }
       checkRoom(process, timer)
-      process.changeFor(turn, `timer ${timer.id}`, () => process.setTimer(timer))
+      process.handlers.changeFor(turn, `timer ${timer.id}`, () => process.timetable.setTimer(timer))
     })
   }
 }
@@ -111,7 +115,7 @@ const payloadOf = (message: Message, input: unknown): unknown => {
 }
 
 const checkRoom = (process: TimerOwner, timer: Timer): void => {
-  const others = process.timersBeside(timer.id)
+  const others = process.timetable.timersBeside(timer.id)
   if (others.length >= MAX_TIMERS) {
     throw new InvalidInput({ what: "timer", detail: `"${process.name}" already has ${MAX_TIMERS} timers` })
   }

@@ -74,12 +74,12 @@ export class TimerQueue {
 
   #fire(armed: Armed, now: number): void {
     const { process, timer } = armed
-    const isTaken = process.takesTimer()
+    const isTaken = process.timetable.takesTimer()
     if (timer.everyMs !== undefined) armed.atMs = nextAt(timer.atMs, timer.everyMs, now)
     else if (!isTaken) armed.atMs = now + RETRY_MS
     else this.#forget(process, timer.id)
     if (timer.everyMs !== undefined || !isTaken) this.#alarms.set(armed)
-    if (isTaken) process.fire(timer)
+    if (isTaken) process.timetable.fire(timer)
   }
 
   #forget(process: LocalProcess, id: string): void {

@@ -33,6 +33,7 @@ const setup = () => {
         sworm,
         options: { idleTimeoutMs: idleMs },
         hosted: { maxResident: max },
+        timetable: { isBusy: false },
         passivate: () => {
           if (one.isIdle) passive.push(name)
           return one.isIdle

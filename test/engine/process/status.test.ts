@@ -10,6 +10,7 @@ import { LocalProcess, type ProcessOwner } from "../../../src/process/localProce
 import { NO_CHAIN } from "../../../src/process/envelope.ts"
 import { mayBecome, type ProcessStatus } from "../../../src/process/status.ts"
 import { Timings } from "../../../src/process/callLatency.ts"
+import { gather } from "../../../src/process/admission.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { idleWorkload } from "../idleWorkload.ts"
 
@@ -36,7 +37,7 @@ class Watched extends LocalProcess {
   readonly changes: Array<string> = []
   readonly refused: Array<string> = []
 
-  protected override become(status: ProcessStatus): void {
+  override become(status: ProcessStatus): void {
     const before = this.status
     try {
       super.become(status)
@@ -101,7 +102,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       // the move to the next node fails, and the process resumes here
       moveOn: (process) => {
         if (isLikely(0.5)) return false
-        fork(Effect.andThen(later, Effect.sync(() => process.awaitMove() && process.serve(epoch))))
+        fork(Effect.andThen(later, Effect.sync(() => process.arrival.awaitMove() && process.serve(epoch))))
         return true
       },
       used: nothing
@@ -110,12 +111,12 @@ const live = (seed: number): Effect.Effect<Watched> =>
     const process = new Watched(owner, hosted, type, "one", { type: type.name, args: {}, restart }, epoch)
     const isMoved = isLikely(0.6)
     const started = isMoved && isLikely(0.7)
-      ? process.startLate({ from: "1/b", state: { state: 1 }, tried: [] })
-      : process.start(undefined)
+      ? process.arrival.startLate({ from: "1/b", state: { state: 1 }, tried: [] })
+      : process.code.start(undefined)
     const starting = yield* Effect.forkChild(started)
     yield* TestClock.adjust(5)
     if (starting.pollUnsafe()?._tag !== "Success") return process
-    if (isMoved) process.prepared("1/b", epoch)
+    if (isMoved) process.arrival.prepared("1/b", epoch)
     const send = (tag: string) => (): void =>
       process.receive({
         message: type.messages.get(tag)!,
@@ -134,11 +135,11 @@ const live = (seed: number): Effect.Effect<Watched> =>
       ...settling,
       ...settling,
       ...settling,
-      () => process.follow(),
-      () => process.freezePaused(),
-      () => process.restartByHand(),
+      () => process.restarts.follow(),
+      () => process.restarts.freezePaused(),
+      () => process.restarts.byHand(),
       // a caller may end the process while it gets its answer
-      () => process.gather(() => isLikely(0.2) ? fork(process.close("Shutdown")) : send("Answer")()),
+      () => gather(process, () => isLikely(0.2) ? fork(process.close("Shutdown")) : send("Answer")()),
       ...Life.protocol.map(({ _tag }) => send(_tag))
     ]
     while (isLikely(0.95)) {

@@ -24,11 +24,13 @@ const setup = () => {
   const fake = (name = "p", nowMs = () => clock.nowMs): Fake => {
     const one: Fake = {
       process: {
-        takesTimer: () => one.takes,
-        fire: (timer: Timer) => {
-          one.fired.push([timer.id, nowMs()])
-          order.push(`${name}:${timer.id}`)
-          one.onFire(timer)
+        timetable: {
+          takesTimer: () => one.takes,
+          fire: (timer: Timer) => {
+            one.fired.push([timer.id, nowMs()])
+            order.push(`${name}:${timer.id}`)
+            one.onFire(timer)
+          }
         }
       } as unknown as LocalProcess,
       fired: [],
@@ -273,8 +275,10 @@ describe("the fiber that fires timers", () => {
   const make = Effect.map(TimerQueues.make(), (queue) => {
     const fired: Array<string> = []
     const process = {
-      takesTimer: () => true,
-      fire: ({ id }: Timer) => void fired.push(id)
+      timetable: {
+        takesTimer: () => true,
+        fire: ({ id }: Timer) => void fired.push(id)
+      }
     } as unknown as LocalProcess
     return { fired, process, queue }
   })

@@ -1,5 +1,5 @@
 /**
- * The timers of a process, and other changes that its `init` makes to its claim before that exists.
+ * The timers of a process. They are kept in its claim and its image, so this part has no state of its own.
  *
  * The claim lists the timers that may fire. An `"eachCall"` process changes its agenda instead, which is part of its image: the
  * claim follows once that is stored. Other processes change the claim at once.
@@ -9,18 +9,18 @@
  */
 import { Cause, type Exit } from "effect"
 import { CallError } from "../../SwormError.ts"
-import { callerOfTimer } from "../../protocol/wire/callFrames.ts"
+import { agendaOf, setAgenda } from "../../image/image.ts"
 import type { Change } from "../../protocol/rules/claimExtras.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
-import * as List from "../../protocol/rules/timers.ts"
-import { agendaOf, setAgenda } from "../../image/image.ts"
+import { callerOfTimer } from "../../protocol/wire/callFrames.ts"
 import { describe } from "../../util/describe.ts"
+import type { Arrival } from "../arrival.ts"
+import type { Probation } from "../attempts.ts"
+import type { ProcessBasics } from "../basics.ts"
 import { type Envelope, NO_CHAIN } from "../envelope.ts"
-import { Followable } from "../followable.ts"
+import type { OwnerOf } from "../owner.ts"
+import * as List from "../../protocol/rules/timers.ts"
 import * as Retries from "./retries.ts"
-import { ProcessTimers } from "./api.ts"
-
-const NONE: ReadonlyArray<Change> = []
 
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
 const LONG_PERIOD_MS = 30_000
@@ -29,68 +29,78 @@ const LONG_PERIOD_MS = 30_000
 const isRefusal = (exit: Exit.Exit<unknown, unknown>): exit is Exit.Failure<unknown, unknown> =>
   exit._tag === "Failure" && !(Cause.squash(exit.cause) instanceof CallError) && Cause.hasFails(exit.cause)
 
-export abstract class TimedProcess extends Followable {
-  #early: Array<Change> | undefined
+interface TimedProcess<P> extends ProcessBasics {
+  readonly owner: Pick<OwnerOf<P>, "armTimers" | "listTimers" | "timerFailed" | "timerFired" | "timersOf">
+  readonly queued: ReadonlyArray<Envelope>
+  readonly probation: Probation | undefined
+  readonly existing: { readonly arrival: Arrival | undefined; readonly early: ReadonlyArray<Change> | undefined }
+  changeEarly(change: Change): void
+  receive(envelope: Envelope): void
+  cancel(envelope: Envelope): boolean
+  nowMs(): number
+  wallMs(): number
+}
 
-  /** The timers in its claim; `undefined` while it has no claim. */
-  protected abstract get listedTimers(): List.TimerList | undefined
-  /** Writes timers into the claim, and arms them. */
-  protected abstract listTimers(timers: List.TimerList): void
-  /** Arms the timers of the claim. */
-  protected abstract armTimers(): void
-  protected abstract reportTimer(timer: Timer, detail: string): void
-  protected abstract noteFired(timer: Timer): void
+export class Timetable<P extends TimedProcess<P>> {
+  readonly #process: P
 
-  // ---- before the claim exists
-
-  changeEarly(change: Change): void {
-    ;(this.#early ??= []).push(change)
+  constructor(process: P) {
+    this.#process = process
   }
 
-  /** Returns and clears the changes made during `init`, for the claim that is being written. */
-  takeEarly(): ReadonlyArray<Change> {
-    const early = this.#early ?? NONE
-    if (early.length > 0) this.#early = undefined
-    return early
+  // ---- the claim
+
+  /** The timers in its claim; `undefined` while it has no claim. */
+  get listedTimers(): List.TimerList | undefined {
+    return this.#process.status === "starting" ? undefined : this.#process.owner.timersOf(this.#process)
+  }
+
+  /** Writes timers into the claim, and arms them. */
+  listTimers(timers: List.TimerList): void {
+    this.#process.owner.listTimers(this.#process, timers)
+    this.#arm()
+  }
+
+  #arm(): void {
+    if (this.#process.isServing) this.#process.owner.armTimers(this.#process)
   }
 
   /** Returns the timers for a new claim: those of the image or else of the earlier claim, with the changes of `init`. */
   firstTimers(claimed: List.TimerList, early: ReadonlyArray<Change>): List.TimerList {
-    const agenda = agendaOf(this)
+    const process = this.#process
+    const agenda = agendaOf(process)
     if (agenda === undefined) return this.#afterInit(List.withoutWake(claimed), early, false)
     const timers = this.#afterInit(agenda.timers, early, true)
-    if (!this.isAtomic) {
+    if (!process.isAtomic) {
       // the type had `"eachCall"` in an earlier deployment
-      setAgenda(this, undefined)
+      setAgenda(process, undefined)
       return timers
     }
-    if (timers !== agenda.timers) setAgenda(this, { ...agenda, timers })
+    if (timers !== agenda.timers) setAgenda(process, { ...agenda, timers })
     // the store may have an older image, with the timers of the earlier claim
-    this.snapshots?.mayBeDue(List.earliestMs(claimed))
+    process.snapshots?.mayBeDue(List.earliestMs(claimed))
     // the image of a move may have a turn that was never stored; its source has listed the timers that were
-    const committed = this.snapshots?.row.hasMovedHere === true ? undefined : this.snapshots?.lastAgenda?.timers
+    const committed = process.snapshots?.row.hasMovedHere === true ? undefined : process.snapshots?.lastAgenda?.timers
     return committed ?? List.withoutWake(claimed)
   }
 
   #afterInit(timers: List.TimerList, early: ReadonlyArray<Change>, isExact: boolean): List.TimerList {
     for (const change of early) {
-      if (change._tag === "SetTimer") timers = List.withTimerOfInit(timers, change.timer, this.wallMs(), isExact)
-      else if (change._tag === "ClearTimer") timers = List.withoutTimer(timers, change.id)
+      if (change._tag === "SetTimer") {
+        timers = List.withTimerOfInit(timers, change.timer, this.#process.wallMs(), isExact)
+      } else if (change._tag === "ClearTimer") timers = List.withoutTimer(timers, change.id)
     }
     return timers
   }
 
   // ---- changes by the process's code
 
-  get timers(): ProcessTimers {
-    return new ProcessTimers(this)
-  }
-
   /** Its timers with the changes that are not stored yet. */
   get #present(): List.TimerList {
+    const process = this.#process
     const listed = this.listedTimers
-    if (listed === undefined) return this.#afterInit([], this.#early ?? NONE, false)
-    return this.isAtomic ? agendaOf(this)?.timers ?? List.madeExact(listed, this.wallMs()) : listed
+    if (listed === undefined) return this.#afterInit([], process.existing.early ?? [], false)
+    return process.isAtomic ? agendaOf(process)?.timers ?? List.madeExact(listed, process.wallMs()) : listed
   }
 
   /** All timers of the process except the one with this id. */
@@ -105,51 +115,53 @@ export abstract class TimedProcess extends Followable {
 
   setBusy(isBusy: boolean): void {
     if (!isBusy) this.clearTimer(List.BUSY_ID)
-    else if (!this.isBusy) this.setTimer(List.busySince(this.wallMs()))
+    else if (!this.isBusy) this.setTimer(List.busySince(this.#process.wallMs()))
   }
 
   setTimer(timer: Timer): void {
-    if (this.listedTimers === undefined) return this.changeEarly({ _tag: "SetTimer", timer })
-    const isOwed = (replaced: Timer): boolean => !this.isAtomic && this.#hasMessageOf(replaced)
-    const isOfInit = this.status === "restarting" || this.status === "waking"
+    const process = this.#process
+    if (this.listedTimers === undefined) return process.changeEarly({ _tag: "SetTimer", timer })
+    const isOwed = (replaced: Timer): boolean => !process.isAtomic && this.#hasMessageOf(replaced)
+    const isOfInit = process.status === "restarting" || process.status === "waking"
     // the timer of a handler is a new one, unless the handler of the old one sets it, and may yet die
-    if (!isOfInit && this.atHand?.timer !== timer.id) Retries.forget(this, timer)
+    if (!isOfInit && process.atHand?.timer !== timer.id) Retries.forget(process, timer)
     this.#change(
       isOfInit
-        ? List.withTimerOfInit(this.#present, timer, this.wallMs(), this.isAtomic)
+        ? List.withTimerOfInit(this.#present, timer, process.wallMs(), process.isAtomic)
         : List.withTimer(this.#present, timer, isOwed)
     )
   }
 
   /** Also drops the timer's messages that wait in the mailbox. */
   clearTimer(id: string): void {
-    if (this.listedTimers === undefined) return this.changeEarly({ _tag: "ClearTimer", id })
-    for (const message of this.queued.filter(({ timer }) => timer === id)) {
-      if (this.cancel(message) && message.firing !== undefined && this.isAtomic) this.#answered(message.firing)
+    const process = this.#process
+    if (this.listedTimers === undefined) return process.changeEarly({ _tag: "ClearTimer", id })
+    for (const message of process.queued.filter(({ timer }) => timer === id)) {
+      if (process.cancel(message) && message.firing !== undefined && process.isAtomic) this.#answered(message.firing)
     }
     this.#change(List.withoutTimer(this.#present, id))
   }
 
   #change(timers: List.TimerList): void {
-    if (this.status === "closed" || List.areSameTimers(timers, this.#present)) return
-    if (!this.isAtomic) return this.listTimers(timers)
-    const { hasState, implementation } = this.type
+    const process = this.#process
+    if (process.status === "closed" || List.areSameTimers(timers, this.#present)) return
+    if (!process.isAtomic) return this.listTimers(timers)
+    const { hasState, implementation } = process.type
     const isMerged = !hasState || implementation?.resolveConflict !== undefined
-    const ended = isMerged ? List.endedBy(agendaOf(this)?.ended ?? [], this.#present, timers) : []
-    setAgenda(this, { timers, ended, isStopping: agendaOf(this)?.isStopping === true })
+    const ended = isMerged ? List.endedBy(agendaOf(process)?.ended ?? [], this.#present, timers) : []
+    setAgenda(process, { timers, ended, isStopping: agendaOf(process)?.isStopping === true })
     // outside a turn no reply waits for the commit
-    if (this.isFree) this.snapshots?.schedule(0)
+    if (process.isFree) process.snapshots?.schedule(0)
   }
 
   /** Puts a call of `stop` into the image, so that it takes effect even if this node is lost before the name has ended. */
   noteStop(): void {
-    if (this.isAtomic) setAgenda(this, { timers: this.#present, ended: [], isStopping: true })
+    if (this.#process.isAtomic) setAgenda(this.#process, { timers: this.#present, ended: [], isStopping: true })
   }
 
   /** Called when a new image is stored. */
-  override stored(): void {
-    super.stored()
-    const agenda = this.isAtomic ? this.snapshots!.lastAgenda : undefined
+  stored(): void {
+    const agenda = this.#process.isAtomic ? this.#process.snapshots!.lastAgenda : undefined
     if (agenda !== undefined) this.listTimers(agenda.timers)
   }
 
@@ -157,85 +169,88 @@ export abstract class TimedProcess extends Followable {
 
   /** Whether a timer's time is that of its next message, and stays so until that is handled. */
   #isExact({ everyMs }: Timer): boolean {
-    return everyMs === undefined || (this.isAtomic && this.snapshots!.lastAgenda !== undefined)
+    return everyMs === undefined || (this.#process.isAtomic && this.#process.snapshots!.lastAgenda !== undefined)
   }
 
   /** The alarms for these timers of its claim: an exact timer rings once, and is armed again if it is not consumed. */
   alarmsOf(timers: List.TimerList): List.TimerList {
-    Retries.keepAttemptsOf(this, timers)
+    Retries.keepAttemptsOf(this.#process, timers)
     return List.withoutBusy(timers).flatMap((timer) => {
       if (!this.#isExact(timer)) return [timer]
-      const atMs = Retries.dueMs(this, timer)
+      const atMs = Retries.dueMs(this.#process, timer)
       return atMs === Infinity ? [] : [{ ...timer, atMs, everyMs: undefined }]
     })
   }
 
   /** Whether a timer may fire now; a full mailbox or a restart delays it. */
   takesTimer(): boolean {
-    return (this.status === "running" || this.status === "passive" || this.status === "waking") &&
-      this.waiting < this.options.mailboxCapacity
+    const { existing: { arrival }, isServing, options, queued } = this.#process
+    // overdue timers wait for the messages that were queued at the source of a move: one of these may cancel them
+    return isServing && queued.length < options.mailboxCapacity && arrival?.awaitsCommit(this.#process.nowMs()) !== true
   }
 
   #hasMessageOf(timer: Timer): boolean {
     const isOfIt = (envelope: Envelope | undefined): boolean =>
       envelope?.firing !== undefined && List.isSameFiring(envelope.firing, timer)
-    return isOfIt(this.atHand) || this.queued.some(isOfIt)
+    return isOfIt(this.#process.atHand) || this.#process.queued.some(isOfIt)
   }
 
   fire({ id }: Timer): void {
+    const process = this.#process
     const timer = this.listedTimers?.find((listed) => listed.id === id)
     if (timer === undefined) return
     if (this.#isExact(timer)) return this.#hasMessageOf(timer) ? undefined : this.#attempt(timer, timer)
     // a tick is skipped while the last one is still queued or handled: ticks would pile up behind a slow handler
-    if (this.atHand?.timer === id || this.queued.some((envelope) => envelope.timer === id)) return
-    if (this.isAtomic) return this.#beginAgenda(timer)
-    if (timer.everyMs! >= LONG_PERIOD_MS) this.listTimers(List.madeExact(this.#present, this.wallMs()))
+    if (process.atHand?.timer === id || process.queued.some((envelope) => envelope.timer === id)) return
+    if (process.isAtomic) return this.#beginAgenda(timer)
+    if (timer.everyMs! >= LONG_PERIOD_MS) this.listTimers(List.madeExact(this.#present, process.wallMs()))
     this.#attempt(timer, undefined)
   }
 
   /** Turns the first tick of a repeated timer that only the claim has into a timer that is consumed like a single one. */
   #beginAgenda(timer: Timer): void {
-    const nowMs = this.wallMs()
+    const nowMs = this.#process.wallMs()
     const others = this.listedTimers!.filter((other) => other !== timer)
     if (others.some((other) => List.ownId(other) === timer.id)) return
     this.listTimers([...others, ...List.withMissedTicks([timer], nowMs - timer.everyMs! + 1, nowMs)])
   }
 
   #attempt(timer: Timer, firing: Timer | undefined): void {
-    if (this.probation === undefined) return this.#send(timer, firing)
+    if (this.#process.probation === undefined) return this.#send(timer, firing)
     const isListed = (other: Timer): boolean =>
       firing === undefined ? other.id === timer.id && other.tag === timer.tag : List.isSameFiring(other, firing)
-    this.probation.attempt({
+    this.#process.probation.attempt({
       label: `its ${timer.id === List.ownId(timer) ? "" : "overdue "}timer "${List.ownId(timer)}"`,
       begin: (ended) => {
         if (this.listedTimers?.some(isListed) && !this.#hasMessageOf(timer)) return this.#send(timer, firing, ended)
         ended()
-        this.armTimers()
+        this.#arm()
       }
     })
   }
 
   #send(timer: Timer, firing: Timer | undefined, ended?: () => void): void {
+    const process = this.#process
     const { payload: encoded, tag } = timer
-    const message = this.type.messages.get(tag)
+    const message = process.type.messages.get(tag)
     const payload = message?.payload.decode(encoded)
     if (message === undefined || payload?._tag !== "Success") {
-      Retries.suspend(this, timer, this.wallMs())
-      const why = payload === undefined ? `"${this.type.name}" has no message "${tag}"` : describe(payload)
-      this.reportTimer(timer, `can't be read here: ${why}. It is kept for a program that can`)
+      Retries.suspend(process, timer, process.wallMs())
+      const why = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
+      this.#report(timer, `can't be read here: ${why}. It is kept for a program that can`)
       ended?.()
-      return this.armTimers()
+      return this.#arm()
     }
     const id = List.ownId(timer)
-    this.noteFired(timer)
-    this.receive({
+    process.owner.timerFired?.(process, timer)
+    process.receive({
       message,
       payload: payload.value,
       from: undefined,
       chain: NO_CHAIN,
       answer: (exit) => {
         if (isRefusal(exit)) {
-          this.reportTimer(timer, `was answered with an error, and is not tried again: ${describe(exit)}`)
+          this.#report(timer, `was answered with an error, and is not tried again: ${describe(exit)}`)
         }
         if (firing !== undefined) this.#answered(firing)
         ended?.()
@@ -255,55 +270,60 @@ export abstract class TimedProcess extends Followable {
 
   /** Arms a timer again whose message was refused, interrupted or not stored. */
   #answered(firing: Timer): void {
-    if (this.listedTimers?.some((timer) => List.isSameFiring(timer, firing))) Retries.pause(this, firing, this.wallMs())
-    else if (!Retries.forget(this, firing)) return
-    this.armTimers()
+    if (this.listedTimers?.some((timer) => List.isSameFiring(timer, firing))) {
+      Retries.pause(this.#process, firing, this.#process.wallMs())
+    } else if (!Retries.forget(this.#process, firing)) return
+    this.#arm()
   }
 
   /** Ends the pauses of timers whose handlers have died, when an operator has removed the cause. */
-  protected retryTimers(): void {
-    if (Retries.forgetAll(this)) this.armTimers()
-    this.probation?.release()
+  retryTimers(): void {
+    if (Retries.forgetAll(this.#process)) this.#arm()
+    this.#process.probation?.release()
   }
 
   /** Removes the messages of unconsumed timers from the mailbox, when the process ceases to serve. */
-  protected recallTimerMessages(): void {
-    if (this.waiting === 0) return
-    for (const message of this.queued.filter(({ firing }) => firing !== undefined)) this.cancel(message)
+  recallTimerMessages(): void {
+    for (const message of this.#process.queued.filter(({ firing }) => firing !== undefined)) {
+      this.#process.cancel(message)
+    }
   }
 
   /** Called when the turn of a timer begins; `false` if the timer has been cancelled or replaced meanwhile. */
   beginsFiring(firing: Timer): boolean {
-    return !this.isAtomic || this.#consume(firing)
+    return !this.#process.isAtomic || this.#consume(firing)
   }
 
   /** Called when the handler of a timer has ended or died. */
   hasFired(firing: Timer): void {
-    if (!this.isAtomic) this.#consume(firing)
+    if (!this.#process.isAtomic) this.#consume(firing)
   }
 
   #consume(firing: Timer): boolean {
-    const timers = List.consumed(this.#present, firing, this.wallMs())
+    const timers = List.consumed(this.#present, firing, this.#process.wallMs())
     if (timers !== undefined) this.#change(timers)
     return timers !== undefined
   }
 
   /** Called when the handler of a timer has crashed the process; returns whether that counts towards its restart limit. */
-  protected timerDied(firing: Timer, detail: string): boolean {
-    if (!this.isAtomic) {
-      this.reportTimer(
-        firing,
-        `has crashed its process, and is dropped: only "eachCall" processes try again. ${detail}`
-      )
+  timerDied(firing: Timer, detail: string): boolean {
+    const process = this.#process
+    if (!process.isAtomic) {
+      const what = `has crashed its process, and is dropped: only "eachCall" processes try again.`
+      this.#report(firing, `${what} ${detail}`)
       return true
     }
-    if (Retries.countDeath(this, firing, this.wallMs())) return false
-    Retries.suspend(this, firing, this.wallMs())
+    if (Retries.countDeath(process, firing, process.wallMs())) return false
+    Retries.suspend(process, firing, process.wallMs())
     const next = firing.everyMs === undefined
       ? "after a reset of its name, a move, or a restart of its node"
       : "after its period"
     const times = Retries.MAX_RETRIES + 1
-    this.reportTimer(firing, `has crashed its process ${times} times. It is kept, and fires again ${next}. ${detail}`)
+    this.#report(firing, `has crashed its process ${times} times. It is kept, and fires again ${next}. ${detail}`)
     return false
+  }
+
+  #report(timer: Timer, detail: string): void {
+    this.#process.owner.timerFailed(this.#process, timer, detail)
   }
 }

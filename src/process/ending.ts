@@ -1,0 +1,153 @@
+/**
+ * The end that a process decides itself. Its code calls `stop`, which is due after the current message. A process with
+ * unsettled sends then *drains*: it stays, and takes only their internal messages. At last the end is committed, if another
+ * copy could have changes that this one lacks. A `permanent` process starts from its args instead.
+ */
+import { Effect, Exit, Fiber, Schedule } from "effect"
+import { emptied } from "../protocol/rules/sends.ts"
+import type { ProcessBasics } from "./basics.ts"
+import type { Envelope } from "./envelope.ts"
+import type { OwnerOf } from "./owner.ts"
+import { type CommitOutcome, RETRY_MS, STORED, SUPERSEDED } from "./storage.ts"
+import { changeLedger, ledgerOf } from "../image/image.ts"
+
+interface EndingProcess<P> extends ProcessBasics {
+  readonly owner: Pick<OwnerOf<P>, "awaitEnd" | "droppedState" | "ended" | "sends" | "storage">
+  readonly code: { stopRun(): Effect.Effect<void> }
+  readonly timetable: { noteStop(): void }
+  readonly restarts: { afterStop(): void; wake(): void }
+  pump(): void
+}
+
+export class OwnEnd<P extends EndingProcess<P>> {
+  readonly #process: P
+  #isDue = false
+  #isDraining = false
+  /** Commits the end after a `stop`, and returns whether it holds. */
+  #committing: Fiber.Fiber<boolean> | undefined
+
+  constructor(process: P) {
+    this.#process = process
+  }
+
+  get isDue(): boolean {
+    return this.#isDue
+  }
+
+  setDue(isDue: boolean): void {
+    this.#isDue = isDue
+  }
+
+  /** Ends the process normally after the current message. */
+  stopSoon(): void {
+    // a passive process handles no message after which it could stop
+    if (this.#process.status === "passive") return this.stop()
+    this.#isDue = true
+    if (this.#process.isFree) this.#process.pump()
+  }
+
+  /** Ends the process after its code has called `stop`; a `permanent` one restarts. */
+  stop(): void {
+    const process = this.#process
+    this.#isDue = false
+    if (process.spec.restart === "permanent") {
+      if (process.type.hasState) process.owner.droppedState?.(process)
+      return process.restarts.afterStop()
+    }
+    if (!this.staysForSends()) {
+      const committed = this.#hasStoredStop && !process.owner.storage!.hasLife(process) ? undefined : this.commit()
+      if (committed === undefined) return process.owner.ended(process, "Ended", "")
+      if (this.#committing === undefined) this.#endAfter(committed)
+    }
+    Effect.runForkWith(process.type.context)(process.code.stopRun())
+    process.pump()
+  }
+
+  /** Called when it has taken the row of another copy: an end that it has decided from its own image is void. */
+  annul(): void {
+    this.#isDue = false
+    this.#committing?.interruptUnsafe()
+  }
+
+  // ---- its sends
+
+  get isDraining(): boolean {
+    return this.#isDraining
+  }
+
+  drain(isDraining: boolean): void {
+    this.#isDraining = isDraining || this.isCommitting
+  }
+
+  /** A process that drains takes only the internal messages of sends, and none while its end is committed. */
+  admits(envelope: Envelope | undefined): boolean {
+    return !this.#isDraining || (!this.isCommitting && envelope?.message.isOfSends === true)
+  }
+
+  /** Makes the process stay for its sends, if it has any, and end after them wherever it runs next. */
+  staysForSends(): boolean {
+    const process = this.#process
+    if (!process.isAtomic || process.owner.sends?.delaysEnd(process) !== true) return false
+    this.drain(true)
+    process.timetable.noteStop()
+    process.snapshots?.schedule(0)
+    return true
+  }
+
+  /** Drops the pending sends of a state that is reset. */
+  dropSends(): void {
+    const process = this.#process
+    if (ledgerOf(process) === undefined) return
+    process.owner.sends?.dropped(process)
+    changeLedger(process, this.forgetsSenders ? emptied : (ledger) => ({ ...ledger, pending: [] }))
+    this.drain(false)
+  }
+
+  /** Whether a reset would forget senders. It does so only to let the process end, since they may repeat their sends. */
+  get forgetsSenders(): boolean {
+    return (ledgerOf(this.#process)?.senders.length ?? 0) > 0 &&
+      this.#process.owner.sends?.hasDelayedEnd(this.#process) === true
+  }
+
+  // ---- the commit
+
+  get isCommitting(): boolean {
+    return this.#committing !== undefined
+  }
+
+  /** Commits an end that the process has decided, and returns whether it holds; `undefined` if it needs no commit. */
+  commit(): Effect.Effect<boolean> | undefined {
+    const attempt = this.#process.snapshots && this.#process.owner.storage!.commitEnd(this.#process)
+    if (attempt === undefined) return undefined
+    const isOpen = (outcome: CommitOutcome): boolean =>
+      outcome !== STORED && outcome !== SUPERSEDED && this.#process.status !== "closed"
+    const settled = Effect.repeat(attempt, { while: isOpen, schedule: Schedule.spaced(RETRY_MS) })
+    return Effect.map(settled, (outcome) => outcome === STORED)
+  }
+
+  get #hasStoredStop(): boolean {
+    return this.#process.snapshots?.lastAgenda?.isStopping === true
+  }
+
+  /** Refuses messages until its end is committed, or is void. */
+  #endAfter(committed: Effect.Effect<boolean>): void {
+    const process = this.#process
+    const ended = Effect.tap(committed, (is) => Effect.sync(() => is && process.owner.ended(process, "Ended", "")))
+    this.#committing = Effect.runForkWith(process.type.context)(ended)
+    this.drain(true)
+    this.#committing.addObserver(() => {
+      this.#committing = undefined
+      this.drain(this.#hasStoredStop)
+      if (process.status === "waking") process.restarts.wake()
+    })
+  }
+
+  /** Waits until the end is stored, and returns whether it is; `undefined` if there is nothing to wait for. */
+  awaitStored(): Effect.Effect<boolean> | undefined {
+    const process = this.#process
+    const ending = this.#committing
+    if (ending === undefined) return process.status === "closed" ? process.owner.awaitEnd?.(process) : undefined
+    const stored = (holds: boolean) => (holds ? process.owner.awaitEnd?.(process) : undefined) ?? Exit.succeed(holds)
+    return Effect.flatMap(Fiber.join(ending), stored)
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Shows the state of a process to its followers. That needs neither the mailbox nor the process's resources: following
+ * doesn't wait for messages that are queued, doesn't wake a passive process, and doesn't keep one from becoming passive.
+ *
+ * With `snapshot: "eachCall"` followers see the last stored state, otherwise the one that the last message has left.
+ */
+import { Effect, Exit, Ref, Stream } from "effect"
+import type { StateView, StopReason } from "../Process.ts"
+import { PublishedViews, type ReadState } from "../following/publishedViews.ts"
+import { openStream } from "../util/openStream.ts"
+import type { ProcessBasics } from "./basics.ts"
+import { callError, type Envelope } from "./envelope.ts"
+import { protectView } from "./middleware.ts"
+
+interface FollowedProcess extends ProcessBasics {
+  readonly state: Ref.Ref<unknown>
+  readonly code: { readonly isActive: boolean }
+  nowMs(): number
+  warn(text: string, kind: string): void
+}
+
+export class Followers {
+  readonly #process: FollowedProcess
+  /** The views of the state that are followed; `undefined` if there are none. */
+  #published: PublishedViews | undefined
+
+  constructor(process: FollowedProcess) {
+    this.#process = process
+  }
+
+  get name(): string {
+    return this.#process.name
+  }
+
+  nowMs(): number {
+    return this.#process.nowMs()
+  }
+
+  /** Whether somebody follows a view of its state. */
+  get hasAny(): boolean {
+    return this.#published?.isUnused === false
+  }
+
+  /** The state that followers may see; `undefined` if there is none now. */
+  shownState(): ReadState | undefined {
+    const process = this.#process
+    const { snapshots, status } = process
+    if (status === "starting" || status === "prepared" || status === "restarting") return undefined
+    if (process.isAtomic) return snapshots!.isStoredInEpoch ? () => snapshots!.lastState : undefined
+    if (!process.isFree) return undefined
+    const state = Ref.getUnsafe(process.state)
+    return () => state
+  }
+
+  /** Whether the shown state may change without a message: by `run`, for example. */
+  get changesAlone(): boolean {
+    return this.#process.code.isActive && !this.#process.isAtomic
+  }
+
+  /** Answers with a stream of a view. */
+  show(envelope: Envelope, view: StateView): void {
+    const process = this.#process
+    if (process.status === "closed") return envelope.answer(callError(process, "Stopped", ""))
+    if (!process.type.hasState) {
+      return envelope.answer(callError(process, "UnknownMessage", "it has no state that can be followed"))
+    }
+    const frames = openStream((onEnd) => {
+      // the process may have been closed before the stream is read
+      if (process.status === "closed") return Stream.fromEffect(callError(process, "Stopped", ""))
+      if (process.isAtomic && !process.snapshots!.isStoredInEpoch) {
+        // the new reader may have seen a later state of another copy
+        this.#published?.withdraw()
+        // the first snapshot is otherwise taken after a message
+        process.snapshots?.schedule(0)
+      }
+      this.#published ??= new PublishedViews(this, (run) => void Effect.runForkWith(process.type.context)(run))
+      return this.#published.open(view, envelope.payload as number, onEnd)
+    })
+    envelope.answer(Exit.succeed(view.middleware === undefined ? frames : protectView(process, envelope, view, frames)))
+  }
+
+  publish(): void {
+    if (this.#published?.isUnused === true) this.#published = undefined
+    this.#published?.publish()
+  }
+
+  /** Called after each message. */
+  handled(): void {
+    if (!this.#process.isAtomic) this.publish()
+  }
+
+  end(reason: StopReason): void {
+    this.#published?.end(reason)
+  }
+}

@@ -1,0 +1,383 @@
+/**
+ * The running handlers of a process: that of the current message, reentrant calls within it, and messages that only read.
+ *
+ * Normal case: `begin` runs a handler. When that has finished, the sender gets the reply, and the mailbox goes on. A handler
+ * that returns an `Exit` needs no fiber. With `snapshot: "eachCall"` the reply waits until the state is committed. With
+ * `groupCommit`, and among the messages of sends, the next handler runs meanwhile: the reply is *held*.
+ *
+ * Faults:
+ * - A handler that dies crashes the process. The call fails with `Crashed`, and the queued messages wait for the restart.
+ * - A move or a crash interrupts the messages that only read, and they are sent again.
+ */
+import { Cause, Effect, Exit, type Fiber, Ref } from "effect"
+import { isOver } from "../util/done.ts"
+import { UNMEASURED } from "../util/pacer.ts"
+import { callStack, isStackDeep } from "./callStack.ts"
+import { callError, type Envelope, type Failed, type WaitingProcess } from "./envelope.ts"
+import type { Followers } from "./followers.ts"
+import { invoke, type InvokedProcess } from "./invocation.ts"
+import type { OwnerOf } from "./owner.ts"
+import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
+import { isInterrupted, type Turn } from "./turn.ts"
+import { endTurn } from "./turnBounds.ts"
+import type { RunningHandler } from "./waitGraph.ts"
+import type { Workload } from "./workload.ts"
+
+type HandlerFiber = Fiber.Fiber<unknown, unknown>
+type HandlerEnd = Exit.Exit<unknown, unknown>
+type AfterHandler = (envelope: Envelope, exit: HandlerEnd) => void
+
+interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProcess {
+  readonly owner: Pick<OwnerOf<this>, "maxAnswerBytes" | "sends" | "timings">
+  readonly ending: InvokedProcess["ending"] & ReplyingProcess["ending"]
+  readonly workload: Workload
+  readonly existing: { readonly followers: Pick<Followers, "handled"> | undefined }
+  receive(envelope: Envelope): void
+  touch(): void
+  pump(): void
+}
+
+let lastRun = 0
+/** Arguments of `ProcessHandlers.#first`, set right before the handler's fiber starts. */
+let nextHandlers: ProcessHandlers | undefined
+let nextEffect: Effect.Effect<unknown, unknown> = Effect.void
+
+const crashOf = (exit: HandlerEnd): Failed | undefined =>
+  exit._tag === "Failure" && Cause.hasDies(exit.cause) ? exit : undefined
+
+/** State of the messages that run beside the current one; allocated only for processes that get some. */
+class Concurrent {
+  /** Number of held replies. */
+  held = 0
+  /** Reentrant calls. */
+  nested: Map<Envelope, RunningHandler> | undefined
+  /** Messages that only read. */
+  reads: Map<Envelope, HandlerFiber> | undefined
+  /** Crash of a reentrant call, which takes effect when the waiting handler has ended. */
+  crashAfter: Failed | undefined
+}
+
+export class ProcessHandlers {
+  readonly #process: HandlingProcess
+  #current: Envelope | undefined
+  /** Number of the current handler. */
+  #run = 0
+  /** Fiber of the current handler, if that needs one. */
+  #fiber: HandlerFiber | undefined
+  /** The state before the current message, for messages that only read. */
+  #finishedState: unknown
+  #concurrent: Concurrent | undefined
+  #whenIdle: (() => void) | undefined
+
+  constructor(process: HandlingProcess) {
+    this.#process = process
+  }
+
+  // ---- what runs
+
+  get atHand(): Envelope | undefined {
+    return this.#current
+  }
+
+  /** The current handler and the reentrant ones, the outermost first. */
+  get running(): ReadonlyArray<RunningHandler> {
+    const current = this.#current === undefined ? [] : [{ envelope: this.#current, run: this.#run, fiber: this.#fiber }]
+    return this.#concurrent?.nested === undefined ? current : [...current, ...this.#concurrent.nested.values()]
+  }
+
+  /** The fibers of all running handlers. */
+  fibers(): Array<HandlerFiber> {
+    const { nested, reads } = this.#concurrent ?? {}
+    const fibers = nested === undefined ? [] : Array.from(nested.values(), ({ fiber }) => fiber!)
+    if (this.#fiber !== undefined) fibers.push(this.#fiber)
+    return reads === undefined ? fibers : [...fibers, ...reads.values()]
+  }
+
+  /** Interrupts the handler of a message, which still sends a reply; `false` if it has no fiber. */
+  interrupt(envelope: Envelope): boolean {
+    const fiber = this.#current === envelope
+      ? this.#fiber
+      : this.#concurrent?.nested?.get(envelope)?.fiber ?? this.#concurrent?.reads?.get(envelope)
+    // a send whose handler outlasts the timeout of its delivery would never end otherwise
+    if (envelope.message.isOfSends !== true) fiber?.interruptUnsafe()
+    return fiber !== undefined
+  }
+
+  /** Completes when no message is being handled, or when the process has restarted and serves again. */
+  idle(): Effect.Effect<void> {
+    return Effect.callback<void>((resume) => {
+      if (this.#process.isFree) return resume(Effect.void)
+      this.#whenIdle = () => {
+        this.#whenIdle = undefined
+        resume(Effect.void)
+      }
+      return Effect.sync(() => void (this.#whenIdle = undefined))
+    })
+  }
+
+  // ---- turns
+
+  get turns(): ReadonlyArray<Turn> {
+    return this.running.flatMap(({ envelope }) => envelope.turn ?? [])
+  }
+
+  /** Whether the handler of this turn is running. */
+  isInTurn(turn: Turn): boolean {
+    return turn.isOpen && this.turns.includes(turn)
+  }
+
+  /** Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held. */
+  get heldTurns(): Effect.Effect<boolean> | undefined {
+    return (this.#concurrent?.held ?? 0) === 0 ? undefined : this.#process.snapshots?.earlierTurns
+  }
+
+  /** Makes a change for the code of a turn, or for code outside any: then it outlasts the turns that are undone. */
+  changeFor(own: Turn | undefined, what: string, change: () => void): void {
+    if (own?.isVoid === true) return
+    const turns = this.#process.isFree ? [] : this.turns
+    if (own === undefined || !turns.includes(own)) { for (const turn of turns) turn.keep(what, change) }
+    if (own === undefined) this.#process.snapshots?.keep(what, change)
+    change()
+  }
+
+  /** Ends a turn; returns its reply if it commits nothing. A reentrant call that has died has left half of its changes. */
+  #uncommitted(envelope: Envelope, exit: HandlerEnd): HandlerEnd | undefined {
+    if (envelope.turn === undefined && envelope.firing === undefined) return undefined
+    const crash = this.#concurrent?.crashAfter
+    return endTurn(this.#process, envelope, crash ?? exit) ?? crash
+  }
+
+  // ---- the current message
+
+  /** Whether this message can begin now; without one, whether any could. */
+  mayBegin(next: Envelope | undefined): boolean {
+    const concurrent = this.#concurrent
+    if (this.#current !== undefined || concurrent === undefined) return this.#current === undefined
+    return (concurrent.nested?.size ?? 0) === 0 && (concurrent.held === 0 || (next !== undefined && this.#shares(next)))
+  }
+
+  /** Whether the turn of a message may share a commit with those before and after it. */
+  #shares({ message }: Envelope): boolean {
+    const { mailboxCapacity, snapshot } = this.#process.options
+    return (snapshot?.groupCommit === true || message.isOfSends === true) && !message.isStream &&
+      !this.#process.isStopDue && (this.#concurrent?.held ?? 0) < mailboxCapacity
+  }
+
+  begin(envelope: Envelope): void {
+    this.#current = envelope
+    this.#run = ++lastRun
+    if (this.#process.type.hasReads === true) this.#finishedState = Ref.getUnsafe(this.#process.state)
+    this.#launch(envelope, this.#handled)
+  }
+
+  #handled(envelope: Envelope, exit: HandlerEnd): void {
+    this.#fiber = undefined
+    const uncommitted = this.#uncommitted(envelope, exit)
+    if (uncommitted !== undefined) return this.#finish(envelope, uncommitted)
+    if (this.#process.snapshots === undefined || !this.#awaitsCommit(envelope, exit)) this.#finish(envelope, exit)
+  }
+
+  /** A method of its own, so that only processes with snapshots allocate the closure. */
+  #awaitsCommit(envelope: Envelope, exit: HandlerEnd): boolean {
+    const { timing } = envelope
+    if (timing !== undefined) timing.handledMs = this.#process.owner.timings.nowMs
+    const waits = this.#process.snapshots!.beforeAnswer(envelope, exit, (late) => this.#finish(envelope, late))
+    if (waits === undefined) return false
+    if (timing !== undefined) this.#process.owner.timings.awaitsSnapshot(timing)
+    // the message of a timer stays at hand, so that the timer doesn't fire again
+    const isHeld = waits === "shareable" && this.#current === envelope && this.#shares(envelope) &&
+      envelope.timer === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
+    if (isHeld) {
+      envelope.isHeld = true
+      ;(this.#concurrent ??= new Concurrent()).held++
+      this.#current = undefined
+      this.#process.pump()
+    }
+    return true
+  }
+
+  #finish(envelope: Envelope, exit: HandlerEnd): void {
+    const process = this.#process
+    if (envelope.isHeld === true) this.#concurrent!.held--
+    else this.#current = undefined
+    envelope.isHeld &&= false
+    const pending = this.takeCrash()
+    const crash = crashOf(exit) ?? pending
+    if (crash === undefined) process.existing.followers?.handled()
+    answer(process, envelope, exit, crash)
+    if (process.isFree || process.status === "running") this.#whenIdle?.()
+    process.pump()
+  }
+
+  // ---- messages that only read
+
+  /** Whether a read can begin now. A state that is not stored is read after a turn has stored it. */
+  get mayRead(): boolean {
+    const process = this.#process
+    if (!process.isAtomic) return true
+    const { isStored, lastImage } = process.snapshots!
+    // the state of `init` is not stored, but a next copy would begin with it, too
+    if (lastImage === undefined) return !process.hasRun
+    return isStored && (!process.isFree || lastImage.state === Ref.getUnsafe(process.state))
+  }
+
+  /** The state that a message sees which only reads: the stored one, or that before the current message. */
+  stateFor(envelope: Envelope): unknown {
+    const { isAtomic, isFree, snapshots, state } = this.#process
+    if (isFree || this.#current === envelope) return Ref.getUnsafe(state)
+    const stored = isAtomic ? snapshots!.lastImage : undefined
+    return stored === undefined ? this.#finishedState : stored.state
+  }
+
+  /** Handles a message that only reads. It neither waits for others nor delays them. */
+  read(envelope: Envelope): void {
+    const reads = (this.#concurrent ??= new Concurrent()).reads ??= new Map()
+    if (reads.size >= this.#process.options.mailboxCapacity) {
+      return envelope.answer(callError(this.#process, "MailboxFull", `${reads.size} messages read already`))
+    }
+    if (isStackDeep()) return queueMicrotask(() => this.#process.receive(envelope))
+    this.#launch(envelope, this.#hasRead, reads)
+  }
+
+  #hasRead(envelope: Envelope, exit: HandlerEnd): void {
+    this.#concurrent!.reads!.delete(envelope)
+    if (envelope.timing !== undefined) endTiming(this.#process, envelope, envelope.timing)
+    // it has changed nothing, so its sender may repeat it elsewhere
+    const isCut = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
+    envelope.answer(isCut ? callError(this.#process, "Stopped", "Superseded") : replyOf(this.#process, envelope, exit))
+  }
+
+  // ---- reentrant calls
+
+  /** Handles a reentrant call while the handler that waits for its sender is suspended. */
+  beginNested(envelope: Envelope): void {
+    const process = this.#process
+    const nested = (this.#concurrent ??= new Concurrent()).nested ??= new Map()
+    if (nested.size >= process.options.mailboxCapacity) {
+      return envelope.answer(callError(process, "MailboxFull", `${nested.size} calls of its own are under way`))
+    }
+    if (isStackDeep()) {
+      return queueMicrotask(() =>
+        !process.code.isResident ? envelope.answer(callError(process, "Stopped", "")) : this.beginNested(envelope)
+      )
+    }
+    callStack.depth++
+    if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
+    try {
+      const { span } = envelope
+      const effect = span === undefined ? Effect.suspend(() => invoke(process, envelope)) : invoke(process, envelope)
+      const fiber = this.#fork(Effect.withFiber((own) => {
+        nested.set(envelope, { envelope, run: ++lastRun, fiber: own })
+        return effect
+      }))
+      const exit = fiber.pollUnsafe()
+      if (exit !== undefined) return this.#handledNested(envelope, exit)
+      this.#await(envelope, fiber, this.#handledNested)
+    } finally {
+      callStack.depth--
+    }
+  }
+
+  #handledNested(envelope: Envelope, exit: HandlerEnd): void {
+    const process = this.#process
+    const { timing } = envelope
+    if (timing !== undefined && process.snapshots !== undefined) timing.handledMs = process.owner.timings.nowMs
+    const uncommitted = this.#uncommitted(envelope, exit) ??
+      (crashOf(exit) ?? (isInterrupted(exit) && envelope.turn === undefined ? exit : undefined))
+    if (uncommitted !== undefined) return this.#finishNested(envelope, uncommitted)
+    for (const turn of this.turns) turn.advance()
+    const waits =
+      process.snapshots?.beforeAnswer(envelope, exit, (late) => this.#finishNested(envelope, late)) !== undefined
+    if (!waits) this.#finishNested(envelope, exit)
+    else if (timing !== undefined) process.owner.timings.awaitsSnapshot(timing)
+  }
+
+  #finishNested(envelope: Envelope, exit: HandlerEnd): void {
+    const process = this.#process
+    const concurrent = this.#concurrent!
+    concurrent.nested!.delete(envelope)
+    // a reentrant call that dies crashes the process too, after the waiting handler has been interrupted
+    const isLast = this.#current === undefined
+    if (!isLast) concurrent.crashAfter ??= crashOf(exit)
+    answer(process, envelope, exit, isLast ? crashOf(exit) : undefined)
+    if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
+    process.existing.followers?.handled()
+    if (process.isFree || process.status === "running") this.#whenIdle?.()
+    process.pump()
+  }
+
+  /** Returns and clears the pending crash of a reentrant call. */
+  takeCrash(): Failed | undefined {
+    const crash = this.#concurrent?.crashAfter
+    if (crash !== undefined) this.#concurrent!.crashAfter = undefined
+    return crash
+  }
+
+  // ---- fibers
+
+  /** Runs the current handler, or one of the `reads`, and calls `ended` with its exit. */
+  #launch(envelope: Envelope, ended: AfterHandler, reads?: Map<Envelope, HandlerFiber>): void {
+    const process = this.#process
+    if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
+    process.touch()
+    callStack.depth++
+    try {
+      const beganMs = process.workload.pacer.begin()
+      const effect = invoke(process, envelope)
+      const fiber = isOver(effect) ? undefined : this.#fork(reads === undefined ? this.#asCurrent(effect) : effect)
+      if (beganMs !== UNMEASURED) process.workload.ran(beganMs, process, envelope.message.tag)
+      const exit = fiber === undefined ? effect as HandlerEnd : fiber.pollUnsafe()
+      if (exit !== undefined) return ended.call(this, envelope, exit)
+      if (reads === undefined) envelope.from?.waits.waitFor(process)
+      else reads.set(envelope, fiber!)
+      this.#await(envelope, fiber!, ended)
+    } catch (defect) {
+      ended.call(this, envelope, Exit.die(defect))
+    } finally {
+      callStack.depth--
+    }
+  }
+
+  #fork(effect: Effect.Effect<unknown, unknown>): HandlerFiber {
+    return Effect.runForkWith(this.#process.code.context!)(effect)
+  }
+
+  #asCurrent(effect: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
+    nextHandlers = this
+    nextEffect = effect
+    return ProcessHandlers.#first
+  }
+
+  /** First step of the current handler's fiber: records that fiber. One shared effect saves a closure per message. */
+  static readonly #first: Effect.Effect<unknown, unknown> = Effect.withFiber((own) => {
+    nextHandlers!.#fiber = own
+    return nextEffect
+  })
+
+  /** Calls `ended` when a handler has ended that waits for something. */
+  #await(envelope: Envelope, fiber: HandlerFiber, ended: AfterHandler): void {
+    const { workload } = this.#process
+    workload.pacer.suspended(envelope.message)
+    fiber.addObserver((exit) => {
+      if (!isInterrupted(exit)) {
+        workload.pacer.resumed(envelope.message)
+        workload.resumed(this.#process, envelope.message.tag)
+      }
+      this.#answerLater(() => ended.call(this, envelope, exit))
+    })
+  }
+
+  /** Sends a reply from a fiber's observer. It resumes the caller, whose end may be the next reply: see `callStack.ts`. */
+  #answerLater(answer: () => void): void {
+    if (isStackDeep()) return queueMicrotask(() => this.#answerLater(answer))
+    callStack.depth++
+    try {
+      answer()
+    } catch (error) {
+      // an exception that leaves an observer would end the program
+      Effect.runFork(Effect.logError(`The answer of "${this.#process.name}" could not be given`, error))
+    } finally {
+      callStack.depth--
+    }
+  }
+}

@@ -1,0 +1,89 @@
+/** Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order. */
+import { Context, Effect, Exit, Scope, type Stream } from "effect"
+import type { Self } from "../Process.ts"
+import type { Message } from "../hosted/hosted.ts"
+import { checkRead } from "./codeMistakes.ts"
+import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
+import { handleOnce, type Remembering } from "./keyedCalls.ts"
+import { protect } from "./middleware.ts"
+import type { OwnerOf } from "./owner.ts"
+import { OwnTurn } from "./ownTurns.ts"
+import type { ProcessCode } from "./processCode.ts"
+import { handling } from "./tracing.ts"
+import { beginTurn, type TurningProcess } from "./turnBounds.ts"
+
+type Invoked = Effect.Effect<unknown, unknown>
+
+export interface InvokedProcess extends TurningProcess, Remembering {
+  readonly owner: Pick<OwnerOf<this>, "maxAnswerBytes" | "sends">
+  readonly self: Self<unknown, never>
+  readonly code: Pick<ProcessCode, "context" | "isResident" | "openStream">
+  readonly handlers: TurningProcess["handlers"] & { stateFor(envelope: Envelope): unknown }
+  readingSelf(state: unknown): Self<unknown, never>
+}
+
+/** Returns an exit if the handler is synchronous, otherwise the effect to run. */
+export const invoke = (process: InvokedProcess, envelope: Envelope): Invoked =>
+  envelope.span === undefined ? inTurn(process, envelope) : inSpan(process, envelope)
+
+/** Calls the handler of a stored send, in the turn of its delivery. */
+export const invokeSent = (process: InvokedProcess, batch: Envelope, message: Message, payload: unknown): Invoked => {
+  const { answer, forward } = batch
+  const result = inMiddleware(process, { message, payload, from: undefined, chain: NO_CHAIN, answer, forward })
+  return message.isUninterruptible === true ? Effect.uninterruptible(result) : result
+}
+
+const inSpan = (process: InvokedProcess, envelope: Envelope): Invoked => {
+  const sent = { span: envelope.span!, isAnswered: envelope.isAnswered !== false }
+  return handling(process, envelope.message, sent, () => inTurn(process, envelope))
+}
+
+const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
+  const { message } = envelope
+  if (message.hasKey === true || process.isAtomic) {
+    const refusal = beginTurn(process, envelope)
+    if (refusal !== undefined) return refusal
+  }
+  const result = inMiddleware(process, envelope)
+  if (!message.isStream) {
+    return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
+  }
+  const open = (stream: unknown) => process.code.openStream(stream as Stream.Stream<unknown, unknown>)
+  return Effect.mapEager(result, open)
+}
+
+/** Calls a handler within the middleware of its message. */
+const inMiddleware = (process: InvokedProcess, envelope: Envelope): Invoked => {
+  if (envelope.message.middleware === undefined) return watched(process, envelope)
+  const scope = Context.get(process.code.context! as Context.Context<Scope.Scope>, Scope.Scope)
+  return protect(process, envelope, scope, () => watched(process, envelope))
+}
+
+const watched = (process: InvokedProcess, envelope: Envelope): Invoked => {
+  const handled = callHandler(process, envelope)
+  return envelope.turn === undefined ? handled : envelope.turn.watch(handled)
+}
+
+const callHandler = (process: InvokedProcess, envelope: Envelope): Invoked => {
+  const { message, payload, timer } = envelope
+  const handler = process.type.implementation!.handlers[message.tag]
+  if (handler === undefined || message.type !== process.type.name) {
+    if (message.isOfSends === true) {
+      return process.owner.sends?.handle(process, envelope) ??
+        callError(process, "NotRegistered", "the name is adopted")
+    }
+    if (message === OwnTurn) return (payload as () => Invoked)()
+    const detail = `it is a "${process.type.name}", which has no "${message.tag}" of "${message.type}"`
+    return callError(process, "UnknownMessage", detail)
+  }
+  // each message of a timer is meant, also if it has the same payload again
+  if (message.hasKey === true && timer === undefined) {
+    return handleOnce(process, envelope, () => handler(payload, process.self) as Invoked)
+  }
+  const self = message.isRead === true ? process.readingSelf(process.handlers.stateFor(envelope)) : process.self
+  if (message.isRead === true && !message.isStream) {
+    return checkRead(message, self.state, () => handler(payload, self) as Invoked)
+  }
+  const result = handler(payload, self)
+  return message.isStream ? Exit.succeed(result) : result as Invoked
+}

@@ -1,0 +1,84 @@
+/** The reply that the sender of a message gets, and the timing of its call. */
+import { Cause, Effect, type Exit } from "effect"
+import { describe } from "../util/describe.ts"
+import type { ProcessBasics } from "./basics.ts"
+import type { Timing, Timings } from "./callLatency.ts"
+import { callError, type Envelope, type Failed } from "./envelope.ts"
+import { exitForCaller } from "./untaken.ts"
+
+const FENCED =
+  "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
+const DRAINING =
+  "it is ending, and stays only until its sends are settled and its end is stored. The call was not executed"
+
+type AnyExit = Exit.Exit<unknown, unknown>
+
+export interface RefusingProcess extends ProcessBasics {
+  readonly owner: { readonly timings: Timings }
+  readonly isDraining: boolean
+}
+
+export interface ReplyingProcess extends RefusingProcess {
+  readonly ending: { stop(): void; awaitStored(): Effect.Effect<boolean> | undefined }
+  crash(exit: Failed, envelope: Envelope): void
+}
+
+/** Begins to time a call, or the message of a timer. Casts are not timed: they may queue for long by design. */
+export const beginTiming = (process: RefusingProcess, envelope: Envelope): void => {
+  const { isAnswered, message, timer, timing, waitedMs = 0 } = envelope
+  if ((isAnswered === false && timer === undefined) || timing !== undefined) return
+  envelope.timing = process.owner.timings.begin(message, waitedMs, timer !== undefined)
+}
+
+export const endTiming = (process: RefusingProcess, { message }: Envelope, timing: Timing): void => {
+  const { name, owner, snapshots, sworm } = process
+  owner.timings.end(timing, { sworm, type: message.type, name }, message, snapshots?.storeMs ?? 0)
+}
+
+/** Answers a message that the process may not handle. */
+export const refuse = (process: RefusingProcess, envelope: Envelope): void =>
+  envelope.answer(callError(process, "Stopped", process.isDraining ? DRAINING : FENCED))
+
+/** Converts the exit of a handler to the reply for its sender. */
+export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: AnyExit): AnyExit => {
+  if (exit._tag === "Success") return exit
+  const hasDied = Cause.hasDies(exit.cause)
+  if (!hasDied && Cause.hasFails(exit.cause)) return exitForCaller(exit)
+  const isOfTimer = envelope.timer !== undefined
+  const isTimed = envelope.isAnswered !== false || isOfTimer
+  if (isTimed) process.owner.timings.failed(process.sworm, envelope.message, isOfTimer)
+  if (hasDied) return callError(process, "Crashed", describe(exit))
+  const isRunning = process.status === "running" || process.status === "frozen"
+  return callError(process, isRunning ? "Timeout" : "OutcomeUnknown", "it was interrupted")
+}
+
+/**
+ * Replies to the sender. A crash or `stop` is carried out first: the sender may call again synchronously, and that call
+ * must not see the state that the process is about to lose.
+ */
+export const answer = (
+  process: ReplyingProcess,
+  envelope: Envelope,
+  exit: AnyExit,
+  crash: Failed | undefined
+): void => {
+  envelope.from?.waits.waitFor(undefined)
+  if (envelope.timing !== undefined) endTiming(process, envelope, envelope.timing)
+  const reply = replyOf(process, envelope, exit)
+  if (crash !== undefined && process.status !== "closed" && process.status !== "restarting") {
+    process.crash(crash, envelope)
+  } else if (process.isStopDue && process.status === "running" && process.isFree) {
+    process.ending.stop()
+    const kept = process.ending.awaitStored()
+    if (kept !== undefined) return answerAfter(process, kept, envelope, reply)
+  }
+  envelope.answer(reply)
+}
+
+/** Replies once the end is stored: the caller of a room that closes relies on finding it closed. */
+const answerAfter = (process: ProcessBasics, end: Effect.Effect<boolean>, envelope: Envelope, reply: AnyExit): void => {
+  Effect.runFork(end).addObserver((exit) => {
+    const isKept = exit._tag === "Success" && exit.value
+    envelope.answer(isKept ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))
+  })
+}

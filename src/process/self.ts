@@ -1,0 +1,119 @@
+/** The `self` of a process: all that its code may use. The process itself is out of that code's reach. */
+import { Effect, Ref } from "effect"
+import type { FencingToken, Self, Timers } from "../Process.ts"
+import { InvalidInput } from "../SwormError.ts"
+import type { Declared, SendOptions } from "../Sends.ts"
+import { INTERNALS } from "../hosted/ownCode.ts"
+import type { CollectingInternals } from "../hosted/collections.ts"
+import type { Spec } from "../protocol/rules/claims.ts"
+import type { ProcessHandlers } from "./handlers.ts"
+import type { OwnerOf } from "./owner.ts"
+import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
+import { type CollectingProcess, ProcessEntries } from "./processEntries.ts"
+import type { ProcessSnapshots } from "./processSnapshots.ts"
+import { CurrentTurn } from "./turn.ts"
+
+interface OwnProcess extends TurnTaker, CollectingProcess, Omit<Self<unknown, never>, "args" | "held" | "stop"> {
+  readonly owner: Pick<OwnerOf<this>, "deadlines" | "sends">
+  readonly spec: Spec
+  readonly snapshots: ProcessSnapshots | undefined
+  readonly self: { readonly args: unknown }
+  readonly code: { readonly held: unknown }
+  readonly handlers: Pick<ProcessHandlers, "changeFor" | "isInTurn">
+  readonly ending: { stopSoon(): void }
+}
+
+type SendFn = (to: Declared, key: unknown, tag: string, payload?: unknown, options?: SendOptions<unknown>) => unknown
+
+export class ProcessSelf implements Self<unknown, never> {
+  readonly #process: OwnProcess
+  #args: unknown
+
+  constructor(process: OwnProcess) {
+    this.#process = process
+  }
+
+  get sworm(): string {
+    return this.#process.sworm
+  }
+
+  get name(): string {
+    return this.#process.name
+  }
+
+  get held(): unknown {
+    return this.#process.code.held
+  }
+
+  get node(): string {
+    return this.#process.node
+  }
+
+  get epoch(): number {
+    return this.#process.epoch
+  }
+
+  get token(): FencingToken {
+    return this.#process.token
+  }
+
+  get state(): Ref.Ref<unknown> {
+    return this.#process.state
+  }
+
+  get timers(): Timers<never> {
+    return this.#process.timers
+  }
+
+  get args(): unknown {
+    const { self, spec, type } = this.#process
+    // a `ReadingSelf` shares the decoded args
+    if (self !== this) return self.args
+    if (this.#args === undefined) {
+      const decoded = type.args.decode(spec.args)
+      if (decoded._tag === "Success") this.#args = decoded.value
+    }
+    return this.#args
+  }
+
+  get stop(): Effect.Effect<void> {
+    const process = this.#process
+    return Effect.map(CurrentTurn, (turn) => process.handlers.changeFor(turn, "stop", () => process.ending.stopSoon()))
+  }
+
+  get send(): SendFn {
+    const process = this.#process
+    return (to, key, tag, payload, options) => process.owner.sends!.send(process, { to, key, tag, payload, options })
+  }
+
+  [INTERNALS](): CollectingInternals {
+    const process = this.#process
+    return {
+      entries: new ProcessEntries(process),
+      logParts: process.snapshots?.storage.logParts,
+      storedParts: process.snapshots?.row.base?.parts,
+      commit: (change, timeoutMs) => commitOwnTurn(process, change, process.owner.deadlines, timeoutMs)
+    }
+  }
+}
+
+/** The `self` of code that only reads: it has a state of its own, and commits nothing. */
+export class ReadingSelf extends ProcessSelf {
+  readonly #state: Ref.Ref<unknown>
+
+  constructor(process: OwnProcess, state: unknown) {
+    super(process)
+    this.#state = Ref.makeUnsafe(state)
+  }
+
+  override get state(): Ref.Ref<unknown> {
+    return this.#state
+  }
+
+  override [INTERNALS](): CollectingInternals {
+    return { ...super[INTERNALS](), storedParts: undefined, commit: refuseCommit }
+  }
+}
+
+const refuseCommit = (): Effect.Effect<never> =>
+  Effect.die(new InvalidInput({ what: "commit", detail: "a message that only reads can't commit. Commit in run" }))
