@@ -26,6 +26,7 @@ import {
   type TestNode,
   three
 } from "./harness.ts"
+import { testFiles } from "../suites.ts"
 import { named } from "./load.ts"
 import type { MemberChanged } from "./protocol.ts"
 import { replace } from "./replacements.ts"
@@ -201,7 +202,8 @@ const runTests = (file: string, environment: NodeJS.ProcessEnv = {}): Effect.Eff
     const report = fileURLToPath(new URL(`../../.reports/soak-${file}.json`, import.meta.url))
     rmSync(report, { force: true })
     const path = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url))
-    const args = ["run", path(`./${file}.test.ts`), "--reporter=json", `--outputFile.json=${report}`]
+    const tests = testFiles().find((one) => one.startsWith(`test/cluster/${file}.`))!
+    const args = ["run", tests, "--reporter=json", `--outputFile.json=${report}`]
     const child = spawn(process.execPath, [path("../../node_modules/vitest/vitest.mjs"), ...args], {
       stdio: ["ignore", "ignore", "inherit"],
       cwd: path("../../"),

@@ -249,7 +249,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "other.peer.boot === boot && !other.pulse.isDoubted",
       "other.peer.boot > boot && !other.pulse.isDoubted"
     ),
-    test: ["test/websocket/dials.test.ts", "have one connection each time, which isn't replaced"]
+    test: ["test/websocket/dials.live.portable.test.ts", "have one connection each time, which isn't replaced"]
   },
   {
     id: "dials-never-given-up",
@@ -260,7 +260,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "return Effect.sync(giveUp)",
       "return Effect.sync(() => void giveUp)"
     ),
-    test: ["test/websocket/dials.test.ts", "is undone at once if it is interrupted"]
+    test: ["test/websocket/dials.live.portable.test.ts", "is undone at once if it is interrupted"]
   },
   {
     id: "contested-moves",

@@ -82,7 +82,7 @@ describe("the requirements", () => {
   it("[D30] leaves nothing untested: no test is skipped or runs alone, and splits are among them", () => {
     const isOff = /\b(?:it|test|describe)(?:\.\w+)*\.(?:skip|only|todo|fails)\b|\b(?:xit|xdescribe|fit|fdescribe)\(/
     // two files mention such tests
-    const tests = [...texts].filter(([path]) => !/^test\/repository\/(acceptance|architecture)\.test\.ts$/.test(path))
+    const tests = [...texts].filter(([path]) => !/^test\/repository\/(acceptance|architecture)\./.test(path))
     assert.deepStrictEqual(tests.filter(([, text]) => isOff.test(text)).map(([path]) => path), [])
     assert.isAtLeast(tests.filter(([, text]) => /\bpartition\(/.test(text)).length, 5, "files with splits in them")
   })

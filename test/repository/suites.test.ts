@@ -4,7 +4,7 @@ import { assert, describe, expect, it } from "vitest"
 import { runtimeNames } from "../../scripts/runtimes.ts"
 import { allPlan, ciPlan, leftOutBy, quickPlan, SHARES, type Stage, withoutNode } from "../../scripts/test/plans.ts"
 import { isInShare, parseShare } from "../support/share.ts"
-import { dependsOnRuntime, isInMemory, listedPaths, suiteOf, testFiles } from "../suites.ts"
+import { dependsOnRuntime, isInMemory, suiteOf, testFiles } from "../suites.ts"
 import { touchedBy } from "../../scripts/test/touched.ts"
 
 const files = testFiles()
@@ -17,8 +17,20 @@ const runsOf = (plan: ReadonlyArray<Stage>): ReadonlyArray<string> =>
 const shares = Array.from({ length: SHARES }, (_, index) => ({ index, of: SHARES }))
 
 describe("the suites", () => {
-  it("list only paths that have tests", () => {
-    expect(listedPaths.filter((path) => !files.some((file) => file.startsWith(`test/${path}`)))).toEqual([])
+  it.each([
+    ["long.test.ts", "quick", true, false],
+    ["codec.portable.test.ts", "quick", true, true],
+    ["readme.live.test.ts", "quick", false, false],
+    ["model.long.test.ts", "long", true, false],
+    ["tls.shared.portable.test.ts", "shared", false, true]
+  ])("are read from names: %s is %s", (name, ...expected) => {
+    const file = `test/folder/${name}`
+    expect([suiteOf(file), isInMemory(file), dependsOnRuntime(file)]).toEqual(expected)
+  })
+
+  it("have no file with an unknown mark, which would count as quick", () => {
+    const wellNamed = /\/[\w-]+(\.(live|long|always|cases|shared|whole))?(\.portable)?\.test\.ts$/
+    expect(files.filter((file) => !wellNamed.test(file))).toEqual([])
   })
 
   it("have no test in real time among those in memory", () => {
@@ -78,19 +90,21 @@ describe("a share", () => {
 })
 
 describe("a change", () => {
-  const some = ["sql/backup", "sql/copy", "sql/rights", "sql/groupCommit", "observe/cli", "web/calls"].map((name) =>
-    `test/${name}.test.ts`
-  )
+  const shared = (name: string): string => `test/${name}.shared.test.ts`
+  const some = [
+    ...["sql/backup", "sql/copy", "sql/rights", "observe/cli", "web/calls"].map(shared),
+    "test/sql/groupCommit.test.ts"
+  ]
 
   it.each([
     ["docs/state.md", []],
     ["adapters/sql/rights.ts", ["sql/rights", "sql/copy", "sql/backup"]],
     ["adapters/cli/main.ts", ["observe/cli"]],
-    ["test/sql/copy.test.ts", ["sql/copy"]],
+    ["test/sql/copy.shared.test.ts", ["sql/copy"]],
     ["test/web/support.ts", ["web/calls"]]
   ])("of %s selects the tests in real time that concern it", (path, names) => {
     const touched = touchedBy([path], some, 1)
-    assert.deepStrictEqual(touched, names.map((name) => `test/${name}.test.ts`))
+    assert.deepStrictEqual(touched, names.map(shared))
     const plan = ciPlan(some, { index: 31, of: 32 }, 1, touched)
     assert.includeMembers(plan.flatMap((stage) => "files" in stage ? stage.files : []), [...touched])
   })

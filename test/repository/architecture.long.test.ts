@@ -252,7 +252,7 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
 describe("the architecture", () => {
   it("this repository follows all rules", () => {
     const files = readTree(root)
-    expect(files.has("package.json") && files.has("test/repository/architecture.test.ts")).toBe(true)
+    expect(files.has("package.json") && files.has("test/repository/architecture.long.test.ts")).toBe(true)
     expect(violations(files)).toEqual([])
   }, 120_000)
 

@@ -1,4 +1,4 @@
-// The SQL stores of the releases after 7371b6d. Each takes about half a minute, so they are not in `latest/sql.test.ts`.
+// The SQL stores of the releases after 7371b6d. Each takes about half a minute, so they are not in `latest/sql.always.test.ts`.
 import { afterAll, assert, describe } from "@effect/vitest"
 import { survivors } from "../cluster/harness.ts"
 import { describeSqlStoresOf } from "./sqlStores.ts"

@@ -1,4 +1,4 @@
-// The histories of test/etcd/histories.test.ts on three real servers, which are killed and suspended, the leader
+// The histories of test/etcd/histories.long.test.ts on three real servers, which are killed and suspended, the leader
 // included.
 import { afterAll, assert, beforeAll, it } from "@effect/vitest"
 import { Effect, Exit, References, Scope } from "effect"

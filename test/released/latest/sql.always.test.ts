@@ -1,4 +1,4 @@
-// The SQL stores of the first release that has them. `unfinished.test.ts` and `../sql.test.ts` read those of later ones.
+// The SQL stores of the first release that has them. `unfinished.always.test.ts` and `../sql.shared.test.ts` read those of later ones.
 import { afterAll, assert, describe } from "@effect/vitest"
 import { survivors } from "../../cluster/harness.ts"
 import { describeSqlStoresOf } from "../sqlStores.ts"
