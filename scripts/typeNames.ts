@@ -3,11 +3,11 @@
  * Users tell such types apart by their entry or namespace (`Discovery.Self`, `Process.Self`).
  */
 
-const etcdAndStore = ["adapters/etcd/types.ts", "src/strict/sharedStore.ts"]
+const etcdAndStore = ["adapters/etcd/types.ts", "src/membership/strict/sharedStore.ts"]
 
 /** Public types that share a name, with the files that declare them. */
 const publicTypes: Readonly<Record<string, ReadonlyArray<string>>> = {
-  Backend: ["src/Sworm.ts", "src/backend/backend.ts"],
+  Backend: ["src/Sworm.ts", "src/membership/backend.ts"],
   Compare: etcdAndStore,
   Fault: ["adapters/etcd/memory.ts", "src/testing/simulation/Script.ts"],
   KeyValue: etcdAndStore,
@@ -18,7 +18,7 @@ const publicTypes: Readonly<Record<string, ReadonlyArray<string>>> = {
   Self: ["src/Discovery.ts", "src/Process.ts"],
   Services: ["adapters/memory/mod.ts", "adapters/websocket/mod.ts", "src/services/services.ts"],
   Status: ["adapters/etcd/types.ts", "src/protocol/rules/members.ts"],
-  Step: ["src/strict/sharedStore.ts", "src/testing/simulation/Script.ts"],
+  Step: ["src/membership/strict/sharedStore.ts", "src/testing/simulation/Script.ts"],
   Transaction: etcdAndStore,
   TransactionResult: etcdAndStore,
   WatchBatch: etcdAndStore,

@@ -38,11 +38,11 @@ import {
   collectionsOf,
   type DeclaredCollection,
   type EntryAccess
-} from "./hosted/collections.ts"
-import { internalsOf } from "./hosted/ownCode.ts"
+} from "./model/hosted/collections.ts"
+import { internalsOf } from "./model/hosted/ownCode.ts"
 import type { EntryKey } from "./protocol/rules/collections.ts"
-import { EntryCoder, UnfitEntry } from "./schemas/entryCoder.ts"
-import { versionedCodec } from "./schemas/versionedCodec.ts"
+import { EntryCoder, UnfitEntry } from "./model/schemas/entryCoder.ts"
+import { versionedCodec } from "./model/schemas/versionedCodec.ts"
 import { refusalOf, reportOptions } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
 import type { VersionList } from "./Versions.ts"

@@ -2,10 +2,10 @@
 import { type Context, Duration, type Effect, type Stream } from "effect"
 import type { Headers } from "effect/http"
 import { ofBackend } from "./util/serviceKeys.ts"
-import type { Message } from "./hosted/hosted.ts"
+import type { Message } from "./model/hosted/hosted.ts"
 import type { CallError } from "./SwormError.ts"
 import type { AnyView } from "./View.ts"
-import type { ViewFrame } from "./schemas/viewFrame.ts"
+import type { ViewFrame } from "./model/schemas/viewFrame.ts"
 
 export interface CallOptions {
   /** How long the caller waits for the response, 24 days at most. Default: the node's `callTimeout`. */

@@ -32,7 +32,7 @@
  * @module
  */
 import { Effect, Ref, Schema } from "effect"
-import { internalsOf, type LogParts, typesWithLogs } from "./hosted/ownCode.ts"
+import { internalsOf, type LogParts, typesWithLogs } from "./model/hosted/ownCode.ts"
 import * as Process from "./Process.ts"
 import {
   clearedLog,
@@ -44,7 +44,7 @@ import {
   withParts
 } from "./protocol/rules/logs.ts"
 import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.ts"
-import { readPart } from "./rows/logParts.ts"
+import { readPart } from "./model/rows/logParts.ts"
 
 /** A log in a state. Its fields are Sworm's own: use the functions that `of` returns. */
 export interface Log {

@@ -17,7 +17,7 @@ import {
 } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { HandoffAnswer } from "./Handoff.ts"
-import { type BusyTimers, internalsOf } from "./hosted/ownCode.ts"
+import { type BusyTimers, internalsOf } from "./model/hosted/ownCode.ts"
 import type { CallError } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"

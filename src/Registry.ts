@@ -25,7 +25,7 @@
 import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
 import type { EndReason } from "./protocol/rules/claims.ts"
 import { ofBackend } from "./util/serviceKeys.ts"
-import type { Answering } from "./hosted/hosted.ts"
+import type { Answering } from "./model/hosted/hosted.ts"
 import type {
   InvalidInput,
   NameTaken,

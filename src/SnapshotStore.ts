@@ -22,8 +22,8 @@ import { storageKey } from "./util/storageKey.ts"
 import { markInMemory } from "./util/storesInMemory.ts"
 import { SnapshotStoreError } from "./SwormError.ts"
 import { reportOptions } from "./util/mistakes.ts"
-import { MemoryRows } from "./rows/memoryRows.ts"
-import { withTransactions } from "./rows/transactions.ts"
+import { MemoryRows } from "./model/rows/memoryRows.ts"
+import { withTransactions } from "./model/rows/transactions.ts"
 
 export interface SnapshotStore {
   /** Stores a snapshot durably, and replaces the previous one. */

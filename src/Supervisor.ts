@@ -40,7 +40,7 @@ import type { Link, SpecOptions } from "./protocol/rules/claims.ts"
 import type { Placement } from "./Placement.ts"
 import type { Restart } from "./Process.ts"
 import { ofBackend } from "./util/serviceKeys.ts"
-import type { Hosted } from "./hosted/hosted.ts"
+import type { Hosted } from "./model/hosted/hosted.ts"
 import type { InvalidInput, NotRegistered, ProcessRef, RegisterError, Unavailable } from "./SwormError.ts"
 
 /** The specification that a process is started from. */

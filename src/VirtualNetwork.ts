@@ -6,9 +6,9 @@
  */
 import { Clock, Context, Effect, Layer, type Scope } from "effect"
 import { Node } from "./Node.ts"
-import * as Relaying from "./transport/relaying.ts"
-import { type Delivery, type Pace, SCHEME, VirtualLinks, type Weather } from "./transport/virtualLinks.ts"
-import { attach } from "./transport/virtualTransport.ts"
+import * as Relaying from "./messaging/transport/relaying.ts"
+import { type Delivery, type Pace, SCHEME, VirtualLinks, type Weather } from "./messaging/transport/virtualLinks.ts"
+import { attach } from "./messaging/transport/virtualTransport.ts"
 import { Transport } from "./Transport.ts"
 import { always, atLeast, type Rules, usable } from "./util/numericOptions.ts"
 import * as Known from "./util/knownOptions.ts"

@@ -19,11 +19,11 @@ export type {
   ReleaseVerdict,
   Sections,
   View
-} from "../../src/backend/backend.ts"
-export type { EngineOptions, ResolvedOptions } from "../../src/backend/options.ts"
+} from "../../src/membership/backend.ts"
+export type { EngineOptions, ResolvedOptions } from "../../src/membership/options.ts"
 export { Dispatch } from "../../src/Dispatch.ts"
 export * as Engine from "../../src/services/layers.ts"
 export type { Services } from "../../src/services/services.ts"
-export type { StoreOptions } from "../../src/strict/options.ts"
-export type * from "../../src/strict/sharedStore.ts"
-export type { StoreHints } from "../../src/strict/storeBackend.ts"
+export type { StoreOptions } from "../../src/membership/strict/options.ts"
+export type * from "../../src/membership/strict/sharedStore.ts"
+export type { StoreHints } from "../../src/membership/strict/storeBackend.ts"

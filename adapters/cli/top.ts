@@ -2,7 +2,7 @@
  * The output of `sworm top`: the load of the nodes, and the processes with the most waiting messages and the slowest
  * calls.
  */
-import type { Conditions } from "../../src/inspection/conditions.ts"
+import type { Conditions } from "../../src/services/inspection/conditions.ts"
 import { inMs } from "../observe/slowCalls.ts"
 import { bad, table } from "./output.ts"
 

@@ -1,6 +1,6 @@
 /** Options of the etcd backend. */
 import type { Duration } from "effect"
-import { type StoreOptions, ttlSeconds } from "../../src/strict/options.ts"
+import { type StoreOptions, ttlSeconds } from "../../src/membership/strict/options.ts"
 import type { EtcdOptions } from "./client.ts"
 
 export interface BackendOptions extends StoreOptions {

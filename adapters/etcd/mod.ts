@@ -6,7 +6,7 @@
  */
 import { Effect, Layer } from "effect"
 import type { Node } from "../../src/Node.ts"
-import { storeRules } from "../../src/strict/options.ts"
+import { storeRules } from "../../src/membership/strict/options.ts"
 import * as Engine from "../../src/services/layers.ts"
 import type { Services } from "../../src/services/services.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"

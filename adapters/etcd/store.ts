@@ -1,5 +1,5 @@
 /** Adapts the etcd client to the `SharedStore` interface of the strict backend. */
-import type { SharedStore } from "../../src/strict/sharedStore.ts"
+import type { SharedStore } from "../../src/membership/strict/sharedStore.ts"
 import type { EtcdClient } from "./EtcdClient.ts"
 
 /** Calls the methods on the client, since a custom one may be an object that needs its `this`. */

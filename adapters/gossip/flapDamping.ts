@@ -6,7 +6,7 @@
  */
 import { Effect } from "effect"
 import { warn } from "../../src/util/log.ts"
-import type { Members } from "../../src/backend/backend.ts"
+import type { Members } from "../../src/membership/backend.ts"
 
 const DEATHS = 3
 const WITHIN_MS = 60_000

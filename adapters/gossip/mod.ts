@@ -5,7 +5,7 @@
  * @module gossip
  */
 import { Effect, Layer } from "effect"
-import { warnOfStrictOptions } from "../../src/backend/foreignOptions.ts"
+import { warnOfStrictOptions } from "../../src/membership/foreignOptions.ts"
 import type { Discovery } from "../../src/Discovery.ts"
 import type { Node } from "../../src/Node.ts"
 import { noticeRebuilding } from "../../src/util/rebuilding.ts"

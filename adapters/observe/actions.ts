@@ -8,8 +8,8 @@ import { DEFAULT_TIMEOUT_MS, Dispatch } from "../../src/Dispatch.ts"
 import { Handoff } from "../../src/Handoff.ts"
 import { Membership } from "../../src/Membership.ts"
 import { Registry } from "../../src/Registry.ts"
-import type { Message } from "../../src/hosted/hosted.ts"
-import { type Inside, lookInside } from "../../src/inspection/inside.ts"
+import type { Message } from "../../src/model/hosted/hosted.ts"
+import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
 import { json, refuse, streamed } from "./routes.ts"
 
 const text = Schema.String.check(Schema.isMaxLength(512))

@@ -1,6 +1,6 @@
 /** Metrics of the time that this node's processes need for calls. */
 import { Effect, Metric } from "effect"
-import type { Inside } from "../../src/inspection/inside.ts"
+import type { Inside } from "../../src/services/inspection/inside.ts"
 
 const count = Metric.counter("sworm_handled_calls", {
   description:

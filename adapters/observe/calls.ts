@@ -3,8 +3,8 @@
  * periodically, since there may be a million per second.
  */
 import { Context, Effect, Exit, Metric } from "effect"
-import type { CallCounts, CallObserver } from "../../src/calls/observing.ts"
-import type { Message } from "../../src/hosted/hosted.ts"
+import type { CallCounts, CallObserver } from "../../src/messaging/calls/observing.ts"
+import type { Message } from "../../src/model/hosted/hosted.ts"
 import {
   CallError,
   Forbidden,

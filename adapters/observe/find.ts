@@ -2,7 +2,7 @@
 import { Effect, Layer, Schema } from "effect"
 import { HttpRouter } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/inspection/inside.ts"
+import { lookInside } from "../../src/services/inspection/inside.ts"
 import type { FindResponse } from "./responses.ts"
 import { count, json, refuse, text, withQuery } from "./routes.ts"
 

@@ -1,5 +1,5 @@
 /** The events of all nodes, for `/happened`. */
-import type { LoggedEvent, NodeRecord } from "../../src/inspection/clusterRecord.ts"
+import type { LoggedEvent, NodeRecord } from "../../src/services/inspection/clusterRecord.ts"
 import { textOf, wordsOf } from "./eventTexts.ts"
 import type { HappenedEvent, HappenedResponse } from "./responses.ts"
 

@@ -3,7 +3,7 @@
  */
 import { Effect, Stream } from "effect"
 import { type Member, Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/inspection/inside.ts"
+import { lookInside } from "../../src/services/inspection/inside.ts"
 
 export interface Health {
   readonly isWell: boolean

@@ -1,6 +1,6 @@
 /** Times of calls by message, merged from all nodes, for `/messages`. */
-import { noParts, PARTS } from "../../src/inspection/callTimes.ts"
-import type { NodeMessages, RecordedMessage } from "../../src/inspection/clusterRecord.ts"
+import { noParts, PARTS } from "../../src/services/inspection/callTimes.ts"
+import type { NodeMessages, RecordedMessage } from "../../src/services/inspection/clusterRecord.ts"
 import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"
 import type { MessagesResponse, MessageTimes } from "./responses.ts"
 

@@ -5,7 +5,7 @@
  * @module observe
  */
 import { Context, Effect, Layer } from "effect"
-import { TracesLocalCalls } from "../../src/calls/observing.ts"
+import { TracesLocalCalls } from "../../src/messaging/calls/observing.ts"
 import type { Dispatch } from "../../src/Dispatch.ts"
 import type { Handoff } from "../../src/Handoff.ts"
 import type { Membership } from "../../src/Membership.ts"

@@ -1,7 +1,7 @@
 /** The checks of `sworm doctor` for stores that fail, processes and timers that don't run, and sends that wait, on all nodes. */
-import { STORE_ADVICE } from "../../src/inspection/conditions.ts"
-import type { Condition } from "../../src/inspection/conditions.ts"
-import type { ObstacleKind } from "../../src/inspection/problems.ts"
+import { STORE_ADVICE } from "../../src/services/inspection/conditions.ts"
+import type { Condition } from "../../src/services/inspection/conditions.ts"
+import type { ObstacleKind } from "../../src/services/inspection/problems.ts"
 import type { Finding } from "./finding.ts"
 
 const STORES: ReadonlyArray<ObstacleKind> = ["snapshots", "names"]

@@ -1,5 +1,5 @@
 /** Series of the recorded points, for `/overview`. */
-import { type NodeRecord, type Point, POINT_MS } from "../../src/inspection/clusterRecord.ts"
+import { type NodeRecord, type Point, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
 import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"
 import type { Series } from "./responses.ts"
 

@@ -1,6 +1,6 @@
 /** JSON bodies that the endpoints return, and that the command and the page read. Earlier releases lack optional fields. */
 import type { Difference, Member } from "../../src/Membership.ts"
-import type { Parts } from "../../src/inspection/callTimes.ts"
+import type { Parts } from "../../src/services/inspection/callTimes.ts"
 import type { ExecutionDetails, ExecutionEntry } from "../workflow/Executions.ts"
 import type { Finding } from "./finding.ts"
 

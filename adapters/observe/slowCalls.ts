@@ -1,6 +1,6 @@
 /** The checks of `sworm doctor` for slow calls. */
-import type { CallTimes, Parts } from "../../src/inspection/callTimes.ts"
-import type { Condition } from "../../src/inspection/conditions.ts"
+import type { CallTimes, Parts } from "../../src/services/inspection/callTimes.ts"
+import type { Condition } from "../../src/services/inspection/conditions.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import type { Finding } from "./finding.ts"
 import { hasFailingStore } from "./obstacles.ts"

@@ -4,7 +4,7 @@ import { json, refuse, streamed, text, withQuery } from "./routes.ts"
 import { HttpRouter } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
-import { lookInside } from "../../src/inspection/inside.ts"
+import { lookInside } from "../../src/services/inspection/inside.ts"
 import { withBody } from "./actions.ts"
 
 const OFF = "states are private: give Observe.layer the options states: true and token"

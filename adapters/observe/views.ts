@@ -6,8 +6,8 @@ import { Cause, Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/inspection/inside.ts"
-import { applyFrame } from "../../src/schemas/viewFrame.ts"
+import { lookInside } from "../../src/services/inspection/inside.ts"
+import { applyFrame } from "../../src/model/schemas/viewFrame.ts"
 import { refuse, streamed, text, withQuery } from "./routes.ts"
 
 const EVERY_MS = 1000

@@ -2,7 +2,7 @@
 import { Effect, Layer, Option, Schema, Stream } from "effect"
 import { HttpRouter, type HttpServerResponse } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/inspection/inside.ts"
+import { lookInside } from "../../src/services/inspection/inside.ts"
 import type { Backend } from "../../src/Sworm.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import { Execution, type ExecutionStatus, hasEnded, statuses } from "../workflow/execution.ts"

@@ -1,6 +1,6 @@
 /** Options of the PostgreSQL backend. */
 import { Duration, type Redacted } from "effect"
-import { type StoreOptions, ttlSeconds } from "../../src/strict/options.ts"
+import { type StoreOptions, ttlSeconds } from "../../src/membership/strict/options.ts"
 
 /** Options of the store, with any client. */
 export interface StoreClientOptions {

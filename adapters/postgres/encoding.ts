@@ -7,7 +7,7 @@ import type {
   StepResult,
   Transaction,
   TransactionResult
-} from "../../src/strict/sharedStore.ts"
+} from "../../src/membership/strict/sharedStore.ts"
 import type { PgRow } from "./connections.ts"
 import { CONDITION, STEP } from "./tables.ts"
 

@@ -1,6 +1,6 @@
 /** Opens the store: checks the options, and starts what runs in the background. */
 import { Effect, type Scope } from "effect"
-import { storeRules } from "../../src/strict/options.ts"
+import { storeRules } from "../../src/membership/strict/options.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { interval, type Rules, usable } from "../../src/util/numericOptions.ts"
 import type { NeededRights } from "../sql/rights.ts"

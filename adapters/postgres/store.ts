@@ -1,6 +1,6 @@
 /** The store: each request is one call of a function in the database, and a watch reads its log of changes. */
 import { Effect, Option, Semaphore, Stream } from "effect"
-import type { Keys, Lease, SharedStore, WatchBatch, WatchEvent } from "../../src/strict/sharedStore.ts"
+import type { Keys, Lease, SharedStore, WatchBatch, WatchEvent } from "../../src/membership/strict/sharedStore.ts"
 import { warn } from "../../src/util/log.ts"
 import type { NeededRights } from "../sql/rights.ts"
 import type { PgRow, ServerConnection, ServerConnections } from "./connections.ts"

@@ -24,7 +24,7 @@ import type {
 } from "./exposed.ts"
 import { type ConnectOptions, makeLink } from "./link.ts"
 import type { SendMessage } from "./sending.ts"
-import { shared } from "../../src/schemas/structuralSharing.ts"
+import { shared } from "../../src/model/schemas/structuralSharing.ts"
 
 /** The errors with which following a view from outside can end. */
 export type FollowFailure<W extends AnyView> =

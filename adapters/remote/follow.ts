@@ -5,7 +5,7 @@
 import { Clock, Effect, type Schema } from "effect"
 import { CallError } from "../../src/SwormError.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
-import { applyFrame, type ViewFrame } from "../../src/schemas/viewFrame.ts"
+import { applyFrame, type ViewFrame } from "../../src/model/schemas/viewFrame.ts"
 import { Unreachable } from "./errors.ts"
 import type { ClientLink } from "./link.ts"
 import { waitMs } from "./requests.ts"

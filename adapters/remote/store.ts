@@ -2,7 +2,7 @@
 import { Cause, Effect, type Fiber } from "effect"
 import type { ViewSource } from "./clients.ts"
 import { CONNECTING, type ViewSnapshot, type ViewStore } from "./viewState.ts"
-import { shared } from "../../src/schemas/structuralSharing.ts"
+import { shared } from "../../src/model/schemas/structuralSharing.ts"
 
 type AnySnapshot = ViewSnapshot<unknown, unknown>
 

@@ -1,9 +1,9 @@
 /** Puts the public layers together, in the order that they need. `docs/setup.md` prints them. */
 import { Effect, Layer } from "effect"
 import type { SqlClient } from "effect/sql"
-import { MarksAtStart, OwnBackend } from "../../src/snapshots/oneBackend.ts"
+import { MarksAtStart, OwnBackend } from "../../src/storage/snapshots/oneBackend.ts"
 import * as SnapshotStore from "../../src/SnapshotStore.ts"
-import { ttlSeconds } from "../../src/strict/options.ts"
+import { ttlSeconds } from "../../src/membership/strict/options.ts"
 import { InvalidInput, type SnapshotStoreError, type TransportError } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import * as Known from "../../src/util/knownOptions.ts"

@@ -1,9 +1,9 @@
 /** Finds the schema of the PostgreSQL backend, once the stores have their tables. */
 import { Effect } from "effect"
 import { SqlClient } from "effect/sql"
-import { GOSSIP, type OwnBackend } from "../../src/snapshots/oneBackend.ts"
-import { Layout } from "../../src/strict/layout.ts"
-import { resolveStoreOptions } from "../../src/strict/options.ts"
+import { GOSSIP, type OwnBackend } from "../../src/storage/snapshots/oneBackend.ts"
+import { Layout } from "../../src/membership/strict/layout.ts"
+import { resolveStoreOptions } from "../../src/membership/strict/options.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { info, warn } from "../../src/util/log.ts"
 import { nameInMark, tablesOf } from "../postgres/tables.ts"

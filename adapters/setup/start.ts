@@ -1,6 +1,6 @@
 /** Runs a node for a program that uses promises. */
 import { Context, Effect, Exit, FiberSet, Layer, Scope, Stream } from "effect"
-import { type ConvertResult, mapClient } from "../../src/calls/mapClient.ts"
+import { type ConvertResult, mapClient } from "../../src/messaging/calls/mapClient.ts"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { CallError, InvalidInput } from "../../src/SwormError.ts"

@@ -1,6 +1,6 @@
 /** The commit of a row in SQL: the row, its items and its name's record in one transaction. */
 import { Effect } from "effect"
-import type { RowCommit } from "../../src/rows/transactions.ts"
+import type { RowCommit } from "../../src/model/rows/transactions.ts"
 import type { WriteKind } from "./GroupCommit.ts"
 import {
   BYTES,

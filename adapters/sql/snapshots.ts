@@ -20,7 +20,13 @@ import { areWritten, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./te
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 import type { NameStore } from "../../src/NameStore.ts"
-import { type FoundItems, type ItemQuery, ITEMS, type RowRange, withTransactions } from "../../src/rows/transactions.ts"
+import {
+  type FoundItems,
+  type ItemQuery,
+  ITEMS,
+  type RowRange,
+  withTransactions
+} from "../../src/model/rows/transactions.ts"
 import { commits, IS_LATER } from "./commits.ts"
 
 interface Place {

@@ -1,6 +1,6 @@
 /** Tells a route when the process has admitted its stream, which the messages of effect's `RpcServer` don't. */
 import { Stream } from "effect"
-import { OnStreamAdmitted } from "../../src/calls/observing.ts"
+import { OnStreamAdmitted } from "../../src/messaging/calls/observing.ts"
 
 /** Listeners by the payload of their request. Payloads from clients are parsed, and so have none. */
 const listeners = new WeakMap<object, () => void>()

@@ -1,6 +1,6 @@
 /** Payloads in the query of a `GET` request, in OpenAPI's default style: `form`, exploded. */
 import { Effect, Schema, SchemaAST } from "effect"
-import { plainSchema } from "../../src/schemas/plainSchema.ts"
+import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { type HttpRequest, type HttpResponse, refuse } from "./access.ts"
 
 const textTree = (payload: Schema.Top): SchemaAST.AST => SchemaAST.toEncoded(Schema.toCodecStringTree(payload).ast)

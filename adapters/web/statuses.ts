@@ -2,7 +2,7 @@
 import { Schema } from "effect"
 import { HttpServerResponse } from "effect/http"
 import type { Rpc } from "effect/rpc"
-import { plainSchema } from "../../src/schemas/plainSchema.ts"
+import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, type CallFailure, KeyReused } from "../../src/SwormError.ts"
 import { declaredErrorsOf } from "../remote/exposed.ts"
 import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"

@@ -1,6 +1,6 @@
 /**
  * What `sworm export` and `sworm state get` hide of executions and jobs. Their values are stored as JSON texts without a schema,
- * so any part may have been `Redacted`. `src/schemas/masking.ts` reads these annotations.
+ * so any part may have been `Redacted`. `src/model/schemas/masking.ts` reads these annotations.
  */
 import { Schema } from "effect"
 import { Log } from "../../mod.ts"

@@ -5,7 +5,7 @@ import type { OptionShape } from "../../src/util/optionMistakes.ts"
 import { root } from "../run.ts"
 
 /** The types of each set of options, as `file#name`. A backend takes the others' options, and says itself why they have no effect. */
-const BACKENDS = "adapters/gossip/Options.ts#GossipOptions src/strict/options.ts#StoreOptions"
+const BACKENDS = "adapters/gossip/Options.ts#GossipOptions src/membership/strict/options.ts#StoreOptions"
 const REGISTER = "src/SwormClient.ts#RegisterOptions"
 const CALL = "src/Dispatch.ts#CallOptions"
 const SERVED = "adapters/web/served.ts#ServedOptions adapters/web/served.ts#NameOptions"

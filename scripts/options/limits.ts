@@ -31,7 +31,7 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ["a name, alias or group", `${bytes("src/node/attempts.ts", "MAX_NAME_BYTES")} of UTF-8; not empty`],
   [
     "args of a process; its metadata; its groups",
-    `a quarter of a frame each, ${bytes("src/backend/options.ts", /deltaBytes: Math\.min\(([^,]+),/)} at most; ` +
+    `a quarter of a frame each, ${bytes("src/membership/options.ts", /deltaBytes: Math\.min\(([^,]+),/)} at most; ` +
     "its aliases half of that"
   ],
   [
@@ -42,11 +42,11 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],
   ["processes in a link", count("src/services/supervisor.ts", "MAX_LINKED")],
-  ["given-up processes that a node remembers", count("src/supervision/givenUp.ts", "MAX")],
+  ["given-up processes that a node remembers", count("src/supervisor/givenUp.ts", "MAX")],
   ["ends of one name that are remembered", count("src/protocol/rules/transitions.ts", "MAX_ENDS")],
   [
     "changes, events or moves that wait for a slow reader",
-    `${count("src/registry/parts.ts", /Topic\.make<RegistryChange>\((\w+)\)/)}; then it misses the oldest`
+    `${count("src/node/directory/parts.ts", /Topic\.make<RegistryChange>\((\w+)\)/)}; then it misses the oldest`
   ]
 ]
 
@@ -54,7 +54,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   [
     "answers to keyed messages that a process keeps in memory",
     `${count("src/protocol/rules/keyedAnswers.ts", "MAX_ANSWERS")}, and ` +
-    `${bytes("src/supervision/processOwner.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
+    `${bytes("src/supervisor/processOwner.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
   ],
   [
     "calls that wait for a busy node",
@@ -72,10 +72,12 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ],
   [
     "casts per node that wait for a name that has just left memory",
-    `${count("src/calls/castsToWake.ts", "MAX_WAITING")}, for ${time("src/Dispatch.ts", "DEFAULT_TIMEOUT_MS")}`
+    `${count("src/messaging/calls/castsToWake.ts", "MAX_WAITING")}, for ${
+      time("src/Dispatch.ts", "DEFAULT_TIMEOUT_MS")
+    }`
   ],
-  ["chunks of a stream that wait for a slow reader", count("src/calls/streams.ts", "WINDOW")],
-  ["streaming to a node that confirms nothing", time("src/calls/streams.ts", "GONE_MS")],
+  ["chunks of a stream that wait for a slow reader", count("src/messaging/calls/streams.ts", "WINDOW")],
+  ["streaming to a node that confirms nothing", time("src/messaging/calls/streams.ts", "GONE_MS")],
   [
     'nesting of a payload from the web, or to an `"eachCall"` process',
     `${count("src/protocol/wire/nesting.ts", "MAX_NESTING")} levels`
@@ -91,17 +93,17 @@ const ofSends = (): ReadonlyArray<Limit> => [
   ["payload and args of one send", bytes("src/protocol/rules/sends.ts", "MAX_SEND_BYTES")],
   [
     "the error of a send's handler",
-    `${bytes("src/sends/receiving.ts", "MAX_ERROR_BYTES")}; a larger one counts as a death of the handler`
+    `${bytes("src/storage/sends/receiving.ts", "MAX_ERROR_BYTES")}; a larger one counts as a death of the handler`
   ],
   [
     "deaths of a send's handler, or failed starts of its receiver",
-    `${count("src/sends/lane.ts", "MAX_TRIES")}; then it comes back`
+    `${count("src/storage/sends/lane.ts", "MAX_TRIES")}; then it comes back`
   ],
   [
     "a chain of processes that have no room for more sends, where A waits for B, B for C, and so on",
     `${count("src/protocol/rules/sends.ts", "MAX_WAITING_OUTBOXES")}; then the send comes back`
   ],
-  ["the pause between two deliveries of a send", `up to ${time("src/sends/post.ts", "MAX_PAUSE_MS")}`],
+  ["the pause between two deliveries of a send", `up to ${time("src/storage/sends/post.ts", "MAX_PAUSE_MS")}`],
   [
     "recent senders that a receiver remembers",
     `${count("src/protocol/rules/sends.ts", "MAX_SENDERS")}; further ones wait`
@@ -120,28 +122,28 @@ const ofStores = (): ReadonlyArray<Limit> => [
     "writes of one turn to collections",
     `${count(COLLECTIONS, "MAX_TURN_WRITES")}, of ${bytes(COLLECTIONS, "MAX_TURN_BYTES")} together`
   ],
-  ["a request to the snapshot store", time("src/snapshots/storeRequests.ts", "TIMEOUT_MS")],
+  ["a request to the snapshot store", time("src/storage/snapshots/storeRequests.ts", "TIMEOUT_MS")],
   ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
   ["the end of a durable name is remembered", time("src/protocol/rules/durableNames.ts", "KEEP_ENDS_MS")],
   [
     "failovers per node that read the snapshot store",
-    `${count("src/supervision/takeoverLine.ts", "PLACES")} at a time, and as many more that callers wait for`
+    `${count("src/supervisor/takeoverLine.ts", "PLACES")} at a time, and as many more that callers wait for`
   ],
-  ["names that a node wakes for timers and groups", `${count("src/durableNames/pacedWaking.ts", "PLACES")} at a time`],
-  ["names that `stored` reads", `${count("src/durableNames/listing.ts", "MAX_PAGE")} at a time`],
+  ["names that a node wakes for timers and groups", `${count("src/storage/names/pacedWaking.ts", "PLACES")} at a time`],
+  ["names that `stored` reads", `${count("src/storage/names/listing.ts", "MAX_PAGE")} at a time`],
   ["a wait for a lock in PostgreSQL", `${count("adapters/postgres/tables.ts", /lock_timeout = '(\d+)s'/)} s`]
 ]
 
 const ofViews = (): ReadonlyArray<Limit> => [
   [
     "a value of a view",
-    `a frame; at least ${time("src/following/viewMessages.ts", "MIN_EVERY_MS")} after the one before`
+    `a frame; at least ${time("src/process/views/viewMessages.ts", "MIN_EVERY_MS")} after the one before`
   ],
-  ["followers on a node", count("src/following/followedViews.ts", "MAX_FOLLOWERS")],
+  ["followers on a node", count("src/process/views/followedViews.ts", "MAX_FOLLOWERS")],
   [
     "nodes that follow one view",
-    `${count("src/following/publishedViews.ts", "MAX_READERS")}; with middleware ` +
-    `${count("src/following/publishedViews.ts", "MAX_GUARDED_READERS")} followers; then \`MailboxFull\``
+    `${count("src/process/views/publishedViews.ts", "MAX_READERS")}; with middleware ` +
+    `${count("src/process/views/publishedViews.ts", "MAX_GUARDED_READERS")} followers; then \`MailboxFull\``
   ],
   ["calls of one connection at a time", count("adapters/web/connections.ts", "MAX_RUNNING")],
   [
@@ -178,7 +180,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   [
     "what a node records for its dashboard",
     `${count("src/process/recordedCalls.ts", "RECORDED_MINUTES")} min, a point every ` +
-    time("src/inspection/recorder.ts", "POINT_MS")
+    time("src/services/inspection/recorder.ts", "POINT_MS")
   ],
   [
     "events that a node keeps for its dashboard",
@@ -186,9 +188,9 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   ],
   [
     "the history of names, for `explain`",
-    `${count("src/registry/history.ts", "SIZE")} lines each of timers, other events and changes per node; from ` +
-    `${count("src/inspection/witnesses.ts", "MAX_ASKED")} nodes, within ${
-      time("src/inspection/witnesses.ts", "ASK_MS")
+    `${count("src/node/directory/history.ts", "SIZE")} lines each of timers, other events and changes per node; from ` +
+    `${count("src/services/inspection/witnesses.ts", "MAX_ASKED")} nodes, within ${
+      time("src/services/inspection/witnesses.ts", "ASK_MS")
     }`
   ]
 ]

@@ -74,7 +74,7 @@ export const sections = (): ReadonlyArray<string> => [
   "`Gossip.layer`, `Postgres.layer` and `Etcd.layer` take these. The strict backends lack `maxTombs` and `onReturn`, since\n" +
   "a node that was away never runs what others have taken over; and `stopWithin` and `settleTimeout`, since they have no\n" +
   "sides of a split to stop or to merge.",
-  tableOf("src/backend/options.ts", ["EngineOptions"]),
+  tableOf("src/membership/options.ts", ["EngineOptions"]),
 
   "## Gossip",
   "`Gossip.layer` takes these, too.",
@@ -85,7 +85,7 @@ export const sections = (): ReadonlyArray<string> => [
   "## Strict backends",
   'PostgreSQL and etcd take the options of [every backend](#every-backend), and these. "The store" is the backend\'s\n' +
   "database here.",
-  tableOf("src/strict/options.ts", ["StoreOptions"]),
+  tableOf("src/membership/strict/options.ts", ["StoreOptions"]),
 
   "## PostgreSQL",
   "`Postgres.layer` takes the options of the [strict backends](#strict-backends), and these. `layerClient` takes neither `url`\n" +

@@ -19,11 +19,11 @@ const alsoTestedIn: Readonly<Record<string, Files>> = {
   "adapters/react/": ["web"],
   "adapters/remote/": ["web"],
   "examples/": ["examples"],
-  "src/commit/": ["sql"],
-  "src/inspection/": ["observe"],
+  "src/storage/commit/": ["sql"],
+  "src/services/inspection/": ["observe"],
   "src/protocol/wire/": ["released"],
-  "src/requests/": ["released"],
-  "src/strict/": ["etcd", "postgres"]
+  "src/messaging/requests/": ["released"],
+  "src/membership/strict/": ["etcd", "postgres"]
 }
 
 const foldersFor = (path: string): Files => [

@@ -7,7 +7,7 @@
  */
 import { Effect, Ref } from "effect"
 import type { HandoffAnswer } from "../Handoff.ts"
-import type { ErasedImplementation } from "../hosted/hosted.ts"
+import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 
 /** Time limit for the first answer, and its largest share of `handoffTimeout`: `beginHandoff` may wait for `run` to end. */

@@ -2,7 +2,7 @@
  * Remembers the sworms whose processes are all where their placement wants them. A round of redistribution skips these: it
  * takes seconds for a million processes, and most changes of a cluster leave the hosts of a sworm as they are.
  */
-import type { Hosted } from "../hosted/hosted.ts"
+import type { Hosted } from "../model/hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 
 export class BalancedSworms {

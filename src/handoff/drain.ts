@@ -3,7 +3,7 @@ import { Deferred, Effect } from "effect"
 import type { DrainProgress, Stay } from "../Handoff.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import { whyHostsDropSends } from "../placement/sendHosts.ts"
+import { whyHostsDropSends } from "../node/placement/sendHosts.ts"
 import { GROUP, inGroupsOf, moveGrouped } from "./grouping.ts"
 import type { Mover } from "./source.ts"
 

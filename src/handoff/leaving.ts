@@ -8,8 +8,8 @@ import { endsHere, endWithCluster, reportStaying } from "./losses.ts"
 import type { Mover } from "./source.ts"
 import { closeInOrder, SETTLE_MS } from "./stopping.ts"
 import type { Moving } from "./pacing.ts"
-import { passOn } from "../snapshots/passOn.ts"
-import type { SnapshotKeeper } from "../snapshots/keptForOthers.ts"
+import { passOn } from "../storage/snapshots/passOn.ts"
+import type { SnapshotKeeper } from "../storage/snapshots/keptForOthers.ts"
 
 /** Concurrent moves. More would freeze each process for longer, and hardly finish sooner. */
 const LEAVING_MOVES = 64

@@ -5,7 +5,7 @@ import type { Core } from "../node/core.ts"
 import { statesLost } from "../node/reports.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
-import { mayReturn } from "../snapshots/formerHolders.ts"
+import { mayReturn } from "../storage/snapshots/formerHolders.ts"
 import { warn } from "../util/log.ts"
 
 /** Maximum number of events in one go: a subscriber that is 4,096 behind misses the oldest. */

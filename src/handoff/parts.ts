@@ -1,7 +1,7 @@
 /** Builds the parts that move processes. */
 import type { Effect } from "effect"
 import type { Core } from "../node/core.ts"
-import type { SnapshotParts } from "../snapshots/parts.ts"
+import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 import { Budget } from "./budget.ts"
 import { Draining } from "./drain.ts"
 import { makeLeave } from "./leaving.ts"

@@ -5,8 +5,8 @@
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure } from "../SwormError.ts"
-import type { Members } from "../backend/backend.ts"
-import { sectionOf } from "../backend/views.ts"
+import type { Members } from "../membership/backend.ts"
+import { sectionOf } from "../membership/views.ts"
 
 /** Reasons that last as long as the target runs. */
 const lasting: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import type { Hosted } from "../hosted/hosted.ts"
+import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
 
 /** Retry delay. */

@@ -2,7 +2,7 @@
 import { weigh } from "../protocol/wire/weigh.ts"
 import type { Forwarded } from "../protocol/wire/callFrames.ts"
 import type { Envelope } from "../process/envelope.ts"
-import type { MovedMessage } from "../requests/messages/images.ts"
+import type { MovedMessage } from "../messaging/requests/messages/images.ts"
 
 /** The messages of one commit. */
 export interface Part {

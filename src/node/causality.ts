@@ -4,8 +4,8 @@
  */
 import { Effect } from "effect"
 import { asArray, asCount } from "../protocol/wire/reading.ts"
-import type { Causality } from "../backend/backend.ts"
-import type { Exchange } from "../requests/exchange.ts"
+import type { Causality } from "../membership/backend.ts"
+import type { Exchange } from "../messaging/requests/exchange.ts"
 
 export const causal = (exchange: Exchange, causality: Causality): Exchange => ({
   ...exchange,

@@ -8,8 +8,8 @@ import { closingKey } from "../protocol/wire/wire.ts"
 import type { StopReason } from "../Process.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { Directory } from "../registry/directory.ts"
-import type { Sections } from "../backend/backend.ts"
+import type { Directory } from "./directory/directory.ts"
+import type { Sections } from "../membership/backend.ts"
 
 /** Polling interval: the death of a node that had marked a name wakes no waiter. */
 const LOOK_MS = 250

@@ -5,15 +5,15 @@
  * joining. An older node can still get in, since a strict store and nodes of 0.1.3 admit it: then it is drained.
  */
 import { Effect } from "effect"
-import type { Members, ReleaseChecks, ReleaseVerdict } from "../backend/backend.ts"
+import type { Members, ReleaseChecks, ReleaseVerdict } from "../membership/backend.ts"
 import { type SectionId, sectionId } from "../protocol/rules/ids.ts"
 import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
 import { olderRelease, SPOKEN } from "../protocol/rules/versions.ts"
 import type { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
 import type { Port } from "../util/port.ts"
-import type { Requests } from "../requests/requests.ts"
-import { Method } from "../requests/table.ts"
+import type { Requests } from "../messaging/requests/requests.ts"
+import { Method } from "../messaging/requests/table.ts"
 
 const ASK_MS = 2000
 const RETRY_MS = 100

@@ -1,6 +1,6 @@
 /** Publishes supervisor events, and logs those that an operator should look into. */
 import { type Cause, Metric } from "effect"
-import type { Dropped } from "../calls/droppedCasts.ts"
+import type { Dropped } from "../messaging/calls/droppedCasts.ts"
 import type { Move } from "../Handoff.ts"
 import type { SupervisorEvent } from "../Supervisor.ts"
 import type { ProcessRef } from "../SwormError.ts"

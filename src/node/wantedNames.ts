@@ -1,10 +1,10 @@
 /**
  * Names that no node runs, and for which a caller waits. Their home starts them before others that wait in line
- * (`supervision/takeoverLine.ts`). A caller notes its name each time that it looks for it, so a lost request does no harm.
+ * (`supervisor/takeoverLine.ts`). A caller notes its name each time that it looks for it, so a lost request does no harm.
  */
 import { Effect } from "effect"
-import type { Hosts } from "../placement/hosts.ts"
-import { Method } from "../requests/table.ts"
+import type { Hosts } from "./placement/hosts.ts"
+import { Method } from "../messaging/requests/table.ts"
 import type { CoreParts } from "./parts.ts"
 
 /** Delay of the request to other nodes. Most names run by then, and need none. */

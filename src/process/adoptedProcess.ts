@@ -5,7 +5,7 @@
  */
 import { Effect, Exit } from "effect"
 import * as Placement from "../Placement.ts"
-import type { Answering, Hosted, HostedType, PlainCodec } from "../hosted/hosted.ts"
+import type { Answering, Hosted, HostedType, PlainCodec } from "../model/hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
 import { warn } from "../util/log.ts"

@@ -4,7 +4,7 @@
  */
 import type { Effect } from "effect"
 import type { StartFailed } from "../SwormError.ts"
-import type { GivenState } from "../image/image.ts"
+import type { GivenState } from "./image/image.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { ProcessStatus } from "./status.ts"
 

@@ -1,6 +1,6 @@
 /** The work that Sworm repeats by itself after a failover, as a process hands it to its probation. */
 import { Effect, Exit, Ref } from "effect"
-import type { ErasedImplementation } from "../hosted/hosted.ts"
+import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import type { Receipt, SendBatch } from "../protocol/rules/sends.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
@@ -24,7 +24,7 @@ export interface Attempt {
   readonly isOver?: () => boolean
 }
 
-/** Watches the attempts of a process that was taken over: see `supervision/probations.ts`. */
+/** Watches the attempts of a process that was taken over: see `supervisor/probations.ts`. */
 export interface Probation {
   attempt(attempt: Attempt): void
   /** Whether attempts need no more watching. */

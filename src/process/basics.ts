@@ -1,4 +1,4 @@
-import type { Hosted, HostedType, ResolvedProcessOptions } from "../hosted/hosted.ts"
+import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
 import type { ProcessSnapshots } from "./processSnapshots.ts"
 import type { ProcessStatus } from "./status.ts"
 import type { Envelope } from "./envelope.ts"

@@ -3,7 +3,7 @@
  * is timed, and the others only decrement a counter. Once one is slow, all are timed until one is quick again.
  * The messages of timers are measured like calls.
  */
-import type { Message } from "../hosted/hosted.ts"
+import type { Message } from "../model/hosted/hosted.ts"
 import { BlockedTime, type SetTimeout } from "../util/blockedTime.ts"
 import { noParts, PARTS, type Parts, RecordedCalls } from "./recordedCalls.ts"
 

@@ -1,6 +1,6 @@
 /** Notices mistakes in the code of a process that would lose changes without a sign. */
 import { Effect, Exit, Ref } from "effect"
-import type { HostedType, Message } from "../hosted/hosted.ts"
+import type { HostedType, Message } from "../model/hosted/hosted.ts"
 import { reportMistake } from "../util/mistakes.ts"
 
 /** Warns of a field of the state that its schema lacks, and so drops. */

@@ -9,9 +9,9 @@
  * - The store refuses the image: all turns since the last commit are undone, and their calls fail with `OutcomeUnknown`.
  */
 import { Cause, Deferred, Effect, Exit, type Fiber } from "effect"
-import { type Carrier, installAttachments } from "../image/image.ts"
-import { equal, type PackedState } from "../image/packedState.ts"
-import { packSavepoint, type Savepoint } from "../image/savepoint.ts"
+import { type Carrier, installAttachments } from "./image/image.ts"
+import { equal, type PackedState } from "./image/packedState.ts"
+import { packSavepoint, type Savepoint } from "./image/savepoint.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { areSame } from "../protocol/wire/patches.ts"

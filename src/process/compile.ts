@@ -1,14 +1,14 @@
 /** Compiles the schemas of a process type to codecs, once for each node. */
 import { Context, Exit, Schema } from "effect"
 import { type Rpc, RpcSchema } from "effect/rpc"
-import type { ErasedImplementation, HostedType, Message, PlainCodec } from "../hosted/hosted.ts"
+import type { ErasedImplementation, HostedType, Message, PlainCodec } from "../model/hosted/hosted.ts"
 import type * as Process from "../Process.ts"
-import { compiled, plainCodec } from "../schemas/plainCodec.ts"
-import { orderedSchema } from "../schemas/plainSchema.ts"
+import { compiled, plainCodec } from "../model/schemas/plainCodec.ts"
+import { orderedSchema } from "../model/schemas/plainSchema.ts"
 import { withScheduler } from "../util/scheduler.ts"
 import { isKeyed, isRead, isUninterruptible, keyCallerOf, needsSamePayload } from "./annotations.ts"
 import { resolveOptions } from "./options.ts"
-import { versionedCodec } from "../schemas/versionedCodec.ts"
+import { versionedCodec } from "../model/schemas/versionedCodec.ts"
 
 const compileMessage = (type: string, rpc: Rpc.Any): Message => {
   const { _tag, errorSchema, middlewares, payloadSchema, successSchema } = rpc as Rpc.AnyWithProps

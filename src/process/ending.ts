@@ -9,7 +9,7 @@ import type { ProcessBasics } from "./basics.ts"
 import type { Envelope } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"
 import { type CommitOutcome, RETRY_MS, STORED, SUPERSEDED } from "./storage.ts"
-import { changeLedger, ledgerOf } from "../image/image.ts"
+import { changeLedger, ledgerOf } from "./image/image.ts"
 
 interface EndingProcess<P> extends ProcessBasics {
   readonly owner: Pick<OwnerOf<P>, "awaitEnd" | "droppedState" | "ended" | "sends" | "storage">

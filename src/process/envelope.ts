@@ -1,7 +1,7 @@
 /** A message on its way through a process: what senders give to a mailbox, and how they get the reply. */
 import { Exit, type Tracer } from "effect"
 import type { Headers } from "effect/http"
-import type { Message } from "../hosted/hosted.ts"
+import type { Message } from "../model/hosted/hosted.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { Timer } from "../protocol/rules/claims.ts"
 import type { Forwarded, Numbered } from "../protocol/wire/callFrames.ts"

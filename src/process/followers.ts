@@ -6,7 +6,7 @@
  */
 import { Effect, Exit, Ref, Stream } from "effect"
 import type { StateView, StopReason } from "../Process.ts"
-import { PublishedViews, type ReadState } from "../following/publishedViews.ts"
+import { PublishedViews, type ReadState } from "./views/publishedViews.ts"
 import { openStream } from "../util/openStream.ts"
 import type { ProcessBasics } from "./basics.ts"
 import { callError, type Envelope } from "./envelope.ts"

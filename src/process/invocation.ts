@@ -1,7 +1,7 @@
 /** Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order. */
 import { Context, Effect, Exit, Scope, type Stream } from "effect"
 import type { Self } from "../Process.ts"
-import type { Message } from "../hosted/hosted.ts"
+import type { Message } from "../model/hosted/hosted.ts"
 import { checkRead } from "./codeMistakes.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
 import { handleOnce, type Remembering } from "./keyedCalls.ts"

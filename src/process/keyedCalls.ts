@@ -9,8 +9,8 @@
  * - Answers belong to the state: they are in the same snapshots, move along with it, and are reset with it after a crash.
  */
 import { Cause, Duration, Effect, Exit, PrimaryKey } from "effect"
-import type { HostedType, Message } from "../hosted/hosted.ts"
-import { answersOf, openAnswers } from "../image/image.ts"
+import type { HostedType, Message } from "../model/hosted/hosted.ts"
+import { answersOf, openAnswers } from "./image/image.ts"
 import { CALL_ERROR, FAILURE, OTHER_PAYLOAD, SUCCESS } from "../protocol/wire/callFrames.ts"
 import {
   KeyedAnswers,

@@ -3,7 +3,7 @@ import { keyOf } from "../util/keyOf.ts"
 import { LargeMap } from "../protocol/table/largeMap.ts"
 import { HASH_SEED } from "../util/hashSeed.ts"
 import type { AdoptedProcess } from "./adoptedProcess.ts"
-import type { Hosted } from "../hosted/hosted.ts"
+import type { Hosted } from "../model/hosted/hosted.ts"
 import type { LocalProcess } from "./localProcess.ts"
 
 export class LocalProcesses {

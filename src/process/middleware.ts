@@ -11,7 +11,7 @@
 import { Cause, Context, Duration, Effect, Exit, Scope, Stream } from "effect"
 import { Headers } from "effect/http"
 import { Rpc, RpcMessage, type RpcMiddleware } from "effect/rpc"
-import type { HostedType, Message } from "../hosted/hosted.ts"
+import type { HostedType, Message } from "../model/hosted/hosted.ts"
 import type { StateView } from "../Process.ts"
 import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"

@@ -1,6 +1,6 @@
 /** Checks the options of processes, and merges those of a registration, its process type and the sworm. */
 import { Duration } from "effect"
-import type { ResolvedProcessOptions, SnapshotPlan } from "../hosted/hosted.ts"
+import type { ResolvedProcessOptions, SnapshotPlan } from "../model/hosted/hosted.ts"
 import type * as Process from "../Process.ts"
 import type { SpecOptions } from "../protocol/rules/claims.ts"
 import { REMEMBER_MS } from "../protocol/rules/keyedAnswers.ts"

@@ -3,7 +3,7 @@
  * ceases to serve takes them out of its mailbox.
  */
 import { Context, Effect, Exit, Schema } from "effect"
-import type { Message, PlainCodec } from "../hosted/hosted.ts"
+import type { Message, PlainCodec } from "../model/hosted/hosted.ts"
 import { type CallError, InvalidInput } from "../SwormError.ts"
 import type { Alarms } from "../util/alarms.ts"
 import { within } from "../util/timeLimit.ts"

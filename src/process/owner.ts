@@ -1,6 +1,6 @@
 /** The interface between a process and its node: what the process needs from the node, and what it reports. */
 import type { Effect } from "effect"
-import type { Hosted } from "../hosted/hosted.ts"
+import type { Hosted } from "../model/hosted/hosted.ts"
 import type { FencingToken } from "../Process.ts"
 import type { Timer } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"

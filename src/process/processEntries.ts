@@ -4,8 +4,8 @@
  */
 import { Effect, Exit } from "effect"
 import { CallError, StoreUnavailable } from "../SwormError.ts"
-import { collectionsOf, type EntryAccess } from "../hosted/collections.ts"
-import { lastWriteOf, setLastWrite } from "../image/image.ts"
+import { collectionsOf, type EntryAccess } from "../model/hosted/collections.ts"
+import { lastWriteOf, setLastWrite } from "./image/image.ts"
 import {
   entryPrefix,
   type Generations,
@@ -18,12 +18,12 @@ import {
   withWrite
 } from "../protocol/rules/collections.ts"
 import { isAmong } from "../protocol/rules/rows.ts"
-import type { ItemQuery, RangeEntry } from "../rows/transactions.ts"
+import type { ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { ItemAccess } from "./storage.ts"
 import type { ProcessSnapshots } from "./processSnapshots.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
-import type { HostedType } from "../hosted/hosted.ts"
+import type { HostedType } from "../model/hosted/hosted.ts"
 
 export interface CollectingProcess {
   readonly sworm: string

@@ -1,6 +1,6 @@
 /**
  * Snapshots of one process: its state is replicated to other nodes, so that it survives the loss of this one. This file
- * takes a snapshot; `commit/committer.ts` replicates and stores it, `snapshots/recall.ts` restores it.
+ * takes a snapshot; `storage/commit/committer.ts` replicates and stores it, `storage/snapshots/recall.ts` restores it.
  *
  * Normal case, `snapshot: "eachCall"`: each turn ends with a snapshot, for which its reply waits (`commits.ts`).
  *
@@ -17,17 +17,17 @@ import { Cause, Effect, Exit, Fiber, Semaphore } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
-import type { SnapshotPlan } from "../hosted/hosted.ts"
-import { decodeImage, unpackImage } from "../image/formats.ts"
-import { type Agenda, agendaOf, capture, type Image, install, setAgenda } from "../image/image.ts"
+import type { SnapshotPlan } from "../model/hosted/hosted.ts"
+import { decodeImage, unpackImage } from "./image/formats.ts"
+import { type Agenda, agendaOf, capture, type Image, install, setAgenda } from "./image/image.ts"
 import { Ancestry } from "./ancestry.ts"
 import { TurnCommits } from "./commits.ts"
 import { momentOf } from "./keyedCalls.ts"
 import type { BeforeAnswer } from "./envelope.ts"
-import { bytesOf, equal, type PackedState, unpackState } from "../image/packedState.ts"
+import { bytesOf, equal, type PackedState, unpackState } from "./image/packedState.ts"
 import { checkFields } from "./codeMistakes.ts"
 import { type Order, withOrder } from "../protocol/rules/rows.ts"
-import { RowCursor } from "../rows/rowCursor.ts"
+import { RowCursor } from "../model/rows/rowCursor.ts"
 import {
   type Captured,
   type CommitOutcome,
@@ -40,7 +40,7 @@ import {
   type Taken
 } from "./storage.ts"
 import { type ScheduledProcess, SnapshotCadence } from "./snapshotCadence.ts"
-import { packSavepoint, restore, type Savepoint, savepointOf } from "../image/savepoint.ts"
+import { packSavepoint, restore, type Savepoint, savepointOf } from "./image/savepoint.ts"
 import { areSame } from "../protocol/wire/patches.ts"
 import { isPending } from "../protocol/rules/collections.ts"
 

@@ -1,7 +1,7 @@
 /** Restart limit and backoff of one process, and the pauses of one with a durable name that has exceeded the limit. */
 import { Deferred, Effect, Schedule } from "effect"
 import { RestartWindow } from "../protocol/rules/restarts.ts"
-import type { ResolvedProcessOptions } from "../hosted/hosted.ts"
+import type { ResolvedProcessOptions } from "../model/hosted/hosted.ts"
 
 const MIN_PAUSE_MS = 1000
 const MAX_PAUSE_MS = 60_000

@@ -16,7 +16,7 @@ import {
   type GivenState,
   installAttachments,
   ledgerOf
-} from "../image/image.ts"
+} from "./image/image.ts"
 import { describe } from "../util/describe.ts"
 import type { Arrival, Late } from "./arrival.ts"
 import type { ProcessBasics } from "./basics.ts"

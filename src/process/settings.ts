@@ -6,8 +6,8 @@ import { hash32 } from "../protocol/rules/hash.ts"
 import { compareText } from "../protocol/rules/ids.ts"
 import { millisText, type Setting } from "../protocol/rules/settings.ts"
 import type { Shape } from "../protocol/rules/shapes.ts"
-import type { Hosted, HostedType, ResolvedProcessOptions } from "../hosted/hosted.ts"
-import { shapeOf } from "../schemas/shapes.ts"
+import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
+import { shapeOf } from "../model/schemas/shapes.ts"
 import { pickOf } from "../util/withoutQuorum.ts"
 
 /** Whether nodes compare their settings. Simulations turn this off, since all their nodes run the same program. */

@@ -1,9 +1,9 @@
 /** Decides when a process takes the snapshots for which no reply waits: periodic ones, those of `run`, and retries. */
 import { Effect } from "effect"
-import type { SnapshotPlan } from "../hosted/hosted.ts"
-import { agendaOf } from "../image/image.ts"
-import type { PackedState } from "../image/packedState.ts"
-import type { RowCursor } from "../rows/rowCursor.ts"
+import type { SnapshotPlan } from "../model/hosted/hosted.ts"
+import { agendaOf } from "./image/image.ts"
+import type { PackedState } from "./image/packedState.ts"
+import type { RowCursor } from "../model/rows/rowCursor.ts"
 import { warn } from "../util/log.ts"
 import { type CommitOutcome, FAILED, RETRY_MS, type StorageOwner, SUPERSEDED } from "./storage.ts"
 import type { CommittingProcess } from "./commits.ts"

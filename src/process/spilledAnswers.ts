@@ -9,7 +9,7 @@ import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
 import type { Envelope } from "./envelope.ts"
 import { idOfKeyed, momentOf, type SpilledAnswers } from "./keyedCalls.ts"
 import { type CollectingProcess, ProcessEntries } from "./processEntries.ts"
-import { decodeSpilled } from "../image/formats.ts"
+import { decodeSpilled } from "./image/formats.ts"
 
 /** Limit of the queued messages whose keys a read includes. */
 const READ_AHEAD = 128

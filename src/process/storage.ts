@@ -1,11 +1,11 @@
-/** The interface between the snapshots of a process and its node, which commits them (`src/commit`). */
+/** The interface between the snapshots of a process and its node, which commits them (`src/storage/commit`). */
 import type { Effect } from "effect"
-import type { LogParts } from "../hosted/ownCode.ts"
-import type { Agenda, Image } from "../image/image.ts"
-import type { PackedState } from "../image/packedState.ts"
+import type { LogParts } from "../model/hosted/ownCode.ts"
+import type { Agenda, Image } from "./image/image.ts"
+import type { PackedState } from "./image/packedState.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { SnapshotId } from "../protocol/rules/snapshots.ts"
-import type { FoundItems, ItemQuery } from "../rows/transactions.ts"
+import type { FoundItems, ItemQuery } from "../model/rows/transactions.ts"
 import { earliestMs } from "../protocol/rules/timers.ts"
 
 export type CommitOutcome =

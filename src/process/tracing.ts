@@ -4,7 +4,7 @@
  * fields of W3C Trace Context: trace id and span id in hex, and whether the trace is sampled.
  */
 import { Context, Effect, type Fiber, Tracer } from "effect"
-import type { Message } from "../hosted/hosted.ts"
+import type { Message } from "../model/hosted/hosted.ts"
 import type { SpanId } from "../protocol/wire/callFrames.ts"
 
 interface Of {

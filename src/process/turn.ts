@@ -17,7 +17,7 @@
  * Only messages to `"eachCall"` processes and messages with a key have a turn: the others pay nothing for it.
  */
 import { Cause, Context, Effect, Exit } from "effect"
-import { answersOf, capture, type Carrier, type Image, install } from "../image/image.ts"
+import { answersOf, capture, type Carrier, type Image, install } from "./image/image.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { CallError } from "../SwormError.ts"
 import type { PendingWrite } from "../protocol/rules/collections.ts"

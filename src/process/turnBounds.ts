@@ -1,6 +1,6 @@
 /** The beginning and the end of a turn (`turn.ts`): whether its handler runs, and whether it commits or is undone. */
 import { Cause, Exit } from "effect"
-import { ledgerOf } from "../image/image.ts"
+import { ledgerOf } from "./image/image.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"

@@ -1,5 +1,5 @@
 /** Finds options of a sworm and of its process types that have no effect, whatever the cluster is. */
-import type { HostedType } from "../hosted/hosted.ts"
+import type { HostedType } from "../model/hosted/hosted.ts"
 import type * as Process from "../Process.ts"
 
 /** Whether the option `snapshot` has anything to keep: a state, or answers to messages with a key. */

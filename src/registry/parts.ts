@@ -1,42 +1,48 @@
-/** Builds the directory of a node, on the members and the replica of its backend. */
-import { Clock, Effect } from "effect"
-import type { Backend } from "../backend/backend.ts"
-import { sectionOf } from "../backend/views.ts"
-import { nodeOf } from "../protocol/rules/ids.ts"
-import type { Replica } from "../protocol/rules/replica.ts"
-import type { RegistryChange } from "../Registry.ts"
-import { steadyMs, wallMs } from "../util/clocks.ts"
-import type { Port } from "../util/port.ts"
-import { Topic } from "../util/topic.ts"
-import { Directory, type DirectoryListener } from "./directory.ts"
-import { CoolAfterMs, CoolFrom } from "./restingNames.ts"
+/** Builds the parts that register, find, change and end names. */
+import type { DurableParts } from "../storage/names/parts.ts"
+import type { Core } from "../node/core.ts"
+import type { SnapshotParts } from "../storage/snapshots/parts.ts"
+import { Changes } from "./changes.ts"
+import { GarbageCollector } from "./garbageCollector.ts"
+import { Leases } from "./leases.ts"
+import { Lookups } from "./lookups.ts"
+import { Registering } from "./register.ts"
+import { Registrar } from "./registrar.ts"
+import { Starter } from "./start.ts"
+import { Unregistering } from "./unregister.ts"
+import { SharedRenewals } from "./sharedRenewals.ts"
+import { LivingNames } from "./livingNames.ts"
+import { Ends } from "./ends.ts"
 
-/** The backend is a port, since it writes into the directory from its first moment. */
-export const makeDirectory = Effect.fnUntraced(function* (
-  backend: Port<Pick<Backend, "members" | "sections">>,
-  listener: Port<DirectoryListener>
-): Effect.fn.Return<Directory> {
-  const clock = yield* Clock.Clock
-  const replica = (): Replica => backend.part.sections.replica
-  return new Directory({
-    isGone: (section) => backend.part.members.isGone(section),
-    hasLeft: (section) => {
-      const member = backend.part.members.member(nodeOf(section))
-      return member?.status === "left" && sectionOf(member) === section
-    },
-    cold: {
-      read: (sworm, name) => replica().readCold(sworm, name),
-      holder: (sworm, name) => replica().coldHolder(sworm, name),
-      thaw: (sworm, name) => replica().thaw(sworm, name),
-      names: (sworm, skipped) => replica().coldNames(sworm, skipped),
-      namesOnly: (sworm) => replica().coldNamesOnly(sworm),
-      size: () => replica().coldSize,
-      cool: (section, sworm, name) => replica().cool(section, sworm, name)
-    },
-    coolAfterMs: yield* CoolAfterMs,
-    coolFrom: yield* CoolFrom,
-    nowMs: steadyMs(clock),
-    wallMs: wallMs(clock),
-    listener
-  }, yield* Topic.make<RegistryChange>(4096))
-})
+export interface RegistrationParts {
+  readonly leases: Leases
+  readonly lookups: Lookups
+  readonly living: LivingNames
+  readonly changes: Changes
+  readonly registering: Registering
+  readonly ends: Ends
+  readonly unregistering: Unregistering
+  readonly garbageCollector: GarbageCollector
+}
+
+export const makeRegistration = (
+  core: Core,
+  { durable, lives, storedEnds, waking }: Pick<DurableParts, "durable" | "lives" | "storedEnds" | "waking">,
+  { recall, rows }: Pick<SnapshotParts, "recall" | "rows">
+): RegistrationParts => {
+  const leases = new Leases(core.parts.nowMs, new SharedRenewals(core, durable))
+  const lookups = new Lookups(core, waking)
+  const changes = new Changes(core, lookups, leases)
+  const registrar = new Registrar(core, changes, new Starter(core, recall, { durable, lives, waking }), waking)
+  const ends = new Ends(core, lives, waking)
+  return {
+    leases,
+    lookups,
+    living: new LivingNames(core, rows, waking),
+    changes,
+    registering: new Registering(core, registrar, storedEnds),
+    ends,
+    unregistering: new Unregistering(core, ends, lookups, changes, { lives, storedEnds, waking }),
+    garbageCollector: new GarbageCollector(core)
+  }
+}

@@ -3,7 +3,7 @@ import { Context, Effect, type Scope, Stream } from "effect"
 import { type MemberChange, Membership } from "../Membership.ts"
 import { Node } from "../Node.ts"
 import { info } from "../util/log.ts"
-import { type Inside, lookInside } from "../inspection/inside.ts"
+import { type Inside, lookInside } from "./inspection/inside.ts"
 import type { Services } from "./services.ts"
 
 /** Disabled for clusters inside one program. */

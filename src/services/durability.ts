@@ -1,5 +1,5 @@
 /** Finds setups of a sworm and its node that look durable, and are not. */
-import type { Hosted, HostedType } from "../hosted/hosted.ts"
+import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
 import type { NameStore } from "../NameStore.ts"
 import { hasImage } from "../process/unusedOptions.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"

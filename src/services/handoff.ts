@@ -5,7 +5,7 @@ import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../Sw
 import { AGAIN, again, ASK_TIMEOUT_MS, retrying } from "../node/attempts.ts"
 import type { Engine } from "./engine.ts"
 import { asking } from "../process/tracing.ts"
-import { type BodyOf, Method, type ReplyOf } from "../requests/table.ts"
+import { type BodyOf, Method, type ReplyOf } from "../messaging/requests/table.ts"
 import * as Known from "../util/knownOptions.ts"
 import { reportOptions } from "../util/mistakes.ts"
 

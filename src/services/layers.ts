@@ -5,15 +5,15 @@
  * @module
  */
 import { Context, Effect, Layer, type Scope } from "effect"
-import type { Backend, EngineEvents } from "../backend/backend.ts"
-import { warnOfGossipOptions } from "../backend/foreignOptions.ts"
-import { type EngineOptions, engineRules, type ResolvedOptions } from "../backend/options.ts"
+import type { Backend, EngineEvents } from "../membership/backend.ts"
+import { warnOfGossipOptions } from "../membership/foreignOptions.ts"
+import { type EngineOptions, engineRules, type ResolvedOptions } from "../membership/options.ts"
 import { Node } from "../Node.ts"
-import { ownChannels } from "../strict/channels.ts"
-import { resolveStoreOptions, type StoreOptions, storeRules } from "../strict/options.ts"
-import type { SharedStore } from "../strict/sharedStore.ts"
-import { makeStoreBackend, type StoreHints } from "../strict/storeBackend.ts"
-import { Layout } from "../strict/layout.ts"
+import { ownChannels } from "../membership/strict/channels.ts"
+import { resolveStoreOptions, type StoreOptions, storeRules } from "../membership/strict/options.ts"
+import type { SharedStore } from "../membership/strict/sharedStore.ts"
+import { makeStoreBackend, type StoreHints } from "../membership/strict/storeBackend.ts"
+import { Layout } from "../membership/strict/layout.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
@@ -23,7 +23,7 @@ import { announced } from "./announcing.ts"
 import { makeEngine } from "./engine.ts"
 import { makeServices, type Services } from "./services.ts"
 import { forVisitors } from "./visiting.ts"
-import { GOSSIP, OwnBackend } from "../snapshots/oneBackend.ts"
+import { GOSSIP, OwnBackend } from "../storage/snapshots/oneBackend.ts"
 
 /**
  * Creates an engine and its services. Closing the scope leaves the cluster. Dies with `InvalidInput` if an option would

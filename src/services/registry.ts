@@ -6,13 +6,13 @@ import type { Entry, Lookup, MonitorEvent, Query, Registry, RegistryTables } fro
 import { immediate } from "../util/effectInternals.ts"
 import { InvalidInput, NotRegistered, Unavailable } from "../SwormError.ts"
 import { checkAll, checkMetadata, checkName } from "../node/attempts.ts"
-import { adopt } from "../registration/adopting.ts"
+import { adopt } from "../registry/adopting.ts"
 import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
-import { entryOf } from "../registry/nameEntries.ts"
-import { countPresent, presentMembers, presentNames, presentRefs } from "../registry/presentNames.ts"
-import { askAsleep } from "../inspection/sleepingNames.ts"
-import { gated, gatedAll } from "../registration/changes.ts"
+import { entryOf } from "../node/directory/nameEntries.ts"
+import { countPresent, presentMembers, presentNames, presentRefs } from "../node/directory/presentNames.ts"
+import { askAsleep } from "./inspection/sleepingNames.ts"
+import { gated, gatedAll } from "../registry/changes.ts"
 
 export const registryOf = (engine: Engine): Registry => {
   const { changes, core, unregistering, lookups } = engine

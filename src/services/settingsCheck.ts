@@ -17,15 +17,15 @@ import {
   settledLine
 } from "../protocol/rules/settings.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
-import type { Hosted } from "../hosted/hosted.ts"
+import type { Hosted } from "../model/hosted/hosted.ts"
 import { info, logWarning, warn } from "../util/log.ts"
 import { setRecent } from "../util/setRecent.ts"
 import { settingsOf } from "../process/settings.ts"
 import type { Core } from "../node/core.ts"
-import { Quorum } from "../placement/quorum.ts"
-import type { NoAnswer } from "../requests/requests.ts"
-import { Method, type ReplyOf } from "../requests/table.ts"
-import { sectionOf } from "../backend/views.ts"
+import { Quorum } from "../node/placement/quorum.ts"
+import type { NoAnswer } from "../messaging/requests/requests.ts"
+import { Method, type ReplyOf } from "../messaging/requests/table.ts"
+import { sectionOf } from "../membership/views.ts"
 
 /**
  * Delay after a change: a node that has just joined hosts its sworms within this time, and several changes share one

@@ -3,7 +3,7 @@
  * `durable: true` is refused. A lack of the cluster counts only when it lasts, since nodes start, and are replaced, one after another.
  */
 import { Context, Effect } from "effect"
-import type { Hosted, HostedType } from "../hosted/hosted.ts"
+import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import { SnapshotStore } from "../SnapshotStore.ts"
 import { InvalidInput } from "../SwormError.ts"

@@ -1,7 +1,7 @@
 // The conformance suite on gossip, with names in cold storage as on a node that has millions.
 import { Effect } from "effect"
 import type { Conformance } from "@sworm/sworm/testing"
-import { CoolFrom } from "../../src/registry/restingNames.ts"
+import { CoolFrom } from "../../src/node/directory/restingNames.ts"
 import { conformanceInVirtualTime, memoryHarness } from "./suite.ts"
 
 const withColdNames = (harness: Conformance.Harness): Conformance.Harness => ({

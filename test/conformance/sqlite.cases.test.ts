@@ -7,7 +7,7 @@ import { Node } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { type Conformance, VirtualNetwork } from "@sworm/sworm/testing"
 import { conformanceInRealTime } from "./suite.ts"
-import { openStore } from "../engine/strict/sqlite.ts"
+import { openStore } from "../engine/membership/strict/sqlite.ts"
 
 const harness = Effect.gen(function* () {
   const folder = yield* Effect.acquireRelease(

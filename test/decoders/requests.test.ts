@@ -1,6 +1,6 @@
 // The table of requests reads and writes the wire format, which never changes.
 import { assert, describe, it } from "@effect/vitest"
-import { Method, type RequestKind } from "../../src/requests/table.ts"
+import { Method, type RequestKind } from "../../src/messaging/requests/table.ts"
 import { onTheWire } from "./requests.ts"
 
 describe("a request keeps its number, and encodes what it has decoded", () => {

@@ -9,7 +9,7 @@ import { decodeSwim, decodeSync, encodeSwim, encodeSync } from "../../adapters/g
 import { decodeFile, encodeFile } from "../../adapters/snapshots/format.ts"
 import { makeHello, parseProven, readHello } from "../../adapters/websocket/handshake.ts"
 import { signing } from "../../adapters/websocket/signing.ts"
-import { decodeHandled } from "../../src/image/handled.ts"
+import { decodeHandled } from "../../src/process/image/handled.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { checkPatch, decodePatch, encodePatch } from "../../src/protocol/wire/patches.ts"
 import { decodeRelay, encodeRelay } from "../../src/protocol/wire/relayFrames.ts"
@@ -17,11 +17,11 @@ import * as Sends from "../../src/protocol/wire/sends.ts"
 import { decodeSettings, encodeSettings } from "../../src/protocol/rules/settings.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
 import { asArray, decodeChange, encodeChange } from "../../src/protocol/wire/wire.ts"
-import { decodeEntry, decodeMember, decodeName, decodeState } from "../../src/strict/layout.ts"
+import { decodeEntry, decodeMember, decodeName, decodeState } from "../../src/membership/strict/layout.ts"
 import { delivery, ledger, receipts } from "../protocol/sendSamples.ts"
 import { claim, entry, tombstone } from "../protocol/support.ts"
 import { onTheWire } from "./requests.ts"
-import { Method } from "../../src/requests/table.ts"
+import { Method } from "../../src/messaging/requests/table.ts"
 
 export interface Decoder {
   /** The decoder's input: the value of a frame, a text, or bytes. */

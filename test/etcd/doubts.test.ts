@@ -10,8 +10,8 @@ import { NameTaken } from "../../src/SwormError.ts"
 import { Port } from "../../src/util/port.ts"
 import { Topic } from "../../src/util/topic.ts"
 import type { Core } from "../../src/node/core.ts"
-import { Directory } from "../../src/registry/directory.ts"
-import { LostAnswers } from "../../src/registration/lostAnswers.ts"
+import { Directory } from "../../src/node/directory/directory.ts"
+import { LostAnswers } from "../../src/registry/lostAnswers.ts"
 
 const [asking, holding] = [sectionId("a", 1), sectionId("b", 1)]
 const [mine, other] = [registrationId(1, asking), registrationId(2, asking)]

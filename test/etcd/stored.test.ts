@@ -4,7 +4,7 @@ import { Context, Effect, Layer, Schema, Scope, Stream } from "effect"
 import { Membership, Memory, Process, Registry, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { Buffer } from "node:buffer"
-import { CoolAfterMs, CoolFrom } from "../../src/registry/restingNames.ts"
+import { CoolAfterMs, CoolFrom } from "../../src/node/directory/restingNames.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 

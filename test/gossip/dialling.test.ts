@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { makeDial } from "../../adapters/gossip/dialling.ts"
 import { unusedFamily } from "../../adapters/gossip/addressFamilies.ts"
 import { TransportError } from "../../src/SwormError.ts"
-import { Dialler } from "../../src/transport/dialler.ts"
+import { Dialler } from "../../src/messaging/transport/dialler.ts"
 import type { Transport } from "../../src/Transport.ts"
 import { logged } from "../discovery/logged.ts"
 

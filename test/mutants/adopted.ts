@@ -1,9 +1,9 @@
 /** Faults in how adopted names begin, end and come back. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const adopting = "src/registration/adopting.ts"
-const returning = "src/supervision/returning.ts"
-const scopes = "test/engine/registration/adoptedScopes.test.ts"
+const adopting = "src/registry/adopting.ts"
+const returning = "src/supervisor/returning.ts"
+const scopes = "test/engine/registry/adoptedScopes.test.ts"
 
 export const adoptedMutants: ReadonlyArray<Mutant> = [
   {
@@ -24,7 +24,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-late-claim",
     what: "a late request claims a name that nothing waits for",
     rule: "R1",
-    edits: edit("src/registration/start.ts", "?.accept(reg) === true", "?.accept(reg) !== false"),
+    edits: edit("src/registry/start.ts", "?.accept(reg) === true", "?.accept(reg) !== false"),
     test: [scopes, "has timed out at any moment"]
   },
   {
@@ -39,7 +39,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "a closed scope is the reason for NameTaken",
     rule: "R1, R2",
     edits: edit(
-      "src/registration/lostAnswers.ts",
+      "src/registry/lostAnswers.ts",
       "held === undefined || held > epoch",
       "held !== undefined && held > epoch"
     ),
@@ -67,7 +67,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-erases-row",
     what: "an adopted name that dies with its node erases the state of its name",
     rule: "R4",
-    edits: edit("src/snapshots/rowEnds.ts", ` && claim.mode !== "adopted"`, ""),
+    edits: edit("src/storage/snapshots/rowEnds.ts", ` && claim.mode !== "adopted"`, ""),
     test: [scopes, "leaves the stored record and state"]
   },
   {
@@ -75,7 +75,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "a lost name ends for good with its next holder",
     rule: "R3, R4",
     edits: edit(
-      "src/supervision/reconciler.ts",
+      "src/supervisor/reconciler.ts",
       `isLost = mine!.mode === "adopted"`,
       `isLost = mine!.mode === "adopted" && reason === "OwnerGone"`
     ),

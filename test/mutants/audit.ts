@@ -1,8 +1,8 @@
 /** Faults in the audit of idle copies. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const audit = "src/durableNames/audit.ts"
-const lostSide = "test/engine/sends/lostSide.test.ts"
+const audit = "src/storage/names/audit.ts"
+const lostSide = "test/engine/storage/sends/lostSide.test.ts"
 
 export const auditMutants: ReadonlyArray<Mutant> = [
   {

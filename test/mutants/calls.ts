@@ -18,7 +18,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit("src/process/replies.ts", "return exitForCaller(exit)", "return exit"),
     test: [
-      "test/engine/registration/endedNames.test.ts",
+      "test/engine/registry/endedNames.test.ts",
       "differs from one whose handler failed with the error of another process of that name"
     ]
   },
@@ -45,7 +45,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a call in flight to a lost node is repeated at the next one",
     rule: "H21",
     edits: edit(
-      "src/calls/caller.ts",
+      "src/messaging/calls/caller.ts",
       `if (at !== "moving" && sentTo !== undefined && at?.continuity !== sentTo.continuity) {`,
       `if (at !== "moving" && sentTo !== undefined && at === undefined) {`
     ),
@@ -59,22 +59,22 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "move-is-no-attempt",
     what: "a call that has moved with its process is repeated as if it had never been sent",
     rule: "H21",
-    edits: edit("src/calls/caller.ts", "{ name, sentTo })", "{ name, sentTo: undefined })"),
-    test: ["test/engine/calls/deadlyCalls.test.ts", "kills two nodes at most"]
+    edits: edit("src/messaging/calls/caller.ts", "{ name, sentTo })", "{ name, sentTo: undefined })"),
+    test: ["test/engine/messaging/deadlyCalls.test.ts", "kills two nodes at most"]
   },
   {
     id: "move-target-uncounted",
     what: "a node that is lost with a call doesn't count if a move has brought the call there",
     rule: "H21",
-    edits: edit("src/calls/caller.ts", "this.#pending.noteMovesTo(node, this.#parts.directory)", ""),
-    test: ["test/engine/calls/deadlyCalls.test.ts", "kills two nodes at most"]
+    edits: edit("src/messaging/calls/caller.ts", "this.#pending.noteMovesTo(node, this.#parts.directory)", ""),
+    test: ["test/engine/messaging/deadlyCalls.test.ts", "kills two nodes at most"]
   },
   {
     id: "not-here-is-sure",
     what: "a refusal because the process is elsewhere counts for all copies of a call, also for an accepted one",
     rule: "H21",
     edits: edit(
-      "src/calls/caller.ts",
+      "src/messaging/calls/caller.ts",
       `return reply._tag === "Lost" || this.#pending.isUncertain(seq)`,
       `return reply._tag === "Lost" || (seq < 0 && this.#pending.isUncertain(seq))`
     ),
@@ -88,11 +88,11 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a call that was sent twice counts as refused when one copy was",
     rule: "H21",
     edits: edit(
-      "src/calls/pendingCalls.ts",
+      "src/messaging/calls/pendingCalls.ts",
       "++call.misses >= call.sent",
       "++call.misses >= 1"
     ),
-    test: ["test/engine/calls/pendingCalls.test.ts", "fail as not executed if each copy was refused"]
+    test: ["test/engine/messaging/pendingCalls.test.ts", "fail as not executed if each copy was refused"]
   },
   {
     id: "refusal-forgotten",
@@ -105,9 +105,9 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "copies-count-as-work",
     what: "copies of a waiting call count as additional work, and the call is refused with them",
     rule: "H21",
-    edits: edit("src/calls/receiver.ts", "    if (this.inbox.addCopy(caller, frame)) return\n", ""),
+    edits: edit("src/messaging/calls/receiver.ts", "    if (this.inbox.addCopy(caller, frame)) return\n", ""),
     test: [
-      "test/engine/calls/refusals.test.ts",
+      "test/engine/messaging/refusals.test.ts",
       "[H21] calls that were refused after the node stood still aren't executed, though their callers had sent them again"
     ]
   },
@@ -115,15 +115,15 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "calls-numbered-anew",
     what: "a node that restarts numbers its calls from 1 again",
     rule: "H21",
-    edits: edit("src/calls/caller.ts", "numbersFrom(parts.startedMs)", "numbersFrom(0)"),
-    test: ["test/engine/calls/earlierRun.test.ts", "its earlier run"]
+    edits: edit("src/messaging/calls/caller.ts", "numbersFrom(parts.startedMs)", "numbersFrom(0)"),
+    test: ["test/engine/messaging/earlierRun.test.ts", "its earlier run"]
   },
   {
     id: "requests-numbered-anew",
     what: "a node that restarts numbers its requests from 1 again",
     rule: "H21",
-    edits: edit("src/requests/exchange.ts", "numbersFrom(startedMs)", "numbersFrom(0)"),
-    test: ["test/engine/calls/questions.test.ts", "earlier run"]
+    edits: edit("src/messaging/requests/exchange.ts", "numbersFrom(startedMs)", "numbersFrom(0)"),
+    test: ["test/engine/messaging/questions.test.ts", "earlier run"]
   },
   {
     id: "mailbox-overtaken",

@@ -4,10 +4,10 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const casts = "src/protocol/rules/casts.ts"
-const caster = "src/calls/caster.ts"
-const receiver = "src/calls/castReceiver.ts"
+const caster = "src/messaging/calls/caster.ts"
+const receiver = "src/messaging/calls/castReceiver.ts"
 const mover = "src/handoff/source.ts"
-const tests = "test/engine/calls/casts.test.ts"
+const tests = "test/engine/messaging/casts.test.ts"
 
 export const castMutants: ReadonlyArray<Mutant> = [
   {
@@ -71,7 +71,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     what: "a move doesn't transfer which casts of each sender were handled",
     rule: "H22",
     edits: edit(
-      "src/image/handled.ts",
+      "src/process/image/handled.ts",
       "movedCasts(dispatch.casts.progress(process))",
       "movedCasts([])"
     ),

@@ -3,8 +3,8 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const claims = "src/protocol/rules/claims.ts"
 const decide = "src/protocol/rules/decide.ts"
-const reconciler = "src/supervision/reconciler.ts"
-const fence = "src/placement/quorum.ts"
+const reconciler = "src/supervisor/reconciler.ts"
+const fence = "src/node/placement/quorum.ts"
 
 export const claimMutants: ReadonlyArray<Mutant> = [
   {
@@ -128,14 +128,14 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R4",
     edits: [
       ...edit(
-        "src/supervision/takeover.ts",
+        "src/supervisor/takeover.ts",
         "const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name))",
         "const epoch = decision.from.epoch"
       ),
-      ...edit("src/supervision/takeover.ts", "Math.max(epoch, latest.epoch, process.epoch, ", "Math.max(epoch, ")
+      ...edit("src/supervisor/takeover.ts", "Math.max(epoch, latest.epoch, process.epoch, ", "Math.max(epoch, ")
     ],
     test: [
-      "test/engine/registration/onceOnly.test.ts",
+      "test/engine/registry/onceOnly.test.ts",
       "[R4] a process that is started again has its own epoch from the beginning, and `init` gets it"
     ]
   },
@@ -149,7 +149,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "home !== undefined"
     ),
     test: [
-      "test/engine/registration/onceOnly.test.ts",
+      "test/engine/registry/onceOnly.test.ts",
       "[R4] one of the other nodes starts the processes of a lost node, not all of them"
     ]
   },
@@ -188,7 +188,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "(member.boot > boot || (",
       "((member.boot >= boot && isGone(member.status)) || ("
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H8]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H8]"]
   },
   {
     id: "released-erased-at-once",
@@ -230,18 +230,18 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "Math.max(this.#parts.directory.view(sworm, name).highestEpoch, this.#parts.sections.floor) + 1",
       "this.#parts.directory.view(sworm, name).highestEpoch + 1"
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H5]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H5]"]
   },
   {
     id: "below-the-ended-shown",
     what: "a claim is visible before it has raised its epoch above ended ones, so that epochs go back",
     rule: "usable, H17",
     edits: edit(
-      "src/registry/nameEntries.ts",
+      "src/node/directory/nameEntries.ts",
       `top.claim.mode !== "released" && top.claim.epoch > endedEpoch`,
       `top.claim.mode !== "released" && endedEpoch >= 0`
     ),
-    test: ["test/engine/registration/whenTombsGo.test.ts", "[H17]"]
+    test: ["test/engine/registry/whenTombsGo.test.ts", "[H17]"]
   },
   {
     id: "quorum-ignored",
@@ -249,7 +249,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "H20",
     edits: edit(fence, "if (!Quorum.usesQuorum(hosted)) return true", "if (hosted !== undefined) return true"),
     seeds: [15],
-    test: ["test/engine/placement/majority.test.ts", "[D3]"]
+    test: ["test/engine/node/placement/majority.test.ts", "[D3]"]
   },
   {
     id: "minority-runs-on",
@@ -258,7 +258,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     edits: edit(fence, "if (atMs >= since) side.add(id)", "if (atMs >= 0 * since) side.add(id)"),
     seeds: [108],
     test: [
-      "test/engine/placement/neverTwice.test.ts",
+      "test/engine/node/placement/neverTwice.test.ts",
       "[H20] a node that was suspended for longer than a side takes to stop does nothing before it has contact"
     ]
   },
@@ -268,7 +268,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "H20",
     edits: edit(fence, "    if (this.#withheld.has(hosted.id)) return false\n", ""),
     test: [
-      "test/engine/placement/minority.test.ts",
+      "test/engine/node/placement/minority.test.ts",
       "has no quorum again until each of its processes has begun to close"
     ]
   },
@@ -279,7 +279,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     edits: edit(fence, "this.#awaitStops().length === 0", "this.#awaitStops().length >= 0"),
     seeds: [28],
     test: [
-      "test/engine/placement/neverTwice.test.ts",
+      "test/engine/node/placement/neverTwice.test.ts",
       "[H20] a node that was suspended for less time continues, though it was declared dead: the others have not started"
     ]
   },
@@ -294,7 +294,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "prepared-not-fenced",
     what: "a prepared copy serves when its source is declared dead, before that has certainly stopped",
     rule: "R4, H20",
-    edits: edit("src/supervision/reconciler.ts", "isGone: mayRun ?", "isGone: mayRun === undefined ?"),
+    edits: edit("src/supervisor/reconciler.ts", "isGone: mayRun ?", "isGone: mayRun === undefined ?"),
     test: ["test/engine/handoff/leftClaims.test.ts", "[H20]"]
   },
   {
@@ -302,12 +302,12 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a node that was declared dead takes names over before it has exchanged data with a synced one",
     rule: "R14",
     edits: edit(
-      "src/supervision/reconciler.ts",
+      "src/supervisor/reconciler.ts",
       "this.#mayTakeOver = false",
       "this.#mayTakeOver = true"
     ),
     test: [
-      "test/engine/registration/acknowledgedIsKept.test.ts",
+      "test/engine/registry/acknowledgedIsKept.test.ts",
       "[H13] takes over nothing from another dead node before it knows who has done so"
     ]
   },
@@ -315,53 +315,53 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "asleep-before-burial",
     what: "a durable name leaves memory while a member has an older claim of it in a dead section",
     rule: "R9",
-    edits: edit("src/durableNames/leavingMemory.ts", "sinceMs <= latestMs && ", ""),
-    test: ["test/engine/durableNames/replacedNodes.test.ts", "stays in memory until every member has dropped"]
+    edits: edit("src/storage/names/leavingMemory.ts", "sinceMs <= latestMs && ", ""),
+    test: ["test/engine/storage/names/replacedNodes.test.ts", "stays in memory until every member has dropped"]
   },
   {
     id: "superseded-claim-kept",
     what: "a dead node's claim of a durable name stays after the claim that superseded it has left memory",
     rule: "R9",
     edits: edit(
-      "src/registration/garbageCollector.ts",
+      "src/registry/garbageCollector.ts",
       "convergence?.isSuperseded(section) === true",
       "convergence === undefined"
     ),
-    test: ["test/engine/durableNames/replacedNodes.test.ts", "answers on all nodes if its holder does not wait"]
+    test: ["test/engine/storage/names/replacedNodes.test.ts", "answers on all nodes if its holder does not wait"]
   },
   {
     id: "long-wait-silent",
     what: "released names that wait for a minute are left out of the log",
     rule: "R4",
-    edits: edit("src/supervision/reconciler.ts", "      this.longWaits.note(slot)\n", ""),
-    test: ["test/engine/supervision/longWaits.test.ts", "for a quorum are counted in one line"]
+    edits: edit("src/supervisor/reconciler.ts", "      this.longWaits.note(slot)\n", ""),
+    test: ["test/engine/supervisor/longWaits.test.ts", "for a quorum are counted in one line"]
   },
   {
     id: "sole-copy-locked-out",
     what: "the only copy stays below the token of a fenced value",
     rule: "H5",
-    edits: edit("src/supervision/soleCopies.ts", "Math.max(stored.epoch + 1, ", "Math.max(0, "),
+    edits: edit("src/supervisor/soleCopies.ts", "Math.max(stored.epoch + 1, ", "Math.max(0, "),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "writes after a failover and a restart of all nodes"]
   },
   {
     id: "overtakes-in-split",
     what: "a refused copy raises its epoch although a dead member may run another",
     rule: "H5",
-    edits: edit("src/supervision/soleCopies.ts", " && isOnlySide(core, process.hosted)", ""),
+    edits: edit("src/supervisor/soleCopies.ts", " && isOnlySide(core, process.hosted)", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on one side of a split"]
   },
   {
     id: "overtakes-unasked",
     what: "a refused copy raises its epoch although a member has not confirmed it",
     rule: "H5",
-    edits: edit("src/supervision/soleCopies.ts", "answers.includes(false) || ", ""),
+    edits: edit("src/supervisor/soleCopies.ts", "answers.includes(false) || ", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "that has not noticed a split"]
   },
   {
     id: "overtakes-later-cluster",
     what: "a refused copy raises its epoch above that of a later cluster",
     rule: "H5",
-    edits: edit("src/supervision/soleCopies.ts", " && isOursOrEarlier(core, stored)", ""),
+    edits: edit("src/supervisor/soleCopies.ts", " && isOursOrEarlier(core, stored)", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "of the earlier of two clusters"]
   },
   {

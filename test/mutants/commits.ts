@@ -1,7 +1,7 @@
 /** A fault for each of the seven rules of commits. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const rules = "test/engine/commit/rules.test.ts"
+const rules = "test/engine/storage/commit/rules.test.ts"
 
 export const commitMutants: ReadonlyArray<Mutant> = [
   {
@@ -9,7 +9,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     what: "a higher epoch replaces a row that its writer has not read",
     rule: "commits: 1",
     edits: edit(
-      "src/snapshots/rowStore.ts",
+      "src/storage/snapshots/rowStore.ts",
       "epoch: head.version,",
       "epoch: change.snapshot.epoch * 1000 + head.version,"
     ),
@@ -19,7 +19,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     id: "order-not-committed",
     what: "metadata, groups and aliases pass by the row",
     rule: "commits: 2",
-    edits: edit("src/registration/changes.ts", "isOrder(change) && ", "false && "),
+    edits: edit("src/registry/changes.ts", "isOrder(change) && ", "false && "),
     test: [rules, "Every change is a commit"]
   },
   {
@@ -37,14 +37,14 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     id: "own-commit-unknown",
     what: "a copy takes its commit for another's if the answer was lost",
     rule: "commits: 4",
-    edits: edit("src/rows/rowCursor.ts", "this.#writer === undefined ? origin", "true ? origin"),
+    edits: edit("src/model/rows/rowCursor.ts", "this.#writer === undefined ? origin", "true ? origin"),
     test: [rules, "whose answer is lost"]
   },
   {
     id: "merging-type-cached",
     what: "a type with `resolveConflict` takes the row instead of merging it",
     rule: "commits: 5",
-    edits: edit("src/snapshots/storeSharing.ts", " && implementation?.resolveConflict === undefined", ""),
+    edits: edit("src/storage/snapshots/storeSharing.ts", " && implementation?.resolveConflict === undefined", ""),
     test: [rules, "A cached copy takes the row"]
   },
   {
@@ -52,7 +52,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     what: "a missing row counts as the end of its name",
     rule: "commits: 6",
     edits: edit(
-      "src/commit/rowWriter.ts",
+      "src/storage/commit/rowWriter.ts",
       "const isNews =",
       "if (row === undefined) outdated.endedElsewhere(process)\nconst isNews ="
     ),

@@ -1,8 +1,8 @@
 /** Faults in how a node on etcd acquires names, writes about them and releases them. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const names = "src/strict/authority.ts"
-const restated = "test/engine/strict/whatANodeSaysAgain.test.ts"
+const names = "src/membership/strict/authority.ts"
+const restated = "test/engine/membership/strict/whatANodeSaysAgain.test.ts"
 const renewedLate = "test/etcd/leaseRenewedLate.test.ts"
 
 export const etcdMutants: ReadonlyArray<Mutant> = [
@@ -11,7 +11,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     what: "a change that a later one has overtaken counts as stored, whether the later one is or not",
     rule: "etcd",
     edits: edit(
-      "src/strict/sections.ts",
+      "src/membership/strict/sections.ts",
       "    else pending.push(version)\n",
       "    else for (const one of pending.splice(0, Infinity, version)) this.#unsettled.delete(one)\n"
     ),
@@ -40,7 +40,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     what: "a refused claim is dropped, though only it says how to start the process",
     rule: "etcd",
     edits: edit(
-      "src/strict/sections.ts",
+      "src/membership/strict/sections.ts",
       `mode === "live" || mode === "adopted" ? this.#keptClaim(key, before?.claim) : undefined`,
       "mode === undefined ? before?.claim : undefined"
     ),
@@ -69,29 +69,35 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     what: "names that other nodes have taken are read one by one",
     rule: "etcd",
     edits: edit(
-      "src/strict/commits.ts",
+      "src/membership/strict/commits.ts",
       "Effect.andThen(this.#refresh(batch), second)",
       "Effect.forEach(batch, (one) => this.#writeAlone(one), { discard: true })"
     ),
-    test: ["test/engine/strict/commits.test.ts", "need few transactions if many were too late, and delay no others"]
+    test: [
+      "test/engine/membership/strict/commits.test.ts",
+      "need few transactions if many were too late, and delay no others"
+    ]
   },
   {
     id: "etcd-not-looked-at",
     what: "a change is refused because of a node's own data when the store can't be read",
     rule: "etcd",
     edits: edit(
-      "src/strict/commits.ts",
+      "src/membership/strict/commits.ts",
       "this.#parts.onTrouble(read.failure)\n",
       "this.#parts.onTrouble(read.failure)\n        return yield* backOff(times)\n"
     ),
-    test: ["test/engine/strict/commits.test.ts", "aren't refused because of the mirror alone while etcd is unavailable"]
+    test: [
+      "test/engine/membership/strict/commits.test.ts",
+      "aren't refused because of the mirror alone while etcd is unavailable"
+    ]
   },
   {
     id: "etcd-writer-parked",
     what: "a node whose lease is renewed just after it has run out by its clock never writes again",
     rule: "etcd",
     edits: edit(
-      "src/strict/commits.ts",
+      "src/membership/strict/commits.ts",
       "if (own === undefined) continue",
       "if (own === undefined) return yield* Effect.never"
     ),
@@ -101,7 +107,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     id: "etcd-never-admitted",
     what: "a process that has resumed just before such a renewal never serves",
     rule: "etcd",
-    edits: edit("src/strict/session.ts", "authority.renewed()", "void authority"),
+    edits: edit("src/membership/strict/session.ts", "authority.renewed()", "void authority"),
     test: [renewedLate, "lets a process serve that has resumed meanwhile"]
   }
 ]

@@ -1,8 +1,8 @@
 /** Faults in links, leases and streams. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const leases = "src/registration/leases.ts"
-const streams = "src/calls/streams.ts"
+const leases = "src/registry/leases.ts"
+const streams = "src/messaging/calls/streams.ts"
 
 export const extraMutants: ReadonlyArray<Mutant> = [
   {
@@ -10,12 +10,12 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     what: "a process doesn't restart when a linked one has crashed",
     rule: "links",
     edits: edit(
-      "src/supervision/links.ts",
+      "src/supervisor/links.ts",
       "linkedFailures.isDue(process, link) && process.restarts.follow()",
       "process.restarts.isFollowing && process.restarts.follow()"
     ),
     seeds: [1],
-    test: ["test/engine/supervision/links.test.ts", "declared again"]
+    test: ["test/engine/supervisor/links.test.ts", "declared again"]
   },
   {
     id: "followers-followed",
@@ -28,7 +28,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     ),
     seeds: [3],
     test: [
-      "test/engine/supervision/links.test.ts",
+      "test/engine/supervisor/links.test.ts",
       "[H6] keep their state if their node was wrongly declared dead, though others have restarted"
     ]
   },
@@ -58,7 +58,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
       "return { ...link, failed: link.answered, answered }"
     ),
     seeds: [8],
-    test: ["test/engine/supervision/links.test.ts", "declared again"]
+    test: ["test/engine/supervisor/links.test.ts", "declared again"]
   },
   {
     id: "renewals-not-minded",
@@ -71,7 +71,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     ),
     seeds: [2],
     test: [
-      "test/engine/registration/leases.test.ts",
+      "test/engine/registry/leases.test.ts",
       "[R3] continues on one side of a split if it has lapsed on the other"
     ]
   },
@@ -82,7 +82,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     edits: edit(leases, "if (lease.endsAtMs <= now) yield lease", "if (lease.endsAtMs <= now - 1e9) yield lease"),
     seeds: [9],
     test: [
-      "test/engine/registration/leases.test.ts",
+      "test/engine/registry/leases.test.ts",
       "[R7] starts again when two copies have merged, since either may have been renewed"
     ]
   },
@@ -91,12 +91,12 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     what: "a lease that has lapsed on one side of a split ends on the other, where it was renewed",
     rule: "R3, leases",
     edits: edit(
-      "src/registration/ends.ts",
+      "src/registry/ends.ts",
       `const isLapse = reason === "LeaseExpired" && authority === undefined`,
       `const isLapse = reason === "LeaseExpired" && authority !== undefined`
     ),
     test: [
-      "test/engine/registration/leases.test.ts",
+      "test/engine/registry/leases.test.ts",
       "[R3] continues on one side of a split if it has lapsed on the other"
     ]
   },
@@ -106,7 +106,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "streams",
     edits: edit(streams, "    if (index === inbound.received) {\n", "    if (index >= inbound.received) {\n"),
     seeds: [6],
-    test: ["test/engine/calls/streams.test.ts", "over a network that reorders frames"]
+    test: ["test/engine/messaging/streams.test.ts", "over a network that reorders frames"]
   },
   {
     id: "chunks-not-repeated",
@@ -118,20 +118,20 @@ export const extraMutants: ReadonlyArray<Mutant> = [
       "        if (out.resendAtMs > now || now > 0) continue\n"
     ),
     seeds: [27],
-    test: ["test/engine/calls/streams.test.ts", "over a network that loses half of the frames"]
+    test: ["test/engine/messaging/streams.test.ts", "over a network that loses half of the frames"]
   },
   {
     id: "streams-not-stopped",
     what: "a stream that nobody reads any more continues at its process",
     rule: "streams",
     edits: edit(
-      "src/calls/delivery.ts",
+      "src/messaging/calls/delivery.ts",
       "    this.streams.cancel(caller, seq)\n",
       "    if (seq < 0) this.streams.cancel(caller, seq)\n"
     ),
     seeds: [54],
     test: [
-      "test/engine/calls/remoteStreams.test.ts",
+      "test/engine/messaging/remoteStreams.test.ts",
       "frees its resources if the reader stops before the first element"
     ]
   }

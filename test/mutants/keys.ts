@@ -31,7 +31,7 @@ export const keyMutants: ReadonlyArray<Mutant> = [
     id: "moved-keys-expire-early",
     what: "answers that come from another node are kept for ten minutes, whatever their type says",
     rule: "H21",
-    edits: edit("src/image/formats.ts", "type?.options.rememberKeysMs", "undefined"),
+    edits: edit("src/process/image/formats.ts", "type?.options.rememberKeysMs", "undefined"),
     test: [tests, "keeps answers for its time"]
   }
 ]

@@ -1,15 +1,15 @@
 /** Mutants of the list of durable names. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const listing = "src/durableNames/listing.ts"
-const merged = "test/engine/durableNames/listing.test.ts"
+const listing = "src/storage/names/listing.ts"
+const merged = "test/engine/storage/names/listing.test.ts"
 
 export const listingMutants: ReadonlyArray<Mutant> = [
   {
     id: "cold-names-unlisted",
     what: "on a strict backend, names in cold storage are not listed",
     rule: "lists",
-    edits: edit("src/registry/directory.ts", "yield* this.#options.cold.namesOnly(sworm)", ""),
+    edits: edit("src/node/directory/directory.ts", "yield* this.#options.cold.namesOnly(sworm)", ""),
     test: ["test/etcd/stored.test.ts", "has the order of UTF-8, pages, filters and counts"]
   },
   {

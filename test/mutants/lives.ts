@@ -1,8 +1,8 @@
 /** Faults for each of the five rules of lives, and for the late ends of registrations without one. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const rules = "test/engine/lives/rules.test.ts"
-const lateEnds = "test/engine/lives/lateEnds.test.ts"
+const rules = "test/engine/storage/lives/rules.test.ts"
+const lateEnds = "test/engine/storage/lives/lateEnds.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
   {
@@ -10,7 +10,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "the number of a life is not its epoch",
     rule: "lives: 1",
     edits: edit(
-      "src/registration/start.ts",
+      "src/registry/start.ts",
       "withLife(made.registrations, made.epoch)",
       "withLife(made.registrations, 1)"
     ),
@@ -20,42 +20,42 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "life-beside-earlier-host",
     what: "a life begins although a host keeps none",
     rule: "lives: 1",
-    edits: edit("src/durableNames/lives.ts", "return isGone || !isHost ||", "return true || !isHost ||"),
+    edits: edit("src/storage/names/lives.ts", "return isGone || !isHost ||", "return true || !isHost ||"),
     test: [rules, "becomes a life once all hosts"]
   },
   {
     id: "life-never-converted",
     what: "a registration without a number gets none",
     rule: "lives: 1",
-    edits: edit("src/commit/committer.ts", "if (!hasLife(claim)) lives.convert", "if (false) lives.convert"),
+    edits: edit("src/storage/commit/committer.ts", "if (!hasLife(claim)) lives.convert", "if (false) lives.convert"),
     test: [rules, "becomes a life once all hosts"]
   },
   {
     id: "life-begins-without-record",
     what: "the first transaction of a life leaves out its record",
     rule: "lives: 2",
-    edits: edit("src/durableNames/lives.ts", "{ items: [], record }", "{ items: [] }"),
+    edits: edit("src/storage/names/lives.ts", "{ items: [], record }", "{ items: [] }"),
     test: [rules, "begins by one transaction"]
   },
   {
     id: "life-begins-empty",
     what: "a life begins with an empty row although the name has a state",
     rule: "lives: 2",
-    edits: edit("src/durableNames/lives.ts", "stored.recalled !== undefined", "false"),
+    edits: edit("src/storage/names/lives.ts", "stored.recalled !== undefined", "false"),
     test: [rules, "switches to durable names"]
   },
   {
     id: "life-ends-without-record",
     what: "the last transaction of a life leaves out its record",
     rule: "lives: 3",
-    edits: edit("src/snapshots/rowEnds.ts", "base, row, { items, record })", "base, row, { items })"),
+    edits: edit("src/storage/snapshots/rowEnds.ts", "base, row, { items, record })", "base, row, { items })"),
     test: [rules, "ends by one transaction"]
   },
   {
     id: "unregister-ends-old-life",
     what: "`unregister` succeeds with a life that had ended before",
     rule: "lives: 3",
-    edits: edit("src/registration/ends.ts", 'ending === "over" ? null', "false ? null"),
+    edits: edit("src/registry/ends.ts", 'ending === "over" ? null', "false ? null"),
     test: [rules, "ends the life that the store has"]
   },
   {
@@ -63,7 +63,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "on a strict backend a copy ends its name without a commit",
     rule: "lives: 3",
     edits: edit(
-      "src/commit/committer.ts",
+      "src/storage/commit/committer.ts",
       "return this.#parts.sharing.isCached(process) ?",
       "return this.storesOrders(process) ?"
     ),
@@ -89,7 +89,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "life-replaces-row",
     what: "after a refusal a copy replaces the row of its life",
     rule: "lives: 5",
-    edits: edit("src/commit/resolution.ts", 'isReset ? "replace" : "take"', '"replace"'),
+    edits: edit("src/storage/commit/resolution.ts", 'isReset ? "replace" : "take"', '"replace"'),
     test: [lateEnds, "while another clears a collection"]
   },
   {
@@ -104,41 +104,41 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a process that is reset handles a repeated send again",
     rule: "lives",
     edits: edit("src/process/ending.ts", "this.forgetsSenders ? emptied", "true ? emptied"),
-    test: ["test/engine/sends/repeated.test.ts", "not handled again after a reset"]
+    test: ["test/engine/storage/sends/repeated.test.ts", "not handled again after a reset"]
   },
   {
     id: "cleared-row-repeated",
     what: "a copy takes a row with a cleared collection for the one that it knows",
     rule: "commits: 2",
-    edits: edit("src/commit/resolution.ts", " + collectionsOf(type.declared).size", ""),
+    edits: edit("src/storage/commit/resolution.ts", " + collectionsOf(type.declared).size", ""),
     test: [lateEnds, "while another clears a collection"]
   },
   {
     id: "expiry-ends-all",
     what: "an expiry ends all registrations that its node knows",
     rule: "R2",
-    edits: edit("src/registration/ends.ts", "claim: names.entry(sworm, name)?.claim ?? own", "claim: undefined"),
+    edits: edit("src/registry/ends.ts", "claim: names.entry(sworm, name)?.claim ?? own", "claim: undefined"),
     test: [lateEnds, "doesn't end the next one"]
   },
   {
     id: "cached-copy-reregisters",
     what: "a cached copy registers itself again after another has stored its expiry",
     rule: "R3",
-    edits: edit("src/supervision/reconciler.ts", "!this.#parts.sharing.isCached(process)", "true"),
+    edits: edit("src/supervisor/reconciler.ts", "!this.#parts.sharing.isCached(process)", "true"),
     test: [lateEnds, "whose lease has started over"]
   },
   {
     id: "ending-process-returned",
     what: "`whereisOrRegister` returns a process that is ending",
     rule: "lives",
-    edits: edit("src/registration/livingNames.ts", " && !isAtEnd(process)", ""),
-    test: ["test/engine/lives/ensuring.test.ts", "a stop that waits for a send"]
+    edits: edit("src/registry/livingNames.ts", " && !isAtEnd(process)", ""),
+    test: ["test/engine/storage/lives/ensuring.test.ts", "a stop that waits for a send"]
   },
   {
     id: "old-look-up-shared",
     what: "a caller takes the answer of a look-up that began before its call",
     rule: "lives",
-    edits: edit("src/durableNames/waking.ts", 'woken !== "absent" || hasWaited', "true"),
+    edits: edit("src/storage/names/waking.ts", 'woken !== "absent" || hasWaited', "true"),
     test: [rules, "doesn't share a look-up"]
   }
 ]

@@ -39,7 +39,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "a node that was declared dead waits for ever for a synced peer, though the last one has died",
     rule: "R14",
     edits: edit("adapters/gossip/failoverPause.ts", "isSynced() && !hasPeer", 'isSynced() && !hasPeer && self === ""'),
-    test: ["test/engine/supervision/lastSurvivor.test.ts", "runs all names, although it was declared dead"]
+    test: ["test/engine/supervisor/lastSurvivor.test.ts", "runs all names, although it was declared dead"]
   },
   {
     id: "evicted-names-copied-late",
@@ -47,7 +47,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "names that can't start are copied with the next cleanup after an eviction, when their node may have erased them",
     rule: "R11",
     edits: edit("adapters/gossip/backend.ts", "queueMicrotask(events.tend)", "undefined"),
-    test: ["test/engine/supervision/returningForgets.test.ts", "a name that waits for its quorum stays"]
+    test: ["test/engine/supervisor/returningForgets.test.ts", "a name that waits for its quorum stays"]
   },
   {
     id: "dead-peer-not-told",
@@ -58,7 +58,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       `(swim.members.get(peer)?.status ?? "dead") === "dead"`,
       "!swim.members.has(peer)"
     ),
-    test: ["test/engine/services/membership/missedNews.test.ts", "two nodes that hold each other dead unite"]
+    test: ["test/engine/membership/missedNews.test.ts", "two nodes that hold each other dead unite"]
   },
   {
     id: "older-run-believed",
@@ -87,7 +87,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "  let othersBefore = 0\n",
       "  replication.synced = true\n  let othersBefore = 0\n"
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H13]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H13]"]
   },
   {
     id: "warming-registers",
@@ -95,29 +95,29 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R1, R13, H13",
     edits: [
       ...edit(
-        "src/backend/views.ts",
+        "src/membership/views.ts",
         `({ status, synced }) => synced && status !== "leaving"`,
         `({ status }) => status !== "leaving"`
       ),
       ...edit(
-        "src/registration/register.ts",
+        "src/registry/register.ts",
         "return sections.synced && members.self().synced ?",
         "return sections !== undefined ?"
       ),
       ...edit(
-        "src/registration/registrar.ts",
+        "src/registry/registrar.ts",
         "if (!sections.synced || members",
         "if (sections === undefined || members"
       )
     ],
-    test: ["test/engine/services/membership/joining.test.ts", "[P73]"]
+    test: ["test/engine/membership/joining.test.ts", "[P73]"]
   },
   {
     id: "all-form",
     what: "every node that finds no synced one forms a cluster, not only the one with the lowest id",
     rule: "R13",
     edits: edit("adapters/gossip/join.ts", "compareText(self, id) <= 0", "compareText(self, id) !== undefined"),
-    test: ["test/engine/registration/onceOnly.test.ts", "[R13]"]
+    test: ["test/engine/registry/onceOnly.test.ts", "[R13]"]
   },
   {
     id: "wall-clock-waits",
@@ -204,7 +204,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R14",
     edits: edit("adapters/gossip/redialing.ts", "      redialling(id, redial(id))\n", ""),
     test: [
-      "test/engine/services/membership/afterACut.test.ts",
+      "test/engine/membership/afterACut.test.ts",
       ": a few seconds long, all nodes are one cluster at once"
     ]
   },
@@ -272,7 +272,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "isContested(process) ? 0 : 0"
     ),
     test: [
-      "test/engine/services/membership/afterACut.test.ts",
+      "test/engine/membership/afterACut.test.ts",
       ": superfluous copies are merged before any process is moved"
     ]
   }

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const mover = "src/handoff/source.ts"
-const merging = "src/supervision/merging.ts"
+const merging = "src/supervisor/merging.ts"
 
 export const moveMutants: ReadonlyArray<Mutant> = [
   {
@@ -14,7 +14,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (preparedFrom === undefined || isGone(preparedFrom)) return true",
       "if (self !== undefined) return true"
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H7]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H7]"]
   },
   {
     id: "leave-without-timers",
@@ -45,7 +45,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (source !== undefined && source.successor !== self && source.epoch < 0) {"
     ),
     seeds: [3],
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H7]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H7]"]
   },
   {
     id: "late-offer-waited-for",
@@ -73,7 +73,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "kept-not-said",
     what: "a process that continues from a source's stored state doesn't say so, and an earlier offer replaces it",
     rule: "R6, H7",
-    edits: edit("src/supervision/takeover.ts", "merged: recalled?.merged ?? []", "merged: []"),
+    edits: edit("src/supervisor/takeover.ts", "merged: recalled?.merged ?? []", "merged: []"),
     test: ["test/engine/handoff/offersTakenBack.test.ts", "the late copy learns of the running one"]
   },
   {
@@ -103,7 +103,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
         `if (top.claim.mode === "prepared" && !elsewhere) return undefined`
       )
     ],
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H7]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H7]"]
   },
   {
     id: "resume-below-prepared",
@@ -176,7 +176,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the answers to earlier calls don't move with a process",
     rule: "H21, H22",
     edits: edit(
-      "src/image/handled.ts",
+      "src/process/image/handled.ts",
       "  if (withAnswers) dispatch.absorb(",
       "  if (withAnswers && !isAll) dispatch.absorb("
     ),
@@ -215,12 +215,12 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a superseded copy sends its state while it handles a message",
     rule: "R7",
     edits: edit(
-      "src/supervision/conflict.ts",
+      "src/supervisor/conflict.ts",
       "process?.freeze() ?? Effect.void",
       "Effect.sync(() => process?.freezeNow())"
     ),
     test: [
-      "test/engine/supervision/settledTogether.test.ts",
+      "test/engine/supervisor/settledTogether.test.ts",
       "are merged after their current messages, with the changes that these make"
     ]
   },
@@ -228,8 +228,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "settle-waits-for-busy",
     what: "a superseded copy that handles a message delays those that are sent with it",
     rule: "R7",
-    edits: edit("src/supervision/conflict.ts", " || !process.freezesAtOnce", ""),
-    test: ["test/engine/supervision/settledTogether.test.ts", "are merged without waiting for one that is busy"]
+    edits: edit("src/supervisor/conflict.ts", " || !process.freezesAtOnce", ""),
+    test: ["test/engine/supervisor/settledTogether.test.ts", "are merged without waiting for one that is busy"]
   },
   {
     id: "loser-never-closes",
@@ -242,7 +242,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     ),
     seeds: [1],
     test: [
-      "test/engine/supervision/split.test.ts",
+      "test/engine/supervisor/split.test.ts",
       "[D1] leaves one copy of each name, the one that has existed for longer"
     ]
   },
@@ -256,7 +256,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (serves(top) || top.claim.merged.includes(claimId(mine.epoch, self)))"
     ),
     test: [
-      "test/engine/supervision/split.test.ts",
+      "test/engine/supervisor/split.test.ts",
       "[D1] leaves one copy of each name, the one that has existed for longer"
     ]
   },
@@ -270,7 +270,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "const epoch = claim.epoch"
     ),
     test: [
-      "test/engine/registration/onceOnly.test.ts",
+      "test/engine/registry/onceOnly.test.ts",
       "leaves nothing of the closed copy after the merge"
     ]
   },
@@ -284,7 +284,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "registrations: claim.registrations"
     ),
     seeds: [1],
-    test: ["test/engine/registration/onceOnly.test.ts", "[R7] [H16] [R8]"]
+    test: ["test/engine/registry/onceOnly.test.ts", "[R7] [H16] [R8]"]
   },
   {
     id: "settle-twice",
@@ -295,19 +295,19 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "      if (claim.merged.includes(id)) return this.#kept(process, id)\n",
       ""
     ),
-    test: ["test/engine/supervision/mergedOnce.test.ts", "[R7] [H18]"]
+    test: ["test/engine/supervisor/mergedOnce.test.ts", "[R7] [H18]"]
   },
   {
     id: "shorter-life-stays",
     what: "the state that has existed for a shorter time survives a merge",
     rule: "R7, H6",
     edits: edit(
-      "src/image/merge.ts",
+      "src/process/image/merge.ts",
       "isBehind : theirs.continuity < mine.continuity",
       "isBehind : theirs.continuity > mine.continuity"
     ),
     test: [
-      "test/engine/supervision/split.test.ts",
+      "test/engine/supervisor/split.test.ts",
       "[D1] leaves one copy of each name, the one that has existed for longer"
     ]
   },
@@ -315,8 +315,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "no-fast-forward",
     what: "within one lineage, a copy that has changed nothing replaces one with acknowledged changes",
     rule: "R7",
-    edits: edit("src/image/merge.ts", "mine.continuity ? isBehind :", "mine.continuity ? false :"),
-    test: ["test/engine/snapshots/fastForward.test.ts", "if the other side has only read it"]
+    edits: edit("src/process/image/merge.ts", "mine.continuity ? isBehind :", "mine.continuity ? false :"),
+    test: ["test/engine/storage/snapshots/fastForward.test.ts", "if the other side has only read it"]
   },
   {
     id: "fast-forward-over-changes",
@@ -327,13 +327,13 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId",
       ""
     ),
-    test: ["test/engine/snapshots/fastForward.test.ts", "has the changes of the other side"]
+    test: ["test/engine/storage/snapshots/fastForward.test.ts", "has the changes of the other side"]
   },
   {
     id: "groups-not-merged",
     what: "the surviving copy doesn't take over the other's groups",
     rule: "R7, H28",
     edits: edit(merging, "groups: union(claim.groups, theirs.claim.groups)", "groups: claim.groups"),
-    test: ["test/engine/supervision/merging.test.ts", "[H28]"]
+    test: ["test/engine/supervisor/merging.test.ts", "[H28]"]
   }
 ]

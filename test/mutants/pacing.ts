@@ -7,57 +7,57 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "all failovers read their states at once",
     rule: "pacing",
     edits: edit(
-      "src/supervision/reconciler.ts",
+      "src/supervisor/reconciler.ts",
       "this.#readsStore(slot, decision) && this.line.holdsBack(sworm, name)",
       "false"
     ),
-    test: ["test/engine/durableNames/paced.test.ts", "read their states a few at a time"]
+    test: ["test/engine/storage/names/paced.test.ts", "read their states a few at a time"]
   },
   {
     id: "init-holds-place",
     what: "a failover keeps its place in line during `init`",
     rule: "pacing",
     edits: edit("src/services/listeners.ts", "reconciler.line.free(process.sworm, process.name)", ""),
-    test: ["test/engine/durableNames/paced.test.ts", "wait for each other's init"]
+    test: ["test/engine/storage/names/paced.test.ts", "wait for each other's init"]
   },
   {
     id: "calls-wait-in-line",
     what: "a name for which a caller waits starts after all others",
     rule: "pacing",
-    edits: edit("src/registration/lookups.ts", "this.#core.wanted.note(sworm, name)", ""),
-    test: ["test/engine/durableNames/paced.test.ts", "start first if a caller on another node waits for them"]
+    edits: edit("src/registry/lookups.ts", "this.#core.wanted.note(sworm, name)", ""),
+    test: ["test/engine/storage/names/paced.test.ts", "start first if a caller on another node waits for them"]
   },
   {
     id: "due-name-skipped",
     what: "a due name that can't be woken is not tried again",
     rule: "pacing",
     edits: edit(
-      "src/durableNames/dueNames.ts",
+      "src/storage/names/dueNames.ts",
       'outcome._tag !== "Failed" || directory.isClaimed(sworm, name)',
       "true"
     ),
-    test: ["test/engine/durableNames/dueNames.test.ts", "are tried again if a node can't reach the store"]
+    test: ["test/engine/storage/names/dueNames.test.ts", "are tried again if a node can't reach the store"]
   },
   {
     id: "hanging-wake-holds-up",
     what: "names whose waking hangs keep their places",
     rule: "pacing",
-    edits: edit("src/durableNames/pacedWaking.ts", "const STALL_MS = 1000", "const STALL_MS = 60_000"),
-    test: ["test/engine/durableNames/dueNames.test.ts", "wait for those whose records can't be read in time"]
+    edits: edit("src/storage/names/pacedWaking.ts", "const STALL_MS = 1000", "const STALL_MS = 60_000"),
+    test: ["test/engine/storage/names/dueNames.test.ts", "wait for those whose records can't be read in time"]
   },
   {
     id: "publish-tries-once",
     what: "a member that is not woken at the first attempt gets no message",
     rule: "pacing",
-    edits: edit("src/calls/groupMessages.ts", "isRetry && nowMs() - wokenMs >= PATIENCE_MS", "true"),
-    test: ["test/engine/durableNames/groups.test.ts", "waits for a store that is away"]
+    edits: edit("src/messaging/calls/groupMessages.ts", "isRetry && nowMs() - wokenMs >= PATIENCE_MS", "true"),
+    test: ["test/engine/storage/names/groups.test.ts", "waits for a store that is away"]
   },
   {
     id: "publish-wakes-all",
     what: "a publish wakes all members at once",
     rule: "pacing",
-    edits: edit("src/durableNames/pacedWaking.ts", "const PLACES = 256", "const PLACES = Infinity"),
-    test: ["test/engine/durableNames/groups.test.ts", "reaches all members, however long waking them takes"]
+    edits: edit("src/storage/names/pacedWaking.ts", "const PLACES = 256", "const PLACES = Infinity"),
+    test: ["test/engine/storage/names/groups.test.ts", "reaches all members, however long waking them takes"]
   },
   {
     id: "waking-member-left-out",
@@ -65,27 +65,27 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     rule: "groups",
     edits: [
       ...edit(
-        "src/durableNames/listing.ts",
+        "src/storage/names/listing.ts",
         "this.#laterGroups(sworm, name)?.includes(group) !== false",
         "this.#laterGroups(sworm, name) === undefined"
       ),
-      ...edit("src/durableNames/listing.ts", "directory.claimedIn(sworm, group)", "[]")
+      ...edit("src/storage/names/listing.ts", "directory.claimedIn(sworm, group)", "[]")
     ],
-    test: ["test/engine/durableNames/groups.test.ts", "reaches a member that wakes while the store is listed"]
+    test: ["test/engine/storage/names/groups.test.ts", "reaches a member that wakes while the store is listed"]
   },
   {
     id: "released-member-left-out",
     what: "with an external store, a member that waits for its start gets no message",
     rule: "groups",
-    edits: edit("src/registry/swormNames.ts", "this.releasedMembers.add(slot)", "void slot"),
+    edits: edit("src/node/directory/swormNames.ts", "this.releasedMembers.add(slot)", "void slot"),
     test: ["test/etcd/groups.test.ts", "publish reaches durable members that are about to start again"]
   },
   {
     id: "cast-dropped-silently",
     what: "a cast whose process is not found in time is neither logged nor counted",
     rule: "H22",
-    edits: edit("src/calls/caster.ts", "this.#parts.drops.add(sworm, name, sent.message.tag, why)", ""),
-    test: ["test/engine/durableNames/groups.test.ts", "is logged and counted if the name can't be woken in time"]
+    edits: edit("src/messaging/calls/caster.ts", "this.#parts.drops.add(sworm, name, sent.message.tag, why)", ""),
+    test: ["test/engine/storage/names/groups.test.ts", "is logged and counted if the name can't be woken in time"]
   },
   {
     id: "late-cast-wakes-nothing",
@@ -96,38 +96,41 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       "mayBeAsleep: (sworm) => directory.isStored(sworm)",
       "mayBeAsleep: () => false"
     ),
-    test: ["test/engine/durableNames/groups.test.ts", "wakes a name that has left memory while the cast was on its way"]
+    test: [
+      "test/engine/storage/names/groups.test.ts",
+      "wakes a name that has left memory while the cast was on its way"
+    ]
   },
   {
     id: "missing-type-unnamed",
     what: "nothing says that no node has the type of a name",
     rule: "durable names",
-    edits: edit("src/placement/missingTypes.ts", "type === undefined || hosts.of", "true || hosts.of"),
-    test: ["test/engine/durableNames/unreadable.test.ts", "whose type no node has names that type"]
+    edits: edit("src/node/placement/missingTypes.ts", "type === undefined || hosts.of", "true || hosts.of"),
+    test: ["test/engine/storage/names/unreadable.test.ts", "whose type no node has names that type"]
   },
   {
     id: "unreadable-alias-absent",
     what: "an alias whose record does not decode counts as not registered",
     rule: "durable names",
     edits: edit(
-      "src/durableNames/waking.ts",
+      "src/storage/names/waking.ts",
       "return stored === undefined ? undefined",
       'return stored === undefined || access.decode(stored) === "undecodable" ? undefined'
     ),
-    test: ["test/engine/durableNames/unreadable.test.ts", "whose record does not decode is reported and kept"]
+    test: ["test/engine/storage/names/unreadable.test.ts", "whose record does not decode is reported and kept"]
   },
   {
     id: "recent-record-trusted",
     what: "a claim that equals the recent record counts as written",
     rule: "durable names",
-    edits: edit("src/durableNames/nameWriter.ts", "!isChanged && !isRead", "false"),
-    test: ["test/engine/durableNames/recentRecords.test.ts", "is still compared with the store's"]
+    edits: edit("src/storage/names/nameWriter.ts", "!isChanged && !isRead", "false"),
+    test: ["test/engine/storage/names/recentRecords.test.ts", "is still compared with the store's"]
   },
   {
     id: "recent-record-ended",
     what: "an ended record is replaced by its revision, which may have been used again",
     rule: "durable names",
-    edits: edit("src/durableNames/recentRecords.ts", "stored.endedMs !== undefined || ", ""),
-    test: ["test/engine/durableNames/recentRecords.test.ts", "with the same revision"]
+    edits: edit("src/storage/names/recentRecords.ts", "stored.endedMs !== undefined || ", ""),
+    test: ["test/engine/storage/names/recentRecords.test.ts", "with the same revision"]
   }
 ]

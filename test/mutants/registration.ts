@@ -1,7 +1,7 @@
 /** Faults in how names are registered and ended: R1, R2. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const registrar = "src/registration/registrar.ts"
+const registrar = "src/registry/registrar.ts"
 
 export const registrationMutants: ReadonlyArray<Mutant> = [
   {
@@ -9,11 +9,11 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "every node registers names by itself",
     rule: "R1, H14",
     edits: edit(
-      "src/registration/registrarOf.ts",
+      "src/registry/registrarOf.ts",
       "  rendezvous(hash32(name), active)?.id",
       "  rendezvous(hash32(name), active) && members.self().id"
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H15]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H15]"]
   },
   {
     id: "views-not-compared",
@@ -24,7 +24,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "if (!sections.synced || members.view().hash !== viewHash) return again",
       "if (!sections.synced || members.view().hash === undefined) return again"
     ),
-    test: ["test/engine/registration/lateRegistrations.test.ts", "[H15]"]
+    test: ["test/engine/registry/lateRegistrations.test.ts", "[H15]"]
   },
   {
     id: "previous-not-asked",
@@ -35,29 +35,29 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "for (const view of members.previous()) {",
       "for (const view of members.previous().slice(0, 0)) {"
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H15]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H15]"]
   },
   {
     id: "refusal-of-the-uninformed",
     what: "a node is refused because the other has outdated information",
     rule: "R1",
     edits: edit(
-      "src/registration/outdatedRefusals.ts",
+      "src/registry/outdatedRefusals.ts",
       "Effect.catchIf(first, isNo,",
       "Effect.catchIf(first, (error) => isNo(error) && isNo === undefined,"
     ),
-    test: ["test/engine/registration/informed.test.ts", "about the hosts of a sworm can register a name of it"]
+    test: ["test/engine/registry/informed.test.ts", "about the hosts of a sworm can register a name of it"]
   },
   {
     id: "full-not-passed-over",
     what: "a name is given to the first choice of placement, though that node is full",
     rule: "R1",
     edits: edit(
-      "src/placement/placing.ts",
+      "src/node/placement/placing.ts",
       "|| hasRoom(choice, first.id)) return first",
       ") return first\n    if (first !== undefined) return first"
     ),
-    test: ["test/engine/placement/fullNodes.test.ts", "when a node is lost"]
+    test: ["test/engine/node/placement/fullNodes.test.ts", "when a node is lost"]
   },
   {
     id: "not-reserved",
@@ -68,7 +68,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "if (reserved !== undefined) return this.#afterReserved(",
       "if (reserved !== undefined && reserved.reg === reg) return this.#afterReserved("
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "of two registrations at once"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "of two registrations at once"]
   },
   {
     id: "reserved-too-short",
@@ -79,42 +79,42 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "      if (made === AGAIN) return again\n",
       "      if (made === AGAIN) return again\n      if (made.version > 0) return Exit.succeed(made)\n"
     ),
-    test: ["test/engine/registration/lateRegistrations.test.ts", "[H14]"]
+    test: ["test/engine/registry/lateRegistrations.test.ts", "[H14]"]
   },
   {
     id: "retried-as-another",
     what: "a repeated registration request counts as a new one",
     rule: "R1, H12",
     edits: edit(
-      "src/registration/register.ts",
+      "src/registry/register.ts",
       "this.#attempt(wanted, response)",
       "this.#attempt({ ...wanted, reg: `${++this.#lastSeq}${wanted.reg}` }, response)"
     ),
     seeds: [63],
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H12]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H12]"]
   },
   {
     id: "ended-registered-again",
     what: "a late registration request starts a name again that has ended",
     rule: "R1, H12",
     edits: edit(
-      "src/registration/knownOutcome.ts",
+      "src/registry/knownOutcome.ts",
       "  if (view.tombed.includes(reg)) return Exit.fail(new Unregistered({ sworm, name }))\n",
       ""
     ),
-    test: ["test/engine/registration/lateRegistrations.test.ts", "[H12]"]
+    test: ["test/engine/registry/lateRegistrations.test.ts", "[H12]"]
   },
   {
     id: "refusal-believed",
     what: "a registration that may have succeeded is refused by a node that doesn't know it yet",
     rule: "R1, H12",
     edits: edit(
-      "src/registration/lostAnswers.ts",
+      "src/registry/lostAnswers.ts",
       "if (asked.size === 0 ||",
       "if (asked.size >= 0 ||"
     ),
     test: [
-      "test/engine/registration/lostAnswers.test.ts",
+      "test/engine/registry/lostAnswers.test.ts",
       "[H12] isn't refused because of an earlier registration whose end its caller can't learn of"
     ]
   },
@@ -127,7 +127,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "this.#storedTo = others.length === 0 ? Infinity : 0",
       "this.#storedTo = others.length >= 0 ? Infinity : 0"
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "an acknowledged change"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "an acknowledged change"]
   },
   {
     id: "unregister-without-tomb",
@@ -139,18 +139,18 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "return { claim: undefined, tombstone: epoch < 0 ? { registrations: [], epoch, reason } : tombstone }"
     ),
     seeds: [1],
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H2]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H2]"]
   },
   {
     id: "tomb-names-top-only",
     what: "a tombstone names the registrations of the first claim only",
     rule: "R2, H16",
     edits: edit(
-      "src/registration/ends.ts",
+      "src/registry/ends.ts",
       "union(...view.claims.map(({ claim }) => claim.registrations))",
       "view.claims[0]?.claim.registrations ?? union()"
     ),
-    test: ["test/engine/registration/onceOnly.test.ts", "[R2] [H16]"]
+    test: ["test/engine/registry/onceOnly.test.ts", "[R2] [H16]"]
   },
   {
     id: "closing-not-marked",
@@ -159,7 +159,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     edits: edit("src/node/closings.ts", "    if (!takesTime) ", "    if (takesTime) "),
     seeds: [40],
     test: [
-      "test/engine/registration/endedNames.test.ts",
+      "test/engine/registry/endedNames.test.ts",
       "[R2] while a process closes after its registration has ended"
     ]
   },
@@ -168,11 +168,11 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a process that ends by itself leaves no tombstone",
     rule: "R2, H26",
     edits: edit(
-      "src/supervision/processOwner.ts",
+      "src/supervisor/processOwner.ts",
       "ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored })",
       "    core.parts.sections.write(`n${sworm}\\n${name}`, undefined)\n"
     ),
-    test: ["test/engine/registration/acknowledgedIsKept.test.ts", "[H26]"]
+    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H26]"]
   },
   {
     id: "caller-not-caught-up",
@@ -183,17 +183,17 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "this.#catchUp(request)",
       "this.#catchUp({ ...request, seen: [] })"
     ),
-    test: ["test/engine/registration/onceOnly.test.ts", "[R1]"]
+    test: ["test/engine/registry/onceOnly.test.ts", "[R1]"]
   },
   {
     id: "end-told-once",
     what: "unregister returns without its registrar if the connection to that breaks",
     rule: "R2",
     edits: edit(
-      "src/registration/notifyRegistrars.ts",
+      "src/registry/notifyRegistrars.ts",
       '?.status === "alive" ? again : Effect.void',
       '?.status === "alive" ? Effect.void : Effect.void'
     ),
-    test: ["test/engine/registration/freedNames.test.ts", "although the connection to it breaks"]
+    test: ["test/engine/registry/freedNames.test.ts", "although the connection to it breaks"]
   }
 ]

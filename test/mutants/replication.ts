@@ -4,7 +4,7 @@ import { edit, type Mutant } from "./mutant.ts"
 const replica = "src/protocol/rules/replica.ts"
 const deltas = "src/protocol/rules/deltas.ts"
 const replication = "adapters/gossip/replication.ts"
-const garbageCollector = "src/registration/garbageCollector.ts"
+const garbageCollector = "src/registry/garbageCollector.ts"
 const collection = "src/protocol/rules/garbage.ts"
 
 /** An edit of `deltas.ts` that can tell the node's own section from the others. */
@@ -68,7 +68,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit(replication, "        if (message.hash !== this.replica.digestHash()) break\n", "")
     ],
-    test: ["test/engine/services/membership/missedNews.test.ts", "[R12]"]
+    test: ["test/engine/membership/missedNews.test.ts", "[R12]"]
   },
   {
     id: "never-compared",
@@ -127,7 +127,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit(replication, "    if (nowMs - this.#seenByAll.sinceMs < SWEEP_AFTER_MS) return\n", "")
     ],
-    test: ["test/engine/registration/whenTombsGo.test.ts", "[R12] [H11]"]
+    test: ["test/engine/registry/whenTombsGo.test.ts", "[R12] [H11]"]
   },
   {
     id: "never-swept",
@@ -138,7 +138,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "this.replica.sweep(Math.min(this.#seenByAll.version, ...seen))",
       "this.replica.sweep(Math.min(0, ...seen))"
     ),
-    test: ["test/engine/registration/growth.test.ts", "other names are registered and unregistered"]
+    test: ["test/engine/registry/growth.test.ts", "other names are registered and unregistered"]
   },
   {
     id: "dead-dropped-at-once",
@@ -214,7 +214,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (convergence?.haveAll(round.versions, round.sinceMs, isLiving) ?? true) {",
       "if (members !== undefined && round.sinceMs > -Infinity) {"
     ),
-    test: ["test/engine/registration/whenTombsGo.test.ts", "[R10] [H4]"]
+    test: ["test/engine/registry/whenTombsGo.test.ts", "[R10] [H4]"]
   },
   {
     id: "tombs-without-floor",
@@ -225,7 +225,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "    convergence?.raiseFloor(tombstone.epoch)\n",
       "    void convergence\n"
     ),
-    test: ["test/engine/registration/whenTombsGo.test.ts", "[R10] [H5]"]
+    test: ["test/engine/registry/whenTombsGo.test.ts", "[R10] [H5]"]
   },
   {
     id: "tombs-never-dropped",
@@ -233,14 +233,14 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R10",
     edits: edit(garbageCollector, '    this.#core.names.apply(sworm, name, { _tag: "Drop", but: [] })\n', ""),
     seeds: [20],
-    test: ["test/engine/registration/whenTombsGo.test.ts", "[R10]"]
+    test: ["test/engine/registry/whenTombsGo.test.ts", "[R10]"]
   },
   {
     id: "return-remembering",
     what: "a forgotten node continues with its old data about others",
     rule: "R11, H24",
     edits: edit("adapters/gossip/backend.ts", "          replication.replica.dropForeign()\n", ""),
-    test: ["test/engine/supervision/returningForgets.test.ts", "[R11] [H24]"]
+    test: ["test/engine/supervisor/returningForgets.test.ts", "[R11] [H24]"]
   },
   {
     id: "tombs-of-busy-names",
@@ -251,7 +251,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       'this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(aged) })\n',
       ""
     ),
-    test: ["test/engine/registration/growth.test.ts", "leaves ends that are forgotten one after the other"]
+    test: ["test/engine/registry/growth.test.ts", "leaves ends that are forgotten one after the other"]
   },
   {
     id: "return-not-below",
@@ -283,19 +283,19 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "a forgotten node claims names that others have taken meanwhile",
     rule: "R11, H24",
     edits: edit(
-      "src/supervision/returning.ts",
+      "src/supervisor/returning.ts",
       `mode === "register" && others.every((other) => isWaiting(other.claim, node.section))`,
       `mode === "register" && others.length >= 0`
     ),
-    test: ["test/engine/supervision/returning.test.ts", "[H24]"]
+    test: ["test/engine/supervisor/returning.test.ts", "[H24]"]
   },
   {
     id: "return-epochs",
     what: "a returning node doesn't tell others which epochs were used on its side",
     rule: "R11, H5",
-    edits: edit("src/supervision/returning.ts", "      pass(core, known)\n", ""),
+    edits: edit("src/supervisor/returning.ts", "      pass(core, known)\n", ""),
     test: [
-      "test/engine/registration/tooManyTombs.test.ts",
+      "test/engine/registry/tooManyTombs.test.ts",
       "[H5] lets nobody continue below the epochs that it has used"
     ]
   },
@@ -312,7 +312,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       )
     ],
     test: [
-      "test/engine/registration/whenTombsGo.test.ts",
+      "test/engine/registry/whenTombsGo.test.ts",
       "[R11] data that a forgotten node has of others is not accepted until it has rejoined"
     ]
   },
@@ -326,7 +326,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       ") return false"
     ),
     test: [
-      "test/engine/registration/whenTombsGo.test.ts",
+      "test/engine/registry/whenTombsGo.test.ts",
       "[R11] a part that waits for its turn is dropped if its sender is forgotten meanwhile"
     ]
   },
@@ -346,7 +346,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "the smaller part of the members evicts the others",
     rule: "R11",
     edits: edit("adapters/gossip/swim/roster.ts", "this.present().length < dead.length || ", ""),
-    test: ["test/engine/registration/tooManyTombs.test.ts", "[R11] [H20]"]
+    test: ["test/engine/registry/tooManyTombs.test.ts", "[R11] [H20]"]
   },
   {
     id: "old-news-heeded",
@@ -369,7 +369,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (now >= 0) return false"
     ),
     test: [
-      "test/engine/registration/tooManyTombs.test.ts",
+      "test/engine/registry/tooManyTombs.test.ts",
       "does so together with a node that has joined it meanwhile"
     ]
   },

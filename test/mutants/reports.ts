@@ -28,35 +28,35 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "warnings that were held back are not counted",
     rule: "reports",
     edits: edit("src/util/log.ts", "lines.count + 1", "lines.count"),
-    test: ["test/engine/supervision/reports.test.ts", "are counted, also if no other follows"]
+    test: ["test/engine/supervisor/reports.test.ts", "are counted, also if no other follows"]
   },
   {
     id: "paused-cast-silent",
     what: "a cast to a process that pauses is dropped silently",
     rule: "reports",
-    edits: edit("src/calls/castReceiver.ts", "process.isPaused", "false"),
-    test: ["test/engine/supervision/reports.test.ts", "a cast to a process that pauses"]
+    edits: edit("src/messaging/calls/castReceiver.ts", "process.isPaused", "false"),
+    test: ["test/engine/supervisor/reports.test.ts", "a cast to a process that pauses"]
   },
   {
     id: "reset-drop-silent",
     what: "`reset` drops a state silently",
     rule: "reports",
-    edits: edit("src/supervision/resetting.ts", "this.#reportDrop(process.ref)", ""),
-    test: ["test/engine/supervision/reports.test.ts", "a state that reset drops"]
+    edits: edit("src/supervisor/resetting.ts", "this.#reportDrop(process.ref)", ""),
+    test: ["test/engine/supervisor/reports.test.ts", "a state that reset drops"]
   },
   {
     id: "conflict-drop-silent",
     what: "a conflict drops a state silently",
     rule: "reports",
-    edits: edit("src/snapshots/mergeInto.ts", "merged === mine || !isBehind", "false"),
-    test: ["test/engine/supervision/reports.test.ts", "a state that a conflict drops"]
+    edits: edit("src/storage/snapshots/mergeInto.ts", "merged === mine || !isBehind", "false"),
+    test: ["test/engine/supervisor/reports.test.ts", "a state that a conflict drops"]
   },
   {
     id: "staying-drop-silent",
     what: "a state that refuses to move ends silently with its node",
     rule: "reports",
     edits: edit("src/handoff/losses.ts", "core.staying.has(process) &&", "false &&"),
-    test: ["test/engine/supervision/reports.test.ts", "refuses to leave with its node"]
+    test: ["test/engine/supervisor/reports.test.ts", "refuses to leave with its node"]
   },
   {
     id: "stored-state-called-lost",
@@ -69,15 +69,15 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "failover-told-as-move",
     what: "the history shows the death of a node as a move",
     rule: "reports",
-    edits: edit("src/registry/history.ts", "endReason, fate })", "endReason })"),
-    test: ["test/engine/supervision/reports.test.ts", "the history has timers"]
+    edits: edit("src/node/directory/history.ts", "endReason, fate })", "endReason })"),
+    test: ["test/engine/supervisor/reports.test.ts", "the history has timers"]
   },
   {
     id: "problems-not-requested",
     what: "`doctor` shows the problems of the asked node only",
     rule: "reports",
     edits: edit(
-      "src/inspection/conditions.ts",
+      "src/services/inspection/conditions.ts",
       "condition: own(engine, withProblems)",
       "condition: own(engine, false)"
     ),
@@ -87,35 +87,39 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "unreadable-unreported",
     what: "`status` is silent about a state that no node can read",
     rule: "reports",
-    edits: edit("src/inspection/problems.ts", "why === undefined || storeTrouble", "why !== undefined || storeTrouble"),
+    edits: edit(
+      "src/services/inspection/problems.ts",
+      "why === undefined || storeTrouble",
+      "why !== undefined || storeTrouble"
+    ),
     test: ["test/engine/process/turns/operating.test.ts", "is reported by every node"]
   },
   {
     id: "store-wait-unexplained",
     what: "`explain` is silent about a turn that waits for the store",
     rule: "reports",
-    edits: edit("src/inspection/explain.ts", "holdUp ?? explanation.why", "explanation.why"),
+    edits: edit("src/services/inspection/explain.ts", "holdUp ?? explanation.why", "explanation.why"),
     test: ["test/engine/process/turns/operating.test.ts", "is named with advice"]
   },
   {
     id: "passive-try-again",
     what: "`restart` of a passive process advises to try again",
     rule: "reports",
-    edits: edit("src/inspection/restarting.ts", "? PASSIVE :", "? BUSY :"),
+    edits: edit("src/services/inspection/restarting.ts", "? PASSIVE :", "? BUSY :"),
     test: ["test/engine/process/turns/operating.test.ts", "has nothing to restart"]
   },
   {
     id: "store-away-unrepeatable",
     what: "a call with a key is not `Repeatable` while a store is away",
     rule: "reports",
-    edits: edit("src/calls/repeatable.ts", "new KeyedStoreUnavailable(", "new StoreUnavailable("),
+    edits: edit("src/messaging/calls/repeatable.ts", "new KeyedStoreUnavailable(", "new StoreUnavailable("),
     test: ["test/engine/process/turns/operating.test.ts", "which is Repeatable if the message has a key"]
   },
   {
     id: "reset-without-copy",
     what: "`reset` overwrites an unreadable state without a copy",
     rule: "rule 1",
-    edits: edit("src/supervision/takeover.ts", "isAnew && !dropsState", "false"),
+    edits: edit("src/supervisor/takeover.ts", "isAnew && !dropsState", "false"),
     test: ["test/engine/process/turns/operating.test.ts", "reset keeps a copy of it"]
   }
 ]

@@ -1,19 +1,19 @@
 /** Faults in the rules of stored sends. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const lane = "src/sends/lane.ts"
-const outbox = "src/sends/outbox.ts"
-const receiving = "src/sends/receiving.ts"
-const requirements = "src/sends/requirements.ts"
-const steps = "src/sends/steps.ts"
-const storedSends = "src/sends/storedSends.ts"
+const lane = "src/storage/sends/lane.ts"
+const outbox = "src/storage/sends/outbox.ts"
+const receiving = "src/storage/sends/receiving.ts"
+const requirements = "src/storage/sends/requirements.ts"
+const steps = "src/storage/sends/steps.ts"
+const storedSends = "src/storage/sends/storedSends.ts"
 const rules = "src/protocol/rules/sends.ts"
 const names = "src/protocol/rules/durableNames.ts"
-const sends = "test/engine/sends/sends.test.ts"
-const repeated = "test/engine/sends/repeated.test.ts"
-const bounds = "test/engine/sends/bounds.test.ts"
-const ends = "test/engine/sends/ends.test.ts"
-const layers = "test/engine/sends/layers.test.ts"
+const sends = "test/engine/storage/sends/sends.test.ts"
+const repeated = "test/engine/storage/sends/repeated.test.ts"
+const bounds = "test/engine/storage/sends/bounds.test.ts"
+const ends = "test/engine/storage/sends/ends.test.ts"
+const layers = "test/engine/storage/sends/layers.test.ts"
 const pure = "test/protocol/sends.test.ts"
 
 export const sendMutants: ReadonlyArray<Mutant> = [
@@ -95,7 +95,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-forgotten-unasked",
     what: "a receiver forgets a sender that doesn't answer",
     rule: "sends: once",
-    edits: edit("src/sends/senders.ts", 'reached._tag !== "Unknown"', "true"),
+    edits: edit("src/storage/sends/senders.ts", 'reached._tag !== "Unknown"', "true"),
     test: [repeated, "stays on record for as long"]
   },
   {
@@ -223,7 +223,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-before-mark",
     what: "a send is stored before its name is marked",
     rule: "sends: marks",
-    edits: edit("src/commit/recordWriter.ts", " || isInUse(taken.image.ledger)", ""),
+    edits: edit("src/storage/commit/recordWriter.ts", " || isInUse(taken.image.ledger)", ""),
     test: [repeated, "before its name is marked"]
   },
   {
@@ -244,7 +244,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-mark-lingers",
     what: "a record keeps the mark that its claim has lost",
     rule: "sends: marks",
-    edits: edit("src/durableNames/nameWriter.ts", "hasKeptMark(after, pending.write)", "false"),
+    edits: edit("src/storage/names/nameWriter.ts", "hasKeptMark(after, pending.write)", "false"),
     test: [ends, "removes the mark from its record"]
   },
   {
@@ -258,7 +258,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-forced-unreported",
     what: "an end by force is not reported",
     rule: "sends: ends",
-    edits: edit("src/durableNames/nameWriter.ts", "isForced && pending.isReported !== true", "false"),
+    edits: edit("src/storage/names/nameWriter.ts", "isForced && pending.isReported !== true", "false"),
     test: [repeated, "is reported once if it is ended by force"]
   },
   {
@@ -286,7 +286,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-size-unbounded",
     what: "a send has any size",
     rule: "sends: bounds",
-    edits: edit("src/sends/payloads.ts", "if (bytes > MAX_SEND_BYTES)", "if (bytes < 0)"),
+    edits: edit("src/storage/sends/payloads.ts", "if (bytes > MAX_SEND_BYTES)", "if (bytes < 0)"),
     test: [bounds, "of one send is limited"]
   },
   {
@@ -342,7 +342,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-unregister-at-once",
     what: "unregister and the end of a lease don't wait for pending sends",
     rule: "sends: ends",
-    edits: edit("src/registration/ends.ts", "return process.owner.sends?.settle(process)", "return undefined"),
+    edits: edit("src/registry/ends.ts", "return process.owner.sends?.settle(process)", "return undefined"),
     test: [ends, "delivers its sends first"]
   },
   {
@@ -363,7 +363,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-takeover-silent",
     what: "reset drops the sends of a process that no node runs without a report",
     rule: "sends: ends",
-    edits: edit("src/supervision/takeover.ts", "isDropped && latest.from.extras?.hasSends === true", "false"),
+    edits: edit("src/supervisor/takeover.ts", "isDropped && latest.from.extras?.hasSends === true", "false"),
     test: [ends, "that no node can start"]
   },
   {

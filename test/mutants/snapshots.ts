@@ -3,10 +3,10 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const table = "src/protocol/rules/snapshots.ts"
 const when = "src/process/processSnapshots.ts"
-const where = "src/snapshots/replication.ts"
-const recall = "src/snapshots/recall.ts"
-const catchUp = "test/engine/snapshots/outdatedState.test.ts"
-const tests = "test/engine/snapshots/snapshots.test.ts"
+const where = "src/storage/snapshots/replication.ts"
+const recall = "src/storage/snapshots/recall.ts"
+const catchUp = "test/engine/storage/snapshots/outdatedState.test.ts"
+const tests = "test/engine/storage/snapshots/snapshots.test.ts"
 
 export const snapshotMutants: ReadonlyArray<Mutant> = [
   {
@@ -52,8 +52,8 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "kept-by-whom-it-was",
     what: "the choice of replicas ignores members that have changed while a state was being sent",
     rule: "H23",
-    edits: edit("src/snapshots/replication.ts", "    this.#compare(process, nodes)\n", ""),
-    test: ["test/engine/snapshots/promises.test.ts", "has one copy with its state after the sides have met"]
+    edits: edit("src/storage/snapshots/replication.ts", "    this.#compare(process, nodes)\n", ""),
+    test: ["test/engine/storage/snapshots/promises.test.ts", "has one copy with its state after the sides have met"]
   },
   {
     id: "ended-comes-back",
@@ -66,11 +66,11 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
         replace: "true"
       },
       {
-        file: "src/snapshots/keptForOthers.ts",
+        file: "src/storage/snapshots/keptForOthers.ts",
         find: "    if (top === undefined) return this.table.drop(key)\n",
         replace: "    if (top === undefined) return\n"
       },
-      { file: "src/snapshots/keptForOthers.ts", find: "kept.epoch <= view.endedEpoch || ", replace: "" }
+      { file: "src/storage/snapshots/keptForOthers.ts", find: "kept.epoch <= view.endedEpoch || ", replace: "" }
     ],
     test: [tests, "is deleted with its registration: a new one starts from its args"]
   },
@@ -79,11 +79,11 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a move doesn't transfer the callers' floors",
     rule: "R6, H21",
     edits: edit(
-      "src/image/handled.ts",
+      "src/process/image/handled.ts",
       "  for (const [caller, floor] of floors) dispatch.calls.settleBelow(caller, floor)\n",
       ""
     ),
-    test: ["test/engine/registration/onceOnly.test.ts", "a late copy of a call"]
+    test: ["test/engine/registry/onceOnly.test.ts", "a late copy of a call"]
   },
   {
     id: "state-not-retained",
@@ -101,10 +101,10 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "acknowledged changes of a copy that was lost after a split aren't requested from its replicas",
     rule: "H23, R7",
     edits: [
-      { file: "src/supervision/reconciler.ts", find: "      else this.#mergeSnapshots(slot)\n", replace: "" },
-      { file: "src/snapshots/keptForOthers.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
+      { file: "src/supervisor/reconciler.ts", find: "      else this.#mergeSnapshots(slot)\n", replace: "" },
+      { file: "src/storage/snapshots/keptForOthers.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
     ],
-    test: ["test/engine/snapshots/faults.test.ts", "returns"]
+    test: ["test/engine/storage/snapshots/faults.test.ts", "returns"]
   },
   {
     id: "nothing-found-is-all",
@@ -117,8 +117,8 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "debts-not-paid-here",
     what: "a node that now runs the name doesn't merge the lost copy's state that it has stored itself",
     rule: "H23, R7",
-    edits: edit("src/snapshots/keptForOthers.ts", "? this.#takeIn(sworm, name, unmerged)", "? Effect.void"),
-    test: ["test/engine/snapshots/faults.test.ts", "returns it although it was declared dead when it was asked"]
+    edits: edit("src/storage/snapshots/keptForOthers.ts", "? this.#takeIn(sworm, name, unmerged)", "? Effect.void"),
+    test: ["test/engine/storage/snapshots/faults.test.ts", "returns it although it was declared dead when it was asked"]
   },
   {
     id: "outdated-copy-overwrites",
@@ -131,7 +131,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "moved-copy-not-checked",
     what: "the target of a move trusts that its source was not outdated",
     rule: "H23",
-    edits: edit("src/commit/resolution.ts", "|| isReset", "|| isReset || cursor.hasMovedHere"),
+    edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || cursor.hasMovedHere"),
     test: [catchUp, "when moves have raised it"]
   },
   {

@@ -14,7 +14,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "later-run-known",
     what: "a node that has restarted behind a partition counts as its earlier run, which has left",
     rule: "rule 1",
-    edits: edit("src/snapshots/formerHolders.ts", "?? -Infinity) < bootOf(section)", "?? -Infinity) < 0"),
+    edits: edit("src/storage/snapshots/formerHolders.ts", "?? -Infinity) < bootOf(section)", "?? -Infinity) < 0"),
     test: [secondCluster, "if the first cluster has overtaken it"]
   },
   {
@@ -28,14 +28,14 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "late-end-removes",
     what: "the late end of a registration removes the state of the next one",
     rule: "rule 1",
-    edits: edit("src/durableNames/storedEnds.ts", "return record?.claim === undefined ?", "return true ?"),
+    edits: edit("src/storage/names/storedEnds.ts", "return record?.claim === undefined ?", "return true ?"),
     test: [registeredAgain, "fails its earlier registration over"]
   },
   {
     id: "late-expiry-in-backend",
     what: "an expiry that a strict backend never got ends the lease of the next owner",
     rule: "rule 1",
-    edits: edit("src/strict/sections.ts", 'reason === "LeaseExpired" || ', ""),
+    edits: edit("src/membership/strict/sections.ts", 'reason === "LeaseExpired" || ', ""),
     test: [finalEnds, "the next owner renews"]
   },
   {
@@ -56,21 +56,25 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "outdated-end-leaves-state",
     what: "the state stays if an outdated copy ends the name",
     rule: "rule 1",
-    edits: edit("src/durableNames/storedEnds.ts", "Math.max(epoch, record?.epoch ?? 0)", "epoch"),
+    edits: edit("src/storage/names/storedEnds.ts", "Math.max(epoch, record?.epoch ?? 0)", "epoch"),
     test: [secondCluster, "leaves no state"]
   },
   {
     id: "slow-conflict-divides-image",
     what: "after a long conflict, a state arrives without its answers, timers and sends",
     rule: "rule 1",
-    edits: edit("src/supervision/conflict.ts", "return process.snapshots?.isEachCall === true ||", "return"),
+    edits: edit("src/supervisor/conflict.ts", "return process.snapshots?.isEachCall === true ||", "return"),
     test: ["test/engine/process/turns/slowConflict.test.ts", "takes most of settleTimeout"]
   },
   {
     id: "late-end-hides",
     what: "the late end of a registration makes the state of the next one invalid",
     rule: "rule 1",
-    edits: edit("src/snapshots/recall.ts", "!isTombed(stored, view) || isLiving(one)", "one.epoch > view.endedEpoch"),
+    edits: edit(
+      "src/storage/snapshots/recall.ts",
+      "!isTombed(stored, view) || isLiving(one)",
+      "one.epoch > view.endedEpoch"
+    ),
     test: [registeredAgain, "fails its earlier registration over"]
   },
   {
@@ -88,7 +92,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "repeated-register-unstored",
     what: "a repeated registration returns before its record is stored",
     rule: "rule 1",
-    edits: edit("src/registration/register.ts", "wanted.attempts++ === 0", "wanted.attempts++ >= 0"),
+    edits: edit("src/registry/register.ts", "wanted.attempts++ === 0", "wanted.attempts++ >= 0"),
     test: [secondCluster, "returns only when its record is stored"]
   },
   {
@@ -106,21 +110,21 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "undecodable-overwritten",
     what: "a copy goes on without a state that it needs and can't decode",
     rule: "rule 1",
-    edits: edit("src/snapshots/snapshotMerger.ts", "    if (needed !== undefined) return needed\n", ""),
+    edits: edit("src/storage/snapshots/snapshotMerger.ts", "    if (needed !== undefined) return needed\n", ""),
     test: [undecodable, "is merged by a node that can decode it"]
   },
   {
     id: "replica-overwrites-store",
     what: "a copy that has started from a replica replaces a newer row",
     rule: "rule 1",
-    edits: edit("src/commit/resolution.ts", "|| isReset", "|| isReset || !cursor.hasOrigin"),
+    edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || !cursor.hasOrigin"),
     test: [unreadStore, "takes a newer stored state in"]
   },
   {
     id: "registered-state-as-other",
     what: "the state from which a name was registered counts as that of another copy",
     rule: "rule 1",
-    edits: edit("src/registration/start.ts", "process?.snapshots?.ancestry.comesAfter(recalled.after, true)", "void 0"),
+    edits: edit("src/registry/start.ts", "process?.snapshots?.ancestry.comesAfter(recalled.after, true)", "void 0"),
     test: [unreadStore, "from which the last holder was registered"]
   },
   {
@@ -128,7 +132,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "the snapshots of a copy that can't send its state are dropped",
     rule: "rule 1",
     edits: edit(
-      "src/supervision/merging.ts",
+      "src/supervisor/merging.ts",
       "      if (recalling !== undefined) return Effect.as(recalling, NOT_NOW)\n",
       ""
     ),
@@ -139,7 +143,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a write that is under way brings the state of an ended name back",
     rule: "R2",
     edits: edit(
-      "src/commit/erasure.ts",
+      "src/storage/commit/erasure.ts",
       "if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true)",
       "if (false)"
     ),
@@ -149,7 +153,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "end-without-marker",
     what: "the removal of a state lets a copy behind a partition write",
     rule: "R2",
-    edits: edit("src/commit/erasure.ts", "if (mayRun && ", "if (false && "),
+    edits: edit("src/storage/commit/erasure.ts", "if (mayRun && ", "if (false && "),
     test: [ended, "acknowledges nothing after the end"]
   },
   {
@@ -157,7 +161,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a name is registered again while its state is being removed",
     rule: "R2",
     edits: edit(
-      "src/commit/erasure.ts",
+      "src/storage/commit/erasure.ts",
       "this.#core.closings.hold(pending.sworm, pending.name, ",
       "this.#core.parts.fork("
     ),
@@ -167,14 +171,18 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "removal-not-retried",
     what: "a state stays if the store is away when its name ends",
     rule: "R2",
-    edits: edit("src/commit/erasure.ts", "if (!isErased) this.#later(next, pauseMs)", ""),
+    edits: edit("src/storage/commit/erasure.ts", "if (!isErased) this.#later(next, pauseMs)", ""),
     test: [ended, "is removed when the store is back"]
   },
   {
     id: "ended-state-inherited",
     what: "a registration leaves the state of the one before in the store",
     rule: "R2",
-    edits: edit("src/snapshots/recall.ts", "(yield* erase(this.#core, rows, process, end, afresh.base)) ?? ", ""),
+    edits: edit(
+      "src/storage/snapshots/recall.ts",
+      "(yield* erase(this.#core, rows, process, end, afresh.base)) ?? ",
+      ""
+    ),
     test: [ended, "does not return to the next registration"]
   },
   {
@@ -182,7 +190,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a conflict drops a timer without a report",
     rule: "reports",
     edits: edit(
-      "src/snapshots/droppedStates.ts",
+      "src/storage/snapshots/droppedStates.ts",
       "for (const timer of timers)",
       "for (const timer of timers.slice(0, 0))"
     ),
@@ -192,7 +200,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "unreachable-called-lost",
     what: "a state behind a partition is reported as lost",
     rule: "reports",
-    edits: edit("src/supervision/unreachableStates.ts", "if (away.length === 0)", "if (away.length >= 0)"),
+    edits: edit("src/supervisor/unreachableStates.ts", "if (away.length === 0)", "if (away.length >= 0)"),
     test: [reported, "is unreachable, and not lost"]
   },
   {
@@ -211,10 +219,10 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "an alias is given without asking the name store",
     rule: "R1",
     edits: edit(
-      "src/registration/registrar.ts",
+      "src/registry/registrar.ts",
       "spec !== undefined || !this.#core.parts.directory.isStored(sworm)",
       "true"
     ),
-    test: ["test/engine/durableNames/asleepOrAwake.test.ts", "keeps its alias"]
+    test: ["test/engine/storage/names/asleepOrAwake.test.ts", "keeps its alias"]
   }
 ]

@@ -1,30 +1,30 @@
 /** Mutants of durable names beside a strict backend. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const tests = "test/engine/durableNames/onStrictBackend.test.ts"
-const beside = "src/durableNames/besideAuthority.ts"
+const tests = "test/engine/storage/names/onStrictBackend.test.ts"
+const beside = "src/storage/names/besideAuthority.ts"
 
 export const strictNameMutants: ReadonlyArray<Mutant> = [
   {
     id: "read-before-owning",
     what: "a registration reads the stored state before its node owns the name",
     rule: "sleep",
-    edits: edit("src/registration/start.ts", "authority === undefined || directory.isClaimed(sworm, name)", "true"),
+    edits: edit("src/registry/start.ts", "authority === undefined || directory.isClaimed(sworm, name)", "true"),
     test: [tests, "has its state read only by its owner"]
   },
   {
     id: "erasures-share-version",
     what: "the erasures of one transaction have one version, and the mark of one takes a later entry along",
     rule: "sleep",
-    edits: edit("src/strict/mirror.ts", "return [key, version, undefined]", "return [key, to, undefined]"),
-    test: ["test/engine/strict/mirror.test.ts", "erased together with others"]
+    edits: edit("src/membership/strict/mirror.ts", "return [key, version, undefined]", "return [key, to, undefined]"),
+    test: ["test/engine/membership/strict/mirror.test.ts", "erased together with others"]
   },
   {
     id: "option-not-asked",
     what: "names sleep although a member lacks the option",
     rule: "sleep",
     edits: edit(
-      "src/requests/peers.ts",
+      "src/messaging/requests/peers.ts",
       "options.letsSleep !== false",
       "true"
     ),
@@ -48,7 +48,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "stale-claim-started",
     what: "a strict backend starts a name from a claim that is older than its record",
     rule: "sleep",
-    edits: edit("src/durableNames/staleClaims.ts", "record === undefined || claims.length === 0", "true"),
+    edits: edit("src/storage/names/staleClaims.ts", "record === undefined || claims.length === 0", "true"),
     test: [tests, "starts no claim that is older than its record"]
   }
 ]

@@ -4,13 +4,13 @@ import { edit, type Mutant } from "./mutant.ts"
 const restarts = "src/process/restarts.ts"
 const commits = "src/process/commits.ts"
 const listsOtherClaim = edit(
-  "src/supervision/outdatedCopies.ts",
+  "src/supervisor/outdatedCopies.ts",
   "merged: claim.merged",
   "merged: [...claim.merged, `${epoch}/${holder}`]"
 )
 const ancestry = "src/process/ancestry.ts"
 const timed = "src/process/timers/timetable.ts"
-const recall = "src/snapshots/recall.ts"
+const recall = "src/storage/snapshots/recall.ts"
 const orders = "test/engine/process/turns/orders.test.ts"
 const atomic = "test/engine/process/turns/atomic.test.ts"
 const outdated = "test/engine/process/turns/outdated.test.ts"
@@ -56,7 +56,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a stop is confirmed before the external store has accepted it",
     rule: "rule 2",
     edits: edit(
-      "src/supervision/processOwner.ts",
+      "src/supervisor/processOwner.ts",
       "if (accepted !== undefined) acceptedEnds.set(process, accepted)",
       ""
     ),
@@ -101,7 +101,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "lost-rival-blocks",
     what: "a copy is refused for ever by the snapshot of a rival that is lost",
     rule: "rule 5",
-    edits: edit("src/commit/rowWriter.ts", "outdated.refusedByRow(process, row)", ""),
+    edits: edit("src/storage/commit/rowWriter.ts", "outdated.refusedByRow(process, row)", ""),
     test: ["test/engine/process/turns/outdated.test.ts", "goes on from the rival's stored state"]
   },
   {
@@ -122,7 +122,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "record-too-late",
     what: "an image with a timer is stored before the name's record is due for it",
     rule: "rule 4",
-    edits: edit("src/commit/recordWriter.ts", "const dueMs = noteDue(process, taken)", "const dueMs = Infinity"),
+    edits: edit(
+      "src/storage/commit/recordWriter.ts",
+      "const dueMs = noteDue(process, taken)",
+      "const dueMs = Infinity"
+    ),
     test: [atomic, "is whole or absent"]
   },
   {
@@ -172,7 +176,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "state-ends-before-name",
     what: "the state of a durable name is removed before its end is stored",
     rule: "rule 1",
-    edits: edit("src/commit/erasure.ts", "return isFinal ?", "return true ?"),
+    edits: edit("src/storage/commit/erasure.ts", "return isFinal ?", "return true ?"),
     test: ["test/engine/process/turns/halfEnded.test.ts", "the store of names is away"]
   },
   {
@@ -190,28 +194,32 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "sleeper-not-merged",
     what: "an outdated copy with `resolveConflict` overwrites the state of one that has left memory",
     rule: "rule 5",
-    edits: edit("src/commit/resolution.ts", "isOrphan && !isAccounted", "isOrphan && !isMerging && !isAccounted"),
+    edits: edit(
+      "src/storage/commit/resolution.ts",
+      "isOrphan && !isAccounted",
+      "isOrphan && !isMerging && !isAccounted"
+    ),
     test: [outdated, "takes in what that has stored"]
   },
   {
     id: "replica-answers-early",
     what: "a call is answered from a replica's snapshot before the store has that",
     rule: "rule 3",
-    edits: edit("src/calls/delivery.ts", "if (this.#unstored.defers(caller, seq)) return", ""),
+    edits: edit("src/messaging/calls/delivery.ts", "if (this.#unstored.defers(caller, seq)) return", ""),
     test: ["test/engine/process/turns/atomic.test.ts", "is not given before the store has the change"]
   },
   {
     id: "outdated-for-ever",
     what: "an outdated copy waits for a side that is lost",
     rule: "rule 5",
-    edits: edit("src/supervision/outdatedCopies.ts", "if (snapshot === quiet?.snapshot) return true", ""),
+    edits: edit("src/supervisor/outdatedCopies.ts", "if (snapshot === quiet?.snapshot) return true", ""),
     test: ["test/engine/process/turns/ordered.test.ts", "goes on from the store if the other side is lost"]
   },
   {
     id: "stale-after-merge",
     what: "a copy restarts from its state before a merge",
     rule: "rule 5",
-    edits: edit("src/snapshots/mergeInto.ts", "  process.snapshots?.merged()\n", ""),
+    edits: edit("src/storage/snapshots/mergeInto.ts", "  process.snapshots?.merged()\n", ""),
     test: [outdated, "before it has stored a merge"]
   },
   {
@@ -230,7 +238,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: [
       ...edit(
-        "src/snapshots/mergeInto.ts",
+        "src/storage/snapshots/mergeInto.ts",
         "agendaOf(claimed ?? listed)",
         "(claimed === undefined ? mine.agenda : agendaOf(claimed))"
       ),
@@ -252,7 +260,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "node-snapshot-as-own",
     what: "a copy takes a later snapshot of its node for its own",
     rule: "rule 5",
-    edits: edit("src/commit/resolution.ts", "|| isReset", "|| isReset || row.holder === node.section"),
+    edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || row.holder === node.section"),
     test: [outdated, "has left memory"]
   },
   {
@@ -261,23 +269,23 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: [
       ...edit(
-        "src/registration/start.ts",
+        "src/registry/start.ts",
         "this.#durable.settled(sworm, name, operation),",
         "Effect.tapError(this.#durable.settled(sworm, name, operation), () => this.#undo(asked)),"
       ),
       ...edit(
-        "src/registration/start.ts",
+        "src/registry/start.ts",
         '{ _tag: "Erase" }',
         '{ _tag: "End", registrations: [reg], epoch: claim.epoch, reason: "Unregistered" }'
       )
     ],
-    test: ["test/engine/durableNames/lateStore.test.ts", "a caller was given stays"]
+    test: ["test/engine/storage/names/lateStore.test.ts", "a caller was given stays"]
   },
   {
     id: "denies-without-lease",
     what: "a node without its lease answers that a name is not registered",
     rule: "rule 1",
-    edits: edit("src/registration/lookups.ts", "this.#core.parts.authority?.holds() === false", "false"),
+    edits: edit("src/registry/lookups.ts", "this.#core.parts.authority?.holds() === false", "false"),
     test: ["test/etcd/outage.test.ts", "doesn't deny a name"]
   }
 ]

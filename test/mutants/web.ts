@@ -5,7 +5,7 @@ const http = "adapters/remote/http.ts"
 const calls = "adapters/web/calls.ts"
 const once = "test/web/virtual/once.test.ts"
 const rights = "test/web/virtual/rights.test.ts"
-const guarded = "test/engine/following/middleware.test.ts"
+const guarded = "test/engine/process/views/middleware.test.ts"
 
 export const webMutants: ReadonlyArray<Mutant> = [
   {

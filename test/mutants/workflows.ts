@@ -11,17 +11,17 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a part of a log gets entries of a turn whose commit is refused",
     rule: "logs",
     edits: edit(
-      "src/snapshots/rowStore.ts",
+      "src/storage/snapshots/rowStore.ts",
       "this.writeItems(change.items)",
       "this.writeItems([...change.items, ...change.parts])"
     ),
-    test: ["test/engine/commit/rules.test.ts", "writes no part of a log"]
+    test: ["test/engine/storage/commit/rules.test.ts", "writes no part of a log"]
   },
   {
     id: "unstored-part-sealed",
     what: "entries leave the state although their part is not stored",
     rule: "logs",
-    edits: edit("src/snapshots/rowStore.ts", "hasParts: isDone", "hasParts: true"),
+    edits: edit("src/storage/snapshots/rowStore.ts", "hasParts: isDone", "hasParts: true"),
     test: [ownTurns, "keeps its entries in the state while parts"]
   },
   {

@@ -3,9 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
 import { Membership } from "@sworm/sworm"
 import { type ClusterState, diagnose, type Finding } from "../../adapters/observe/doctor.ts"
-import type { NodeTimes } from "../../src/inspection/callTimes.ts"
-import type { Condition } from "../../src/inspection/conditions.ts"
-import { lookInside } from "../../src/inspection/inside.ts"
+import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
+import type { Condition } from "../../src/services/inspection/conditions.ts"
+import { lookInside } from "../../src/services/inspection/inside.ts"
 import { Stage, startCluster, Thing, thingsOf, TIMEOUT_MS, until } from "../engine/support.ts"
 
 const member = (id: string, more: Partial<Membership.Member> = {}): Membership.Member => ({

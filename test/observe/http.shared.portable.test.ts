@@ -4,7 +4,7 @@ import { Context, Effect, Metric } from "effect"
 import { request } from "node:http"
 import { Handoff, type Membership } from "@sworm/sworm"
 import { rejection } from "../../adapters/observe/server.ts"
-import type { NodeTimes } from "../../src/inspection/callTimes.ts"
+import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { Counter, start } from "./support.ts"
 

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import { lookInside } from "../../src/inspection/inside.ts"
+import { lookInside } from "../../src/services/inspection/inside.ts"
 
 const BLOCK_MS = 300
 

@@ -1,4 +1,4 @@
-// `sworm state`, `export` and `reset` against real nodes. `test/engine/data/corrections.long.test.ts` has the races.
+// `sworm state`, `export` and `reset` against real nodes. `test/engine/storage/data/corrections.long.test.ts` has the races.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Redacted, Schema } from "effect"
 import { Buffer } from "node:buffer"
@@ -11,7 +11,7 @@ import * as Observe from "@sworm/sworm/observe"
 import * as Sql from "@sworm/sworm/sql"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { waitUntil } from "../cluster/wait.ts"
-import { ONE, plainProgram, programOf, upTo } from "../engine/data/shelves.ts"
+import { ONE, plainProgram, programOf, upTo } from "../engine/storage/data/shelves.ts"
 import { loggingTo, newFile } from "../setup/support.ts"
 import { sworm } from "./command.ts"
 import { start } from "./support.ts"

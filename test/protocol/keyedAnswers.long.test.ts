@@ -1,7 +1,7 @@
 // The answers that a process remembers, against a plain model of them; and their encoding, which changes little with each.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { packImage } from "../../src/image/formats.ts"
+import { packImage } from "../../src/process/image/formats.ts"
 import { KeyedAnswers, MAX_ANSWERS, type Moment, REMEMBER_MS } from "../../src/protocol/rules/keyedAnswers.ts"
 import {
   checkSplitPatch,
@@ -21,7 +21,7 @@ import {
   refersTo,
   StateWithAnswers,
   unpack
-} from "../../src/image/packedState.ts"
+} from "../../src/process/image/packedState.ts"
 import { int, list, text } from "./support.ts"
 
 /** A wall clock that is ahead of the steady one. */

@@ -1,6 +1,6 @@
 // Watermarks of single names, while frames are lost, duplicated and reordered, and processes move.
 import { assert, it } from "@effect/vitest"
-import { PendingCalls } from "../../src/calls/pendingCalls.ts"
+import { PendingCalls } from "../../src/messaging/calls/pendingCalls.ts"
 import { CallTable } from "../../src/protocol/rules/calls.ts"
 import type { SectionId } from "../../src/protocol/rules/ids.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import * as Rows from "../../src/protocol/rules/rows.ts"
-import { MemoryRows } from "../../src/rows/memoryRows.ts"
+import { MemoryRows } from "../../src/model/rows/memoryRows.ts"
 
 export type Rules = Pick<typeof Rows, "endedRow" | "isErasedBy" | "preconditionOf" | "verdictOn">
 

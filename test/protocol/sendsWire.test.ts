@@ -1,7 +1,7 @@
 // The stored form of a ledger, and the forms of deliveries and receipts.
 import { assert, describe, it } from "vitest"
-import { decodeAttachments, packImage } from "../../src/image/formats.ts"
-import { bytesOf, unpack } from "../../src/image/packedState.ts"
+import { decodeAttachments, packImage } from "../../src/process/image/formats.ts"
+import { bytesOf, unpack } from "../../src/process/image/packedState.ts"
 import { NO_EXTRAS } from "../../src/protocol/rules/claimExtras.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import type { Ledger, Refusal } from "../../src/protocol/rules/sends.ts"

@@ -15,8 +15,8 @@ import {
 } from "../../src/protocol/rules/settings.ts"
 import { decodeShape, encodeShape, type Shape, unreadable } from "../../src/protocol/rules/shapes.ts"
 import { BadFrame } from "../../src/protocol/wire/wire.ts"
-import { plainCodec } from "../../src/schemas/plainCodec.ts"
-import { shapeOf } from "../../src/schemas/shapes.ts"
+import { plainCodec } from "../../src/model/schemas/plainCodec.ts"
+import { shapeOf } from "../../src/model/schemas/shapes.ts"
 
 interface Tree {
   readonly n: number

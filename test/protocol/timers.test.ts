@@ -1,6 +1,6 @@
 // The list of a process's timers, and its encoded form among the answers.
 import { assert, describe, it } from "@effect/vitest"
-import { decodeAttachments, encodeAttachments } from "../../src/image/formats.ts"
+import { decodeAttachments, encodeAttachments } from "../../src/process/image/formats.ts"
 import type { Timer } from "../../src/protocol/rules/claims.ts"
 import { KeyedAnswers } from "../../src/protocol/rules/keyedAnswers.ts"
 import * as List from "../../src/protocol/rules/timers.ts"

@@ -21,9 +21,9 @@ const good: Readonly<Record<string, string>> = {
     `import { Effect } from "effect"\nimport { a } from "../protocol/a.ts"\nexport const log = [Effect, a]`,
   "src/process/a.ts": `class Own { a = 1 }\nexport class A extends Own {
     readonly b = 1; #c = 1; private d = 1; get e() { return this.#c }; protected set e(to) { this.#c = to } }`,
-  "src/calls/caller.ts": `import type { text } from "../Sworm.ts"\nexport type Caller = typeof text`,
-  "src/requests/requests.ts": `import { log } from "../util/log.ts"\nexport const ask = log`,
-  "src/services/engine.ts": `import { ask } from "../requests/requests.ts"\nexport const engine = ask`,
+  "src/messaging/calls/caller.ts": `import type { text } from "../../Sworm.ts"\nexport type Caller = typeof text`,
+  "src/messaging/requests/requests.ts": `import { log } from "../../util/log.ts"\nexport const ask = log`,
+  "src/services/engine.ts": `import { ask } from "../messaging/requests/requests.ts"\nexport const engine = ask`,
   "src/testing/mod.ts": `import { text } from "../Sworm.ts"\nexport { text }`,
   "adapters/gossip/mod.ts": `import { randomUUID } from "node:crypto"\nimport { text } from "../../src/Sworm.ts"
     export const gossip = () => [randomUUID(), text]`,
@@ -74,18 +74,18 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   [
     "a room doesn't import one above it",
     "src/util/log.ts",
-    `import type { A } from "../calls/caller.ts"`,
-    "src/calls/caller.ts"
+    `import type { A } from "../messaging/calls/caller.ts"`,
+    "src/messaging/calls/caller.ts"
   ],
   [
     "only the driver of names imports the transitions",
-    "src/calls/caller.ts",
-    `import { a } from "../protocol/rules/transitions.ts"`,
+    "src/messaging/calls/caller.ts",
+    `import { a } from "../../protocol/rules/transitions.ts"`,
     "only src/node/names.ts may import"
   ],
   [
     "only the driver of names writes their keys",
-    "src/calls/caller.ts",
+    "src/messaging/calls/caller.ts",
     `sections.write(nameKey(a, b), c)`,
     "only src/node/names.ts writes"
   ],
@@ -95,11 +95,11 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     "only one file probes other nodes",
     "src/services/engine.ts",
     `if (error.reason === "Unknown") old.add(node)`,
-    "only src/requests/peers.ts"
+    "only src/messaging/requests/peers.ts"
   ],
   [
     "listeners are passed to constructors",
-    "src/calls/caller.ts",
+    "src/messaging/calls/caller.ts",
     `part.onChange = () => {}`,
     "is assigned after construction"
   ],
@@ -110,12 +110,29 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     `export class A { set b(c: 1) {} }`,
     "A.b can be written by others"
   ],
-  ["a type name has one meaning", "src/util/log.ts", `export type Caller = 1`, "Caller is also declared in src/calls/"],
+  [
+    "a type name has one meaning",
+    "src/util/log.ts",
+    `export type Caller = 1`,
+    "Caller is also declared in src/messaging/calls/"
+  ],
   [
     "neighbouring rooms don't import each other",
-    "src/requests/requests.ts",
+    "src/messaging/requests/requests.ts",
     `import "../calls/caller.ts"`,
-    "src/requests may not import"
+    "src/messaging/requests may not import"
+  ],
+  [
+    "the rooms of a wing have an order",
+    "src/process/image/a.ts",
+    `import "../a.ts"`,
+    "src/process/image may not import"
+  ],
+  [
+    "a wing of rooms has no other folder",
+    "src/storage/x/a.ts",
+    `import "../../util/log.ts"`,
+    "src/storage may not import"
   ],
   ["every folder of src is a known room", "src/helpers/x.ts", `import "../util/log.ts"`, "src/helpers may not import"],
   [
@@ -127,8 +144,8 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   [
     "a backend doesn't import calls",
     "adapters/gossip/mod.ts",
-    `import "../../src/calls/caller.ts"`,
-    "import src/calls"
+    `import "../../src/messaging/calls/caller.ts"`,
+    "import src/messaging/calls"
   ],
   [
     "workflows import only the main entry",
@@ -211,9 +228,19 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     `it.effect.skipIf(1)("x", () => {})`,
     "it.effect.skipIf leaves"
   ],
-  ["images are merged in one room", "src/handoff/a.ts", "KeyedAnswers.merge(a, b)", "only src/image encodes"],
-  ["handled calls travel by one room", "src/handoff/a.ts", "dispatch.calls.extract(a)", "only src/image captures"],
-  ["states are replaced in one room", "src/handoff/a.ts", "Ref.set(process.state, a)", "only src/image replaces"],
+  ["images are merged in one room", "src/handoff/a.ts", "KeyedAnswers.merge(a, b)", "only src/process/image encodes"],
+  [
+    "handled calls travel by one room",
+    "src/handoff/a.ts",
+    "dispatch.calls.extract(a)",
+    "only src/process/image captures"
+  ],
+  [
+    "states are replaced in one room",
+    "src/handoff/a.ts",
+    "Ref.set(process.state, a)",
+    "only src/process/image replaces"
+  ],
   ["one file counts a fiber's steps", "src/handoff/a.ts", "fiber.currentOpCount++", "may use the steps"],
   ["one file reads a fiber's cache", "src/handoff/a.ts", "Fiber.getCurrent()?.cache.span", "the cache of a fiber"],
   ["services are read by their keys", "src/handoff/a.ts", "context.mapUnsafe.get(key)", "by string keys"],

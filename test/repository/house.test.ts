@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { describe, expect, it } from "vitest"
-import { rooms } from "../../scripts/architecture.ts"
+import { rooms, wings } from "../../scripts/architecture.ts"
 import { PROTOCOL_PAGE, withRequestTable } from "../../scripts/requests.ts"
 
 const path = (file: string): string => fileURLToPath(new URL(`../../${file}`, import.meta.url))
@@ -24,6 +24,11 @@ const code = read("docs/internals/code.md")
 const protocol = read(PROTOCOL_PAGE)
 
 describe("CONTRIBUTING", () => {
+  it("draws the wings, the lowest at the bottom", () => {
+    const drawn = [...contributing.matchAll(/^│ [ *] (\w+)/gm)].map(([, wing]) => wing)
+    expect(drawn.toReversed()).toEqual(Object.keys(wings))
+  })
+
   it("lists the rooms in their order", () => {
     expect(tableOf(contributing, "| room | what |").map(([room]) => room)).toEqual(rooms.map((room) => `\`${room}\``))
   })

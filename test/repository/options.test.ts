@@ -8,7 +8,7 @@ import { optionsPage } from "../../scripts/options.ts"
 import { optionsOf } from "../../scripts/options/docstrings.ts"
 import { valueIn } from "../../scripts/options/limits.ts"
 import { root } from "../../scripts/run.ts"
-import { resolveOptions } from "../../src/backend/options.ts"
+import { resolveOptions } from "../../src/membership/options.ts"
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8")
 
@@ -31,7 +31,7 @@ const valueOf = (text: string): unknown => {
 
 /** Files whose options are for the command, for tests, for requests to etcd, or for Sworm's own code. */
 const notOfThePage =
-  /^adapters\/(cli\/|etcd\/(memory|session|types)|internal\/|sql\/copy\/)|^src\/(VirtualNetwork|(?!(backend|strict)\/options)\w+\/)/
+  /^adapters\/(cli\/|etcd\/(memory|session|types)|internal\/|sql\/copy\/)|^src\/(VirtualNetwork|(?!membership\/(strict\/)?options)\w+\/)/
 
 /** Each interface of options, as its file and name. A new one is found without being listed anywhere. */
 const interfaces = ["src", "adapters"]
@@ -72,7 +72,7 @@ describe("a docstring", () => {
   it("states the default that the code applies, for each option of the gossip backend", () => {
     const applied: Readonly<Record<string, unknown>> = { ...resolveGossip({}, resolveOptions({}, 1)) }
     const options = [
-      ...optionsOf("src/backend/options.ts", "EngineOptions"),
+      ...optionsOf("src/membership/options.ts", "EngineOptions"),
       ...optionsOf("adapters/gossip/Options.ts", "GossipOptions")
     ].filter(({ name }) => name in applied || `${name}Ms` in applied).filter(({ name }) => name !== "maxMemoryBytes")
     assert.isAbove(options.length, 18)

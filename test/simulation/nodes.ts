@@ -3,7 +3,7 @@ import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Placement, Process, Supervisor, Sworm } from "@sworm/sworm"
 import type { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { CoolAfterMs, CoolFrom } from "../../src/registry/restingNames.ts"
+import { CoolAfterMs, CoolFrom } from "../../src/node/directory/restingNames.ts"
 import type { SwormId } from "./operations.ts"
 import { type Copy, elementOf, type Oracle } from "./oracle.ts"
 

@@ -5,7 +5,7 @@ import v8 from "node:v8"
 import vm from "node:vm"
 import * as Setup from "@sworm/sworm/setup"
 import { needing, onNode } from "../support/needs.ts"
-import { GROUPED, itemKeys, plainProgram, upTo } from "../engine/data/shelves.ts"
+import { GROUPED, itemKeys, plainProgram, upTo } from "../engine/storage/data/shelves.ts"
 import { newFile } from "../setup/support.ts"
 
 const usedBytes = (): number => {

@@ -9,7 +9,7 @@ import { makeNames } from "../../adapters/sql/names.ts"
 import { makeSnapshots } from "../../adapters/sql/snapshots.ts"
 import { prepareTables, tablesOf } from "../../adapters/sql/tables.ts"
 import { nameOf } from "./suite.ts"
-import { ITEMS, transactionsOf } from "../../src/rows/transactions.ts"
+import { ITEMS, transactionsOf } from "../../src/model/rows/transactions.ts"
 
 it.live("all statements of a store in SQLite search by an index, whatever the number of their rows", () =>
   Effect.scoped(Effect.gen(function* () {

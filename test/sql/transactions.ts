@@ -8,7 +8,7 @@ import {
   type RowRange,
   type Transactions,
   transactionsOf
-} from "../../src/rows/transactions.ts"
+} from "../../src/model/rows/transactions.ts"
 import { nameOf, type Open, type Stores } from "./suite.ts"
 
 export const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -1,8 +1,8 @@
 // Requests between nodes: a wrong one does not compile, and what is inferred is exact.
 // Checked by the compiler alone: nothing here runs.
 import { Effect } from "effect"
-import type { NoAnswer, Requests } from "../../src/requests/requests.ts"
-import { Method } from "../../src/requests/table.ts"
+import type { NoAnswer, Requests } from "../../src/messaging/requests/requests.ts"
+import { Method } from "../../src/messaging/requests/table.ts"
 
 type Equal<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
 const same = <A, B>(_: Equal<A, B>): void => {}

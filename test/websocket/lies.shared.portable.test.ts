@@ -9,7 +9,7 @@ import { encodeSync, type SyncMessage } from "../../adapters/gossip/frames.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { encodeClaim } from "../../src/protocol/wire/entries.ts"
 import { Channel } from "../../src/protocol/wire/wire.ts"
-import { Method } from "../../src/requests/table.ts"
+import { Method } from "../../src/messaging/requests/table.ts"
 import { claim, entry } from "../protocol/support.ts"
 import { open, waitUntil } from "./support.ts"
 

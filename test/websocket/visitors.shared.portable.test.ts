@@ -19,8 +19,8 @@ import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { encodeSwim, encodeSync } from "../../adapters/gossip/frames.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { Channel } from "../../src/protocol/wire/wire.ts"
-import { Method } from "../../src/requests/table.ts"
-import { lookInside } from "../../src/inspection/inside.ts"
+import { Method } from "../../src/messaging/requests/table.ts"
+import { lookInside } from "../../src/services/inspection/inside.ts"
 import { open, waitUntil } from "./support.ts"
 
 const Counter = Process.make("Counter", {

@@ -9,7 +9,7 @@
  */
 import { Cause, type Exit } from "effect"
 import { CallError } from "../../SwormError.ts"
-import { agendaOf, setAgenda } from "../../image/image.ts"
+import { agendaOf, setAgenda } from "../image/image.ts"
 import type { Change } from "../../protocol/rules/claimExtras.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { callerOfTimer } from "../../protocol/wire/callFrames.ts"

@@ -1,7 +1,7 @@
 /**
  * Reconciliation of one name. `decide` compares what all sections say about the name with the process on this node, and
  * returns this node's next step (PROTOCOL R3 to R8). It runs whenever an entry or a member changes. All nodes order
- * claims alike, so they converge without a leader. Pure: `supervision/reconciler.ts` carries the decisions out.
+ * claims alike, so they converge without a leader. Pure: `supervisor/reconciler.ts` carries the decisions out.
  *
  * In the normal case a name has one claim, its node is alive and runs the process, and nothing is to be done.
  * Otherwise:

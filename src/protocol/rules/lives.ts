@@ -1,6 +1,6 @@
 /**
  * Lives. A life is one registration of a durable name, from the transaction that begins it to the one that ends it
- * (`durableNames/lives.ts`). Its number is an epoch above all of the lives before it, so a later life proves the end of every
+ * (`storage/names/lives.ts`). Its number is an epoch above all of the lives before it, so a later life proves the end of every
  * earlier one, however many there were.
  *
  * The number is listed as one more registration, which 0.1.3 stores and passes on. A registration of that release gets its

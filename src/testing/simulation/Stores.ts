@@ -2,13 +2,13 @@
 import { Context, Effect, Layer, Stream } from "effect"
 import * as NameStore from "../../NameStore.ts"
 import * as SnapshotStore from "../../SnapshotStore.ts"
-import type { SharedStore, StoreError } from "../../strict/sharedStore.ts"
+import type { SharedStore, StoreError } from "../../membership/strict/sharedStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import type { Machine } from "./Machine.ts"
 import { type StoreArrival, type StoreCondition, type StoreKind, StoreLinks, type StoreScope } from "./StoreLinks.ts"
 import { StrictStore } from "./StrictStore.ts"
 import type { Timeline } from "./Timeline.ts"
-import { type RowCommit, type Transactions, transactionsOf, withTransactions } from "../../rows/transactions.ts"
+import { type RowCommit, type Transactions, transactionsOf, withTransactions } from "../../model/rows/transactions.ts"
 
 /** The stores of a world, as one run of a node reaches them. */
 export interface NodeStores {

@@ -13,7 +13,7 @@ import type {
   TransactionResult,
   WatchBatch,
   WatchEvent
-} from "../../strict/sharedStore.ts"
+} from "../../membership/strict/sharedStore.ts"
 import type { Timeline } from "./Timeline.ts"
 
 const encoder = new TextEncoder()

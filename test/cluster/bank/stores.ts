@@ -1,7 +1,7 @@
 /** Watches the stores of a bank's node: records what they get of transfers, and finds what they still have of sends. */
 import { Effect, Layer } from "effect"
 import { NameStore } from "../../../src/NameStore.ts"
-import { transactionsOf, withTransactions } from "../../../src/rows/transactions.ts"
+import { transactionsOf, withTransactions } from "../../../src/model/rows/transactions.ts"
 import { SnapshotStore } from "../../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../../src/SwormError.ts"
 import { entriesIn } from "../../simulation/bank/entries.ts"

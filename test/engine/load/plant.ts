@@ -6,7 +6,7 @@ import { Membership, Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import { obstacles } from "../../../adapters/observe/obstacles.ts"
-import { lookInside } from "../../../src/inspection/inside.ts"
+import { lookInside } from "../../../src/services/inspection/inside.ts"
 
 export const backends = ["gossip", "strict"] as const
 export type Backend = typeof backends[number]

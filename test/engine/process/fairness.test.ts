@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import * as Tellers from "../sends/tellers.ts"
+import * as Tellers from "../storage/sends/tellers.ts"
 import { TestCluster } from "../testCluster.ts"
 import { Account, AccountCluster, Plain } from "./turns/accounts.ts"
 

@@ -7,7 +7,7 @@ import * as Gossip from "@sworm/sworm/gossip"
 import { Memory, Placement, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
-import type { EngineOptions } from "../../../src/backend/options.ts"
+import type { EngineOptions } from "../../../src/membership/options.ts"
 import { atLeast, check, interval, type NumericKey, time, timer } from "../../../src/util/numericOptions.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 

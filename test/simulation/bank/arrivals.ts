@@ -1,6 +1,6 @@
 /** Shows a transaction as the requests that a store without transactions would get, so that checkers know one form. */
 import type { Simulation } from "@sworm/sworm/testing"
-import { ITEMS, type RowCommit } from "../../../src/rows/transactions.ts"
+import { ITEMS, type RowCommit } from "../../../src/model/rows/transactions.ts"
 
 const partsOf = (arrival: Simulation.StoreArrival): ReadonlyArray<Simulation.StoreArrival> => {
   if (arrival.method !== "commit") return [arrival]

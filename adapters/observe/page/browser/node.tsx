@@ -1,6 +1,6 @@
 /** The view of one node: its charts, what is slow on it, and how to take it out of the cluster. */
 import type { DrainProgress } from "../../../../src/Handoff.ts"
-import type { Condition, Conditions } from "../../../../src/inspection/conditions.ts"
+import type { Condition, Conditions } from "../../../../src/services/inspection/conditions.ts"
 import type { OverviewResponse } from "../../responses.ts"
 import { Charts } from "./charts.tsx"
 import { Action } from "./confirm.tsx"

@@ -1,5 +1,5 @@
 /** One process: where it runs and why, what has happened to it, and what it is busy with. */
-import type { Details } from "../../../../src/inspection/details.ts"
+import type { Details } from "../../../../src/services/inspection/details.ts"
 import type { Explanation } from "../../../../src/Supervisor.ts"
 import { compareNames } from "../../../../src/util/compareNames.ts"
 import type { ComponentChildren } from "preact"

@@ -1,5 +1,5 @@
 /** The stored sends of a process that are pending, and the senders that it remembers. */
-import type { SeenSend, SeenSends } from "../../../../src/inspection/pendingSends.ts"
+import type { SeenSend, SeenSends } from "../../../../src/services/inspection/pendingSends.ts"
 import { countOf, formatMs } from "./format.ts"
 import { ProcessLink } from "./parts.tsx"
 

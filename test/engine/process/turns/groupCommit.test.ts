@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Layer, Ref, Schedule, Schema, Stream } from "effect"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import { slowCalls } from "../../../../adapters/observe/slowCalls.ts"
-import { lookInside } from "../../../../src/inspection/inside.ts"
+import { lookInside } from "../../../../src/services/inspection/inside.ts"
 import { TestCluster } from "../../testCluster.ts"
 import {
   add,

@@ -2,7 +2,7 @@
 import { Cause, Effect, type Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm, type SwormError, View } from "@sworm/sworm"
-import type { RowCommit } from "../../../../src/rows/transactions.ts"
+import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
 import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 

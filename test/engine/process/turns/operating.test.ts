@@ -5,7 +5,7 @@ import { Membership, type SnapshotStore, SwormError } from "@sworm/sworm"
 import { diagnose, type Finding } from "../../../../adapters/observe/doctor.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
-import { type Inside, lookInside } from "../../../../src/inspection/inside.ts"
+import { type Inside, lookInside } from "../../../../src/services/inspection/inside.ts"
 import { Account, AccountCluster, NAME, Sleeper, textOf } from "./accounts.ts"
 
 const inside = <A, E>(use: (inside: Inside) => Effect.Effect<A, E>) => () =>

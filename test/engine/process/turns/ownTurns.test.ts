@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, type SnapshotStore, Sworm, type SwormError } from "@sworm/sworm"
-import { clusterOptions, Stores } from "../../durableNames/rooms.ts"
+import { clusterOptions, Stores } from "../../storage/names/rooms.ts"
 import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 

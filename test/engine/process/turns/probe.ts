@@ -3,7 +3,7 @@ import { Effect, type Exit, Layer, Ref, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { clusterOptions, Stores } from "../../durableNames/rooms.ts"
+import { clusterOptions, Stores } from "../../storage/names/rooms.ts"
 import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 

@@ -1,0 +1,106 @@
+/**
+ * Keeps a node out of the cluster while another run with its id is alive (PROTOCOL R15), since names are assigned to ids.
+ * Also keeps it out of a cluster that has a node of an older release, unless this release runs there already.
+ */
+import { Effect } from "effect"
+import type { ReleaseChecks } from "../backend.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { MemberRecord } from "../../protocol/rules/members.ts"
+import { ALIVE_MS, isSameId } from "../../protocol/rules/runs.ts"
+import { olderRelease } from "../../protocol/rules/versions.ts"
+import type { Transport } from "../../Transport.ts"
+import { warn } from "../../util/log.ts"
+import { decodeMember, type Layout } from "./layout.ts"
+import { listAll } from "./listing.ts"
+import type { SharedStore, StoreError } from "./sharedStore.ts"
+
+const LOOK_AGAIN_MS = 1000
+
+export interface AdmissionParts {
+  readonly store: SharedStore
+  readonly layout: Layout
+  readonly transport: Transport
+  readonly releases: ReleaseChecks | undefined
+  readonly self: SectionId
+}
+
+export class Admission {
+  readonly #parts: AdmissionParts
+  /** The address at which the other run answers. */
+  #other: string | undefined
+  /** The id of a member of an older release. */
+  #older: string | undefined
+  #wasAdmitted = false
+
+  constructor(parts: AdmissionParts) {
+    this.#parts = parts
+  }
+
+  /** Why this node stays outside; `undefined` if it doesn't. */
+  get outside(): string | undefined {
+    const { self } = this.#parts
+    return this.#other === undefined
+      ? this.#older && olderRelease(this.#older)
+      : `another node runs as "${nodeOf(self)}" at ${this.#other}, and only one of them can take part`
+  }
+
+  /**
+   * Completes when no such node answers. The store keeps the member key of a lost run until its lease ends, so the key
+   * alone is no sign of life.
+   */
+  readonly awaited: Effect.Effect<void, StoreError> = Effect.gen({ self: this }, function* () {
+    while (true) {
+      const before = this.outside
+      const members = yield* this.#members
+      this.#other = yield* this.#findOtherRun(members)
+      // after a lost lease this node returns in any case: an older node must not get the cluster to itself
+      this.#older = this.#wasAdmitted ? undefined : yield* this.#findOlder(members)
+      if (this.outside === undefined) break
+      if (this.outside !== before) {
+        const advice = this.#other === undefined ? "" : ". Stop one of the two, and give each an id of its own"
+        yield* warn(
+          `This node stays outside its cluster: ${this.outside}. It joins once the other has stopped${advice}`
+        )
+      }
+      yield* Effect.sleep(LOOK_AGAIN_MS)
+    }
+    this.#wasAdmitted = true
+  })
+
+  /** The other members that listen on an address. */
+  readonly #members: Effect.Effect<ReadonlyArray<MemberRecord>, StoreError> = Effect.gen({ self: this }, function* () {
+    const { layout, self, store } = this.#parts
+    return (yield* listAll(store, layout.members)).kvs.flatMap(({ key, value }) => {
+      const place = layout.parse(key)
+      return place?._tag !== "Member" || place.section === self ? [] : decodeMember(place.section, value) ?? []
+    }).filter(({ address }) => address !== "")
+  })
+
+  /** Returns the address of another run that is alive. */
+  #findOtherRun(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
+    const runs = members.filter(({ id }) => id === nodeOf(this.#parts.self))
+    return Effect.map(Effect.filter(runs, ({ address }) => this.#isAlive(address)), ([alive]) => alive?.address)
+  }
+
+  /** Returns the id of an older member. One that doesn't answer now is drained when it does. */
+  #findOlder(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
+    const { releases, self, transport } = this.#parts
+    if (releases === undefined) return Effect.undefined
+    const others = members.filter(({ id }) => id !== nodeOf(self))
+    for (const { address, id } of others) transport.learn(id, address)
+    return Effect.map(
+      Effect.forEach(others, releases.probe, { concurrency: "unbounded" }),
+      (verdicts) => others.some(({ id }) => releases.isCurrent(id)) ? undefined : others[verdicts.indexOf("older")]?.id
+    )
+  }
+
+  /** A run with this node's id is alive if it refuses the connection for that reason. */
+  #isAlive(address: string): Effect.Effect<boolean> {
+    const { self, transport } = this.#parts
+    return transport.connect(address).pipe(
+      Effect.as(false),
+      Effect.catch(({ detail, reason }) => Effect.succeed(reason === "Handshake" && isSameId(detail, nodeOf(self)))),
+      Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed(false) })
+    )
+  }
+}

@@ -1,0 +1,328 @@
+/**
+ * Ownership of names by an external store. The store assigns each name to one node at a time, and a node runs a process
+ * only while it owns the name there and its own lease is valid.
+ *
+ * A node acquires a name before it starts the process (`acquire`), and frees it when nothing here uses it (`release`,
+ * `sweep`). During a handoff the store keeps the state, so that it survives the loss of both nodes (`keep`, `forget`). A
+ * process that has started before the store confirms the ownership waits, and serves when the name becomes this node's
+ * (`admits`, `changed`).
+ */
+import { Effect, Exit } from "effect"
+import { type Claim, compareClaims, type NameEntry } from "../../protocol/rules/claims.ts"
+import { nameKey } from "../../protocol/wire/wire.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { type ProcessRef, Unavailable } from "../../SwormError.ts"
+import type { Acquired, Authority, NotKept, Refused } from "../backend.ts"
+import type { OwnedName } from "./commits.ts"
+import { decodeState } from "./layout.ts"
+import { awaitHolder, readHolder, refOf } from "./holders.ts"
+import { MovingStates, type MovingStatesParts } from "./movingStates.ts"
+import { leaseLost, PendingChanges } from "./pendingChanges.ts"
+import type { Mirror } from "./mirror.ts"
+import { whileAnswered } from "./whileAnswered.ts"
+import type { StoreSections } from "./sections.ts"
+import type { LeaseClock } from "./leaseClock.ts"
+
+const ACQUIRE_TIMEOUT_MS = 5000
+const CATCH_UP_TIMEOUT_MS = 2000
+
+export interface AuthorityParts extends MovingStatesParts {
+  readonly mirror: Mirror
+  readonly sections: StoreSections
+  readonly leaseClock: LeaseClock
+  readonly letsSleep: boolean
+  readonly ttlSeconds: number
+  /** Whether this node has an operation on the name under way. Names are acquired only by such operations. */
+  readonly isBusy: (name: string) => boolean
+  /** Rejects a name that another node has released to this one with the claim `left`, so that its home starts it. */
+  readonly declines: (name: string, left: Claim, epoch: number) => void
+}
+
+export class StoreAuthority implements Authority {
+  readonly #parts: AuthorityParts
+  /** Names acquired for processes that are starting, and have no claim yet. */
+  readonly #acquired = new Set<string>()
+  /** Names for which `owning` runs. */
+  readonly #owned = new Map<string, Acquired>()
+  readonly #pending = new PendingChanges()
+  readonly #moving: MovingStates
+  /** Processes that serve as soon as the store assigns their name to this node. */
+  readonly #waiting = new Map<string, { readonly process: LocalProcess; readonly epoch: number }>()
+
+  constructor(parts: AuthorityParts) {
+    this.#parts = parts
+    this.#moving = new MovingStates(parts, this.#pending)
+  }
+
+  get store(): string {
+    return this.#parts.store
+  }
+
+  get letsSleep(): boolean {
+    return this.#parts.letsSleep
+  }
+
+  holds(): boolean {
+    return this.#parts.leaseClock.holds()
+  }
+
+  unlessAway<A, E>(operation: string, effect: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
+    const { leaseClock, ttlSeconds } = this.#parts
+    const lost = Effect.gen({ self: this }, function* () {
+      while (true) {
+        yield* leaseClock.over
+        const { renewals } = leaseClock
+        yield* Effect.sleep(ttlSeconds * 1000)
+        if (leaseClock.renewals > renewals) continue
+        const detail = `this node has had no lease in ${this.store} for ${ttlSeconds} seconds; its log says why`
+        return yield* new Unavailable({ operation, detail })
+      }
+    })
+    return Effect.raceFirst(effect, lost)
+  }
+
+  #isMine(name: string): boolean {
+    const record = this.#parts.mirror.names.get(name)?.record
+    return record?._tag === "Held" && record.holder === this.#parts.sections.replica.own
+  }
+
+  acquire(sworm: string, name: string, epoch: number): Effect.Effect<Acquired, Refused | Unavailable> {
+    const owned = this.#owned.get(nameKey(sworm, name))
+    if (owned !== undefined) return Exit.succeed({ ...owned, epoch: Math.max(epoch, owned.epoch) })
+    return Effect.flatMap(this.#acquire(sworm, name, epoch), ({ before, epoch, state }): Effect.Effect<Acquired> => {
+      const kept = state === undefined ? undefined : decodeState(state)
+      // a state from an epoch above the owner's: the handoff never finished, and no node has served from it
+      const isLost = kept !== undefined && before?._tag === "Held" && kept.epoch > before.epoch
+      if (!isLost) return Effect.succeed({ epoch, state: undefined })
+      const answers = this.#moving.answersOf(nameKey(sworm, name), kept.epoch)
+      return Effect.map(answers, (answers) => ({ epoch, state: { encoded: kept.state, answers } }))
+    })
+  }
+
+  owning<A, E>(
+    sworm: string,
+    name: string,
+    epoch: number,
+    use: Effect.Effect<A, E>
+  ): Effect.Effect<A, E | Refused | Unavailable> {
+    const key = nameKey(sworm, name)
+    const operation = `start "${name}"`
+    const owned = Effect.flatMap(Effect.suspend(() => this.acquire(sworm, name, epoch)), (acquired) => {
+      this.#owned.set(key, acquired)
+      return Effect.andThen(this.#caughtUp(key, operation), use)
+    })
+    // the name is free for others once the session has ended, so what `use` has read is outdated
+    const over = this.#pending.send<never, Unavailable>(
+      new Unavailable({ operation, detail: leaseLost(this.store) }),
+      () => () => {}
+    )
+    return Effect.ensuring(
+      Effect.raceFirst(over, owned),
+      Effect.sync(() => {
+        this.#owned.delete(key)
+        this.release(sworm, name)
+      })
+    )
+  }
+
+  /** Waits until the watch has delivered all that was written before this node got the name. */
+  #caughtUp(name: string, operation: string): Effect.Effect<void, Unavailable> {
+    const { mirror, store } = this.#parts
+    const detail = `${store} has not delivered its changes within ${CATCH_UP_TIMEOUT_MS} ms`
+    return Effect.timeoutOrElse(mirror.reached(Math.max(mirror.known, mirror.names.get(name)?.revision ?? 0)), {
+      duration: CATCH_UP_TIMEOUT_MS,
+      orElse: () => Effect.andThen(mirror.stalled.open, Effect.fail(new Unavailable({ operation, detail })))
+    })
+  }
+
+  keep(sworm: string, name: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
+    return this.#moving.keep(nameKey(sworm, name), epoch, state, answers)
+  }
+
+  forget(sworm: string, name: string): void {
+    this.#moving.forget(nameKey(sworm, name))
+  }
+
+  #acquire(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Refused | Unavailable> {
+    const key = nameKey(sworm, name)
+    // the store may be unreachable for nearly as long as a lease lasts
+    const limitMs = Math.max(ACQUIRE_TIMEOUT_MS, this.#parts.ttlSeconds * 1000)
+    const unavailable = (detail: string): Unavailable => new Unavailable({ operation: `start "${name}"`, detail })
+    const acquired = this.#pending.send<OwnedName, Refused | Unavailable>(
+      unavailable(leaseLost(this.store)),
+      (done) => {
+        let isWanted = true
+        this.#acquired.add(key)
+        this.#parts.commits.add({
+          requests: [[key, { _tag: "Hold", epoch, isNew: true }]],
+          writes: [],
+          isWanted: () => isWanted,
+          onDone: (epochs) => {
+            // the caller has given up: free the name, unless another operation is acquiring it
+            if (!isWanted) return this.#freeUnused(key)
+            isWanted = false
+            done(Exit.succeed(epochs.get(key) ?? { epoch, before: undefined, state: undefined }))
+          },
+          onRefused: (_, by) => {
+            if (!isWanted) return
+            isWanted = false
+            this.#acquired.delete(key)
+            done(Exit.fail({ _tag: "Refused", ref: refOf(sworm, name, by) }))
+          }
+        })
+        return () => {
+          if (!isWanted) return
+          isWanted = false
+          this.#acquired.delete(key)
+        }
+      }
+    )
+    return whileAnswered(acquired, {
+      answered: () => this.#parts.commits.answered,
+      limitMs,
+      orElse: (ms) => unavailable(`${this.#parts.store} did not assign the name to this node within ${ms} ms`)
+    })
+  }
+
+  release(sworm: string, name: string): void {
+    const key = nameKey(sworm, name)
+    this.#acquired.delete(key)
+    this.#freeUnused(key)
+  }
+
+  #freeUnused(name: string): void {
+    if (this.#isUnused(name)) this.#free(name)
+  }
+
+  #free(name: string): void {
+    const { mirror } = this.#parts
+    const known = mirror.names.get(name)
+    if (known === undefined || !this.#isMine(name)) return
+    const { record, revision } = known
+    if (record._tag !== "Held") return
+    // the name may have arrived here before the claims of it: the next sweep looks again
+    if (!record.isNew && mirror.applied < revision) return
+    const left = this.#releasedToThis(name)
+    if (left !== undefined && !record.isNew) {
+      // the other nodes wait for this one to resume the process: reject it, above the epoch of the claim that they wait
+      // with
+      return this.#parts.declines(name, left, Math.max(record.epoch, left.epoch + 1))
+    }
+    // without a claim nobody knows what to start: the registration has ended
+    const isOver = record.isNew || !this.#parts.sections.isClaimed(name)
+    this.#parts.commits.add({
+      requests: [[name, isOver ? { _tag: "Free" } : { _tag: "Pass", to: "", epoch: record.epoch }]],
+      writes: [],
+      isWanted: () => this.#isMine(name) && this.#isUnused(name)
+    })
+  }
+
+  /** The claim that a node has released to this one, if it is the first of the name. */
+  #releasedToThis(name: string): Claim | undefined {
+    const [top] = this.#parts.sections.claimsOf(name).sort(compareClaims)
+    const isReleased = top?.claim.mode === "released" && top.claim.successor === this.#parts.sections.replica.own
+    return isReleased ? top.claim : undefined
+  }
+
+  /** A process has started and has a claim, which tells from now on whether the name is in use. */
+  claimed(name: string): void {
+    this.#acquired.delete(name)
+  }
+
+  /** Whether nothing on this node can run the name's process. */
+  #isUnused(name: string): boolean {
+    if (this.#acquired.has(name)) return false
+    const { replica } = this.#parts.sections
+    const claim = (replica.get(replica.own, name) as NameEntry | undefined)?.claim
+    return claim === undefined || claim.mode === "released"
+  }
+
+  /** Frees names that were assigned to this node, or acquired by it, and are not in use; and orphans. Called periodically. */
+  sweep(): void {
+    const { commits, isBusy, mirror, sections: { replica } } = this.#parts
+    // an interrupted operation may have left the name acquired
+    for (const name of this.#acquired) if (!isBusy(name)) this.#acquired.delete(name)
+    for (const [name, { record }] of mirror.names) {
+      if (record._tag === "Held" && record.holder === replica.own) this.#freeUnused(name)
+      else if (this.#isOrphan(name)) {
+        commits.add({ requests: [[name, { _tag: "Free" }]], writes: [], isWanted: () => this.#isOrphan(name) })
+      }
+    }
+  }
+
+  /**
+   * Whether a name has neither an owner nor a claim, and would count as registered for ever. That is left of an end which the
+   * store has refused because another node had just acquired the name, or which that node has not lived to see.
+   */
+  #isOrphan(name: string): boolean {
+    const { mirror, sections } = this.#parts
+    const known = mirror.names.get(name)
+    if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
+    return mirror.applied >= known.revision && this.#isUnused(name) && !sections.isClaimed(name)
+  }
+
+  admits(process: LocalProcess, epoch: number): boolean {
+    const key = nameKey(process.sworm, process.name)
+    if (this.#isMine(key) && this.holds()) {
+      this.#waiting.delete(key)
+      return true
+    }
+    this.#waiting.set(key, { process, epoch })
+    return false
+  }
+
+  isOthers(sworm: string, alias: string, of: string): boolean {
+    const { names } = this.#parts.mirror
+    const record = names.get(nameKey(sworm, alias))?.record
+    if (record === undefined) return false
+    return record._tag === "Alias" ? record.of !== nameKey(sworm, of) && names.has(record.of) : !record.isNew
+  }
+
+  awaits(process: LocalProcess): boolean {
+    return this.#waiting.get(nameKey(process.sworm, process.name))?.process === process
+  }
+
+  /** The owner of a name has changed. */
+  changed(name: string): void {
+    const waiting = this.#waiting.get(name)
+    if (waiting === undefined || !this.#isMine(name) || !this.holds()) return
+    this.#waiting.delete(name)
+    waiting.process.serve(waiting.epoch)
+  }
+
+  /** The lease is renewed: processes that became ready while it had run out by this node's clocks may serve. */
+  renewed(): void {
+    for (const name of [...this.#waiting.keys()]) this.changed(name)
+  }
+
+  /** Drops what waits for a name, because another node owns it. */
+  lost(name: string): void {
+    this.#waiting.delete(name)
+    this.#acquired.delete(name)
+  }
+
+  /** The session has ended, or another begins: pending requests get no result any more. */
+  forgetAll(): void {
+    this.#waiting.clear()
+    this.#acquired.clear()
+    this.#owned.clear()
+    this.#moving.clear()
+    this.#pending.failAll()
+  }
+
+  accepted(version: number): Effect.Effect<boolean> {
+    const { sections } = this.#parts
+    return sections.stored(version, "write").pipe(
+      Effect.map(() => sections.hasEnded(version)),
+      Effect.orElseSucceed(() => false)
+    )
+  }
+
+  registered(sworm: string, name: string): ReturnType<Authority["registered"]> {
+    return readHolder(this.#parts, sworm, name)
+  }
+
+  lookup(sworm: string, name: string): Effect.Effect<ProcessRef | undefined, Unavailable> {
+    return awaitHolder(this.#parts, sworm, name)
+  }
+}

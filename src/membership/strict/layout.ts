@@ -1,0 +1,192 @@
+/**
+ * The keys of the store and their values. All keys begin with the prefix.
+ *
+ * - `m/<section>`: a member, bound to its lease. When the lease ends the key disappears, and the member is gone.
+ * - `n/<name>`: the owner of a name and its epoch, or the name that this one is an alias of.
+ * - `s/<section> <key>`: an entry that a node has written: a claim, a hosted sworm. `v/<section>`: the version of the
+ *   section.
+ * - `x/<name>`: the state of a process during a handoff; `y/<name>`: its answers to messages with a key. Both are not watched.
+ * - `ended`: its revision tells when a name was last deleted.
+ */
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import type { MemberRecord, Status } from "../../protocol/rules/members.ts"
+import { hash32 } from "../../protocol/rules/hash.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { asArray, asCount, asFlag, asIndexOf, asSection, asText, BadFrame } from "../../protocol/wire/reading.ts"
+import { decodeValue, encodeValue } from "../../protocol/wire/entries.ts"
+import { bootOf, nodeOf } from "../../protocol/rules/ids.ts"
+
+/** A parsed key of the store. */
+export type StoreKey =
+  | { readonly _tag: "Member"; readonly section: SectionId }
+  | { readonly _tag: "Name"; readonly name: string }
+  | { readonly _tag: "Entry"; readonly section: SectionId; readonly key: string }
+  | { readonly _tag: "Version"; readonly section: SectionId }
+  | { readonly _tag: "Ended" }
+
+export class Layout {
+  readonly prefix: string
+
+  constructor(prefix: string) {
+    this.prefix = prefix
+  }
+
+  get ended(): string {
+    return `${this.prefix}ended`
+  }
+
+  member(section: SectionId): string {
+    return `${this.prefix}m/${section}`
+  }
+
+  /** Whether a key is that of a member, of any run of this node. */
+  isMemberKey(key: string, node: string): boolean {
+    const parsed = this.parse(key)
+    return parsed?._tag === "Member" && nodeOf(parsed.section) === node
+  }
+
+  name(name: string): string {
+    return `${this.prefix}n/${name}`
+  }
+
+  /** The separator is a space, since ids of nodes have none. */
+  entries(section: SectionId): string {
+    return `${this.prefix}s/${section} `
+  }
+
+  entry(section: SectionId, key: string): string {
+    return `${this.prefix}s/${section} ${key}`
+  }
+
+  version(section: SectionId): string {
+    return `${this.prefix}v/${section}`
+  }
+
+  state(name: string): string {
+    return `${this.prefix}x/${name}`
+  }
+
+  answers(name: string): string {
+    return `${this.prefix}y/${name}`
+  }
+
+  get members(): { readonly from: string; readonly to: string } {
+    return { from: `${this.prefix}m/`, to: `${this.prefix}m0` }
+  }
+
+  /** All keys except those of states and answers. */
+  get watched(): { readonly from: string; readonly to: string } {
+    return { from: this.prefix, to: `${this.prefix}x/` }
+  }
+
+  parse(key: string): StoreKey | undefined {
+    if (key === this.ended) return { _tag: "Ended" }
+    if (!key.startsWith(this.prefix) || key[this.prefix.length + 1] !== "/") return undefined
+    const rest = key.slice(this.prefix.length + 2)
+    switch (key[this.prefix.length]) {
+      case "m":
+        return isSection(rest) ? { _tag: "Member", section: rest } : undefined
+      case "n":
+        return { _tag: "Name", name: rest }
+      case "v":
+        return isSection(rest) ? { _tag: "Version", section: rest } : undefined
+      case "s": {
+        const section = rest.slice(0, Math.max(0, rest.indexOf(" ")))
+        return isSection(section) ? { _tag: "Entry", section, key: rest.slice(section.length + 1) } : undefined
+      }
+      default:
+        return undefined
+    }
+  }
+}
+
+/** Decodes a value; `undefined` if it can't be decoded, since anyone may write into the store. */
+const reading = <A>(read: () => A): A | undefined => {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof BadFrame || error instanceof Error) return undefined
+    throw error
+  }
+}
+
+const isSection = (text: string): boolean => reading(() => asSection(text)) !== undefined
+
+// ---- members
+
+const STATUSES: ReadonlyArray<Status> = ["alive", "leaving"]
+
+export const encodeMember = ({ address, cordoned, incarnation, labels, status, synced }: MemberRecord): Uint8Array =>
+  msgpack.encode([STATUSES.indexOf(status), incarnation, address, synced, cordoned === true, Object.entries(labels)])
+
+export const decodeMember = (section: SectionId, value: Uint8Array): MemberRecord | undefined =>
+  reading(() => {
+    const [status, incarnation, address, synced, cordoned, labels] = asArray(msgpack.decode(value), 6)
+    const id = nodeOf(section)
+    return {
+      id,
+      boot: bootOf(section),
+      incarnation: asCount(incarnation),
+      status: asIndexOf(STATUSES, status),
+      address: asText(address),
+      synced: asFlag(synced),
+      cordoned: asFlag(cordoned),
+      labels: Object.fromEntries(
+        asArray(labels).map((pair) => {
+          const [key, text] = asArray(pair, 2)
+          return [asText(key), asText(text)]
+        })
+      ),
+      hash: hash32(id)
+    }
+  })
+
+// ---- entries
+
+export const encodeEntry = (key: string, version: number, value: unknown): Uint8Array =>
+  msgpack.encode([version, encodeValue(key, value)])
+
+export const decodeEntry = (
+  key: string,
+  bytes: Uint8Array
+): { readonly version: number; readonly value: unknown } | undefined =>
+  reading(() => {
+    const [version, value] = asArray(msgpack.decode(bytes), 2)
+    return { version: asCount(version), value: decodeValue(key, value) }
+  })
+
+// ---- names
+
+/** The owner of a name. `holder` is empty while the name is registered, but no node owns it. */
+export type NameRecord =
+  | { readonly _tag: "Held"; readonly holder: SectionId; readonly epoch: number; readonly isNew: boolean }
+  /** A further name of a process. */
+  | { readonly _tag: "Alias"; readonly of: string }
+
+export const encodeName = (record: NameRecord): Uint8Array =>
+  msgpack.encode(record._tag === "Alias" ? [record.of] : [record.holder, record.epoch, record.isNew])
+
+export const decodeName = (bytes: Uint8Array): NameRecord | undefined =>
+  reading(() => {
+    const fields = asArray(msgpack.decode(bytes))
+    if (fields.length === 1) return { _tag: "Alias", of: asText(fields[0]) }
+    const [holder, epoch, isNew] = asArray(fields, 3)
+    return { _tag: "Held", holder: holder === "" ? "" : asSection(holder), epoch: asCount(epoch), isNew: asFlag(isNew) }
+  })
+
+// ---- states
+
+export const encodeState = (epoch: number, state: unknown): Uint8Array => msgpack.encode([epoch, state])
+
+export const decodeState = (bytes: Uint8Array): { readonly epoch: number; readonly state: unknown } | undefined =>
+  reading(() => {
+    const [epoch, state] = asArray(msgpack.decode(bytes), 2)
+    return { epoch: asCount(epoch), state }
+  })
+
+export const encodeVersion = (version: number): string => String(version)
+
+export const decodeVersion = (bytes: Uint8Array): number | undefined => {
+  const version = Number(new TextDecoder().decode(bytes))
+  return Number.isSafeInteger(version) && version >= 0 ? version : undefined
+}

@@ -1,0 +1,254 @@
+/** This node's copy of the store: members, owners of names, and the sections of other nodes, kept up to date by a watch. */
+import { Effect, Latch } from "effect"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import type { Replica } from "../../protocol/rules/replica.ts"
+import type { MemberRecord } from "../../protocol/rules/members.ts"
+import type { KeyValue, RangeResult, WatchBatch } from "./sharedStore.ts"
+import { decodeEntry, decodeMember, decodeName, decodeVersion, type Layout, type NameRecord } from "./layout.ts"
+import type { KnownName } from "./nameRules.ts"
+
+export interface MirrorHooks {
+  /** A member has joined, changed or left. */
+  readonly onMember: (section: SectionId, member: MemberRecord | undefined) => void
+  /** The owner of a name has changed. */
+  readonly onName: (name: string) => void
+  /** All changes of a revision were applied. */
+  readonly onArrived: () => void
+}
+
+/** Changes of a section, from one revision or from a listing. */
+interface SectionChanges {
+  version: number
+  readonly written: Array<readonly [key: string, version: number, value: unknown]>
+  readonly erased: Array<string>
+}
+
+export class Mirror {
+  readonly #layout: Layout
+  readonly #replica: Replica
+  readonly #hooks: MirrorHooks
+  readonly members = new Map<SectionId, MemberRecord>()
+  readonly names = new Map<string, KnownName>()
+  /** Open when other nodes have seen a revision that the watch hasn't delivered in time: the watch is to be restarted. */
+  readonly stalled: Latch.Latch = Latch.makeUnsafe()
+  /** Aliases, by the name that they stand for. */
+  readonly #aliases = new Map<string, Set<string>>()
+  #revision = 0
+  #applied = 0
+  #delivered = 0
+  #written = 0
+  readonly #waiters = new Set<{ readonly revision: number; readonly resume: () => void }>()
+
+  constructor(layout: Layout, replica: Replica, hooks: MirrorHooks) {
+    this.#layout = layout
+    this.#replica = replica
+    this.#hooks = hooks
+  }
+
+  /** The latest revision of the store that this node has seen in any answer. */
+  get revision(): number {
+    return this.#revision
+  }
+
+  /** The last revision that a listing or the watch has delivered. The watch continues after it. */
+  get delivered(): number {
+    return this.#delivered
+  }
+
+  observe(revision: number): void {
+    this.#revision = Math.max(this.#revision, revision)
+  }
+
+  /** All changes up to this revision were applied. */
+  get applied(): number {
+    return this.#applied
+  }
+
+  /** The revision up to which this node knows all, its own writes included, which the watch is about to deliver. */
+  get known(): number {
+    return Math.max(this.#applied, this.#written)
+  }
+
+  wrote(revision: number): void {
+    this.observe(revision)
+    this.#written = Math.max(this.#written, revision)
+  }
+
+  /** Completes when all changes up to a revision were applied. */
+  reached(revision: number): Effect.Effect<void> {
+    return Effect.callback<void>((done) => {
+      if (this.#applied >= revision) return done(Effect.void)
+      const waiter = { revision, resume: () => done(Effect.void) }
+      this.#waiters.add(waiter)
+      return Effect.sync(() => void this.#waiters.delete(waiter))
+    })
+  }
+
+  #arrived(revision: number): void {
+    this.observe(revision)
+    this.#applied = Math.max(this.#applied, revision)
+    for (const waiter of this.#waiters) {
+      if (waiter.revision > this.#applied) continue
+      this.#waiters.delete(waiter)
+      waiter.resume()
+    }
+    this.#hooks.onArrived()
+  }
+
+  aliasesOf(name: string): ReadonlyArray<string> {
+    return [...this.#aliases.get(name) ?? []]
+  }
+
+  // ---- names
+
+  /**
+   * Records the owner of a name. `revision` wrote the record; `readAt` is the later revision at which it was read, if it
+   * was.
+   */
+  learn(name: string, record: NameRecord | undefined, revision: number, readAt = revision): void {
+    const before = this.names.get(name)
+    if (before !== undefined && before.revision > readAt) return
+    if (before?.record._tag === "Alias") this.#aliases.get(before.record.of)?.delete(name)
+    if (record === undefined) this.names.delete(name)
+    else this.names.set(name, { record, revision })
+    if (record?._tag === "Alias") {
+      const all = this.#aliases.get(record.of) ?? new Set()
+      this.#aliases.set(record.of, all.add(name))
+    }
+    if (before?.record._tag === "Alias" && this.#aliases.get(before.record.of)?.size === 0) {
+      this.#aliases.delete(before.record.of)
+    }
+    this.#hooks.onName(name)
+  }
+
+  // ---- changes from the watch
+
+  apply({ events, revision }: WatchBatch): void {
+    let changes = new Map<SectionId, SectionChanges>()
+    let at = 0
+    let gone: Array<SectionId> = []
+    for (const event of events) {
+      const [key, changedAt] = event.type === "put" ? [event.kv.key, event.kv.modRevision] : [event.key, event.revision]
+      // the entries that one transaction has written to a section are applied together
+      if (changedAt !== at) {
+        this.#applyChanges(changes)
+        // sections deleted by this revision are dropped now: what their nodes write after they have come back is kept
+        for (const section of gone) this.#dropSection(section)
+        changes = new Map()
+        gone = []
+        at = changedAt
+      }
+      if (event.type === "put") this.#put(event.kv, changes)
+      else this.#deleted(key, event.revision, changes, gone)
+    }
+    this.#applyChanges(changes)
+    for (const section of gone) this.#dropSection(section)
+    this.#delivered = revision
+    this.#arrived(revision)
+  }
+
+  #put(kv: KeyValue, changes: Map<SectionId, SectionChanges>): void {
+    const place = this.#layout.parse(kv.key)
+    switch (place?._tag) {
+      case "Member":
+        return this.#member(place.section, decodeMember(place.section, kv.value))
+      case "Name":
+        return this.learn(place.name, decodeName(kv.value), kv.modRevision)
+      case "Entry": {
+        const entry = decodeEntry(place.key, kv.value)
+        if (entry !== undefined) changesOf(changes, place.section).written.push([place.key, entry.version, entry.value])
+        return
+      }
+      case "Version":
+        changesOf(changes, place.section).version = decodeVersion(kv.value) ?? 0
+    }
+  }
+
+  #deleted(key: string, revision: number, changes: Map<SectionId, SectionChanges>, gone: Array<SectionId>): void {
+    const place = this.#layout.parse(key)
+    switch (place?._tag) {
+      case "Member":
+        return this.#member(place.section, undefined)
+      case "Name":
+        return this.learn(place.name, undefined, revision)
+      case "Entry":
+        return void changesOf(changes, place.section).erased.push(place.key)
+      case "Version":
+        gone.push(place.section)
+    }
+  }
+
+  #member(section: SectionId, member: MemberRecord | undefined): void {
+    if (member === undefined) this.members.delete(section)
+    else this.members.set(section, member)
+    if (section !== this.#replica.own) this.#hooks.onMember(section, member)
+  }
+
+  #applyChanges(changes: ReadonlyMap<SectionId, SectionChanges>): void {
+    for (const [section, { erased, version, written }] of changes) {
+      if (section === this.#replica.own) continue
+      const to = Math.max(version, ...written.map(([, at]) => at))
+      if (to <= 0) continue
+      const entries = [...written, ...numbered(erased, written, to)].sort((a, b) => a[1] - b[1])
+      const from = this.#replica.version(section)
+      this.#replica.apply({ section, from, to, swept: from, entries })
+    }
+  }
+
+  #dropSection(section: SectionId): void {
+    if (section === this.#replica.own) return
+    this.#replica.bury(section)
+    this.#replica.exhume(section)
+  }
+
+  // ---- the whole store
+
+  /** Replaces the copy by a listing, at the beginning or after events were lost. What is not listed is gone. */
+  reset({ kvs, revision }: RangeResult): void {
+    const changes = new Map<SectionId, SectionChanges>()
+    const names = new Set(this.names.keys())
+    const members = new Set(this.members.keys())
+    const sections = new Set(this.#replica.sections())
+    for (const kv of kvs) {
+      const place = this.#layout.parse(kv.key)
+      if (place?._tag === "Name") names.delete(place.name)
+      if (place?._tag === "Member") members.delete(place.section)
+      if (place?._tag === "Entry" || place?._tag === "Version") sections.delete(place.section)
+      this.#put(kv, changes)
+    }
+    for (const [section, { erased, written }] of changes) {
+      const there = new Set(written.map(([key]) => key))
+      for (const key of this.#replica.keysOf(section)) if (!there.has(key)) erased.push(key)
+    }
+    this.#applyChanges(changes)
+    for (const name of names) this.learn(name, undefined, revision)
+    for (const section of members) this.#member(section, undefined)
+    for (const section of sections) this.#dropSection(section)
+    this.#delivered = revision
+    this.#arrived(revision)
+  }
+}
+
+/**
+ * Gives each erasure a version of its own, by which a section finds its mark. The store has none for a deleted key, but the
+ * writer has used one that no written entry has.
+ */
+const numbered = (
+  erased: ReadonlyArray<string>,
+  written: SectionChanges["written"],
+  to: number
+): SectionChanges["written"] => {
+  if (erased.length === 0) return []
+  const taken = new Set(written.map(([, version]) => version))
+  let version = to + 1
+  return erased.map((key) => {
+    while (taken.has(--version));
+    return [key, version, undefined]
+  })
+}
+
+const changesOf = (changes: Map<SectionId, SectionChanges>, section: SectionId): SectionChanges => {
+  const known = changes.get(section) ?? { version: 0, written: [], erased: [] }
+  changes.set(section, known)
+  return known
+}

@@ -1,0 +1,116 @@
+/**
+ * The states of moving processes, which the store keeps so that they survive the loss of both nodes. Names are given by
+ * their keys.
+ */
+import { Effect, Exit } from "effect"
+import type { NotKept } from "../backend.ts"
+import type { Commits } from "./commits.ts"
+import { decodeState, encodeState, type Layout } from "./layout.ts"
+import type { KeyLookups } from "./lookups.ts"
+import { leaseLost, type PendingChanges } from "./pendingChanges.ts"
+import type { Step } from "./sharedStore.ts"
+import { whileAnswered } from "./whileAnswered.ts"
+
+const KEEP_TIMEOUT_MS = 5000
+
+export interface MovingStatesParts {
+  /** The store's name, for texts. */
+  readonly store: string
+  /** Advice on how to make the store accept larger values, as a part of a sentence. */
+  readonly raiseLimit: string
+  readonly lookups: KeyLookups
+  readonly layout: Layout
+  readonly commits: Commits
+  readonly maxKeptBytes: number
+}
+
+interface KeptForMove {
+  readonly state: Uint8Array
+  readonly hasAnswers: boolean
+}
+
+const notKept = (reason: NotKept["reason"], detail: string): NotKept => ({ _tag: "NotKept", reason, detail })
+
+export class MovingStates {
+  readonly #parts: MovingStatesParts
+  readonly #pending: PendingChanges
+  /** States that this node has put into the store, until it deletes them. */
+  readonly #keeping = new Map<string, KeptForMove>()
+
+  constructor(parts: MovingStatesParts, pending: PendingChanges) {
+    this.#parts = parts
+    this.#pending = pending
+  }
+
+  keep(
+    key: string,
+    epoch: number,
+    state: unknown,
+    answers?: Uint8Array
+  ): Effect.Effect<void, NotKept> {
+    const { commits, layout, maxKeptBytes, raiseLimit, store } = this.#parts
+    const value = encodeState(epoch, state)
+    if (value.byteLength > maxKeptBytes) {
+      const detail = `its state takes ${value.byteLength} bytes in ${store}, more than maxKeptBytes (${maxKeptBytes})`
+      return Effect.fail(notKept("StateTooLarge", detail))
+    }
+    // a state without its answers is better than none
+    const hasAnswers = answers !== undefined && value.byteLength + answers.byteLength < maxKeptBytes
+    const writes: ReadonlyArray<Step> = [
+      { put: layout.state(key), value },
+      ...hasAnswers ? [{ put: layout.answers(key), value: encodeState(epoch, answers) }] : []
+    ]
+    this.#keeping.set(key, { state: value, hasAnswers })
+    const kept = this.#pending.send<void, NotKept>(notKept("Unreachable", leaseLost(store)), (done) => {
+      let isWanted = true
+      const detail = `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
+      commits.add({
+        requests: [],
+        writes,
+        isWanted: () => isWanted,
+        onDone: () => done(Exit.void),
+        onRefused: () => done(Exit.fail(notKept("StateTooLarge", detail)))
+      })
+      return () => void (isWanted = false)
+    })
+    return whileAnswered(kept, {
+      answered: () => commits.answered,
+      limitMs: KEEP_TIMEOUT_MS,
+      orElse: (ms) => notKept("Unreachable", `${store} did not store its state within ${ms} ms`)
+    })
+  }
+
+  forget(moved: string): void {
+    const { commits, layout } = this.#parts
+    const kept = this.#keeping.get(moved)
+    if (kept === undefined) return
+    this.#keeping.delete(moved)
+    const key = layout.state(moved)
+    commits.add({
+      requests: [],
+      // deleted only if it is still there: the next handoff may have put another state
+      when: [{ key, value: kept.state }],
+      writes: [
+        { deleteRange: { key } },
+        ...kept.hasAnswers ? [{ deleteRange: { key: layout.answers(moved) } }] : []
+      ]
+    })
+  }
+
+  /** Reads the answers that were stored with a state. */
+  answersOf(name: string, epoch: number): Effect.Effect<Uint8Array | undefined> {
+    const { layout, lookups } = this.#parts
+    return Effect.match(lookups.look(layout.answers(name)), {
+      onFailure: () => undefined,
+      onSuccess: (found) => {
+        const kept = found === undefined ? undefined : decodeState(found.value)
+        return kept?.epoch === epoch && kept.state instanceof Uint8Array ? kept.state : undefined
+      }
+    })
+  }
+
+  /** The session has ended: what it has kept is no longer this node's to delete. */
+  clear(): void {
+    this.#keeping.clear()
+  }
+}

@@ -1,0 +1,208 @@
+/**
+ * A backend on an external, linearizable store, such as etcd. The store decides which node owns a name, so that a process
+ * runs on one node at a time, whatever the network does.
+ *
+ * ```text
+ *   node ---- session: lease, member key -------> m/<section>    members: a key disappears with its lease
+ *     |------ commits: transactions ------------> n/<name>       one owner for each name
+ *     |                                           s/<section>    entries: claims, hosted sworms
+ *     |<----- mirror: watch of all keys ---------
+ * ```
+ *
+ * In the normal case a node acquires a name in the same transaction that writes the claim (`nameRules.ts`, `commits.ts`),
+ * and all other nodes learn it by the watch (`mirror.ts`). If a node can't renew its lease, it stops its processes before
+ * the lease ends by its own clock (`leaseClock.ts`). Then the store deletes its member key, and other nodes acquire its
+ * names. When the node has a lease again, it joins with a new session (`session.ts`), and writes again what is still its
+ * own (`sections.ts`).
+ */
+import { Clock, Effect, PubSub, type Scope } from "effect"
+import type { MemberChange } from "../../Membership.ts"
+import { Node } from "../../Node.ts"
+import { Replica } from "../../protocol/rules/replica.ts"
+import { parseKey } from "../../protocol/wire/wire.ts"
+import { steadyMs, wallMs } from "../../util/clocks.ts"
+import { info, rareWarnings, warn } from "../../util/log.ts"
+import { Transport } from "../../Transport.ts"
+import { Dialler } from "../../messaging/transport/dialler.ts"
+import type { Backend, EngineEvents } from "../backend.ts"
+import type { ResolvedOptions } from "../options.ts"
+import { Sharing } from "../../messaging/transport/sharedAddresses.ts"
+import { Admission } from "./admission.ts"
+import { Commits } from "./commits.ts"
+import { Layout } from "./layout.ts"
+import { KeyLookups } from "./lookups.ts"
+import { StoreMembers } from "./members.ts"
+import { Mirror } from "./mirror.ts"
+import { StoreAuthority } from "./authority.ts"
+import { StoreSections } from "./sections.ts"
+import { StoreSession } from "./session.ts"
+import { LeaseClock } from "./leaseClock.ts"
+import type { ResolvedStoreOptions } from "./options.ts"
+import type { SharedStore, StoreError } from "./sharedStore.ts"
+
+const REDIAL_MS = 1000
+const DIAL_TIMEOUT_MS = 2000
+/**
+ * After this long a node doesn't wait for a revision any more, since the store decides in any case. The watch may be dead,
+ * and is restarted.
+ */
+const REVISION_TIMEOUT_MS = 2000
+/** Interval of checks whether the watch has delivered this node's own announcement. */
+const ANNOUNCED_LOOK_MS = 10
+
+/** Differences between stores. */
+export interface StoreHints {
+  /** Advice on how to make the store accept larger values, as a part of a sentence. */
+  readonly raiseLimit?: string | undefined
+  /** Runs when this node has joined, to check the configuration of the store. */
+  readonly check?: Effect.Effect<void> | undefined
+  /** Tells this backend from others in the mark of a snapshot store; the same on all nodes. Default: the store's name. */
+  readonly nameInMark?: string | undefined
+}
+
+export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions, hints: StoreHints) =>
+  Effect.fnUntraced(function* (
+    events: EngineEvents,
+    options: ResolvedOptions
+  ): Effect.fn.Return<Backend, never, Node | Transport | Scope.Scope> {
+    const { boot, id, labels, section } = yield* Node
+    const transport = yield* Transport
+    const clock = yield* Clock.Clock
+    const nowMs = steadyMs(clock)
+    const layout = new Layout(given.prefix)
+    const leaseClock = new LeaseClock(nowMs, wallMs(clock))
+    const replica = new Replica(section, (of, key, _before, after) => events.onEntry(of, key, after))
+    const { address } = transport
+    const warnRarely = rareWarnings(nowMs, events.fork)
+    const trouble = (error: StoreError): void => warnRarely("trouble", error.message)
+    const admission = new Admission({ store, layout, transport, releases: events.releases, self: section })
+    const members = new StoreMembers({
+      outside: () => admission.outside,
+      self: { id, boot, incarnation: 0, status: "alive", address, synced: false, labels, cordoned: options.cordoned },
+      joinGraceMs: options.joinGraceMs,
+      nowMs,
+      onChange: events.onChange,
+      changes: yield* PubSub.sliding<MemberChange>(1024),
+      onAnnounced: () => session.announce()
+    })
+    const mirror = new Mirror(layout, replica, {
+      onMember: (of, member) => {
+        if (member !== undefined && member.address !== "") transport.learn(member.id, member.address)
+        members.update(of, member)
+      },
+      onName: (name) => authority.changed(name),
+      onArrived: () => sections.wake()
+    })
+    const commits: Commits = new Commits({
+      store,
+      layout,
+      mirror,
+      self: section,
+      memberKey: () => session.memberKey,
+      onLost: () => session.lose(),
+      onTrouble: trouble
+    })
+    const sections: StoreSections = new StoreSections({
+      store: store.name,
+      replica,
+      layout,
+      mirror,
+      commits,
+      onClaimed: (name) => authority.claimed(name),
+      onRefused: (name) => {
+        authority.lost(name)
+        const parsed = parseKey(name)
+        if (parsed?._tag === "Name") events.nameLost(parsed.sworm, parsed.name)
+      }
+    })
+    const authority: StoreAuthority = new StoreAuthority({
+      store: store.name,
+      raiseLimit: hints.raiseLimit ?? "raise its limit for the size of values",
+      lookups: new KeyLookups(store, events.fork),
+      layout,
+      mirror,
+      commits,
+      sections,
+      leaseClock,
+      maxKeptBytes: given.maxKeptBytes,
+      letsSleep: given.sleepingNames,
+      ttlSeconds: given.ttlSeconds,
+      isBusy: (name) => {
+        const parsed = parseKey(name)
+        return parsed?._tag === "Name" && events.isBusy(parsed.sworm, parsed.name)
+      },
+      declines: (name, left, epoch) => {
+        const parsed = parseKey(name)
+        if (parsed?._tag === "Name") events.declines(parsed.sworm, parsed.name, left, epoch)
+      }
+    })
+    const session: StoreSession = new StoreSession({
+      store,
+      layout,
+      mirror,
+      commits,
+      sections,
+      authority,
+      members,
+      leaseClock,
+      admitted: admission.awaited,
+      self: section,
+      ttlSeconds: given.ttlSeconds,
+      onTrouble: trouble,
+      onChange: events.lookAgain,
+      onCaughtUp: () => {
+        events.onCaughtUp()
+        if (hints.check !== undefined) events.fork(hints.check)
+      },
+      onLease: (isHeld) => {
+        events.lease(isHeld)
+        if (isHeld) events.fork(info(`This node has a lease in ${store.name} again`))
+      }
+    })
+    const dialler = new Dialler(transport, nowMs, REDIAL_MS)
+    const sharing = new Sharing()
+    const dial = Effect.suspend(() => {
+      const linked = new Set(transport.peers().map((peer) => peer.id)).add(id)
+      for (const line of sharing.look(members.view().present, linked, nowMs())) events.fork(warn(line))
+      const missing = members.view().present.filter((one) => one.address !== "" && !linked.has(one.id))
+      return Effect.forEach(
+        missing,
+        (one) => Effect.ignore(dialler.dial(one.address, DIAL_TIMEOUT_MS)),
+        { concurrency: 16, discard: true }
+      )
+    })
+    return {
+      members,
+      sections,
+      authority,
+      causality: {
+        known: () => mirror.known,
+        reached: (revision) =>
+          // without a lease there is no watch to wait for
+          mirror.applied >= revision || (members.self().synced && !leaseClock.holds())
+            ? Effect.void
+            : Effect.timeoutOrElse(mirror.reached(revision), {
+              duration: REVISION_TIMEOUT_MS,
+              orElse: () => mirror.stalled.open
+            }),
+        announced: Effect.whileLoop({
+          while: () => mirror.members.get(section)?.incarnation !== members.self().incarnation,
+          body: () => Effect.sleep(ANNOUNCED_LOOK_MS),
+          step: () => {}
+        })
+      },
+      begin: Effect.gen(function* () {
+        yield* Effect.addFinalizer(() => session.leave)
+        yield* Effect.forkScoped(session.drive)
+        yield* Effect.forkScoped(Effect.forever(Effect.andThen(dial, Effect.sleep(REDIAL_MS))))
+        yield* Effect.forkScoped(Effect.forever(Effect.andThen(
+          Effect.sleep(options.syncIntervalMs),
+          Effect.sync(() => {
+            sections.sweep()
+            authority.sweep()
+            events.tend()
+          })
+        )))
+      })
+    }
+  })

@@ -1,0 +1,466 @@
+/**
+ * The caller's side of calls. A process on this node is called directly; another node gets a numbered frame:
+ *
+ * ```text
+ *   this node                       the holder's node
+ *   caller.ts --- call 7 -------->  receiver.ts    queues it if the node is busy (inbox.ts)
+ *                                   delivery.ts    executes it at most once
+ *             <-- response to 7 --  the process    handles it
+ * ```
+ *
+ * In the normal case `#sendOnce` sends one frame to the known holder and gets one response. If the process has moved, or a
+ * node is lost, `#lookAndSend` locates it again and repeats the call, until there is a response or nobody can know whether
+ * the call was executed. A call keeps its number through all attempts, so that it is executed at most once, wherever the
+ * process is (PROTOCOL H21).
+ */
+import { Effect, Exit, Stream, type Tracer } from "effect"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { numbersFrom } from "../../protocol/rules/numbering.ts"
+import { Channel } from "../../protocol/wire/wire.ts"
+import { CallError, type CallFailure, StoreUnavailable } from "../../SwormError.ts"
+import type { RoutingParts } from "./parts.ts"
+import { asRepeatable } from "./repeatable.ts"
+import type { Callee } from "../../Dispatch.ts"
+import { CALL, CANCEL, type Forwarded, isRefusal, type Reply, STREAM, SUCCESS } from "../../protocol/wire/callFrames.ts"
+import type { Location } from "./locator.ts"
+import { type After, Alarms } from "../../util/alarms.ts"
+import type { Message } from "../../model/hosted/hosted.ts"
+import { onExitOfBegun } from "../../util/effectInternals.ts"
+import { within } from "../../util/timeLimit.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { PendingCalls } from "./pendingCalls.ts"
+import { type Detours, LocalCall, type OutgoingCall, timedOut } from "./localCall.ts"
+import { isOpen } from "../../process/status.ts"
+import { laterFields } from "./headers.ts"
+import type { CallReceiver } from "./receiver.ts"
+import { type EncodedPayload, encodePayload } from "./payloads.ts"
+import { readAnswer } from "./responses.ts"
+import { InboundStreams } from "./streams.ts"
+import { failedCall } from "../../process/untaken.ts"
+import type { CallingProcess } from "../../process/currentProcess.ts"
+
+/**
+ * Polling interval while the holder of a name is unknown; it grows with each attempt. Thousands of calls may wait for a
+ * lost node, and must leave the processor to its successors.
+ */
+const LOOK_MS = 50
+const LOOK_MS_MAX = 400
+const QUICK_LOOKS = 3
+/** A call is not repeated after this many nodes were lost with it. */
+const MAX_LOST = 2
+const DEADLY = "two nodes were lost with this call under way. It is not repeated, since it may be the cause"
+/** The lineage of a process whose holder is unknown: it equals no other, so a call to it is not repeated. */
+const UNKNOWN_LINEAGE = NaN
+const BY_HAND = "the name is adopted, and has no process that answers calls"
+
+export interface CallerParts extends RoutingParts {
+  /** When this node has started, in ms since 1970. */
+  readonly startedMs: number
+}
+
+/** State of a call after earlier attempts. */
+interface Tried {
+  /** The name that it was sent to; the caller may have given an alias. */
+  readonly name: string
+  /** Where it may have been executed. */
+  readonly sentTo: Pick<Location, "section" | "continuity"> | undefined
+  /** The last attempt that found no process. */
+  readonly missed?: string
+}
+
+const callError = (name: string, reason: CallFailure, detail = ""): CallError => new CallError({ name, reason, detail })
+
+const attemptAt = ({ epoch, section }: Location): string => `${section}@${epoch}`
+
+export class Caller {
+  readonly #parts: CallerParts
+  /** Streams of other nodes that are read here. */
+  readonly streams: InboundStreams
+  readonly #pending: PendingCalls
+  readonly #deadlines: Alarms
+  readonly #detours: Detours
+  /** Receives calls of this node whose process has been moved here meanwhile. */
+  readonly #receiver: () => CallReceiver
+
+  constructor(parts: CallerParts, receiver: () => CallReceiver) {
+    this.#parts = parts
+    this.#receiver = receiver
+    this.#pending = new PendingCalls(parts.nowMs, numbersFrom(parts.startedMs))
+    this.#deadlines = new Alarms(parts.nowMs, parts.after)
+    this.streams = new InboundStreams((to, frame) => this.#transmit(to, frame))
+    this.#detours = this.#makeDetours()
+  }
+
+  /** Number of calls to other nodes, including those that were forwarded with their process. */
+  get waiting(): number {
+    return this.#pending.size
+  }
+
+  onReply(from: string, seq: number, reply: Reply): void {
+    if (reply._tag === "Answer" && reply.kind === STREAM) this.streams.begun(seq, from)
+    this.#pending.reply(from, seq, reply)
+  }
+
+  /** A node is unreachable: calls to it may or may not have been executed. */
+  lose(node: string, reply: Reply): void {
+    this.#pending.noteMovesTo(node, this.#parts.directory)
+    this.#pending.lose(node, reply)
+  }
+
+  /** Repeats calls without a response; called periodically. */
+  resend(): void {
+    this.#pending.resend()
+  }
+
+  /** Keeps the timeouts of waiting callers running after the node has left. */
+  outlive(after: After): void {
+    this.#deadlines.outlive(after)
+  }
+
+  /** `process`: the process of that name on this node, if there is one. */
+  call(
+    { headers, name, sworm, timeoutMs }: Callee,
+    process: LocalProcess | undefined,
+    message: Message,
+    payload: unknown,
+    from: CallingProcess | undefined,
+    chain: ReadonlyArray<string>,
+    span?: Tracer.AnySpan | undefined
+  ): Effect.Effect<unknown, unknown> {
+    const called = process !== undefined && isOpen(process)
+      ? new LocalCall(this.#detours, process, timeoutMs, message, payload, from, chain, span, headers).begin()
+      : this.#remote({ sworm, name, message, payload, from, chain, timeoutMs, span, headers })
+    return message.hasKey === true ? Effect.mapErrorEager(called, asRepeatable) : called
+  }
+
+  // ---- processes on this node
+
+  /** Handles local calls whose process has gone before it answered. */
+  #makeDetours(): Detours {
+    return {
+      nowMs: this.#parts.nowMs,
+      deadlines: this.#deadlines,
+      pacer: this.#parts.workload.pacer,
+      forward: (call, leftMs) => this.#forward(call, this.#parts.nowMs() + leftMs),
+      cancel: ({ message, process }, seq) => {
+        // cancels the call wherever its process is now
+        this.#pending.delete(seq)
+        const at = this.#parts.directory.find(process.sworm, process.name)
+        if (at !== undefined) this.#transmit(nodeOf(at.section), [CANCEL, seq])
+        if (message.isStream) this.#closeStream(seq)
+      },
+      again: (call) => this.#remote(call)
+    }
+  }
+
+  /** Numbers a call that moves with its process. The move is its first attempt, and `#lookAndSend` makes any others. */
+  #forward(local: LocalCall, deadlineMs: number): Forwarded {
+    const { directory, node, processes } = this.#parts
+    const call = local.outgoing
+    const { message, name, payload, sworm } = call
+    // the target's prepared claim already stands first
+    const sentTo = directory.find(sworm, name) ?? { section: node.section, continuity: UNKNOWN_LINEAGE }
+    const seq = this.#pending.next()
+    const encoding = message.payload.encode(payload)
+    const encoded = encoding._tag === "Success" ? encoding.value : undefined
+    if (message.isStream) this.streams.open(seq, name, message)
+    const resume = (reply: Reply): void => {
+      if (reply._tag !== "Answer") return
+      const exit = this.#readAnswer(seq, name, message, reply)
+      this.#settle(seq, message, exit)
+      local.answer(exit)
+    }
+    const resend = (): void => {
+      // while the process is still closing here, a repetition would overtake the move's commit
+      if (processes.get(sworm, name) === local.process) return
+      local.continueWith(Effect.suspend(() => this.#lookAndSend(seq, call, encoded, deadlineMs, { name, sentTo })))
+    }
+    this.#pending.set(seq, { sworm, name, node: "", resume, resend })
+    return this.#asForwarded(seq, call, encoded, deadlineMs)
+  }
+
+  #asForwarded(seq: number, { headers, message }: OutgoingCall, payload: unknown, deadlineMs: number): Forwarded {
+    return { caller: this.#parts.node.section, seq, type: message.type, tag: message.tag, payload, deadlineMs, headers }
+  }
+
+  // ---- processes on other nodes
+
+  #remote(call: OutgoingCall): Effect.Effect<unknown, unknown> {
+    return Effect.suspend(() => {
+      const { headers, message, name, payload, sworm, timeoutMs } = call
+      const encoded = this.encode(name, message, payload, headers)
+      if (encoded._tag === "Failure") return encoded
+      const { directory, node, nowMs, processes } = this.#parts
+      const deadlineMs = nowMs() + timeoutMs
+      const at = directory.find(sworm, name)
+      const isElsewhere = at !== undefined && !at.isAdopted && at.section !== node.section &&
+        processes.answering(sworm, at.name) === undefined
+      if (isElsewhere && !message.isStream) return this.#sendOnce(call, encoded.value, deadlineMs, at)
+      const seq = this.#pending.next()
+      if (message.isStream) this.streams.open(seq, name, message)
+      return this.#lookAndSend(seq, call, encoded.value, deadlineMs)
+    })
+  }
+
+  /** Sends a call to the known holder, which is enough for nearly all. */
+  #sendOnce(
+    call: OutgoingCall,
+    encoded: unknown,
+    deadlineMs: number,
+    at: Location
+  ): Effect.Effect<unknown, unknown> {
+    const { message, sworm, timeoutMs } = call
+    const { nowMs } = this.#parts
+    const to = nodeOf(at.section)
+    return Effect.callback<unknown, unknown>((done) => {
+      // numbered and registered in one step: otherwise another call could report this number as settled
+      const seq = this.#pending.next()
+      const deadline = this.#deadlines.in(deadlineMs - nowMs(), () => {
+        giveUp()
+        done(timedOut(at.name, timeoutMs))
+      })
+      const giveUp = (): void => {
+        this.#deadlines.cancel(deadline)
+        this.#pending.delete(seq)
+        this.#send(to, [CANCEL, seq])
+      }
+      const resume = (reply: Reply): void => {
+        this.#deadlines.cancel(deadline)
+        if (reply._tag === "Answer") {
+          this.#pending.delete(seq)
+          return done(this.#readAnswer(seq, at.name, message, reply))
+        }
+        const tried = { sentTo: this.#mayHaveRun(seq, reply) ? at : undefined, missed: attemptAt(at) }
+        done(this.#lookAndSend(seq, call, encoded, deadlineMs, { ...tried, name: at.name }))
+      }
+      const transmit = (): boolean => this.#sendCall(seq, call, encoded, deadlineMs, at)
+      // not repeated after its deadline: this node may have been suspended, and the holder may have forgotten the
+      // response
+      const resend = (): boolean => nowMs() < deadlineMs && transmit()
+      this.#pending.set(seq, { sworm, name: at.name, node: to, resume, resend })
+      if (!transmit()) resume({ _tag: "NotHere" })
+      return Effect.sync(giveUp)
+    })
+  }
+
+  #sendCall(seq: number, call: OutgoingCall, encoded: unknown, deadlineMs: number, at: Location): boolean {
+    const { chain, headers, message: { tag, type }, span, sworm } = call
+    const remaining = Math.max(0, Math.ceil(deadlineMs - this.#parts.nowMs()))
+    const floor = this.#pending.floor()
+    const frame = [CALL, seq, floor, sworm, at.name, type, tag, encoded, remaining, chain, at.continuity]
+    const open = this.#pending.openTo(at.name, floor)
+    if ((span ?? headers ?? open) !== undefined) frame.push(...laterFields(span, headers, open))
+    return this.#send(nodeOf(at.section), frame)
+  }
+
+  #lookAndSend(
+    seq: number,
+    call: OutgoingCall,
+    encoded: unknown,
+    deadlineMs: number,
+    tried?: Tried
+  ): Effect.Effect<unknown, unknown> {
+    // registered before it is sent: otherwise another call could report this number as settled
+    this.#pending.reserve(seq, tried?.name ?? call.name)
+    const { name, timeoutMs } = call
+    const answered = Effect.timeoutOrElse(this.#attempts(seq, call, encoded, deadlineMs, tried), {
+      duration: Math.max(0, deadlineMs - this.#parts.nowMs()),
+      orElse: () => {
+        const { directory } = this.#parts
+        const trouble = directory.trouble?.(call.sworm, name)
+        return trouble === undefined
+          ? timedOut(name, timeoutMs, directory.whyNot?.(call.sworm, name))
+          : Effect.fail(new StoreUnavailable({ name, reason: "Timeout", detail: trouble }))
+      }
+    })
+    return onExitOfBegun(answered, (exit) => this.#settle(seq, call.message, exit))
+  }
+
+  #settle(seq: number, message: Message, exit: Exit.Exit<unknown, unknown>): void {
+    this.#pending.delete(seq)
+    if (message.isStream && exit._tag === "Failure") this.#closeStream(seq)
+  }
+
+  #closeStream(seq: number): void {
+    this.streams.close(seq, (holder) => this.#transmit(holder, [CANCEL, seq]))
+  }
+
+  encode(name: string, message: Message, payload: unknown, headers: OutgoingCall["headers"]): EncodedPayload {
+    return encodePayload(name, message, payload, headers, this.#parts.transport.maxFrameBytes)
+  }
+
+  /**
+   * Locates the process, sends the call, and repeats both until there is a response, or it is uncertain whether the call
+   * was executed.
+   */
+  readonly #attempts = Effect.fnUntraced({ self: this }, function* (
+    this: Caller,
+    seq: number,
+    call: OutgoingCall,
+    encoded: unknown,
+    deadline: number,
+    before: Tried | undefined
+  ): Effect.fn.Return<unknown, unknown> {
+    const { message, name: asked, sworm } = call
+    const { directory, node, nowMs, processes } = this.#parts
+    let sentTo = before?.sentTo
+    let missed: string | undefined = before?.missed
+    let tried = before !== undefined
+    // a move may have taken the call to any holder since it was first sent
+    const holders = this.#pending.holders(seq)
+    if (sentTo !== undefined) holders.add(sentTo.section)
+    else holders.clear()
+    let looks = 0
+    let isServing = false
+    while (true) {
+      const at = directory.find(sworm, asked) ?? (yield* directory.locate(sworm, asked))
+      const name = at === "moving" || at === undefined ? asked : at.name
+      const answer = this.#pending.lateAnswer(seq)
+      if (answer !== undefined && !isRefusal(answer)) return yield* this.#readAnswer(seq, name, message, answer)
+      const attempt = at === "moving" || at === undefined ? undefined : attemptAt(at)
+      const process = processes.answering(sworm, name)
+      const here = process !== undefined && isOpen(process) ? process : undefined
+      // once the call was sent, it may have come here together with its process: only its number can tell
+      if (here !== undefined && !tried) {
+        // a local stream needs no frames
+        if (message.isStream) this.#closeStream(seq)
+        const { chain, from, headers, payload, span } = call
+        const leftMs = deadline - nowMs()
+        const local = new LocalCall(this.#detours, here, leftMs, message, payload, from, chain, span, headers).begin()
+        // its own error would name the time that was left
+        const isTimeout = (error: unknown): boolean =>
+          error instanceof CallError && error.reason === "Timeout" && error.name === here.name
+        return yield* Effect.catchIf(local, isTimeout, () => timedOut(name, call.timeoutMs))
+      }
+      if (at !== "moving" && sentTo !== undefined && at?.continuity !== sentTo.continuity) {
+        // the process that may have executed the call is gone, together with its responses
+        return yield* Effect.fail(callError(name, "OutcomeUnknown", "its process was lost with the call under way"))
+      }
+      if (at !== "moving" && at !== undefined && !holders.has(at.section) && this.#lostAmong(holders) >= MAX_LOST) {
+        return yield* Effect.fail(callError(name, "OutcomeUnknown", DEADLY))
+      }
+      if (at === undefined) return yield* Effect.fail(failedCall(name, "NotRegistered", ""))
+      if (at !== "moving" && at.isAdopted) return yield* Effect.fail(callError(name, "NotRegistered", BY_HAND))
+      const isHere = at !== "moving" && at.section === node.section
+      if (isHere && process?.status === "starting" && !isServing) {
+        // its claim has just been written: it serves at the end of this turn
+        isServing = true
+        yield* Effect.yieldNow
+        continue
+      }
+      if (at === "moving" || attempt === missed || (isHere && here === undefined)) {
+        // this node's view of the name is outdated
+        yield* this.awaitChange(sworm, name, looks++)
+        missed = undefined
+        continue
+      }
+      if (name !== (before?.name ?? asked)) {
+        // an alias: the watermark of its process may have passed this number
+        if (message.isStream) this.#closeStream(seq)
+        this.#pending.delete(seq)
+        return yield* this.#remote({ ...call, name })
+      }
+      tried = true
+      const transmit = (): boolean => {
+        if (!isHere) return this.#sendCall(seq, call, encoded, deadline, at)
+        this.#receiver().delivery.deliver(here!, this.#asForwarded(seq, call, encoded, deadline))
+        return true
+      }
+      const reply = yield* this.#awaitReply(seq, sworm, at, deadline, transmit)
+      const isAnswered = reply._tag === "Answer"
+      if (isAnswered && sentTo !== undefined && sentTo.section !== at.section && isRefusal(reply)) {
+        return yield* Effect.fail(
+          callError(name, "OutcomeUnknown", "its node was lost with the call under way, and the next is overloaded")
+        )
+      }
+      if (isAnswered) return yield* this.#readAnswer(seq, name, message, reply)
+      if (this.#mayHaveRun(seq, reply)) sentTo ??= at
+      if (sentTo !== undefined) holders.add(at.section)
+      else holders.clear()
+      missed = attempt
+    }
+  })
+
+  /** The number of these nodes that have gone without leaving. */
+  #lostAmong(sections: ReadonlySet<SectionId>): number {
+    return sections.size < MAX_LOST
+      ? 0
+      : [...sections].filter((section) => this.#parts.directory.isLost?.(section)).length
+  }
+
+  /**
+   * Whether the call may have been executed: after a lost connection, or if only some of its copies were answered with
+   * "not here".
+   */
+  #mayHaveRun(seq: number, reply: Reply): boolean {
+    return reply._tag === "Lost" || this.#pending.isUncertain(seq)
+  }
+
+  #awaitReply(
+    seq: number,
+    sworm: string,
+    at: Location,
+    deadlineMs: number,
+    transmit: () => boolean
+  ): Effect.Effect<Reply> {
+    const to = nodeOf(at.section)
+    const { node, nowMs } = this.#parts
+    return Effect.callback<Reply>((done) => {
+      this.#pending.set(seq, {
+        sworm,
+        name: at.name,
+        node: to,
+        resume: (reply) => done(Effect.succeed(reply)),
+        // not repeated after its deadline: this node may have been suspended, and the holder may have forgotten the
+        // response
+        resend: () => nowMs() < deadlineMs && transmit()
+      })
+      if (!transmit()) done(Effect.succeed({ _tag: "NotHere" }))
+      return Effect.sync(() => {
+        if (to === node.id) this.#receiver().delivery.cancel(node.section, seq)
+        else this.#send(to, [CANCEL, seq])
+      })
+    })
+  }
+
+  /** Waits until the name changes, for a limited time; `looks`: the number of failed attempts. */
+  awaitChange(sworm: string, name: string, looks: number): Effect.Effect<void> {
+    const waitMs = Math.min(LOOK_MS_MAX, LOOK_MS * 2 ** Math.max(0, looks - QUICK_LOOKS))
+    const { directory } = this.#parts
+    const changed = Effect.callback<void>((done) => Effect.sync(directory.watch(sworm, name, () => done(Effect.void))))
+    // shares one timer, since thousands of calls may wait for a lost node
+    return within(this.#deadlines, waitMs, changed, Effect.void)
+  }
+
+  #send(to: string, body: ReadonlyArray<unknown>): boolean {
+    return this.#parts.transport.send(to, Channel.call, msgpack.encode(body), "user")
+  }
+
+  /** Sends a frame, also to this node itself: a process may have been moved here together with its stream. */
+  #transmit(to: string, frame: ReadonlyArray<unknown>): void {
+    if (to === this.#parts.node.id) this.#receiver().frame(this.#parts.node.section, frame)
+    else this.#send(to, frame)
+  }
+
+  #readAnswer(
+    seq: number,
+    name: string,
+    message: Message,
+    answer: { readonly kind: number; readonly value: unknown }
+  ): Exit.Exit<unknown, unknown> {
+    if (answer.kind !== STREAM) return readAnswer(name, message, answer)
+    const close = Effect.sync(() => this.#closeStream(seq))
+    return Exit.succeed(Stream.ensuring(this.streams.read(seq), close))
+  }
+
+  /** Ends a stream that is read here. */
+  endStream(from: string, seq: number, index: number, kind: number, value: unknown): void {
+    this.streams.end(
+      from,
+      seq,
+      index,
+      (name, message) => kind === SUCCESS ? Exit.void : readAnswer(name, message, { kind, value })
+    )
+  }
+}

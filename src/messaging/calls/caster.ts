@@ -1,0 +1,157 @@
+/** The sender's side of casts. A process on this node gets them directly, another node in numbered frames. */
+import { Effect, type Exit, type Tracer } from "effect"
+import type { Headers } from "effect/http"
+import { type CastNumber, CastNumbers } from "../../protocol/rules/casts.ts"
+import { nodeOf } from "../../protocol/rules/ids.ts"
+import type { CallError } from "../../SwormError.ts"
+import { type Forwarded, MAX_HOPS, type Numbered } from "../../protocol/wire/callFrames.ts"
+import type { Caller } from "./caller.ts"
+import type { CastReceiver } from "./castReceiver.ts"
+import type { DroppedCasts } from "./droppedCasts.ts"
+import type { Location } from "./locator.ts"
+import type { Message } from "../../model/hosted/hosted.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { NO_CHAIN } from "../../process/envelope.ts"
+import { isOpen } from "../../process/status.ts"
+import type { RoutingParts } from "./parts.ts"
+
+const SENT = Effect.succeed(true)
+const UNSENT = Effect.succeed(false)
+
+/** A cast, as its sender makes it. */
+interface OutgoingCast {
+  readonly message: Message
+  readonly payload: unknown
+  /** Set if it is part of a trace. */
+  readonly span: Tracer.AnySpan | undefined
+  /** Set for a message with middleware. */
+  readonly headers: Headers.Headers | undefined
+}
+
+export interface CasterParts extends RoutingParts {
+  readonly drops: DroppedCasts
+  readonly caller: Pick<Caller, "awaitChange" | "encode">
+  /** Receives this node's own numbered casts, if their process is here. */
+  readonly receiver: CastReceiver
+}
+
+export class Caster {
+  readonly #parts: CasterParts
+  readonly #numbers = new CastNumbers()
+
+  constructor(parts: CasterParts) {
+    this.#parts = parts
+  }
+
+  /** Sends synchronously if the holder is known, as it nearly always is. */
+  cast(
+    sworm: string,
+    name: string,
+    message: Message,
+    payload: unknown,
+    timeoutMs: number,
+    span?: Tracer.AnySpan,
+    headers?: Headers.Headers
+  ): Effect.Effect<boolean, CallError> {
+    return Effect.suspend((): Effect.Effect<boolean, CallError> => {
+      const encoded = this.#parts.caller.encode(name, message, payload, headers)
+      if (encoded._tag === "Failure") return encoded
+      const now = this.#parts.nowMs()
+      const sent = { message, payload, span, headers }
+      const known = this.#parts.directory.find(sworm, name)
+      const isSent = timeoutMs <= 0 ? undefined : this.#send(sworm, name, known, sent, encoded.value, now)
+      if (isSent !== undefined) return isSent ? SENT : UNSENT
+      return this.#await(sworm, name, sent, encoded.value, now + timeoutMs)
+    })
+  }
+
+  /** Sends to the known holder; `undefined` if there is none just now. */
+  #send(
+    sworm: string,
+    name: string,
+    at: Location | undefined,
+    sent: OutgoingCast,
+    encoded: unknown,
+    now: number
+  ): boolean | undefined {
+    const process = this.#parts.processes.answering(sworm, at?.name ?? name)
+    if (process !== undefined && isOpen(process)) {
+      this.#here(process, sent, encoded, now)
+      return true
+    }
+    if (at === undefined) return undefined
+    if (at.isAdopted) return false
+    return at.section === this.#parts.node.section ? undefined : this.#there(sworm, at, sent, encoded, now)
+  }
+
+  readonly #await = Effect.fnUntraced({ self: this }, function* (
+    this: Caster,
+    sworm: string,
+    name: string,
+    sent: OutgoingCast,
+    encoded: unknown,
+    deadline: number
+  ): Effect.fn.Return<boolean> {
+    const { caller, directory, nowMs } = this.#parts
+    let looks = 0
+    for (let now = nowMs(); now < deadline; now = nowMs()) {
+      const known = directory.find(sworm, name)
+      const isSent = this.#send(sworm, name, known, sent, encoded, now)
+      if (isSent !== undefined) return isSent
+      const at = known ?? (yield* directory.locate(sworm, name))
+      if (at === undefined) return false
+      const isFound = at === "moving" ? undefined : this.#send(sworm, name, at, sent, encoded, nowMs())
+      if (isFound !== undefined) return isFound
+      yield* caller.awaitChange(sworm, name, looks++)
+    }
+    const why = directory.trouble?.(sworm, name) ?? directory.whyNot?.(sworm, name) ?? "no node ran its process in time"
+    this.#parts.drops.add(sworm, name, sent.message.tag, why)
+    return false
+  })
+
+  #here(process: LocalProcess, sent: OutgoingCast, encoded: unknown, now: number): void {
+    const { headers, message, payload, span } = sent
+    const { nowMs, receiver } = this.#parts
+    const { name, sworm } = process
+    // numbered while earlier casts may still arrive from elsewhere, so that they are handled first
+    const cast = this.#numbers.nextHere(sworm, name, now)
+    if (cast !== undefined) return receiver.arrive(process, this.#numbered(sent, encoded, cast))
+    // numbered when it leaves: delivered here it overtakes nothing
+    const forward = (): Forwarded => this.#numbered(sent, encoded, this.#numbers.next(sworm, name, nowMs()))
+    process.receive({
+      message,
+      payload,
+      from: undefined,
+      chain: NO_CHAIN,
+      span,
+      headers,
+      isAnswered: false,
+      answer: (exit: Exit.Exit<unknown, unknown>) => receiver.answered(process, message.tag, exit, forward),
+      forward
+    })
+  }
+
+  #there(sworm: string, at: Location, sent: OutgoingCast, encoded: unknown, now: number): boolean {
+    const { name, section } = at
+    const cast = this.#numbers.next(sworm, name, now, at.continuity)
+    const forwarded = this.#numbered(sent, encoded, cast)
+    if (this.#parts.receiver.send(nodeOf(section), MAX_HOPS, sworm, name, forwarded)) return true
+    this.#numbers.takeBack(sworm, name)
+    this.#parts.drops.add(sworm, name, sent.message.tag, `"${nodeOf(section)}" can't be reached`)
+    return false
+  }
+
+  #numbered({ headers, message: { tag, type }, span }: OutgoingCast, payload: unknown, cast: CastNumber): Numbered {
+    return { caller: this.#parts.node.section, seq: undefined, type, tag, payload, deadlineMs: 0, cast, span, headers }
+  }
+
+  /** Number of names with casts that may be in flight. */
+  get size(): number {
+    return this.#numbers.size
+  }
+
+  /** Drops names without casts in flight; called periodically. */
+  expire(nowMs: number): void {
+    this.#numbers.expire(nowMs)
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * Casts that have arrived for a durable name just after it left memory: their sender did not know that yet. They wait while
+ * the name is woken.
+ */
+import { Effect } from "effect"
+import { DEFAULT_TIMEOUT_MS } from "../../Dispatch.ts"
+import { keyOf } from "../../util/keyOf.ts"
+import type { Locator } from "./locator.ts"
+
+/** Limit of casts that wait on this node. */
+const MAX_WAITING = 10_000
+const LOOK_MS = 100
+
+interface CastsToWakeParts {
+  readonly directory: Locator
+  readonly fork: (effect: Effect.Effect<void>) => void
+}
+
+export class CastsToWake {
+  readonly #parts: CastsToWakeParts
+  readonly #waiting = new Map<string, Array<() => void>>()
+  #size = 0
+
+  constructor(parts: CastsToWakeParts) {
+    this.#parts = parts
+  }
+
+  /** Calls `route` once the name runs, has ended, or was not woken in time. Returns `false` if too many casts wait. */
+  add(sworm: string, name: string, route: () => void): boolean {
+    if (this.#size >= MAX_WAITING) return false
+    this.#size++
+    const key = keyOf(sworm, name)
+    const before = this.#waiting.get(key)
+    if (before !== undefined) return before.push(route) > 0
+    const routes = [route]
+    this.#waiting.set(key, routes)
+    this.#parts.fork(Effect.map(Effect.timeoutOption(this.#woken(sworm, name), DEFAULT_TIMEOUT_MS), () => {
+      this.#waiting.delete(key)
+      this.#size -= routes.length
+      for (const one of routes) one()
+    }))
+    return true
+  }
+
+  #woken(sworm: string, name: string): Effect.Effect<void> {
+    const { directory } = this.#parts
+    return Effect.gen(function* () {
+      while (directory.find(sworm, name) === undefined && (yield* directory.locate(sworm, name)) !== undefined) {
+        yield* Effect.sleep(LOOK_MS)
+      }
+    })
+  }
+}

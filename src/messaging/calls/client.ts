@@ -1,0 +1,371 @@
+/** The untyped client of a sworm. `Sworm.Service` gives it the types of its declaration. */
+import { Effect, Exit, Option, Stream } from "effect"
+import { calleeOf, type CallOptions, delayOf, type Dispatch, type Following } from "../../Dispatch.ts"
+import type * as Process from "../../Process.ts"
+import type { AdoptOptions, DurableQuery, Guarantee, Query, Registry, WatchEvent } from "../../Registry.ts"
+import { CallError, InvalidInput, type ProcessRef, type RegisterError } from "../../SwormError.ts"
+import type { EnsureError, FollowOptions, RegisterOptions, SwormClient, Watched } from "../../SwormClient.ts"
+import type {
+  LinkOptions,
+  PlanChange,
+  ResetOptions,
+  StartRequest,
+  Supervisor,
+  SupervisorEvent
+} from "../../Supervisor.ts"
+import type { AnyView } from "../../View.ts"
+import type { ErasedImplementation, HostedType, Message } from "../../model/hosted/hosted.ts"
+import { describe } from "../../util/describe.ts"
+import { begun, immediate } from "../../util/effectInternals.ts"
+import { specOptions } from "../../process/options.ts"
+import { foundBy, manyAtOnce, untilLivingIn } from "./manyAtOnce.ts"
+import { decodeEntry, type SwormKeys, type SwormMetadata } from "./keys.ts"
+import * as GroupMessages from "./groupMessages.ts"
+import { storedNames } from "./storedNames.ts"
+import { withClientMiddleware } from "./clientMiddleware.ts"
+import * as Known from "../../util/knownOptions.ts"
+import { reportOptions } from "../../util/mistakes.ts"
+
+/** The parts that a client is made from. */
+export interface ClientParts {
+  readonly sworm: string
+  /** Whether its names are durable: then the registry has only those in use. */
+  readonly isDurable: boolean
+  readonly types: ReadonlyMap<string, HostedType>
+  readonly keys: SwormKeys
+  readonly metadata: SwormMetadata
+  readonly registry: Registry
+  readonly supervisor: Supervisor
+  readonly dispatch: Dispatch
+}
+
+/** All methods of the typed client, with erased types. */
+type Erased = { readonly [Method in keyof SwormClient<never, unknown, unknown>]: unknown }
+
+/** Calls and casts the messages of processes by name. */
+const messenger = ({ dispatch, sworm, types }: ClientParts) => {
+  /** Finds a message by its tag, if the caller is not checked by types. */
+  const withMessage = <A, E>(
+    type: Process.Any,
+    name: string,
+    tag: string,
+    use: (message: Message) => Effect.Effect<A, E>
+  ): Effect.Effect<A, E | CallError> =>
+    Effect.suspend((): Effect.Effect<A, E | CallError> => {
+      const message = types.get(type.name)?.messages.get(tag)
+      if (message !== undefined) return use(message)
+      const detail = `"${type.name}" of "${sworm}" has no message "${tag}"`
+      return Effect.fail(new CallError({ name, reason: "UnknownMessage", detail }))
+    })
+
+  const cast = (type: Process.Any, name: string, tag: string, input: unknown): Effect.Effect<boolean, CallError> =>
+    withMessage(type, name, tag, (message) => dispatch.cast(sworm, name, message, input))
+
+  const callTagged = (
+    type: Process.Any,
+    name: string,
+    tag: string,
+    input: unknown,
+    options?: CallOptions
+  ): Effect.Effect<unknown, unknown> =>
+    withMessage(type, name, tag, (message) => {
+      const call = (payload: unknown) =>
+        dispatch.call(
+          calleeOf(sworm, name, reportOptions("a call", Known.call, options), dispatch.timeoutMs),
+          message,
+          payload
+        )
+      return withClientMiddleware(message, name, options, call)(input)
+    })
+
+  return { callTagged, cast }
+}
+
+type Method = (payload: unknown) => Effect.Effect<unknown, unknown> | Stream.Stream<unknown, unknown>
+
+type AdoptArguments =
+  | readonly [options?: AdoptOptions]
+  | readonly [type: Process.Any, handlers: ErasedImplementation["handlers"], options?: AdoptOptions]
+
+const isNamed = (rest: AdoptArguments): rest is Exclude<AdoptArguments, readonly [options?: AdoptOptions]> =>
+  rest.length > 1
+
+const USUAL_START_MS = 30_000
+const NO_OPTIONS: RegisterOptions = {}
+
+type Methods = Record<string, Method>
+
+type Register<E> = (
+  key: unknown,
+  type: Process.Any,
+  args: unknown,
+  options?: RegisterOptions
+) => Effect.Effect<ProcessRef, E>
+
+const framesOfValues = new WeakMap<object, Following["frames"]>()
+
+/** Returns what `follow` has returned as encoded frames, which a server can pass on. */
+export const framesOf = (values: object): Following["frames"] => {
+  const frames = framesOfValues.get(values)
+  if (frames === undefined) throw new Error("follow of the client of this sworm returns values that it has not made")
+  return frames
+}
+
+export const makeClient = (parts: ClientParts): Erased => {
+  const { dispatch, isDurable, keys, metadata, registry, supervisor, sworm, types } = parts
+  const { callTagged, cast } = messenger(parts)
+  const { nameOf } = keys
+
+  /** The error of a key or metadata that does not fit, for methods that can fail with it. */
+  const checked = <A, E, R>(make: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | InvalidInput, R> =>
+    Effect.suspend((): Effect.Effect<A, E | InvalidInput, R> => {
+      try {
+        return make()
+      } catch (error) {
+        return error instanceof InvalidInput ? Effect.fail(error) : Effect.die(error)
+      }
+    })
+
+  const typeOf = (type: Process.Any): HostedType => {
+    const known = types.get(type.name)
+    if (known !== undefined) return known
+    throw new InvalidInput({ what: "process type", detail: `"${sworm}" has no "${type.name}"` })
+  }
+
+  const encodeArgs = (type: Process.Any, args: unknown): unknown => {
+    const encoded = typeOf(type).args.encode(args)
+    if (encoded._tag === "Success") return encoded.value
+    throw new InvalidInput({ what: `args of "${type.name}"`, detail: describe(encoded) })
+  }
+
+  /** Extends a timeout by the start timeout of the process type, if that is longer. */
+  const withLongStart = (type: Process.Any, options: RegisterOptions): RegisterOptions => {
+    const startTimeout = types.get(type.name)?.options.startTimeoutMs ?? 0
+    return startTimeout > USUAL_START_MS ? { startTimeout, ...options } : options
+  }
+
+  const requestOf = (key: unknown, type: Process.Any, args: unknown, given: RegisterOptions): StartRequest => {
+    if (given !== NO_OPTIONS) reportOptions("a registration", Known.register, given)
+    const options = withLongStart(type, given)
+    return {
+      sworm,
+      name: nameOf(key),
+      type: type.name,
+      args: encodeArgs(type, args),
+      restart: options.restart ?? types.get(type.name)?.options.restart,
+      options: options === NO_OPTIONS ? undefined : specOptions(options),
+      lease: options.lease,
+      metadata: metadata.encode(options.metadata)
+    }
+  }
+
+  /** A registration without options, as most are. */
+  const registerPlain = (key: unknown, type: Process.Any, args: unknown): Effect.Effect<ProcessRef, RegisterError> => {
+    try {
+      return begun(supervisor.start(requestOf(key, type, args, NO_OPTIONS)))
+    } catch (error) {
+      return error instanceof InvalidInput ? Exit.fail(error) : Exit.die(error)
+    }
+  }
+
+  const register: Register<RegisterError> = (key, type, args, options) =>
+    options === undefined
+      ? immediate(registerPlain, key, type, args)
+      : checked(() => supervisor.start(requestOf(key, type, args, options)))
+
+  const registerOrFind: Register<EnsureError> = (key, type, args, options) =>
+    Effect.catchTag(register(key, type, args, options), "NameTaken", ({ ref }) => Effect.succeed(ref))
+
+  const whereisOrRegister: Register<EnsureError> = (key, type, args, options) =>
+    checked(() => {
+      const name = nameOf(key)
+      const find = Effect.gen(function* () {
+        const found = yield* registry.whereis(sworm, name)
+        return [Option.isSome(found) ? found.value : foundBy(yield* Effect.exit(register(key, type, args, options)))]
+      })
+      return Effect.flatMap(untilLivingIn(registry)(sworm, [{ name }], () => find), ([outcome]) => outcome!)
+    })
+
+  const { ensureAll, registerAll, unregisterAll } = manyAtOnce({ nameOf, registry, requestOf, supervisor, sworm })
+
+  const adopt = (key: unknown, ...rest: AdoptArguments) => {
+    const [type, handlers, options = {}] = isNamed(rest) ? rest : [undefined, undefined, rest[0]]
+    reportOptions("adopt", Known.adopt, options)
+    return Effect.flatMap(Effect.context<never>(), (context) =>
+      checked(() => {
+        const known = type === undefined ? undefined : typeOf(type)
+        const answering = known === undefined || handlers === undefined ? undefined : { type: known, handlers, context }
+        const adoption = { metadata: metadata.encode(options.metadata), lease: options.lease }
+        return registry.adopt(sworm, nameOf(key), adoption, answering)
+      }))
+  }
+
+  const methodsOf = (type: Process.Any, method: (message: Message) => Methods[string]): Methods => {
+    const methods: Methods = {}
+    for (const [tag, message] of types.get(type.name)?.messages ?? []) methods[tag] = method(message)
+    return methods
+  }
+
+  const client = (type: Process.Any, key: unknown, options?: CallOptions): Methods => {
+    const callee = calleeOf(sworm, nameOf(key), reportOptions("client", Known.call, options), dispatch.timeoutMs)
+    return methodsOf(type, (message) => {
+      const call = withClientMiddleware(
+        message,
+        callee.name,
+        options,
+        (payload) => dispatch.call(callee, message, payload)
+      )
+      return message.isStream ? (payload) => dispatch.stream(callee, message, payload, call) : call
+    })
+  }
+
+  const follow = (view: AnyView, key: unknown, options: FollowOptions = {}): Stream.Stream<unknown, CallError> => {
+    const callee = calleeOf(sworm, nameOf(key), reportOptions("follow", Known.follow, options), dispatch.timeoutMs)
+    const { frames, values } = dispatch.follow(callee, view, delayOf(options.atMost ?? 0))
+    framesOfValues.set(values, frames)
+    return values
+  }
+
+  const ensure = (
+    type: Process.Any,
+    key: unknown,
+    args: unknown,
+    options?: RegisterOptions & CallOptions
+  ): Methods => {
+    const name = nameOf(key)
+    const start = Effect.flatMap(
+      registry.whereis(sworm, name),
+      (found) =>
+        Option.isSome(found) ? Effect.succeed(false) : Effect.as(registerOrFind(key, type, args, options), true)
+    )
+    const callee = {
+      ...calleeOf(sworm, name, reportOptions("a registration", Known.register, options), dispatch.timeoutMs),
+      start
+    }
+    // no registration is attempted while the process runs
+    return methodsOf(type, (message) => (payload) => {
+      const answer = withClientMiddleware(message, name, options, (sent) => dispatch.ensure(callee, message, sent))(
+        payload
+      )
+      return message.isStream
+        ? Stream.unwrap(answer as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>)
+        : answer
+    })
+  }
+
+  const whereis = (key: unknown, guarantee?: Guarantee): Effect.Effect<unknown, unknown> => {
+    // hot path: one look-up in a map
+    if (guarantee === undefined && keys.areStrings) return registry.whereis(sworm, key as string)
+    return Effect.suspend((): Effect.Effect<unknown, unknown> =>
+      guarantee === undefined ? registry.whereis(sworm, nameOf(key)) : registry.lookup(sworm, nameOf(key), guarantee)
+    )
+  }
+
+  const select = ({ where, ...query }: Query = {}) =>
+    Effect.map(registry.select(sworm, reportOptions("select", Known.select, query)), (entries) => {
+      const decoded = entries.map((entry) => decodeEntry(metadata, entry))
+      return where === undefined ? decoded : decoded.filter(where)
+    })
+
+  const decodeEvent = (event: WatchEvent): WatchEvent => {
+    switch (event._tag) {
+      case "Present":
+        return { ...event, entries: event.entries.map((entry) => decodeEntry(metadata, entry)) }
+      case "Registered":
+        return { ...event, entry: decodeEntry(metadata, event.entry) }
+      case "Updated":
+        return { ...event, entry: decodeEntry(metadata, event.entry), before: decodeEntry(metadata, event.before) }
+      case "Unregistered":
+        return { ...event, before: decodeEntry(metadata, event.before) }
+    }
+  }
+
+  const watch = (what: Watched<unknown>) => {
+    const target = typeof what === "object" && "name" in what ? { name: nameOf(what.name) } : what
+    return Stream.map(registry.watch(sworm, target), decodeEvent)
+  }
+
+  const stored = (query: DurableQuery = {}) =>
+    storedNames(registry, sworm, metadata, reportOptions("stored", Known.stored, query))
+
+  const groupOf = (group: string): GroupMessages.AddressedGroup => ({
+    registry,
+    stored: isDurable ? registry.stored : undefined,
+    sworm,
+    group
+  })
+
+  const multicall = (type: Process.Any, group: string, tag: string, input: unknown, options?: CallOptions) =>
+    GroupMessages.multicall(groupOf(group), (name) => callTagged(type, name, tag, input, options))
+
+  const publish = (type: Process.Any, group: string, tag: string, input: unknown) =>
+    GroupMessages.publish(groupOf(group), (name) => cast(type, name, tag, input))
+
+  const updateMetadata = (key: unknown, update: (metadata: unknown) => unknown) =>
+    checked(() => registry.updateMetadata(sworm, nameOf(key), (data) => metadata.encode(update(metadata.decode(data)))))
+      .pipe(Effect.map(metadata.decode), Effect.catchDefect(invalidAgain))
+
+  return {
+    register,
+    registerAll,
+    ensureAll,
+    unregisterAll,
+    whereisOrRegister,
+    unregister: (key: unknown) => Effect.suspend(() => registry.unregister(sworm, nameOf(key))),
+    terminate: (key: unknown) => Effect.suspend(() => supervisor.terminate(sworm, nameOf(key))),
+    adopt,
+    alias: (alias: unknown, key: unknown) => checked(() => registry.alias(sworm, nameOf(alias), nameOf(key))),
+    renew: (key: unknown) => Effect.suspend(() => registry.renew(sworm, nameOf(key))),
+    whereis,
+    registered: registry.registered(sworm),
+    entry: (key: unknown) =>
+      Effect.suspend(() =>
+        Effect.map(registry.entry(sworm, nameOf(key)), Option.map((entry) => decodeEntry(metadata, entry)))
+      ),
+    select,
+    stored,
+    countStored: (query?: DurableQuery) => Stream.runCount(stored(query)),
+    keys: ({ name }: ProcessRef) =>
+      Effect.map(registry.entry(sworm, name), Option.match({ onNone: () => [], onSome: ({ names }) => names })),
+    keyOf: ({ name }: { readonly name: string }) => checked(() => Effect.succeed(keys.keyOf(name))),
+    count: (node?: string) => registry.count(sworm, node),
+    watch,
+    monitor: (key: unknown) => registry.monitor(sworm, nameOf(key)),
+    changes: Stream.filter(registry.changes, (change) => change.sworm === sworm),
+    client,
+    follow,
+    ensure,
+    call: (type: Process.Any, key: unknown, tag: string, input: unknown, options?: CallOptions) =>
+      callTagged(type, nameOf(key), tag, input, options),
+    cast: (type: Process.Any, key: unknown, tag: string, input: unknown) => cast(type, nameOf(key), tag, input),
+    join: (group: string, key: unknown) => checked(() => registry.join(sworm, group, nameOf(key))),
+    leave: (group: string, key: unknown) => Effect.suspend(() => registry.leave(sworm, group, nameOf(key))),
+    members: (group: string) => registry.members(sworm, group),
+    groups: registry.groups(sworm),
+    publish,
+    multicall,
+    setMetadata: (key: unknown, value: unknown) =>
+      checked(() => registry.setMetadata(sworm, nameOf(key), metadata.encode(value))),
+    updateMetadata,
+    meta: (key: string) => registry.meta(sworm, key),
+    putMeta: (key: string, value: unknown) => registry.putMeta(sworm, key, value),
+    deleteMeta: (key: string) => registry.deleteMeta(sworm, key),
+    which: (node?: string) => supervisor.which(sworm, node),
+    countChildren: supervisor.countChildren(sworm),
+    link: ({ names, ...link }: LinkOptions & { readonly names: ReadonlyArray<unknown> }) =>
+      checked(() => supervisor.link(sworm, { ...link, names: names.map(nameOf) })),
+    unlink: (key: unknown) => Effect.suspend(() => supervisor.unlink(sworm, nameOf(key))),
+    givenUp: supervisor.givenUp(sworm),
+    reset: (key: unknown, options?: ResetOptions) => checked(() => supervisor.reset(sworm, nameOf(key), options)),
+    explain: (key: unknown) => Effect.suspend(() => supervisor.explain(sworm, nameOf(key))),
+    plan: (change: PlanChange) => supervisor.plan(sworm, change),
+    // events of the node concern all sworms that it hosts
+    events: Stream.filter(supervisor.events, (event) => "node" in event || swormOf(event) === sworm)
+  }
+}
+
+const swormOf = (event: Exclude<SupervisorEvent, { readonly node: string }>): string =>
+  event._tag === "StartFailed" ? event.sworm : event.ref.sworm
+
+const invalidAgain = (defect: unknown): Effect.Effect<never, InvalidInput> =>
+  defect instanceof InvalidInput ? Effect.fail(defect) : Effect.die(defect)

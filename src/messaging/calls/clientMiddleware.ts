@@ -1,0 +1,57 @@
+/** Runs the client side of a message's middleware around a call, as effect's `RpcClient` does. */
+import { Effect, Exit } from "effect"
+import { RpcClient, RpcMessage } from "effect/rpc"
+import type { CallOptions } from "../../Dispatch.ts"
+import type { Message } from "../../model/hosted/hosted.ts"
+import { CallError } from "../../SwormError.ts"
+import { describe } from "../../util/describe.ts"
+import { clientMiddlewareOf, type SendRequest } from "../../util/effectInternals.ts"
+import { warn } from "../../util/log.ts"
+
+type PlainCall = (payload: unknown) => Effect.Effect<unknown, unknown>
+
+const warned = new WeakSet<Message>()
+
+const warnOnce = (message: Message, why: string): Effect.Effect<void> => {
+  if (warned.has(message)) return Effect.void
+  warned.add(message)
+  return warn(`"${message.tag}" of "${message.type}" is sent without the client side of its middleware: ${why}`)
+}
+
+const NO_OPTION = "give the call the option clientMiddleware: true, or false if it sets the headers itself"
+const NO_LAYER = "provide its RpcMiddleware.layerClient to the call"
+
+export const withClientMiddleware = (
+  message: Message,
+  name: string,
+  options: CallOptions | undefined,
+  call: PlainCall
+): PlainCall => {
+  const { middleware, rpc, tag } = message
+  if (middleware === undefined || options?.clientMiddleware === false) return call
+  return (payload) =>
+    Effect.withFiber((fiber) => {
+      const found = middleware.map((service) => clientMiddlewareOf(fiber.context, service))
+      const sides = found.filter((side) => side !== undefined)
+      const isMissing = middleware.some(({ requiredForClient }, at) => requiredForClient && found[at] === undefined)
+      if (sides.length === 0 && !isMissing) return call(payload)
+      if (options?.clientMiddleware !== true) return Effect.andThen(warnOnce(message, NO_OPTION), call(payload))
+      const ofCall = new Set<unknown>()
+      const send = sides.reduce<SendRequest>(
+        (next, run) => (request) => run({ rpc: rpc!, request, next }),
+        (request) =>
+          Effect.provideService(call(request.payload), RpcClient.CurrentHeaders, request.headers).pipe(
+            Effect.tapError((error) => Effect.sync(() => ofCall.add(error)))
+          )
+      )
+      const headers = fiber.getRef(RpcClient.CurrentHeaders)
+      const sent = send({ _tag: "Request", id: RpcMessage.RequestId(0), tag, payload, headers } as never)
+      // the types of a sworm's client have only the errors that the message declares
+      const declared = Effect.mapError(sent, (error) => {
+        if (ofCall.has(error) || message.error.encode(error)._tag === "Success") return error
+        const detail = `the client side of its middleware failed: ${describe(Exit.fail(error))}`
+        return new CallError({ name, reason: "Crashed", detail })
+      })
+      return isMissing ? Effect.andThen(warnOnce(message, NO_LAYER), declared) : declared
+    })
+}

@@ -1,0 +1,36 @@
+/** The floors of callers that other nodes have confirmed: see `process/image/handled.ts`. */
+import type { Floors } from "../../process/image/handled.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import type { LocalDispatch } from "./dispatch.ts"
+
+/** Limit of remembered nodes; others get everything again. */
+const MAX_TARGETS = 64
+
+/** Remembers which caller numbers each node has, so that a batch of ten thousand moves sends them once. */
+export class ConfirmedFloors {
+  readonly #dispatch: LocalDispatch
+  readonly #confirmed = new Map<SectionId, Map<SectionId, number>>()
+
+  constructor(dispatch: LocalDispatch) {
+    this.#dispatch = dispatch
+  }
+
+  unconfirmedBy(target: SectionId): Floors {
+    const confirmed = this.#confirmed.get(target)
+    return [...this.#dispatch.calls.floors()].filter(([caller, floor]) => floor > (confirmed?.get(caller) ?? 0))
+  }
+
+  /** Called when a node has confirmed the numbers. */
+  know(target: SectionId, floors: Floors): void {
+    if (floors.length === 0) return
+    let confirmed = this.#confirmed.get(target)
+    if (confirmed === undefined) {
+      if (this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()
+      this.#confirmed.set(target, confirmed = new Map())
+    }
+    for (const [caller, floor] of floors) confirmed.set(caller, Math.max(floor, confirmed.get(caller) ?? 0))
+    for (const caller of confirmed.keys()) {
+      if (this.#dispatch.calls.floorOf(caller) === undefined) confirmed.delete(caller)
+    }
+  }
+}

@@ -1,0 +1,264 @@
+/** Creates the message routing of one node, and the operations on it that moves and failover need. */
+import { Clock, type Context, Effect, Exit, Fiber, type Scope, Stream, type Tracer } from "effect"
+import { type Callee, DEFAULT_TIMEOUT_MS, type Dispatch, type EnsuredCallee } from "../../Dispatch.ts"
+import type { CallTable, MovedCall } from "../../protocol/rules/calls.ts"
+import type { RoutingParts } from "./parts.ts"
+import type { OnceStored } from "./unstoredAnswers.ts"
+import { nodeOf } from "../../protocol/rules/ids.ts"
+import { Channel } from "../../protocol/wire/wire.ts"
+import { CallError } from "../../SwormError.ts"
+import type { Peer, Transport } from "../../Transport.ts"
+import { Caller } from "./caller.ts"
+import type { Forwarded } from "../../protocol/wire/callFrames.ts"
+import { Caster } from "./caster.ts"
+import type { CastReceiver } from "./castReceiver.ts"
+import { steadyMs } from "../../util/clocks.ts"
+import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
+import { afterInScope, later } from "../../util/alarms.ts"
+import { DroppedCasts, type OnDropped } from "./droppedCasts.ts"
+import { currentHeaders } from "./headers.ts"
+import { FollowedViews } from "../../process/views/followedViews.ts"
+import type { Locator } from "./locator.ts"
+import { isDone } from "../../util/done.ts"
+import { type CallObserver, makeObserving, OnStreamAdmitted, TracesLocalCalls } from "./observing.ts"
+import { ensured } from "./ensured.ts"
+import type { Message } from "../../model/hosted/hosted.ts"
+import { begun, immediate } from "../../util/effectInternals.ts"
+import { ticking, tidyMs } from "../../util/ticking.ts"
+import { LocalMessages, sendingAs } from "./localMessages.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { LocalProcesses } from "../../process/localProcesses.ts"
+import { rareWarnings } from "../../util/log.ts"
+import { NO_CHAIN } from "../../process/envelope.ts"
+import { calling, casting, isTraced } from "../../process/tracing.ts"
+import { unfitPayload } from "../../model/schemas/misfits.ts"
+import { CallReceiver } from "./receiver.ts"
+import { makeRefuse } from "../transport/refusing.ts"
+import type { Workload } from "../../process/workload.ts"
+import { outputGate } from "../../process/outputGate.ts"
+
+/** Operations of the engine on messages, for moves and failover. */
+export interface LocalDispatch extends Dispatch {
+  /** Delivers messages that came with a move, before those that arrived here directly. */
+  readonly adopt: (process: LocalProcess, forwarded: ReadonlyArray<Forwarded>) => void
+  /** Responses that a process has given, for its next holder. */
+  readonly calls: CallTable
+  /** Progress of a process with casts, for its next holder. */
+  readonly casts: Pick<CastReceiver, "progress" | "absorb" | "takeEarly">
+  /** Takes over responses of another copy: repeated calls are answered from them. */
+  readonly absorb: (process: string, answered: ReadonlyArray<MovedCall>, onceStored?: OnceStored) => void
+  /** Sets or removes the observer of calls that this node makes. */
+  readonly observe: (observer: CallObserver | undefined) => void
+  /** Numbers of calls, casts and streams that are in flight or remembered. */
+  readonly underWay: () => { readonly calls: number; readonly casts: number; readonly streams: number }
+}
+
+/** Time for a lost connection to come back before its streams fail. */
+const RECONNECT_MS = 3000
+const TEND_MS = 250
+
+/** Creates the routing over a transport. */
+export const make = Effect.fnUntraced(function* (
+  node: RoutingParts["node"],
+  transport: Transport,
+  processes: LocalProcesses,
+  workload: Workload,
+  directory: Locator,
+  isAlone: () => boolean = () => false,
+  onDropped: OnDropped = () => {},
+  timeoutMs: number = DEFAULT_TIMEOUT_MS
+): Effect.fn.Return<LocalDispatch, never, Scope.Scope> {
+  const clock = yield* Clock.Clock
+  const nowMs = steadyMs(clock)
+  const context = yield* Effect.context<never>()
+  const after = yield* afterInScope
+  const parts = { node, transport, processes, workload, directory, nowMs, after }
+  const caller: Caller = new Caller({ ...parts, startedMs: clock.currentTimeMillisUnsafe() }, () => receiver)
+  const fork = Effect.runForkWith(context)
+  const scope = yield* Effect.scope
+  const inScope = (effect: Effect.Effect<void>): void =>
+    void fork(Effect.forkIn(effect, scope, { startImmediately: true }))
+  const warn = rareWarnings(nowMs, inScope)
+  const drops = new DroppedCasts(inScope, onDropped)
+  const receiver: CallReceiver = new CallReceiver({
+    ...parts,
+    drops,
+    fork: inScope,
+    caller,
+    forkStream: fork,
+    warn,
+    refuse: makeRefuse(nowMs, inScope)
+  })
+  const { delivery } = receiver
+  const caster = new Caster({ ...parts, caller, drops, receiver: delivery.casts })
+
+  const views = new FollowedViews({
+    nowMs,
+    fork,
+    open: (callee, message, everyMs) =>
+      Effect.suspend(() => {
+        const here = processes.answering(callee.sworm, callee.name)
+        return caller.call(callee, here, message, everyMs, undefined, NO_CHAIN)
+      })
+  })
+
+  const endReceive = transport.receive(Channel.call, receiver.take)
+  // calls are repeated at once, and streams continue if there is a new connection soon
+  const lost = new Map<string, Peer>()
+  const loseStreams = (id: string): void => {
+    lost.delete(id)
+    caller.streams.lose(id)
+    delivery.streams.lose((section) => nodeOf(section) === id)
+  }
+  let wake = (): void => {}
+  const endEvents = transport.subscribe({
+    up: ({ boot, id }) => {
+      wake()
+      if ((lost.get(id)?.boot ?? boot) !== boot) loseStreams(id)
+      lost.delete(id)
+    },
+    down: (peer) => {
+      caller.lose(peer.id, { _tag: "Lost" })
+      if (caller.streams.size + delivery.streams.size === 0) return
+      lost.set(peer.id, peer)
+      after(RECONNECT_MS, () => {
+        if (lost.get(peer.id) === peer) loseStreams(peer.id)
+      })
+    },
+    unreachable: (id) => {
+      caller.lose(id, { _tag: "NotHere" })
+      loseStreams(id)
+    }
+  })
+  yield* Effect.addFinalizer(() =>
+    Effect.sync(() => {
+      endReceive()
+      endEvents()
+      caller.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
+      views.close()
+      // a stream that waits for a slow reader does not notice that its process has closed
+      delivery.streams.lose(() => true)
+      caller.streams.loseAll()
+    })
+  )
+  wake = yield* ticking({
+    everyMs: TEND_MS,
+    tick: () => {
+      caller.resend()
+      delivery.streams.resend()
+      delivery.expire(nowMs())
+      caster.expire(nowMs())
+    },
+    // without other nodes nothing can be in flight
+    isIdle: isAlone,
+    restMs: tidyMs
+  })
+
+  const tracesHere = yield* TracesLocalCalls
+  /** Whether to trace a message. Local ones are faster than their spans would be. */
+  const needsSpan = (fiber: Fiber.Fiber<unknown, unknown>, here: LocalProcess | undefined): boolean =>
+    (here === undefined || tracesHere) && isTraced(fiber)
+
+  /** Caches the last context: consecutive calls mostly have the same. */
+  let known: { readonly context: Context.Context<never>; readonly process: CallingProcess | undefined } | undefined
+  const processOf = (fiber: Fiber.Fiber<unknown, unknown>): CallingProcess | undefined => {
+    if (known?.context !== fiber.context) known = { context: fiber.context, process: fiber.getRef(CurrentProcess) }
+    return known.process
+  }
+
+  const gateOf = (name: string, limitMs: number): Effect.Effect<void, CallError> | undefined => {
+    const fiber = Fiber.getCurrent()!
+    const process = processOf(fiber)
+    return process &&
+      outputGate(fiber, process, limitMs, (detail) => new CallError({ name, reason: "Timeout", detail }))
+  }
+
+  /** Begins a call within the calling fiber: if that belongs to a handler, its process waits for the answer. */
+  const begin = (to: Callee, message: Message, input: unknown): Effect.Effect<unknown, unknown> => {
+    const gate = gateOf(to.name, to.timeoutMs)
+    return gate === undefined ? beginNow(to, message, input) : Effect.flatMap(gate, () => beginNow(to, message, input))
+  }
+
+  const beginNow = (to: Callee, message: Message, input: unknown) => {
+    const { name, sworm } = to
+    let payload: unknown
+    try {
+      payload = message.make(input)
+    } catch (error) {
+      return Exit.fail(unfit(name, message, input, error))
+    }
+    const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
+    const fiber = Fiber.getCurrent()!
+    const process = processOf(fiber)
+    const chain = process?.waits.chainOn(fiber)
+    const from = chain === undefined ? undefined : process
+    const here = processes.answering(sworm, name)
+    if (needsSpan(fiber, here)) {
+      const made = calling(
+        callee,
+        message,
+        (span) => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
+      )
+      return from === undefined ? made : from.waits.calling(made)
+    }
+    return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN) : from.waits.calling(
+      Effect.suspend(() => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!))
+    )
+  }
+  const direct = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({
+    call: (callee, message, input) => immediate(call, callee, message, input),
+    cast: (sworm, name, message, input) =>
+      Effect.try({ try: () => message.make(input), catch: (error) => unfit(name, message, input, error) }).pipe(
+        Effect.tap(() => gateOf(name, timeoutMs) ?? Exit.void),
+        Effect.flatMap((payload) => {
+          const headers = currentHeaders(message)
+          const cast = (span?: Tracer.AnySpan) => caster.cast(sworm, name, message, payload, timeoutMs, span, headers)
+          const here = processes.answering(sworm, name)
+          const sent = needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
+          const { pacer } = workload
+          return here !== undefined && pacer.holdsBack(pacer.background)
+            ? Effect.andThen(pacer.wait(pacer.background), sent)
+            : sent
+        })
+      )
+  })
+  const isHere = (sworm: string, name: string): boolean => processes.answering(sworm, name) !== undefined
+  const localMessages = yield* LocalMessages
+  const observing = makeObserving()
+  const { call, cast } = sendingAs(localMessages, direct(observing.of(begin)), { isHere, warn })
+  // observes `ensure` as one call, not its attempts
+  const { call: attempt } = sendingAs(localMessages, direct(begin), { isHere, warn })
+  const beginEnsured = observing.of((callee: EnsuredCallee, message, input) => {
+    const first = begun(attempt(callee, message, input))
+    if (isDone(first)) return first
+    const again = (timeoutMs: number) => attempt({ ...callee, timeoutMs }, message, input)
+    return ensured({ ...callee, first, again, nowMs })
+  })
+
+  return {
+    call,
+    timeoutMs,
+    ensure: (callee, message, input) => immediate(beginEnsured, callee, message, input),
+    cast,
+    stream: (callee, message, input, begin = (input) => call(callee, message, input)) =>
+      Stream.unwrap(Effect.tap(
+        begin(input) as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>,
+        Effect.map(OnStreamAdmitted, (onAdmitted) => onAdmitted?.())
+      )),
+    follow: (callee, view, everyMs) => views.follow(callee, view, everyMs),
+    observe: observing.set,
+    adopt: (process, forwarded) => delivery.adopt(process, forwarded),
+    calls: delivery.calls,
+    absorb: delivery.absorb,
+    casts: delivery.casts,
+    underWay: () => ({
+      calls: caller.waiting + delivery.running + delivery.calls.size,
+      casts: caster.size + delivery.casts.size,
+      streams: caller.streams.size + delivery.streams.size
+    })
+  }
+})
+
+/** The error of a payload that its schema does not accept. */
+const unfit = (name: string, message: Message, input: unknown, error: unknown): CallError =>
+  new CallError({ name, reason: "Encoding", detail: unfitPayload(message, input, error) })

@@ -1,0 +1,72 @@
+/** Reports the casts that this node drops or misses: as an event, in a metric and in the log. */
+import { Effect, Metric } from "effect"
+import { warn } from "../../util/log.ts"
+
+export const dropped = Metric.counter("sworm_casts_dropped", {
+  description: "Casts that were dropped, because their process could not be located or could not take them"
+})
+
+export const lost = Metric.counter("sworm_casts_lost", {
+  description: "Casts that did not arrive in time: later ones of the same sender were handled without them"
+})
+
+export interface Dropped {
+  readonly message: string | undefined
+  readonly count: number
+  readonly detail: string
+}
+
+export type OnDropped = (sworm: string, name: string, dropped: Dropped) => void
+
+/** Shortest time between two log lines. */
+const LOG_EVERY_MS = 10_000
+
+export class DroppedCasts {
+  readonly #fork: (effect: Effect.Effect<void>) => void
+  readonly #onDropped: OnDropped
+  #unlogged = 0
+  #last = ""
+  #isLogging = false
+
+  /** `fork` runs an effect while the node lives. */
+  constructor(fork: (effect: Effect.Effect<void>) => void, onDropped: OnDropped) {
+    this.#fork = fork
+    this.#onDropped = onDropped
+  }
+
+  add(sworm: string, name: string, tag: string, why: string): void {
+    Effect.runFork(Metric.update(dropped, 1))
+    this.#onDropped(sworm, name, { message: tag, count: 1, detail: why })
+    this.#note(1, `"${tag}" to "${name}" of "${sworm}": ${why}`)
+  }
+
+  /** Reports casts that a process no longer waits for. Their messages are unknown here. */
+  addMissed(sworm: string, name: string, count: number): void {
+    const detail = "it did not arrive in time, and later ones of its sender were handled without it"
+    Effect.runFork(Metric.update(lost, count))
+    this.#onDropped(sworm, name, { message: undefined, count, detail })
+    this.#note(count, `one to "${name}" of "${sworm}": ${detail}`)
+  }
+
+  #note(count: number, text: string): void {
+    this.#unlogged += count
+    this.#last = text
+    if (!this.#isLogging) this.#fork(this.#logAll)
+  }
+
+  readonly #log = Effect.suspend(() => {
+    const count = this.#unlogged
+    this.#unlogged = 0
+    if (count === 0) return Effect.void
+    return warn(
+      count === 1 ? `A cast was dropped, ${this.#last}` : `${count} casts were dropped, the last ${this.#last}`
+    )
+  })
+
+  /** Logs the first cast at once, and later ones together: also when the node ends. */
+  readonly #logAll = Effect.whileLoop({
+    while: () => this.#isLogging = this.#unlogged > 0,
+    body: () => Effect.andThen(this.#log, Effect.sleep(LOG_EVERY_MS)),
+    step: () => {}
+  }).pipe(Effect.onInterrupt(() => this.#log))
+}

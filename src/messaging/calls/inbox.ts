@@ -1,0 +1,94 @@
+/** Puts the messages of other nodes into a lane of the pacer while the node is busy, each call once with all its copies. */
+import { CALL } from "../../protocol/wire/callFrames.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import type { Pacer } from "../../util/pacer.ts"
+
+type CallFrame = ReadonlyArray<unknown>
+
+interface WaitingCall {
+  readonly timeoutMs: number
+  deadlineMs: number
+  /** Number of copies that the caller has sent meanwhile. */
+  copies: number
+  readonly refuse: (why: string) => void
+}
+
+export interface InboxParts {
+  readonly nowMs: () => number
+  readonly pacer: Pacer
+  /** Handles a message that has waited for `waitedMs`; `copies` more of it have arrived meanwhile. */
+  readonly handle: (caller: SectionId, frame: CallFrame, copies: number, waitedMs: number) => void
+  /** Refuses a call that would be too late. */
+  readonly refuse: (caller: SectionId, frame: CallFrame, why: string, copies: number) => void
+  /** Called if a message turns out to break the protocol. */
+  readonly broke: (caller: SectionId, error: unknown) => void
+}
+
+export class Inbox {
+  readonly #parts: InboxParts
+  /** Waiting calls, by caller and number. */
+  readonly #calls = new Map<SectionId, Map<number, WaitingCall>>()
+
+  constructor(parts: InboxParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * Counts a copy of a waiting call: callers repeat a call without a response. The copy shares the outcome of the call.
+   * Returns `false` if no such call waits.
+   */
+  addCopy(caller: SectionId, frame: CallFrame): boolean {
+    const waiting = this.#calls.size === 0 ? undefined : this.#calls.get(caller)?.get(frame[1] as number)
+    if (waiting === undefined) return false
+    waiting.copies++
+    // the copy corrects the deadline, since frames may be delayed
+    waiting.deadlineMs = Math.min(waiting.deadlineMs, this.#parts.nowMs() + Number(frame[8]))
+    return true
+  }
+
+  /** Handles a message, now or in its turn. */
+  take(caller: SectionId, frame: CallFrame): void {
+    const { handle, pacer } = this.#parts
+    if (pacer.isTaken(pacer.messages)) this.#queue(caller, frame)
+    else handle(caller, frame, 0, 0)
+  }
+
+  #queue(caller: SectionId, frame: CallFrame): void {
+    const { handle, nowMs, pacer } = this.#parts
+    const atMs = nowMs()
+    const call = frame[0] === CALL ? this.#remember(caller, frame, atMs) : undefined
+    const run = (): boolean => {
+      if (call !== undefined) this.#forget(caller, frame)
+      const now = nowMs()
+      if (now >= (call?.deadlineMs ?? Infinity)) return false
+      this.#attempt(caller, () => handle(caller, frame, call?.copies ?? 0, now - atMs))
+      return true
+    }
+    pacer.messages.add({ call, run })
+  }
+
+  #remember(caller: SectionId, frame: CallFrame, atMs: number): WaitingCall {
+    const timeoutMs = Number(frame[8])
+    const refuse = (why: string): void => {
+      this.#forget(caller, frame)
+      this.#attempt(caller, () => this.#parts.refuse(caller, frame, why, call.copies))
+    }
+    const call: WaitingCall = { timeoutMs, deadlineMs: atMs + timeoutMs, copies: 0, refuse }
+    this.#calls.set(caller, (this.#calls.get(caller) ?? new Map<number, WaitingCall>()).set(frame[1] as number, call))
+    return call
+  }
+
+  #forget(caller: SectionId, frame: CallFrame): void {
+    const calls = this.#calls.get(caller)
+    calls?.delete(frame[1] as number)
+    if (calls?.size === 0) this.#calls.delete(caller)
+  }
+
+  #attempt(caller: SectionId, act: () => void): void {
+    try {
+      act()
+    } catch (error) {
+      this.#parts.broke(caller, error)
+    }
+  }
+}

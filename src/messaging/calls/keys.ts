@@ -1,0 +1,118 @@
+/** Converts a sworm's typed keys to names, and its metadata to plain data. */
+import { Schema, SchemaAST } from "effect"
+import { InvalidInput } from "../../SwormError.ts"
+import { codecOf, plainCodec } from "../../model/schemas/plainCodec.ts"
+import { describe } from "../../util/describe.ts"
+
+/** JSON with sorted object fields: equal keys give the same name. */
+const canonical = (value: unknown): string => {
+  if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`
+  if (typeof value !== "object" || value === null) return JSON.stringify(value)
+  const fields = Object.entries(value).sort(([a], [b]) => a < b ? -1 : 1)
+  return `{${fields.map(([key, field]) => `${JSON.stringify(key)}:${canonical(field)}`).join(",")}}`
+}
+
+export interface SwormKeys {
+  /** Whether the sworm has no key schema: its keys are the names. */
+  readonly areStrings: boolean
+  /** Throws `InvalidInput` if a key does not fit its schema. */
+  readonly nameOf: (key: unknown) => string
+  readonly keyOf: (name: string) => unknown
+}
+
+/** Strings are used as names without quotes. */
+const plainKeys: SwormKeys = { areStrings: true, nameOf: (key) => key as string, keyOf: (name) => name }
+
+export const makeKeys = (schema: Schema.Top | undefined): SwormKeys => {
+  if (schema === undefined) return plainKeys
+  // names must stay the same for ever, so members of unions are not reordered, and `undefined` stays `null`
+  const plain = Schema.toCodecJson(schema)
+  const codec = codecOf(plain)
+  const isChoice = isMixed(SchemaAST.toEncoded(plain.ast))
+  const nameOf = (key: unknown): string => {
+    const encoded = codec.encode(key)
+    if (encoded._tag === "Failure") throw new InvalidInput({ what: "key", detail: describe(encoded) })
+    return typeof encoded.value === "string" ? encoded.value : canonical(encoded.value)
+  }
+  /** A key that is not a string but has this name, in a sworm that also has string keys. */
+  const otherOf = (name: string): unknown => {
+    for (const data of JSON_START.test(name) ? [parse(name), name] : [name]) {
+      const decoded = codec.decode(data)
+      if (decoded._tag === "Success" && typeof decoded.value !== "string" && nameOf(decoded.value) === name) {
+        return decoded.value
+      }
+    }
+    return undefined
+  }
+  return {
+    areStrings: false,
+    nameOf: (key) => {
+      const name = nameOf(key)
+      // `undefined` has the name of `null`
+      const other = isChoice && key !== undefined ? otherOf(name) : undefined
+      if (other !== undefined && typeof other !== typeof key) throw taken(name, typeof key, typeof other)
+      return name
+    },
+    keyOf: (name) => {
+      const other = isChoice ? otherOf(name) : undefined
+      if (other !== undefined) return other
+      if (isChoice && codec.encode(name)._tag === "Success" && nameOf(name) === name) return name
+      const direct = codec.decode(name)
+      if (direct._tag === "Success") return direct.value
+      const decoded = codec.decode(parse(name))
+      if (decoded._tag === "Success") return decoded.value
+      throw new InvalidInput({ what: `name "${name}"`, detail: `it does not encode a key: ${describe(decoded)}` })
+    }
+  }
+}
+
+const taken = (name: string, type: string, other: string): InvalidInput => {
+  const detail = `the ${other} has this name, so the ${type} can't: let the schema of the keys take one of them only`
+  return new InvalidInput({ what: `key ${JSON.stringify(name)}`, detail })
+}
+
+/** Text that is no valid JSON is nearly always a string key. */
+const JSON_START = /^[-\d[{tfn]/
+
+/** Whether some keys are encoded as strings and others not, or as different strings. */
+const isMixed = (ast: SchemaAST.AST): boolean =>
+  ast._tag === "Union"
+    ? !ast.types.every((type) => type._tag === "Literal" || type._tag === "Objects")
+    : ast._tag === "Declaration" || ast._tag === "Any"
+
+const parse = (text: string): unknown => {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+export interface SwormMetadata {
+  /** Throws `InvalidInput` if metadata does not fit its schema. */
+  readonly encode: (metadata: unknown) => unknown
+  /** Metadata that does not decode, for instance from a node with another schema, counts as missing. */
+  readonly decode: (data: unknown) => unknown
+}
+
+const plainMetadata: SwormMetadata = { encode: (metadata) => metadata, decode: (data) => data }
+
+export const makeMetadata = (schema: Schema.Top | undefined): SwormMetadata => {
+  if (schema === undefined) return plainMetadata
+  const codec = plainCodec(schema)
+  return {
+    encode: (metadata) => {
+      if (metadata === undefined) return undefined
+      const encoded = codec.encode(metadata)
+      if (encoded._tag === "Success") return encoded.value
+      throw new InvalidInput({ what: "metadata", detail: describe(encoded) })
+    },
+    decode: (data) => {
+      const decoded = data === undefined ? undefined : codec.decode(data)
+      return decoded?._tag === "Success" ? decoded.value : undefined
+    }
+  }
+}
+
+export const decodeEntry = <E extends { readonly metadata: unknown }>({ decode }: SwormMetadata, entry: E): E =>
+  decode === plainMetadata.decode ? entry : { ...entry, metadata: decode(entry.metadata) }

@@ -1,0 +1,36 @@
+/** Locates names: the interface that calls and casts use. */
+import type { Effect } from "effect"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+
+/** Location of a name. */
+export interface Location {
+  /** The registered name, if an alias was given. */
+  readonly name: string
+  readonly section: SectionId
+  readonly epoch: number
+  /** State lineage: while it is unchanged, the process remembers which calls it has answered. */
+  readonly continuity: number
+  /** Whether the name is adopted and answers no calls. */
+  readonly isAdopted: boolean
+}
+
+/** The registry, as routing sees it. */
+export interface Locator {
+  /** Whether the node of a section has gone without leaving. */
+  readonly isLost?: ((section: SectionId) => boolean) | undefined
+  /** Looks up a name or alias in this node's registry, without a message. */
+  readonly find: (sworm: string, name: string) => Location | undefined
+  /**
+   * Asks other nodes if `find` finds nothing: `"moving"` if the name is registered, or may be, but nobody can be called
+   * just now; `undefined` only if it is not registered.
+   */
+  readonly locate: (sworm: string, name: string) => Effect.Effect<Location | "moving" | undefined>
+  /** Calls `watcher` once, at the next change of the name; the returned function cancels that. */
+  readonly watch: (sworm: string, name: string, watcher: () => void) => () => void
+  /** Why nobody can tell whether a name exists, if its store can't be read. */
+  readonly trouble?: (sworm: string, name: string) => string | undefined
+  /** Whether a name of the sworm that no node has may be in a store, from which `locate` wakes it. */
+  readonly mayBeAsleep?: (sworm: string) => boolean
+  /** The reason why nobody answers for a registered name, if it is known. */
+  readonly whyNot?: (sworm: string, name: string) => string | undefined
+}

@@ -1,0 +1,18 @@
+/** The parts that the sending and the receiving side of calls and casts share. */
+import type { LocalProcesses } from "../../process/localProcesses.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import type { Transport } from "../../Transport.ts"
+import type { After } from "../../util/alarms.ts"
+import type { Locator } from "./locator.ts"
+import type { Workload } from "../../process/workload.ts"
+
+export interface RoutingParts {
+  readonly node: { readonly id: string; readonly section: SectionId }
+  readonly transport: Transport
+  readonly processes: LocalProcesses
+  readonly workload: Workload
+  readonly directory: Locator
+  readonly nowMs: () => number
+  /** Runs a function after a delay, while the node lives. */
+  readonly after: After
+}

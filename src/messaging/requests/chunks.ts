@@ -1,0 +1,349 @@
+/**
+ * Sends messages that are larger than a frame in chunks. Each chunk is acknowledged, and resent if its acknowledgement
+ * is missing. Few are in flight to a peer at a time, so that other messages get through between them. Lost, duplicated
+ * and reordered chunks do no harm, since each names its message and its index.
+ */
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { type SectionId, sectionId } from "../../protocol/rules/ids.ts"
+import { asArray, asBytes, asCount, asFlag, BadFrame } from "../../protocol/wire/wire.ts"
+import type { Peer } from "../../Transport.ts"
+
+/** Kinds of frames about a chunked message: the first field of each. */
+export const ChunkMessage = { chunk: 3, got: 4, refused: 5, dropped: 6 } as const
+
+/**
+ * Maximum number of chunks in flight to one peer. The window begins at one, and grows while chunks do not queue behind
+ * each other.
+ */
+const MAX_WINDOW = 4
+/** A chunk has queued if its round trip exceeds the fastest one by this factor and this time. */
+const WAITED_SHARE = 1.5
+const WAITED_MS = 30
+/** Resend interval of an unacknowledged chunk, doubled with each attempt. */
+const RESEND_MS = 300
+const MAX_DOUBLINGS = 4
+/** Minimum size of chunks. It limits how many of them a sender can announce for a message. */
+export const MIN_CHUNK_BYTES = 256
+/** Limits for each sender: incomplete messages, and complete ones that are remembered to recognise duplicates. */
+const MAX_PARTIAL = 64
+const MAX_COMPLETE = 256
+/** Maximum time for which an incomplete message is kept, whatever deadline its sender gives. */
+const MAX_KEPT_MS = 10 * 60_000
+
+export type SendFailure = "TooLarge" | "Unreachable" | "TooMuch"
+
+export interface ChunkOptions {
+  readonly chunkBytes: number
+  /** Limit of bytes buffered for the incomplete messages of one peer, and of bytes in flight to one peer. */
+  readonly limitBytes: number
+  readonly nowMs: () => number
+  /** Sends a message in a frame of its own. */
+  readonly sendNow: (to: string, message: Uint8Array) => boolean
+  /** Sends a message together with others of this turn. */
+  readonly post: (to: string, message: Uint8Array) => void
+}
+
+interface Chunk {
+  sentAtMs: number
+  attempts: number
+}
+
+interface Outgoing {
+  readonly bytes: Uint8Array
+  readonly count: number
+  readonly deadlineMs: number
+  readonly onRefused: (refusal: SendFailure) => void
+  readonly underWay: Map<number, Chunk>
+  /** Index of the next chunk to send. */
+  next: number
+}
+
+interface ChunkReceiver {
+  /** In sending order. */
+  readonly messages: Map<number, Outgoing>
+  /** Round-trip time of chunks: a moving average, and the minimum. */
+  tookMs: number
+  fastestMs: number
+  window: number
+  /** Number of chunks in a row that have not queued. */
+  inTime: number
+}
+
+/** The sending side. */
+export class OutgoingChunks {
+  readonly #options: ChunkOptions
+  readonly #receivers = new Map<string, ChunkReceiver>()
+
+  constructor(options: ChunkOptions) {
+    this.#options = options
+  }
+
+  get size(): number {
+    let size = 0
+    for (const { messages } of this.#receivers.values()) size += messages.size
+    return size
+  }
+
+  has(to: string, key: number): boolean {
+    return this.#receivers.get(to)?.messages.has(key) ?? false
+  }
+
+  /** Sends an encoded message. `key` identifies it among all messages to this node. */
+  send(
+    to: string,
+    key: number,
+    bytes: Uint8Array,
+    deadlineMs: number,
+    onRefused: (refusal: SendFailure) => void
+  ): void {
+    let receiver = this.#receivers.get(to)
+    if (receiver === undefined) {
+      receiver = { messages: new Map(), tookMs: 0, fastestMs: Infinity, window: 1, inTime: 0 }
+      this.#receivers.set(to, receiver)
+    }
+    if (receiver.messages.has(key)) return
+    let waiting = 0
+    for (const message of receiver.messages.values()) waiting += message.bytes.byteLength
+    if (waiting > 2 * this.#options.limitBytes) return onRefused("TooMuch")
+    const count = Math.ceil(bytes.byteLength / this.#options.chunkBytes)
+    receiver.messages.set(key, { bytes, count, deadlineMs, onRefused, underWay: new Map(), next: 0 })
+    this.#pump(to, receiver)
+  }
+
+  #pump(to: string, receiver: ChunkReceiver): void {
+    let underWay = 0
+    let begun = 0
+    for (const { underWay: chunks } of receiver.messages.values()) underWay += chunks.size
+    for (const [key, message] of receiver.messages) {
+      begun += message.bytes.byteLength
+      // messages beyond what the receiver can buffer wait for the ones before them
+      if (begun > message.bytes.byteLength && begun > this.#options.limitBytes) return
+      while (message.next < message.count) {
+        if (underWay >= receiver.window) return
+        if (!this.#sendChunk(to, key, message, message.next)) {
+          if (underWay === 0) this.#refuse(to, key, "Unreachable")
+          return
+        }
+        message.underWay.set(message.next++, { sentAtMs: this.#options.nowMs(), attempts: 0 })
+        underWay++
+      }
+    }
+  }
+
+  #sendChunk(to: string, key: number, { bytes, count, deadlineMs }: Outgoing, index: number): boolean {
+    const { chunkBytes, nowMs, sendNow } = this.#options
+    const leftMs = Math.max(0, Math.ceil(deadlineMs - nowMs()))
+    const part = bytes.subarray(index * chunkBytes, (index + 1) * chunkBytes)
+    return sendNow(to, msgpack.encode([ChunkMessage.chunk, key, index, count, bytes.byteLength, leftMs, part]))
+  }
+
+  #refuse(to: string, key: number, refusal: SendFailure): void {
+    const message = this.#receivers.get(to)?.messages.get(key)
+    this.#receivers.get(to)?.messages.delete(key)
+    message?.onRefused(refusal)
+  }
+
+  /** Handles an acknowledgement or a refusal of a peer. */
+  answered(from: string, frame: ReadonlyArray<unknown>): void {
+    const key = asCount(frame[1])
+    const receiver = this.#receivers.get(from)
+    const message = receiver?.messages.get(key)
+    if (receiver === undefined || message === undefined) return
+    if (frame[0] === ChunkMessage.refused) {
+      // chunks that find no room now are resent like lost ones
+      if (asFlag(frame[2])) this.#refuse(from, key, "TooLarge")
+      return this.#pump(from, receiver)
+    }
+    const index = asCount(frame[2])
+    const chunk = message.underWay.get(index)
+    if (chunk === undefined) return
+    message.underWay.delete(index)
+    if (chunk.attempts === 0) this.#measure(receiver, this.#options.nowMs() - chunk.sentAtMs)
+    if (message.next === message.count && message.underWay.size === 0) receiver.messages.delete(key)
+    this.#pump(from, receiver)
+  }
+
+  /** Adapts the window to the link: on a slow one, chunks would queue, and delay all other messages. */
+  #measure(receiver: ChunkReceiver, tookMs: number): void {
+    receiver.tookMs = (receiver.tookMs + tookMs) / 2
+    receiver.fastestMs = Math.min(receiver.fastestMs, tookMs)
+    const hasWaited = tookMs > WAITED_SHARE * receiver.fastestMs + WAITED_MS
+    receiver.inTime = hasWaited ? 0 : receiver.inTime + 1
+    if (hasWaited) receiver.window = 1
+    if (receiver.inTime < receiver.window) return
+    receiver.inTime = 0
+    receiver.window = Math.min(MAX_WINDOW, receiver.window + 1)
+  }
+
+  /** Stops sending a message that no caller waits for, and notifies its receiver. */
+  abandon(to: string, key: number): void {
+    const receiver = this.#receivers.get(to)
+    if (receiver?.messages.delete(key) !== true) return
+    this.#options.post(to, msgpack.encode([ChunkMessage.dropped, key]))
+    this.#pump(to, receiver)
+  }
+
+  /** Drops all messages to a disconnected node. Their requests fail in `Exchange.down`. */
+  forget(node: string): void {
+    this.#receivers.delete(node)
+  }
+
+  /** Resends lost chunks, and drops expired messages. */
+  tick(nowMs: number): void {
+    for (const [to, receiver] of this.#receivers) {
+      for (const [key, message] of receiver.messages) {
+        if (message.deadlineMs < nowMs) {
+          receiver.messages.delete(key)
+          continue
+        }
+        for (const [index, chunk] of message.underWay) {
+          const patienceMs = Math.max(
+            RESEND_MS * 2 ** Math.min(chunk.attempts, MAX_DOUBLINGS),
+            RESEND_MS + 2 * receiver.tookMs
+          )
+          if (nowMs - chunk.sentAtMs < patienceMs) continue
+          chunk.sentAtMs = nowMs
+          chunk.attempts++
+          this.#sendChunk(to, key, message, index)
+        }
+      }
+      this.#pump(to, receiver)
+      if (receiver.messages.size === 0) this.#receivers.delete(to)
+    }
+  }
+}
+
+interface Partial {
+  readonly count: number
+  readonly totalBytes: number
+  readonly deadlineMs: number
+  readonly parts: Map<number, Uint8Array>
+}
+
+interface ChunkSender {
+  readonly partial: Map<number, Partial>
+  /** Complete messages, and until when duplicates of their chunks can arrive. */
+  readonly complete: Map<number, number>
+  reservedBytes: number
+}
+
+/** The receiving side. */
+export class IncomingChunks {
+  readonly #options: ChunkOptions
+  readonly #senders = new Map<SectionId, ChunkSender>()
+
+  constructor(options: ChunkOptions) {
+    this.#options = options
+  }
+
+  /** Number of incomplete messages. */
+  get size(): number {
+    let size = 0
+    for (const { partial } of this.#senders.values()) size += partial.size
+    return size
+  }
+
+  /** Number of bytes reserved for the incomplete messages of a peer. */
+  reservedOf(peer: Peer): number {
+    return this.#senders.get(sectionId(peer.id, peer.boot))?.reservedBytes ?? 0
+  }
+
+  /** Stores a chunk; returns the whole message if that was the last missing one. */
+  chunk(from: Peer, frame: ReadonlyArray<unknown>): Uint8Array | undefined {
+    const [, keyField, indexField, countField, totalField, leftField, partField] = asArray(frame, 7)
+    const key = asCount(keyField)
+    const index = asCount(indexField)
+    const count = asCount(countField)
+    const totalBytes = asCount(totalField)
+    const part = asBytes(partField)
+    const id = sectionId(from.id, from.boot)
+    let sender = this.#senders.get(id)
+    if (sender === undefined) {
+      this.#senders.set(id, sender = { partial: new Map(), complete: new Map(), reservedBytes: 0 })
+    }
+    if (sender.complete.has(key)) return this.#acknowledge(from, key, index)
+    const known = sender.partial.get(key)
+    if (index >= count || count > Math.ceil(totalBytes / MIN_CHUNK_BYTES) || part.byteLength > totalBytes) {
+      throw new BadFrame("Expected a chunk of a message")
+    }
+    const message = known ?? this.#begin(from, sender, key, count, totalBytes, asCount(leftField))
+    if (message === undefined) return undefined
+    if (message.count !== count || message.totalBytes !== totalBytes) {
+      throw new BadFrame("Expected chunks of the same message")
+    }
+    // copied, since the part is a view of its whole frame
+    if (!message.parts.has(index)) message.parts.set(index, part.slice())
+    this.#acknowledge(from, key, index)
+    return message.parts.size === count ? this.#complete(sender, key, message) : undefined
+  }
+
+  #acknowledge(from: Peer, key: number, index: number): undefined {
+    this.#options.post(from.id, msgpack.encode([ChunkMessage.got, key, index]))
+  }
+
+  #begin(
+    from: Peer,
+    sender: ChunkSender,
+    key: number,
+    count: number,
+    totalBytes: number,
+    leftMs: number
+  ): Partial | undefined {
+    const { limitBytes, nowMs, post } = this.#options
+    if (sender.reservedBytes + totalBytes > limitBytes || sender.partial.size >= MAX_PARTIAL) {
+      post(from.id, msgpack.encode([ChunkMessage.refused, key, totalBytes > limitBytes]))
+      return undefined
+    }
+    sender.reservedBytes += totalBytes
+    const deadlineMs = nowMs() + Math.min(leftMs, MAX_KEPT_MS)
+    const message = { count, totalBytes, deadlineMs, parts: new Map<number, Uint8Array>() }
+    sender.partial.set(key, message)
+    return message
+  }
+
+  #complete(sender: ChunkSender, key: number, { count, deadlineMs, parts, totalBytes }: Partial): Uint8Array {
+    this.#drop(sender, key)
+    for (const oldest of sender.complete.keys()) {
+      if (sender.complete.size < MAX_COMPLETE) break
+      sender.complete.delete(oldest)
+    }
+    sender.complete.set(key, deadlineMs)
+    const whole = new Uint8Array(totalBytes)
+    let at = 0
+    for (let i = 0; i < count; i++) {
+      const part = parts.get(i)!
+      if (at + part.byteLength > totalBytes) throw new BadFrame("Expected chunks that fit their message")
+      whole.set(part, at)
+      at += part.byteLength
+    }
+    if (at !== totalBytes) throw new BadFrame("Expected all of a message")
+    return whole
+  }
+
+  #drop(sender: ChunkSender, key: number): void {
+    const message = sender.partial.get(key)
+    if (message === undefined) return
+    sender.partial.delete(key)
+    sender.reservedBytes -= message.totalBytes
+  }
+
+  /** Drops an incomplete message that its sender has abandoned. */
+  dropped(from: Peer, message: ReadonlyArray<unknown>): void {
+    const sender = this.#senders.get(sectionId(from.id, from.boot))
+    if (sender !== undefined) this.#drop(sender, asCount(message[1]))
+  }
+
+  /** Drops all incomplete messages of a disconnected peer. */
+  forget(peer: Peer): void {
+    this.#senders.delete(sectionId(peer.id, peer.boot))
+  }
+
+  /** Drops expired messages. */
+  tick(nowMs: number): void {
+    for (const [id, sender] of this.#senders) {
+      for (const [key, { deadlineMs }] of sender.partial) if (deadlineMs < nowMs) this.#drop(sender, key)
+      for (const [key, deadlineMs] of sender.complete) if (deadlineMs < nowMs) sender.complete.delete(key)
+      if (sender.partial.size + sender.complete.size === 0) this.#senders.delete(id)
+    }
+  }
+}

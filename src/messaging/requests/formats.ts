@@ -1,0 +1,206 @@
+/**
+ * Formats: an encoder and a decoder of one type, written once. They describe the positional arrays that every release sends,
+ * which `Schema` could only do with a transformation for each, and at several times the cost.
+ */
+import {
+  asArray,
+  asBytes,
+  asCount,
+  asFlag,
+  asIndexOf,
+  asMillis,
+  asSection,
+  asText,
+  asTexts,
+  BadFrame,
+  fail,
+  optional
+} from "../../protocol/wire/reading.ts"
+
+export interface WireFormat<A> {
+  /** The encoded form, as the page about the protocol shows it. */
+  readonly shape: string
+  readonly encode: (value: A) => unknown
+  /** Returns a value of its type, or throws `BadFrame`. */
+  readonly decode: (u: unknown) => A
+  /** As a field: whether the value is left out when no other field follows. */
+  readonly omits?: (value: A) => boolean
+  /** As the last field: its elements are those of the surrounding array. */
+  readonly isRest?: true
+  /** Whether encoded data has the constants of this format. Missing if it has none. */
+  readonly matches?: (u: unknown) => boolean
+}
+
+/** The format of a field that a value need not have. */
+export interface OptionalField<A> extends WireFormat<A | undefined> {
+  readonly isOptional: true
+}
+
+export type ValueOf<F> = F extends { readonly decode: (u: unknown) => infer A } ? A : never
+
+const same = <A>(value: A): A => value
+
+export const format = <A>(
+  shape: string,
+  decode: (u: unknown) => A,
+  encode: (value: A) => unknown = same
+): WireFormat<A> => ({
+  shape,
+  encode,
+  decode
+})
+
+// ---- single values
+
+export const text: WireFormat<string> = format("text", asText)
+export const texts: WireFormat<ReadonlyArray<string>> = format("[text, …]", asTexts)
+export const count: WireFormat<number> = format("count", asCount)
+export const millis: WireFormat<number> = format("ms", asMillis)
+export const flag: WireFormat<boolean> = format("flag", asFlag)
+export const bytes: WireFormat<Uint8Array> = format("bytes", asBytes)
+export const section: WireFormat<string> = format("section", asSection)
+
+/** Data that is encoded already, by a schema of the user or by `src/process/image`. */
+export const plain: WireFormat<unknown> = format("data", same)
+
+/** No information: `filler` is sent, and anything is accepted. */
+export const empty = (filler: true | null): WireFormat<void> => format<void>(`${filler}`, () => {}, () => filler)
+
+type Literal = string | number | boolean | null
+
+const shapeOf = (literals: ReadonlyArray<Literal>): string => literals.map((one) => JSON.stringify(one)).join(" | ")
+
+export const oneOf = <const L extends string>(...all: ReadonlyArray<L>): WireFormat<L> =>
+  format(shapeOf(all), (u) => all.find((one) => one === u) ?? fail(shapeOf(all)))
+
+/** An enumeration of texts, sent as an index. */
+export const indexed = <const L extends string>(...all: ReadonlyArray<L>): WireFormat<L> =>
+  format("index", (u) => asIndexOf(all, u), (value) => all.indexOf(value))
+
+// ---- alternatives
+
+/** A missing value is sent as `null`. */
+export const maybe = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<A | undefined> =>
+  format(`${shape} | null`, (u) => optional(u, decode), (value) => value === undefined ? null : encode(value))
+
+export const or = <A, const L extends Literal>(
+  { decode, encode, shape }: WireFormat<A>,
+  ...literals: ReadonlyArray<L>
+): WireFormat<A | L> => {
+  const isLiteral = (u: unknown): u is L => literals.includes(u as L)
+  return format<A | L>(
+    `${shape} | ${shapeOf(literals)}`,
+    (u) => isLiteral(u) ? u : decode(u),
+    (value) => isLiteral(value) ? value : encode(value)
+  )
+}
+
+/** A text, or a value of a format that is no text. */
+export const orText = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<A | string> =>
+  format<A | string>(
+    `${shape} | text`,
+    (u) => typeof u === "string" ? u : decode(u),
+    (value) => typeof value === "string" ? value : encode(value)
+  )
+
+/** An element of a batch that fails alone: if it doesn't decode, the handler gets the error in its place. */
+export const orBadFrame = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<A | BadFrame> =>
+  format<A | BadFrame>(shape, (u) => {
+    try {
+      return decode(u)
+    } catch (error) {
+      if (error instanceof BadFrame) return error
+      throw error
+    }
+  }, (value) => encode(value as A))
+
+// ---- arrays
+
+export const list = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<ReadonlyArray<A>> =>
+  format<ReadonlyArray<A>>(`[${shape}, …]`, (u) => asArray(u).map(decode), (all) => all.map(encode))
+
+export const pair = <A, B>(first: WireFormat<A>, second: WireFormat<B>): WireFormat<readonly [A, B]> =>
+  format<readonly [A, B]>(`[${first.shape}, ${second.shape}]`, (u) => {
+    const [a, b] = asArray(u, 2)
+    return [first.decode(a), second.decode(b)]
+  }, ([a, b]) => [first.encode(a), second.encode(b)])
+
+/** Gives a format another type. */
+export const mapped = <A, B>(
+  { decode, encode, shape }: WireFormat<A>,
+  from: (a: A) => B,
+  to: (b: B) => A
+): WireFormat<B> => format(shape, (u) => from(decode(u)), (value) => encode(to(value)))
+
+// ---- records
+
+type FieldFormats = Readonly<Record<string, { readonly decode: (u: unknown) => unknown }>>
+type OptionalKeys<S> = { [K in keyof S]: S[K] extends { readonly isOptional: true } ? K : never }[keyof S]
+
+export type FieldsOf<S> =
+  & { readonly [K in Exclude<keyof S, OptionalKeys<S>>]: ValueOf<S[K]> }
+  & { readonly [K in OptionalKeys<S>]?: ValueOf<S[K]> }
+
+/** A record, sent as the array of its fields in this order. Further elements are ignored: later releases may add them. */
+export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<S>> => {
+  const keys = Object.keys(formats)
+  const all = Object.values<unknown>(formats) as ReadonlyArray<WireFormat<unknown>>
+  const shapes = all.map(({ isRest, matches, omits, shape }, at) =>
+    matches !== undefined ? shape : `${isRest ? "…" : ""}${keys[at]}${omits === undefined ? "" : "?"}`
+  )
+  const encode = (record: Readonly<Record<string, unknown>>): ReadonlyArray<unknown> => {
+    let length = all.length
+    while (all[length - 1]?.omits?.(record[keys[length - 1]!])) length--
+    const array: Array<unknown> = []
+    for (let at = 0; at < length; at++) array.push(all[at]!.encode(record[keys[at]!]))
+    return all.at(-1)!.isRest ? array.concat(array.pop()) : array
+  }
+  const decode = (u: unknown): FieldsOf<S> => {
+    const array = asArray(u)
+    const record: Record<string, unknown> = {}
+    for (let at = 0; at < all.length; at++) {
+      const { decode, isRest } = all[at]!
+      record[keys[at]!] = decode(isRest ? array.slice(at) : array[at])
+    }
+    return record as FieldsOf<S>
+  }
+  const made = format(`[${shapes.join(", ")}]`, decode, encode)
+  return all.some(({ matches }) => matches !== undefined)
+    ? { ...made, matches: (u) => all.every(({ matches }, at) => matches?.(asArray(u)[at]) ?? true) }
+    : made
+}
+
+/** A field that may be missing, and is `null` then. */
+export const nullable = <A>(of: WireFormat<A>): OptionalField<A> => ({ ...maybe(of), isOptional: true })
+
+/** A field that may be missing, and is left out then, unless another follows. */
+export const omissible = <A>(of: WireFormat<A>): OptionalField<A> => ({
+  ...nullable(of),
+  omits: (value) => value === undefined
+})
+
+/** A field with a fixed value. It tells requests apart that share a number. */
+export const constant = (value: Literal): OptionalField<never> => ({
+  ...format(shapeOf([value]), () => undefined, () => value),
+  isOptional: true,
+  matches: (u) => u === value
+})
+
+export const rest = <A>(of: WireFormat<ReadonlyArray<A>>): WireFormat<ReadonlyArray<A>> => ({ ...of, isRest: true })
+
+export type Flagged<Yes, No> = ({ readonly ok: true } & FieldsOf<Yes>) | ({ readonly ok: false } & FieldsOf<No>)
+
+/** A union of two records, which begin with `true` and with `false`. */
+export const flagged = <Yes extends FieldFormats, No extends FieldFormats>(
+  yes: Yes,
+  no: No
+): WireFormat<Flagged<Yes, No>> => {
+  const [ifYes, ifNo] = [yes, no].map((formats) =>
+    fields({ ok: flag, ...formats }) as unknown as WireFormat<Flagged<Yes, No>>
+  )
+  return format(
+    `${ifYes!.shape.replace("ok", "true")} | ${ifNo!.shape.replace("ok", "false")}`,
+    (u) => (asFlag(asArray(u)[0]) ? ifYes : ifNo)!.decode(u),
+    (value) => (value.ok ? ifYes : ifNo)!.encode(value)
+  )
+}

@@ -1,0 +1,140 @@
+/**
+ * The data of requests that carry the image of a process: in a move, in a conflict, or as a snapshot. Its state, deduplication
+ * table (`handled`) and attachments stay encoded, since only `src/process/image` reads them, with the process type.
+ */
+import { decodeSnapshot, encodeSnapshot } from "../../../protocol/rules/snapshots.ts"
+import type { Forwarded } from "../../../protocol/wire/callFrames.ts"
+import type { Patch, SplitPatch } from "../../../protocol/wire/patches.ts"
+import { asTexts, decodeClaim, encodeClaim } from "../../../protocol/wire/wire.ts"
+import { asHandoffFailure } from "../../../SwormError.ts"
+import { decodeHeaders } from "../../../util/decodeHeaders.ts"
+import {
+  bytes,
+  count,
+  fields,
+  type FieldsOf,
+  flag,
+  flagged,
+  format,
+  indexed,
+  list,
+  maybe,
+  omissible,
+  plain,
+  text,
+  type ValueOf,
+  type WireFormat
+} from "../formats.ts"
+import { named } from "./registration.ts"
+import { type CommitRange, isOrder, type Order } from "../../../protocol/rules/rows.ts"
+import { decodeChange, encodeChange } from "../../../protocol/wire/entries.ts"
+import { asArray, asCount, asText } from "../../../protocol/wire/reading.ts"
+import { decodeGenerations } from "../../../protocol/wire/rows.ts"
+
+const claim = format("claim", decodeClaim, encodeClaim)
+const image = { withState: flag, state: plain, handled: list(plain) }
+
+const commitRange = format("[writer, first, last]", (u): CommitRange => {
+  const [writer, first, last] = asArray(u, 3)
+  return [asText(writer), asCount(first), asCount(last)]
+})
+const generations = format("[[collection, generation], …]", decodeGenerations, (all) => [...all])
+const orders = format(
+  "[change, …]",
+  (u): ReadonlyArray<Order> => asArray(u).map(decodeChange).filter(isOrder),
+  (all) => all.map(encodeChange)
+)
+
+// ---- moves
+
+/** Nodes that could not acquire the resource of the process. */
+const tried: WireFormat<ReadonlyArray<string>> = {
+  ...format("[node, …]", (u) => asTexts(u ?? [])),
+  omits: (nodes) => nodes.length === 0
+}
+
+export const offer = fields({
+  ...named,
+  epoch: count,
+  claim,
+  ...image,
+  tried,
+  /** Failures of linked processes that it has restarted for, where its claim doesn't say all of it. */
+  answered: omissible(list(count)),
+  attachments: omissible(bytes),
+  /** The commits that the image includes, and the orders that its row may lack. */
+  row: omissible(fields({ included: maybe(list(commitRange)), orders, isAnew: flag, collections: maybe(generations) }))
+})
+export type Offered = ValueOf<typeof offer>
+
+export const refusal = { detail: text, reason: format("reason", asHandoffFailure) }
+
+/** In a batch: whether the others have waited for this process. */
+const isSlow = omissible(flag)
+
+/** The version and the epoch of the target's prepared claim, or why it rejects the offer. */
+export const prepared = flagged({ version: count, epoch: count, isSlow }, { ...refusal, isSlow })
+export type Prepared = ValueOf<typeof prepared>
+
+/** A message that was waiting for a process: see `Forwarded`. */
+const waitingMessage = fields({
+  caller: text,
+  seq: maybe(count),
+  type: text,
+  tag: text,
+  payload: plain,
+  remainingMs: count,
+  cast: maybe(fields({ series: count, number: count, first: count, isHanded: flag })),
+  headers: omissible(format<Forwarded["headers"]>("headers", decodeHeaders, (headers) => ({ ...headers })))
+})
+export type MovedMessage = ValueOf<typeof waitingMessage>
+
+/** One part of the waiting messages. The last part lets the copy serve. */
+export const commit = fields({ ...named, epoch: count, index: count, isLast: flag, messages: list(waitingMessage) })
+export type Commit = ValueOf<typeof commit>
+
+// ---- conflicts
+
+export const supersededFields = {
+  ...named,
+  section: text,
+  claim,
+  ...image,
+  /** The copy's last snapshot. */
+  snapshot: maybe(fields({ epoch: count, seq: count })),
+  attachments: omissible(bytes),
+  /** The orders that its row may lack. */
+  orders: omissible(orders)
+}
+export const superseded = fields(supersededFields)
+export type SupersededImage = ValueOf<typeof superseded>
+
+export const merged = fields({
+  ok: flag,
+  /** The version of the survivor's section that lists the copy as merged. */
+  version: count,
+  /** Why the state can't be read there; the superseded copy then survives instead. */
+  undecodable: omissible(text),
+  /** Set if the copy has sent no state, and its last snapshot was merged. */
+  isRecalled: omissible(flag)
+})
+export type MergeReply = ValueOf<typeof merged>
+
+// ---- snapshots
+
+export const snapshot = format("snapshot", decodeSnapshot, encodeSnapshot)
+
+/** A snapshot without its state, and the earlier one to which a patch applies. */
+export const patched = { ...named, snapshot, epoch: count, seq: count }
+export type PatchedSnapshot = FieldsOf<typeof patched> & { readonly patch: Patch | SplitPatch }
+
+export const kept = fields({
+  /**
+   * `"promised"`: a failover has asked the replica for the state, so it rejects this epoch. `"no base"`: it lacks the
+   * snapshot to which the patch applies.
+   */
+  outcome: indexed("kept", "promised", "superseded", "full", "no base"),
+  /** The lowest epoch that it accepts, with `"promised"`. */
+  promised: count
+})
+export type ReplicaReply = ValueOf<typeof kept>

@@ -1,0 +1,18 @@
+/** Counts and logs requests that exceed a visitor's rights. */
+import { Effect, Metric } from "effect"
+import { rareWarnings } from "../../util/log.ts"
+import type { Peer } from "../../Transport.ts"
+
+export const refused = Metric.counter("sworm_visitors_refused", {
+  description: "Requests of visitors that exceed their rights"
+})
+
+export type Refuse = (peer: Peer, why: string) => void
+
+export const makeRefuse = (nowMs: () => number, fork: (effect: Effect.Effect<void>) => void): Refuse => {
+  const warn = rareWarnings(nowMs, fork)
+  return ({ id }, why) => {
+    fork(Metric.update(refused, 1))
+    warn(id, `"${id}" was refused: ${why}`)
+  }
+}

@@ -1,0 +1,170 @@
+/**
+ * A transport that relays messages through other nodes where two can't connect directly. Its users notice no difference.
+ */
+import { Clock, Effect, type Scope } from "effect"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { asArray } from "../../protocol/wire/reading.ts"
+import type { RelayOutput } from "../../protocol/rules/relays.ts"
+import { Relays } from "../../protocol/rules/relays.ts"
+import { Channel } from "../../protocol/wire/wire.ts"
+import type { Peer, Transport, TransportEvents } from "../../Transport.ts"
+import { steadyMs } from "../../util/clocks.ts"
+import { debug } from "../../util/log.ts"
+
+const TICK_MS = 100
+/** Limit of buffered bytes for one relayed peer. */
+const MAX_QUEUED_BYTES = 16 * 1024 * 1024
+
+/** The relaying transport of one node, on top of `direct`. */
+export const make = Effect.fnUntraced(
+  function* (self: string, direct: Transport): Effect.fn.Return<Transport, never, Scope.Scope> {
+    const nowMs = steadyMs(yield* Clock.Clock)
+    const context = yield* Effect.context<never>()
+    const scope = yield* Effect.scope
+    const relays = new Relays(self, { maxFrameBytes: direct.maxFrameBytes, maxQueuedBytes: MAX_QUEUED_BYTES })
+    const takers = new Map<number, (from: Peer, body: Uint8Array) => void>()
+    const listeners = new Set<TransportEvents>()
+    const ids = new Map<string, string>()
+    let isTicking = false
+
+    const run = (effect: Effect.Effect<unknown>): void =>
+      void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
+
+    /** The timer runs only while a route is being searched, or in use. */
+    const tick = Effect.gen(function* () {
+      while (isTicking) {
+        yield* Effect.sleep(TICK_MS)
+        isTicking = relays.isBusy
+        if (isTicking) perform(relays.tick(nowMs()))
+      }
+    })
+    const wake = (): void => {
+      if (isTicking || !relays.isBusy) return
+      isTicking = true
+      run(tick)
+    }
+
+    const deliver = (from: Peer, channel: number, body: Uint8Array): void => {
+      try {
+        takers.get(channel)?.(from, body)
+      } catch (error) {
+        // disconnects the sender of the broken message, not the relay
+        perform(relays.disconnect(from.id, `it broke the protocol: ${String(error)}`))
+      }
+    }
+
+    const act = (output: RelayOutput): void => {
+      switch (output._tag) {
+        case "Send":
+          if (direct.send(output.to, Channel.relay, msgpack.encode(output.frame), output.lane)) return
+          return perform(relays.refused(output.to, output.frame))
+        case "Up":
+          if (output.via !== undefined) run(debug(`"${output.peer.id}" is reached through "${output.via}"`))
+          return listeners.forEach((events) => events.up(output.peer))
+        case "Down":
+          return listeners.forEach((events) => events.down(output.peer, output.detail))
+        case "Unreachable":
+          return listeners.forEach((events) => events.unreachable(output.id, output.refused))
+        case "Deliver":
+          return deliver(output.from, output.channel, output.body)
+        case "Disconnect":
+          return direct.disconnect(output.id, output.detail)
+        case "Dial":
+          return run(Effect.ignore(direct.connect(output.address)))
+      }
+    }
+
+    const outputs: Array<RelayOutput> = []
+    let isActing = false
+    /**
+     * Performs outputs in their order, also if performing one causes others: a listener may react to `down` by
+     * sending over a new route, which has to be set up before.
+     */
+    const perform = (more: ReadonlyArray<RelayOutput>): void => {
+      for (const output of more) outputs.push(output)
+      if (isActing) return
+      isActing = true
+      let done = 0
+      try {
+        while (done < outputs.length) act(outputs[done++]!)
+      } finally {
+        outputs.splice(0, done)
+        isActing = false
+      }
+      wake()
+    }
+
+    const endReceive = direct.receive(Channel.relay, (from, body) => {
+      // a relayed visitor could not be recognised as one
+      if (from.visitor !== undefined) return
+      perform(relays.receive(from.id, asArray(msgpack.decode(body)), nowMs()))
+    })
+    const endEvents = direct.subscribe({
+      up: (peer) => perform(relays.up(peer, nowMs())),
+      down: ({ id }, detail) => perform(relays.down(id, detail, nowMs())),
+      unreachable: (id, refused) => perform(relays.unreachable(id, refused, nowMs())),
+      contested: (other) => listeners.forEach((events) => events.contested?.(other))
+    })
+    for (const peer of direct.peers()) perform(relays.up(peer, nowMs()))
+    yield* Effect.addFinalizer(() =>
+      Effect.sync(() => {
+        endReceive()
+        endEvents()
+      })
+    )
+
+    const wants = (id: string): void => {
+      relays.wants(id, nowMs())
+      wake()
+    }
+
+    return {
+      address: direct.address,
+      maxFrameBytes: direct.maxFrameBytes,
+      isVisitor: direct.isVisitor,
+      send: (to, channel, body, lane) => {
+        if (relays.isConnected(to)) return direct.send(to, channel, body, lane)
+        if (!relays.isRelayed(to)) {
+          wants(to)
+          return direct.send(to, channel, body, lane)
+        }
+        if (body.byteLength > direct.maxFrameBytes) return false
+        const [isQueued, outputs] = relays.send(to, channel, body, lane)
+        perform(outputs)
+        return isQueued
+      },
+      lend: direct.lend,
+      connect: (address) =>
+        Effect.suspend(() => {
+          const id = ids.get(address)
+          const known = id === undefined ? undefined : relays.peers().find((peer) => peer.id === id)
+          if (known !== undefined) return Effect.succeed(known)
+          if (id !== undefined) wants(id)
+          return direct.connect(address)
+        }),
+      receive: (channel, take) => {
+        takers.set(channel, take)
+        const end = direct.receive(channel, take)
+        return () => {
+          takers.delete(channel)
+          end()
+        }
+      },
+      subscribe: (events) => {
+        listeners.add(events)
+        return () => void listeners.delete(events)
+      },
+      learn: (node, address) => {
+        ids.set(address, node)
+        direct.learn(node, address)
+      },
+      disconnect: (node, detail) => {
+        if (relays.isRelayed(node)) perform(relays.disconnect(node, detail))
+        else direct.disconnect(node, detail)
+      },
+      peers: () => relays.peers(),
+      present: direct.present,
+      versionWith: direct.versionWith
+    }
+  }
+)

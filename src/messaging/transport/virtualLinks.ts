@@ -1,0 +1,309 @@
+/** The connections of a virtual network: how they open and end, and what its weather and faults do to their frames. */
+import { seededRandom } from "../../protocol/rules/random.ts"
+import { ALIVE_MS } from "../../protocol/rules/runs.ts"
+import type { Peer, TransportEvents } from "../../Transport.ts"
+
+/** Behaviour of the network's links. Shares are 0 to 1. */
+export interface Weather {
+  /** Frames take between `minMs` and `maxMs`; those of one link stay in order. Default none. */
+  readonly delay?: { readonly minMs: number; readonly maxMs: number } | undefined
+  /** The share of frames that never arrive. Default 0. */
+  readonly loss?: number | undefined
+  /** The share of frames that arrive twice; needs a delay. Default 0. */
+  readonly duplication?: number | undefined
+  /** The share of frames that others may overtake; needs a delay. Default 0. */
+  readonly reordering?: number | undefined
+}
+
+/** The clock of a network, and how callbacks of a node are run. */
+export interface Pace {
+  readonly nowMs: () => number
+  /** Runs a function after a delay, at that node. */
+  readonly later: (node: string, millis: number, run: () => void) => void
+  /** Runs a function now, at that node. */
+  readonly tell: (node: string, run: () => void) => void
+}
+
+/** A delivered frame, for traces of a network. */
+export interface Delivery {
+  readonly from: string
+  readonly to: string
+  readonly channel: number
+  readonly body: Uint8Array
+}
+
+interface VirtualLinksOptions extends Weather {
+  readonly seed?: number | undefined
+  readonly silenceTimeoutMs?: number | undefined
+  readonly pace?: Pace | undefined
+}
+
+/** A node's end of the network. */
+export interface Station {
+  readonly host: string
+  peer: Peer
+  hasJoined: boolean
+  /** Addresses that this node has learned. */
+  readonly addresses: Map<string, string>
+  readonly takers: Map<number, (from: Peer, body: Uint8Array) => void>
+  readonly events: Set<TransportEvents>
+  readonly links: Map<string, VirtualLink>
+}
+
+export type VirtualFrame = readonly [channel: number, body: Uint8Array]
+
+/** A connection in one direction. */
+interface VirtualLink {
+  readonly to: Station
+  open: boolean
+  /** Set once its owner has dropped it: nothing gets through any more. */
+  isForgotten: boolean
+  /** Arrival time of the last frame in flight: later ones do not overtake it. */
+  lastAt: number
+  queue: Array<VirtualFrame>
+}
+
+/** Deliveries before timers and other tasks get their turn, as between messages of real sockets. */
+const WITHOUT_BREAK = 1024
+/** An address is this and the name of a host. */
+export const SCHEME = "virtual:"
+
+export class VirtualLinks {
+  /** The attached nodes, by address. */
+  readonly stations: Map<string, Station> = new Map()
+  readonly pace: Pace
+  readonly #options: VirtualLinksOptions
+  readonly #random: () => number
+  readonly #cuts = new Set<string>()
+  readonly #stalled = new Set<string>()
+  #weather: Weather
+  #delivered = 0
+  #deliveries = 0
+  #observe: (delivery: Delivery) => void = () => {}
+
+  constructor(options: VirtualLinksOptions, pace: Pace) {
+    this.pace = pace
+    this.#options = options
+    this.#random = seededRandom(options.seed ?? 1)
+    this.#weather = options
+  }
+
+  get weather(): Weather {
+    return this.#weather
+  }
+
+  get delivered(): number {
+    return this.#delivered
+  }
+
+  trace(observe: (delivery: Delivery) => void): void {
+    this.#observe = observe
+  }
+
+  // ---- faults, as `VirtualNetwork` describes them
+
+  change(weather: Weather): void {
+    this.#weather = weather
+  }
+
+  cut(from: string, to: string): void {
+    this.#cuts.add(`${from}>${to}`)
+    this.#watch(from, to)
+  }
+
+  /** Cuts both ways. */
+  sever(a: string, b: string): void {
+    this.#cuts.add(`${b}>${a}`)
+    this.cut(a, b)
+  }
+
+  heal(a?: string, b?: string): void {
+    if (a === undefined || b === undefined) return this.#cuts.clear()
+    this.#cuts.delete(`${a}>${b}`)
+    this.#cuts.delete(`${b}>${a}`)
+  }
+
+  forget(from: string, to: string): void {
+    const station = this.stations.get(SCHEME + from)
+    const link = station === undefined ? undefined : this.#linkTo(station, to)
+    if (link === undefined) return
+    link.isForgotten = true
+    this.#watch(from, to)
+  }
+
+  kill(host: string): void {
+    const station = this.stations.get(SCHEME + host)
+    if (station === undefined) return
+    this.stations.delete(station.peer.address)
+    station.events.clear()
+    for (const { to } of [...station.links.values()]) this.close(station, to)
+  }
+
+  stall(host: string, isStalled: boolean): void {
+    if (!isStalled) return void this.#stalled.delete(host)
+    this.#stalled.add(host)
+    for (const { to } of this.stations.get(SCHEME + host)?.links.values() ?? []) this.#watch(to.host, host)
+  }
+
+  // ---- frames and connections
+
+  isCut(from: string, to: string): boolean {
+    return this.#cuts.has(`${from}>${to}`)
+  }
+
+  isDeaf(from: string, to: string): boolean {
+    return this.isCut(from, to) || this.isCut(to, from) || this.#stalled.has(to)
+  }
+
+  #happens(share: number | undefined): boolean {
+    return share !== undefined && share > 0 && this.#random() < share
+  }
+
+  notify(station: Station, tell: (events: TransportEvents) => void): void {
+    this.pace.tell(station.host, () => {
+      for (const events of [...station.events]) tell(events)
+    })
+  }
+
+  #deliver(from: Station, link: VirtualLink, channel: number, body: Uint8Array): void {
+    if (!link.open || link.isForgotten || this.isCut(from.host, link.to.host)) return
+    this.#delivered++
+    this.#observe({ from: from.host, to: link.to.host, channel, body })
+    try {
+      link.to.takers.get(channel)?.(from.peer, body)
+    } catch {
+      // disconnects a peer that breaks the protocol, as a socket does
+      this.close(from, link.to)
+    }
+  }
+
+  transmit(from: Station, link: VirtualLink, channel: number, body: Uint8Array): void {
+    if (this.#happens(this.#weather.loss)) return
+    // copied, as a wire would do
+    const frame: VirtualFrame = [channel, body.slice()]
+    if (this.#weather.delay === undefined) {
+      link.queue.push(frame)
+      if (link.queue.length > 1) return
+      const isDue = this.#options.pace === undefined && ++this.#deliveries % WITHOUT_BREAK === 0
+      // a real timer: the clock of a test may stand still
+      if (isDue) setTimeout(() => this.#drain(from, link), 0)
+      else queueMicrotask(() => this.#drain(from, link))
+      return
+    }
+    const { maxMs, minMs } = this.#weather.delay
+    const now = this.pace.nowMs()
+    const to = link.to.host
+    for (let copies = this.#happens(this.#weather.duplication) ? 2 : 1; copies > 0; copies--) {
+      const at = now + minMs + this.#random() * (maxMs - minMs)
+      if (copies > 1 || this.#happens(this.#weather.reordering)) {
+        this.pace.later(to, at - now, () => this.#deliver(from, link, ...frame))
+        continue
+      }
+      link.lastAt = Math.max(link.lastAt, at)
+      link.queue.push(frame)
+      // frames arrive in order, whichever timer fires first
+      this.pace.later(to, link.lastAt - now, () => {
+        const next = link.queue.shift()
+        if (next !== undefined) this.#deliver(from, link, ...next)
+      })
+    }
+  }
+
+  #drain(from: Station, link: VirtualLink): void {
+    const frames = link.queue
+    link.queue = []
+    for (const [channel, body] of frames) this.#deliver(from, link, channel, body)
+  }
+
+  /**
+   * Whether a station is connected to another run of a node that now connects. If that run is silent, its connection
+   * ends soon.
+   */
+  #hasOtherRun(station: Station, { peer }: Station): boolean {
+    const link = station.links.get(peer.id)
+    if (link === undefined || !link.open || link.to.peer.boot === peer.boot) return false
+    const { host, peer: { address } } = link.to
+    if (this.stations.get(address) !== link.to) return false
+    if (this.isDeaf(station.host, host)) {
+      this.pace.later(station.host, ALIVE_MS, () => {
+        if (station.links.get(peer.id) === link && this.isDeaf(station.host, host)) this.#lose(station, link.to)
+      })
+    }
+    return true
+  }
+
+  /** Connects two stations, unless another run of one of them is connected; returns the id of that one. */
+  open(a: Station, b: Station): string | undefined {
+    if (a.peer.id === b.peer.id) {
+      const { hasJoined, peer: { boot } } = b
+      this.notify(a, (events) => events.contested?.({ boot, hasJoined }))
+      return a.peer.id
+    }
+    if (this.#hasOtherRun(a, b)) return b.peer.id
+    if (this.#hasOtherRun(b, a)) {
+      this.notify(a, (events) => events.contested?.(undefined))
+      return a.peer.id
+    }
+    if (a.links.get(b.peer.id)?.open === true && b.links.get(a.peer.id)?.open === true) return undefined
+    for (const [one, other] of [[a, b], [b, a]] as const) this.#lose(one, one.links.get(other.peer.id)?.to ?? other)
+    a.links.set(b.peer.id, { to: b, open: true, isForgotten: false, lastAt: 0, queue: [] })
+    b.links.set(a.peer.id, { to: a, open: true, isForgotten: false, lastAt: 0, queue: [] })
+    this.notify(a, (events) => events.up(b.peer))
+    this.notify(b, (events) => events.up(a.peer))
+    return undefined
+  }
+
+  /** Ends one side of a connection; the other may not notice. */
+  #lose(station: Station, other: Station): void {
+    const link = station.links.get(other.peer.id)
+    if (link?.to !== other) return
+    link.open = false
+    station.links.delete(other.peer.id)
+    this.notify(station, (events) => events.down(other.peer, "the connection ended"))
+  }
+
+  #linkTo(station: Station, host: string): VirtualLink | undefined {
+    for (const link of station.links.values()) if (link.to.host === host) return link
+    return undefined
+  }
+
+  /** Lets each side time out by itself, if nothing gets through for long enough. */
+  #watch(a: string, b: string): void {
+    const { silenceTimeoutMs } = this.#options
+    if (silenceTimeoutMs === undefined) return
+    for (const [id, other] of [[a, b], [b, a]] as const) {
+      const station = this.stations.get(SCHEME + id)
+      const link = station === undefined ? undefined : this.#linkTo(station, other)
+      if (station === undefined || link === undefined) continue
+      this.pace.later(id, silenceTimeoutMs * (0.5 + 0.5 * this.#random()), () => {
+        const back = this.#linkTo(link.to, id)
+        const isSilent = this.isDeaf(id, other) || link.isForgotten || back?.isForgotten !== false || !back.open
+        if (this.#linkTo(station, other) !== link || !isSilent) return
+        this.#lose(station, link.to)
+        // the end arrives there only if frames do
+        if (back !== undefined && !this.isCut(id, other) && !link.isForgotten) this.#lose(link.to, station)
+        else if (back !== undefined) back.open = false
+      })
+    }
+  }
+
+  close(a: Station, b: Station): void {
+    this.#lose(a, b)
+    this.#lose(b, a)
+  }
+
+  /** Closes a connection as a socket does: frames sent before still arrive. */
+  depart(station: Station): void {
+    if (this.stations.get(station.peer.address) !== station) return
+    this.stations.delete(station.peer.address)
+    const now = this.pace.nowMs()
+    for (const link of [...station.links.values()]) {
+      if (this.#weather.delay === undefined) this.#drain(station, link)
+      const end = (): void => {
+        if (station.links.get(link.to.peer.id) === link) this.close(station, link.to)
+      }
+      if (link.lastAt > now) this.pace.later(link.to.host, link.lastAt - now + 1, end)
+      else end()
+    }
+  }
+}

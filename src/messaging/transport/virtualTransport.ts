@@ -1,0 +1,117 @@
+/** The transport of one node on a virtual network. It dials as one on sockets does. */
+import { Effect, type Scope } from "effect"
+import type { Node } from "../../Node.ts"
+import { type Run, sameId } from "../../protocol/rules/runs.ts"
+import { TransportError, type TransportFailure } from "../../SwormError.ts"
+import type { Peer, Transport } from "../../Transport.ts"
+import { SCHEME, type Station, type VirtualFrame, type VirtualLinks } from "./virtualLinks.ts"
+
+const DIAL_TIMEOUT_MS = 1000
+
+/** Puts a node on the network until the scope closes. */
+export const attach = (
+  links: VirtualLinks,
+  node: Node,
+  host: string,
+  maxFrameBytes: number
+): Effect.Effect<Transport, never, Scope.Scope> =>
+  Effect.acquireRelease(
+    Effect.sync(() => {
+      const peer: Peer = { id: node.id, boot: node.boot, address: SCHEME + host }
+      const station: Station = {
+        host,
+        peer,
+        hasJoined: true,
+        addresses: new Map(),
+        takers: new Map(),
+        events: new Set(),
+        links: new Map()
+      }
+      links.stations.set(peer.address, station)
+      return station
+    }),
+    (station) => Effect.sync(() => links.depart(station))
+  ).pipe(Effect.map((station) => transportOf(links, station, maxFrameBytes)))
+
+const transportOf = (links: VirtualLinks, station: Station, maxFrameBytes: number): Transport => {
+  const { host, peer } = station
+  const dialling = new Map<string, Array<VirtualFrame>>()
+  const dial = (to: string): void => {
+    const address = station.addresses.get(to) ?? SCHEME + to
+    const target = links.stations.get(address)
+    const settle = (): void => {
+      const frames = dialling.get(to) ?? []
+      dialling.delete(to)
+      const there = links.stations.get(address)
+      if (links.stations.get(peer.address) !== station) return
+      if (there === undefined || links.isDeaf(host, there.host) || links.open(station, there) !== undefined) {
+        return links.notify(station, (events) => events.unreachable(to, there === undefined))
+      }
+      const link = station.links.get(to)
+      if (link !== undefined) { for (const [channel, body] of frames) links.transmit(station, link, channel, body) }
+    }
+    if (target !== undefined && links.isDeaf(host, target.host)) links.pace.later(host, DIAL_TIMEOUT_MS, settle)
+    else if (links.weather.delay === undefined) queueMicrotask(settle)
+    else links.pace.later(host, links.weather.delay.maxMs, settle)
+  }
+  return {
+    address: peer.address,
+    maxFrameBytes,
+    send: (to, channel, body) => {
+      if (body.byteLength > maxFrameBytes || links.stations.get(peer.address) !== station || to === peer.id) {
+        return false
+      }
+      const link = station.links.get(to)
+      if (link !== undefined) {
+        links.transmit(station, link, channel, body)
+        return true
+      }
+      const waiting = dialling.get(to)
+      if (waiting !== undefined) return waiting.push([channel, body]) > 0
+      dialling.set(to, [[channel, body]])
+      dial(to)
+      return true
+    },
+    connect: (address) => connect(links, station, address),
+    receive: (channel, take) => {
+      station.takers.set(channel, take)
+      return () => void station.takers.delete(channel)
+    },
+    subscribe: (events) => {
+      station.events.add(events)
+      return () => void station.events.delete(events)
+    },
+    learn: (to, address) => void station.addresses.set(to, address),
+    disconnect: (other) => {
+      const link = station.links.get(other)
+      if (link !== undefined) links.close(station, link.to)
+    },
+    peers: () => [...station.links.values()].map(({ to }) => to.peer),
+    present: (run) => present(links, station, run)
+  }
+}
+
+const present = (links: VirtualLinks, station: Station, { boot, hasJoined }: Run): void => {
+  station.hasJoined = hasJoined
+  if (boot === station.peer.boot) return
+  for (const { to } of [...station.links.values()]) links.close(station, to)
+  station.peer = { ...station.peer, boot }
+}
+
+const connect = (links: VirtualLinks, station: Station, address: string): Effect.Effect<Peer, TransportError> =>
+  Effect.gen(function* () {
+    const fail = (reason: TransportFailure, detail: string) =>
+      Effect.fail(new TransportError({ reason, address, detail }))
+    if (address === station.peer.address) return yield* fail("Self", "it is this node")
+    yield* Effect.sleep(links.weather.delay?.maxMs ?? 0)
+    const there = links.stations.get(address)
+    if (there === undefined || links.stations.get(station.peer.address) !== station) {
+      return yield* fail("Refused", "nobody listens there")
+    }
+    if (links.isDeaf(station.host, there.host)) {
+      return yield* Effect.delay(fail("Timeout", "no answer"), DIAL_TIMEOUT_MS)
+    }
+    const contested = links.open(station, there)
+    if (contested !== undefined) return yield* fail("Handshake", sameId(contested))
+    return there.peer
+  })

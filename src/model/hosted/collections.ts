@@ -1,0 +1,38 @@
+/** The collections that process types declare, and the access to them that `Collection` finds in a `self`. */
+import type { Effect } from "effect"
+import type { RangeEntry, RowRange } from "../rows/transactions.ts"
+import type { CallError } from "../../SwormError.ts"
+import type { HostedType, PlainCodec } from "./hosted.ts"
+import type { SelfInternals } from "./ownCode.ts"
+
+/** The collections of one process, with encoded keys and values. An error undoes the turn, whether or not it is caught. */
+export interface EntryAccess {
+  get(collection: string, keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Uint8Array | undefined>, CallError>
+  list(
+    collection: string,
+    range: Omit<RowRange, "sworm"> & { readonly to: string }
+  ): Effect.Effect<ReadonlyArray<RangeEntry>, CallError>
+  /** Removes the entry without a value, and all without a key. */
+  write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void, CallError>
+  /** The collections of the process's type. */
+  readonly declared: ReadonlyMap<string, DeclaredCollection>
+  refuse(detail: string): Effect.Effect<never, CallError>
+}
+
+export type CollectingInternals = SelfInternals & { readonly entries: EntryAccess }
+
+export interface DeclaredCollection {
+  readonly codec: PlainCodec
+  readonly keys: "text" | "integer"
+}
+
+const collections = new WeakMap<object, Map<string, DeclaredCollection>>()
+
+/** The collections of a process type. They are found by its `views`, as its logs are. */
+export const collectionsOf = ({ views }: { readonly views: object }): Map<string, DeclaredCollection> => {
+  if (!collections.has(views)) collections.set(views, new Map())
+  return collections.get(views)!
+}
+
+/** The process types of each class that `Sworm.Service` has made, by its `receiver`, which subclasses inherit. */
+export const typesOfSworms: WeakMap<object, ReadonlyArray<HostedType>> = new WeakMap()

@@ -1,0 +1,33 @@
+/** The members of a running process that `Process.commit`, `Process.markBusy`, `Collection` and `Log` reach through its `self`. */
+import type { Effect } from "effect"
+import type { CallError, SnapshotStoreError } from "../../SwormError.ts"
+
+/** The items in the snapshot store that hold the parts of logs. */
+export interface LogParts {
+  readonly get: (key: string) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
+  readonly remove: (key: string) => Effect.Effect<void, SnapshotStoreError>
+  /** Returns a text that no other call returns, on any node. */
+  readonly newId: () => string
+}
+
+export interface SelfInternals {
+  /** `undefined` without a snapshot store. */
+  readonly logParts: LogParts | undefined
+  /** Keys of the stored parts whose entries the state still has. */
+  readonly storedParts: ReadonlyArray<string> | undefined
+  commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R>
+}
+
+/** The key of the method of `self` that returns them. The package doesn't export it. */
+export const INTERNALS: unique symbol = Symbol("sworm/internals")
+
+/** A `self` that a test has made by hand stands for its own internals. */
+export const internalsOf = (self: object): SelfInternals =>
+  (self as { [INTERNALS]?: () => SelfInternals })[INTERNALS]?.() ?? self as SelfInternals
+
+export interface BusyTimers {
+  markBusy(isBusy: boolean): Effect.Effect<void>
+}
+
+/** The process types that have a `Log`, by their `views`: `Sends.from` copies a type, and keeps that map. */
+export const typesWithLogs: WeakSet<object> = new WeakSet()

@@ -1,0 +1,101 @@
+/** Checks and encodes the keys and values of one collection. */
+import { Exit } from "effect"
+import type { DeclaredCollection, EntryAccess } from "../hosted/collections.ts"
+import {
+  decodeKey,
+  encodeKey,
+  endOfPrefix,
+  type EntryKey,
+  justAfter,
+  MAX_KEY_BYTES,
+  MAX_PAGE_ENTRIES,
+  MAX_VALUE_BYTES
+} from "../../protocol/rules/collections.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import type { RangeEntry } from "../rows/transactions.ts"
+import { compareUtf8 } from "../../util/compareUtf8.ts"
+import { describe } from "../../util/describe.ts"
+
+/** A key, a value or a range that doesn't fit its collection. */
+export class UnfitEntry extends Error {}
+
+interface EntryRange {
+  readonly prefix?: string | undefined
+  readonly after?: EntryKey | undefined
+  readonly before?: EntryKey | undefined
+  readonly reverse?: boolean | undefined
+  readonly limit?: number | undefined
+}
+
+const encoder = new TextEncoder()
+
+const shown = (key: unknown): string => typeof key === "string" ? JSON.stringify(key.slice(0, 60)) : String(key)
+
+/** Its methods throw `UnfitEntry`. */
+export class EntryCoder {
+  readonly #declared: DeclaredCollection
+
+  constructor(declared: DeclaredCollection) {
+    this.#declared = declared
+  }
+
+  key(key: EntryKey): string {
+    if (this.#declared.keys === "integer") {
+      if (!Number.isSafeInteger(key)) throw new UnfitEntry(`the key ${shown(key)} is no safe integer`)
+    } else if (typeof key !== "string" || !key.isWellFormed()) {
+      throw new UnfitEntry(`the key ${shown(key)} is no well-formed text`)
+    } else if (3 * key.length > MAX_KEY_BYTES && encoder.encode(key).length > MAX_KEY_BYTES) {
+      throw new UnfitEntry(`the key that begins with ${shown(key)} takes more than ${MAX_KEY_BYTES} bytes`)
+    }
+    return encodeKey(key)
+  }
+
+  keys(keys: ReadonlyArray<EntryKey>): ReadonlyArray<string> {
+    if (keys.length > MAX_PAGE_ENTRIES) {
+      throw new UnfitEntry(`at most ${MAX_PAGE_ENTRIES} keys can be read at once, not ${keys.length}`)
+    }
+    return keys.map((key) => this.key(key))
+  }
+
+  range({ after, before, limit = 100, prefix, reverse }: EntryRange): Parameters<EntryAccess["list"]>[1] {
+    if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_ENTRIES) {
+      throw new UnfitEntry(`the limit of a page is from 1 to ${MAX_PAGE_ENTRIES}, not ${limit}`)
+    }
+    const start = prefix === undefined ? "" : this.key(prefix)
+    const from = [start, ...after === undefined ? [] : [justAfter(this.key(after))]].sort(compareUtf8).at(-1)!
+    const to = [endOfPrefix(start) ?? "~", ...before === undefined ? [] : [this.key(before)]].sort(compareUtf8)[0]!
+    return { from, to, limit, isReversed: reverse }
+  }
+
+  encode(key: EntryKey, value: unknown): Uint8Array {
+    const encoded = this.#declared.codec.encode(value)
+    if (encoded._tag === "Failure") {
+      throw new UnfitEntry(`the value of ${shown(key)} does not encode: ${describe(encoded)}`)
+    }
+    const bytes = msgpack.encode(encoded.value)
+    if (bytes.length > MAX_VALUE_BYTES) {
+      throw new UnfitEntry(`the value of ${shown(key)} takes ${bytes.length} bytes, more than ${MAX_VALUE_BYTES}`)
+    }
+    return new Uint8Array(bytes)
+  }
+
+  decode(key: EntryKey, bytes: Uint8Array): unknown {
+    let decoded: Exit.Exit<unknown, unknown>
+    try {
+      // copied, since binary fields are views of these bytes, which later reads may share
+      decoded = this.#declared.codec.decode(msgpack.decode(new Uint8Array(bytes)))
+    } catch (error) {
+      decoded = Exit.fail(error)
+    }
+    if (decoded._tag === "Success") return decoded.value
+    throw new UnfitEntry(`the stored value of ${shown(key)} can't be read by this program: ${describe(decoded)}`)
+  }
+
+  entry([encoded, bytes]: RangeEntry): { readonly key: EntryKey; readonly value: unknown } {
+    const key = decodeKey(encoded)
+    if ((typeof key === "number") !== (this.#declared.keys === "integer")) {
+      throw new UnfitEntry(`the stored key ${shown(key)} is no ${this.#declared.keys}`)
+    }
+    return { key, value: this.decode(key, bytes) }
+  }
+}

@@ -1,0 +1,65 @@
+/** The codec of a schema that has had earlier versions (`src/Versions.ts`). */
+import { Exit, type Schema } from "effect"
+import type { VersionList, VersionStep } from "../../Versions.ts"
+import type { PlainCodec } from "../hosted/hosted.ts"
+import { textOf } from "../../protocol/wire/failures.ts"
+import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
+import { describe } from "../../util/describe.ts"
+import { plainCodec } from "./plainCodec.ts"
+
+type ErasedStep = (value: unknown) => unknown
+
+const applied = (
+  steps: ReadonlyArray<VersionStep["up"]>,
+  value: unknown,
+  what: string
+): Exit.Exit<unknown, unknown> => {
+  try {
+    return Exit.succeed(steps.reduce((last, step) => (step as ErasedStep)(last), value))
+  } catch (error) {
+    return Exit.fail(`a step ${what} has thrown: ${textOf(error)}`)
+  }
+}
+
+const unknownVersion = (version: number, known: number): Exit.Exit<never, string> =>
+  Exit.fail(`it has version ${version}, and this program knows ${known}`)
+
+/** A schema without versions comes first, since it may accept an array that looks like a tag. */
+const decodeOnly = (codec: PlainCodec, data: unknown): Exit.Exit<unknown, unknown> => {
+  const decoded = codec.decode(data)
+  const version = decoded._tag === "Failure" ? untagVersion(data)[0] : 1
+  return version === 1 ? decoded : unknownVersion(version, 1)
+}
+
+export const versionedCodec = (
+  schema: Schema.Top,
+  versions: Pick<VersionList<unknown>, "steps"> | undefined
+): PlainCodec => {
+  const latest = plainCodec(schema)
+  if (versions === undefined) return { ...latest, decode: (data) => decodeOnly(latest, data) }
+  const { steps } = versions
+  const all = [...steps.slice(0, -1).map((step) => plainCodec(step.schema)), latest]
+  const written = steps.findLastIndex(({ down }) => down === undefined) + 1
+  const downs = steps.slice(written).map(({ down }) => down).reverse()
+  return {
+    schema: all[written - 1]!.schema,
+    versions: { all, written },
+    encode: (value) => {
+      const lowered = applied(downs, value, `down to version ${written}`)
+      const encoded = lowered._tag === "Success" ? all[written - 1]!.encode(lowered.value) : lowered
+      return Exit.map(encoded, (data) => tagVersion(written, data))
+    },
+    decode: (data) => {
+      const [version, value] = untagVersion(data)
+      const decoded = all[version - 1]?.decode(value) ??
+        unknownVersion(version, all.length)
+      if (decoded._tag === "Failure" || version === all.length) return decoded
+      const raised = applied(steps.slice(version).map(({ up }) => up), decoded.value, `up from version ${version}`)
+      // the types of the steps don't cover the checks of a schema
+      const checked = raised._tag === "Success" ? latest.encode(raised.value) : undefined
+      return checked?._tag === "Failure"
+        ? Exit.fail(`the steps from version ${version} give an invalid value: ${describe(checked)}`)
+        : raised
+    }
+  }
+}

@@ -1,0 +1,97 @@
+/** Recent changes of names, and events of this node's processes, kept in memory to explain what happened to a process. */
+import type { Held } from "../../protocol/rules/claims.ts"
+import {
+  type Account,
+  accountOf,
+  accountOfNote,
+  type HolderChange,
+  type NotedHolder
+} from "../../protocol/rules/history.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import { stampMillis } from "../../protocol/rules/stamp.ts"
+import type { Slot } from "./nameEntries.ts"
+import { type NotedProcess, ProcessNotes } from "./processNotes.ts"
+
+/** Limit for all names together. */
+const SIZE = 2048
+
+/** Longer lines are cut: the detail of a crash may be of any size. */
+const MAX_CHARACTERS = 300
+const RESTORED = "restored"
+
+export interface HistoryOptions {
+  readonly wallMs: () => number
+  readonly isGone: (section: SectionId) => boolean
+  /** Whether a node that is gone has left in order. Absent: it has died. */
+  readonly hasLeft?: ((section: SectionId) => boolean) | undefined
+}
+
+interface RecordedChange extends HolderChange {
+  readonly sworm: string
+  readonly name: string
+}
+
+export class History {
+  readonly #options: HistoryOptions
+  readonly #changes: Array<RecordedChange> = []
+  #next = 0
+  /** The three are limited apart, so that frequent timers or a mass failover push out no crash. */
+  readonly #events = new ProcessNotes(SIZE)
+  readonly #timers = new ProcessNotes(SIZE)
+  readonly #restores = new ProcessNotes(SIZE)
+
+  constructor(options: HistoryOptions) {
+    this.#options = options
+  }
+
+  /** Records an event of a process on this node. */
+  happened(process: NotedProcess, what: string): void {
+    this.#events.add(process, what.split("\n", 1)[0]!.slice(0, MAX_CHARACTERS), this.#options.wallMs())
+  }
+
+  /** Records that a timer has sent its message. */
+  fired(process: NotedProcess, message: string): void {
+    this.#timers.add(process, `timer ${message} fired`, this.#options.wallMs())
+  }
+
+  /** Records that a process has begun its epoch with a snapshot. */
+  restored(process: NotedProcess): void {
+    this.#restores.add(process, RESTORED, this.#options.wallMs())
+  }
+
+  note(slot: Slot, before: Held | undefined, after: Held | undefined): void {
+    if (before?.section === after?.section && before?.claim.epoch === after?.claim.epoch) return
+    const endReason = after === undefined ? slot.view.endReason : undefined
+    const { hasLeft, isGone, wallMs } = this.#options
+    const isLost = before !== undefined && before.section !== after?.section && isGone(before.section)
+    const fate = !isLost ? undefined : hasLeft?.(before.section) === true ? "left" : "died"
+    this.#add({ atMs: wallMs(), sworm: slot.sworm, name: slot.name, before, after, endReason, fate })
+  }
+
+  /** Records the start of a process under a new name, at the time of its stamp. */
+  started(sworm: string, name: string, after: NotedHolder): void {
+    const atMs = stampMillis(after.claim.continuity)
+    this.#add({ atMs, sworm, name, before: undefined, after, endReason: undefined })
+  }
+
+  #add(change: RecordedChange): void {
+    this.#changes[this.#next] = change
+    this.#next = (this.#next + 1) % SIZE
+  }
+
+  /** Returns the changes of a name, oldest first; `own` is this node's section. */
+  of(sworm: string, name: string, own: SectionId): ReadonlyArray<Account> {
+    const ordered = [...this.#changes.slice(this.#next), ...this.#changes.slice(0, this.#next)]
+    const events = this.#events.of(sworm, name)
+    const restores = this.#restores.of(sworm, name)
+    const changes = ordered.filter((change) => change.name === name && change.sworm === sworm).flatMap((change) =>
+      accountOf(change, own, {
+        isRestored: restores.some(({ epoch }) => epoch === change.after?.claim.epoch),
+        hasCrashed: events.some(({ epoch, what }) => epoch === change.before?.claim.epoch && what.startsWith("crashed"))
+      }) ?? []
+    )
+    const notes = [...events, ...this.#timers.of(sworm, name)].sort((a, b) => a.id - b.id)
+    // by epoch, since only the latest are sent
+    return [...changes, ...notes.map((note, at) => accountOfNote(note, own, at))].sort((a, b) => a.epoch - b.epoch)
+  }
+}

@@ -1,0 +1,31 @@
+/** Lists and counts the names of a sworm that have a living holder. */
+import type { Held } from "../../protocol/rules/claims.ts"
+import { compareText, nodeOf } from "../../protocol/rules/ids.ts"
+import type { ProcessRef } from "../../SwormError.ts"
+import type { Directory } from "./directory.ts"
+import type { Slot } from "./nameEntries.ts"
+
+const byName = (a: ProcessRef, b: ProcessRef): number => compareText(a.name, b.name)
+
+export function* presentNames(directory: Directory, sworm: string): Generator<readonly [Slot, Held]> {
+  for (const slot of directory.slots(sworm)) {
+    const { top } = slot
+    if (top !== undefined && !directory.isGone(top.section)) yield [slot, top]
+  }
+}
+
+export const presentRefs = (directory: Directory, sworm: string): Array<ProcessRef> =>
+  Array.from(presentNames(directory, sworm), ([slot]) => slot.ref!).sort(byName)
+
+export const presentMembers = (directory: Directory, sworm: string, group: string): Array<ProcessRef> =>
+  [...directory.claimedIn(sworm, group)].flatMap((name) => {
+    const ref = directory.ref(sworm, name)
+    // a name without a holder may be an alias of another process
+    return ref?.name === name ? ref : []
+  }).sort(byName)
+
+/** Counts on one node, or on all. */
+export const countPresent = (directory: Directory, sworm: string, node?: string): number =>
+  [...directory.counts(sworm)]
+    .filter(([section]) => !directory.isGone(section) && (node === undefined || nodeOf(section) === node))
+    .reduce((sum, [, names]) => sum + names, 0)

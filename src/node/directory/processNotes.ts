@@ -1,0 +1,34 @@
+/** A bounded table of what has happened to the processes of this node. Repetitions are counted, and take no room. */
+import type { ProcessNote } from "../../protocol/rules/history.ts"
+import { setRecent } from "../../util/setRecent.ts"
+
+export interface NotedProcess {
+  readonly sworm: string
+  readonly name: string
+  readonly epoch: number
+}
+
+type NoteEntry = ProcessNote & NotedProcess
+
+/** Ids rise over all tables, so they order notes of the same millisecond. */
+let lastId = 0
+
+export class ProcessNotes {
+  readonly #size: number
+  /** The least recent first. */
+  readonly #entries = new Map<string, NoteEntry>()
+
+  constructor(size: number) {
+    this.#size = size
+  }
+
+  add({ epoch, name, sworm }: NotedProcess, what: string, atMs: number): void {
+    const key = `${sworm}\n${epoch}\n${what}\n${name}`
+    const count = (this.#entries.get(key)?.count ?? 0) + 1
+    setRecent(this.#entries, key, { id: ++lastId, sworm, name, epoch, atMs, count, what }, this.#size)
+  }
+
+  of(sworm: string, name: string): ReadonlyArray<ProcessNote> {
+    return [...this.#entries.values()].filter((entry) => entry.name === name && entry.sworm === sworm)
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * Watching names: a watcher gets the current state and then every change, without a gap. It buffers at most one change
+ * per name, so a slow reader misses intermediate steps, but never the final state.
+ */
+import { Effect, Equal, Stream } from "effect"
+import type { Held } from "../../protocol/rules/claims.ts"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import { claimId, type SectionId, sectionOfClaim } from "../../protocol/rules/ids.ts"
+import type { DownReason, Entry, MonitorEvent, WatchEvent, WatchTarget } from "../../Registry.ts"
+import type { ProcessRef } from "../../SwormError.ts"
+import { entryOf, type Slot } from "./nameEntries.ts"
+
+/** The index that is watched. */
+export interface NameIndex {
+  readonly slots: (sworm: string) => Iterable<Slot>
+  readonly resolve: (sworm: string, name: string) => Slot | undefined
+  /** Whether a store keeps the sworm's names: then a name without a claim has only left memory. */
+  readonly isStored: (sworm: string) => boolean
+}
+
+interface Watcher {
+  readonly target: WatchTarget
+  /** Changed slots that were not reported yet, with the last reported holder. */
+  readonly pending: Map<Slot, Held | undefined>
+  /** Whether changes of members concern it, too. */
+  readonly seesMembers: boolean
+  resume: (() => void) | undefined
+}
+
+export class Watches {
+  readonly #names: NameIndex
+  readonly #isGone: (section: SectionId) => boolean
+  readonly #watchers = new Map<string, Set<Watcher>>()
+
+  constructor(names: NameIndex, isGone: (section: SectionId) => boolean) {
+    this.#names = names
+    this.#isGone = isGone
+  }
+
+  changed(slot: Slot, before: Held | undefined): void {
+    const watchers = this.#watchers.get(slot.sworm)
+    if (watchers === undefined) return
+    for (const watcher of watchers) {
+      if (!matches(watcher.target, slot, before) && !matches(watcher.target, slot, slot.top)) continue
+      if (!watcher.pending.has(slot)) watcher.pending.set(slot, before)
+      watcher.resume?.()
+    }
+  }
+
+  /** Whether a watcher has yet to report a change of the name. */
+  isPending(slot: Slot): boolean {
+    for (const { pending } of this.#watchers.get(slot.sworm) ?? []) if (pending.has(slot)) return true
+    return false
+  }
+
+  /** Tells for which names of a sworm there are watchers; `undefined` without any. */
+  watched(sworm: string): ((name: string) => boolean) | undefined {
+    const watchers = this.#watchers.get(sworm)
+    if (watchers === undefined) return undefined
+    return (name) => {
+      for (const { target } of watchers) if (isIn(target, name)) return true
+      return false
+    }
+  }
+
+  /** Checks all watchers: the holder of a name may have died or come back. */
+  membersChanged(): void {
+    for (const watchers of this.#watchers.values()) {
+      for (const watcher of watchers) if (watcher.seesMembers) watcher.resume?.()
+    }
+  }
+
+  /** Emits the current state, then the result of `next` whenever something may have changed. */
+  #stream<A>(
+    sworm: string,
+    target: WatchTarget,
+    seesMembers: boolean,
+    begin: (watcher: Watcher) => { readonly first: A; readonly next: () => ReadonlyArray<A> }
+  ): Stream.Stream<A> {
+    return Stream.unwrap(Effect.gen({ self: this }, function* () {
+      const watcher: Watcher = { target, pending: new Map(), seesMembers, resume: undefined }
+      // reads the state and subscribes in one step, so that no change is missed
+      const subscribe = Effect.sync(() => {
+        this.#watchers.set(sworm, (this.#watchers.get(sworm) ?? new Set<Watcher>()).add(watcher))
+        return begin(watcher)
+      })
+      const unsubscribe = Effect.sync(() => {
+        const watchers = this.#watchers.get(sworm)
+        watchers?.delete(watcher)
+        if (watchers?.size === 0) this.#watchers.delete(sworm)
+      })
+      const { first, next } = yield* Effect.acquireRelease(subscribe, () => unsubscribe)
+      const more = Effect.callback<ReadonlyArray<A>>((resume) => {
+        const told = next()
+        if (told.length > 0) return resume(Effect.succeed(told))
+        watcher.resume = () => {
+          watcher.resume = undefined
+          // reports at the end of the turn, so that simultaneous changes are one
+          queueMicrotask(() => resume(Effect.sync(next)))
+        }
+        return Effect.sync(() => void (watcher.resume = undefined))
+      })
+      return Stream.concat(Stream.succeed(first), Stream.fromIterableEffectRepeat(more))
+    }))
+  }
+
+  watch(sworm: string, target: WatchTarget): Stream.Stream<WatchEvent> {
+    return this.#stream<WatchEvent>(sworm, target, false, (watcher) => {
+      const entries = [...this.#names.slots(sworm)].flatMap((slot) =>
+        slot.top !== undefined && matches(target, slot, slot.top) ? [entryOf(slot, slot.top)] : []
+      )
+      const next = (): ReadonlyArray<WatchEvent> => {
+        const changes = [...watcher.pending]
+        watcher.pending.clear()
+        return changes.flatMap(([slot, before]) => this.#isAsleep(slot) ? [] : changeOf(slot, before))
+      }
+      return { first: { _tag: "Present", entries }, next }
+    })
+  }
+
+  /** Whether nobody runs the process though its registration has not ended. */
+  #isAsleep({ isEmpty, sworm, view: { endReason } }: Slot): boolean {
+    return isEmpty && endReason === undefined && this.#names.isStored(sworm)
+  }
+
+  monitor(sworm: string, name: string): Stream.Stream<MonitorEvent> {
+    return this.#stream<MonitorEvent>(sworm, { name }, true, (watcher) => {
+      let last = this.#stateOf(sworm, name, undefined)
+      const next = (): ReadonlyArray<MonitorEvent> => {
+        watcher.pending.clear()
+        const now = this.#stateOf(sworm, name, last)
+        const events = transitions(last, now)
+        last = now.up !== undefined ? now : { ...now, was: last.up ?? last.was }
+        return events
+      }
+      return { first: eventOf(last, undefined), next }
+    })
+  }
+
+  #stateOf(sworm: string, name: string, last: MonitorState | undefined): MonitorState {
+    const slot = this.#names.resolve(sworm, name)
+    const top = slot?.top
+    const down = (reason: DownReason, isFinal: boolean): MonitorState => ({
+      up: undefined,
+      was: undefined,
+      reason,
+      isFinal
+    })
+    if (slot !== undefined && top !== undefined) {
+      if (this.#isGone(top.section)) return down(top.claim.mode === "adopted" ? "OwnerGone" : "NodeLost", false)
+      if (extrasOf(top.claim).isDown) return down("Crashed", false)
+      const before = last?.up ?? last?.was
+      const reason = before === undefined ? "NotRegistered" : this.#whyElsewhere(before, top, slot)
+      return { up: { ref: slot.ref!, held: top }, was: undefined, reason, isFinal: false }
+    }
+    if (slot?.view.claims[0] !== undefined) return down("Stopped", false)
+    const ended = slot?.view.endReason
+    if (ended !== undefined) return down(ended, true)
+    if ((last?.up ?? last?.was) !== undefined && this.#names.isStored(sworm)) return down("Stopped", false)
+    return down(last?.up === undefined ? "NotRegistered" : "Unregistered", true)
+  }
+
+  /** Explains why the current process is not the one that was reported before. */
+  #whyElsewhere(before: Up, top: Held, slot: Slot): Why {
+    const { claim, section } = before.held
+    if (section === top.section && isSameRegistration(before.held, top)) {
+      // the surviving copy of a conflict goes on, with the other's state merged
+      return mergedOthers(top) > mergedOthers(before.held) ? "Merged" : "Crashed"
+    }
+    if (this.#isGone(section) && isSameRegistration(before.held, top)) return "NodeLost"
+    // there are two copies: a conflict to resolve, or a prepared copy of a move
+    const own = slot.entryOf(section)?.claim
+    const isConflict = own?.mode === "live" && own.epoch >= claim.epoch && top.claim.mode !== "prepared"
+    if (section !== top.section && (isConflict || top.claim.merged.includes(claimId(claim.epoch, section)))) {
+      return "Superseded"
+    }
+    if (!isSameRegistration(before.held, top)) return slot.view.endReason ?? "Unregistered"
+    return "Moved"
+  }
+}
+
+type Why = DownReason | "Moved" | "Merged"
+
+/** Number of merged claims of other nodes. A claim of the same node was merged in a move, not in a conflict. */
+const mergedOthers = ({ claim: { merged }, section }: Held): number =>
+  merged.filter((id) => sectionOfClaim(id) !== section).length
+
+/** Whether two claims have a registration in common. */
+const isSameRegistration = (a: Held, b: Held): boolean =>
+  a.claim.registrations.some((id) => b.claim.registrations.includes(id))
+
+interface Up {
+  readonly ref: ProcessRef
+  readonly held: Held
+}
+
+interface MonitorState {
+  readonly up: Up | undefined
+  /** The last known process, while nobody runs it. */
+  readonly was: Up | undefined
+  readonly reason: Why
+  readonly isFinal: boolean
+}
+
+const downReason = (why: Why): DownReason => why === "Moved" || why === "Merged" ? "Superseded" : why
+
+const eventOf = ({ isFinal, reason, up }: MonitorState, before: Up | undefined): MonitorEvent =>
+  up !== undefined
+    ? { _tag: "Up", ref: up.ref }
+    : { _tag: "Down", ref: before?.ref, reason: downReason(reason), isFinal }
+
+const transitions = (last: MonitorState, now: MonitorState): ReadonlyArray<MonitorEvent> => {
+  const before = last.up
+  if (before === undefined || now.up === undefined) {
+    const isSame = before === undefined && now.up === undefined && last.reason === now.reason &&
+      last.isFinal === now.isFinal
+    return isSame ? [] : [eventOf(now, before ?? last.was)]
+  }
+  const { held, ref } = now.up
+  const old = before.held
+  const isSame = isSameRegistration(old, held)
+  if (now.reason === "Merged") return []
+  if (isSame && old.section === held.section && old.claim.continuity === held.claim.continuity) return []
+  if (isSame && now.reason === "Moved") {
+    return [{ _tag: "Moved", from: before.ref, to: ref, withState: old.claim.continuity === held.claim.continuity }]
+  }
+  return [
+    { _tag: "Down", ref: before.ref, reason: downReason(now.reason), isFinal: !isSame && now.reason !== "Superseded" },
+    { _tag: "Up", ref }
+  ]
+}
+
+const isIn = (target: WatchTarget, name: string): boolean =>
+  target === "everything" || ("prefix" in target ? name.startsWith(target.prefix) : name === target.name)
+
+const matches = (target: WatchTarget, { name }: Slot, held: Held | undefined): boolean =>
+  isIn(target, name) ||
+  (typeof target === "object" && "name" in target && held?.claim.extras?.aliases.includes(target.name) === true)
+
+const changeOf = (slot: Slot, before: Held | undefined): ReadonlyArray<WatchEvent> => {
+  const { top } = slot
+  if (top === undefined) {
+    if (before === undefined) return []
+    const { claims, endReason = "Unregistered" } = slot.view
+    const event = { _tag: "Unregistered", before: entryOf(slot, before), reason: endReason } as const
+    return [claims.some((held) => isSameRegistration(before, held)) ? { ...event, isTemporary: true } : event]
+  }
+  const entry = entryOf(slot, top)
+  if (before === undefined) return [{ _tag: "Registered", entry }]
+  const old = entryOf(slot, before)
+  return isSameEntry(old, entry) ? [] : [{ _tag: "Updated", entry, before: old }]
+}
+
+const isSameEntry = (a: Entry, b: Entry): boolean =>
+  a.ref.node === b.ref.node && a.ref.epoch === b.ref.epoch && Equal.equals(a.groups, b.groups) &&
+  Equal.equals(a.names, b.names) && Equal.equals(a.metadata, b.metadata)

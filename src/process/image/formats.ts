@@ -1,0 +1,157 @@
+/**
+ * The encoded forms of an image. A move and a conflict send the state as plain data, and the attachments as bytes beside it; a
+ * snapshot packs both into bytes (`packedState.ts`).
+ *
+ * Releases that know no agenda read the attachments as a list of answers. So the agenda and the ledger are the first entries of
+ * that list, in the form of answers that expired long ago: they drop both, and use the timers of the claim.
+ */
+import { Exit, SchemaAST } from "effect"
+import type { HostedType, PlainCodec } from "../../model/hosted/hosted.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { decodeTimer, encodeTimer } from "../../protocol/wire/entries.ts"
+import { joined, KeyedAnswers, type Moment } from "../../protocol/rules/keyedAnswers.ts"
+import type { Spec } from "../../protocol/rules/claims.ts"
+import { asArray, asFlag, asTexts } from "../../protocol/wire/reading.ts"
+import { decodeLedger, encodeLedger } from "../../protocol/wire/sends.ts"
+import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
+import type { Agenda, Attachments, Image } from "./image.ts"
+import { type AttachedBytes, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
+import { ownTimers } from "../../protocol/wire/suspicion.ts"
+import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
+
+// ---- the state
+
+const encodedType = ({ schema }: PlainCodec): SchemaAST.AST => SchemaAST.toEncoded(schema)
+
+/** Encodes the state of an image, with the fields that this version of the program doesn't declare. */
+export const encodeState = (
+  { state: codec }: HostedType,
+  { state, unknownFields }: Image
+): Exit.Exit<unknown, unknown> => {
+  const encoded = codec.encode(state)
+  if (unknownFields === undefined || encoded._tag === "Failure") return encoded
+  const [version, value] = untagVersion(encoded.value)
+  return Exit.succeed(tagVersion(version, withUnknownFields(encodedType(codec), value, unknownFields)))
+}
+
+/** Decodes an image from its state, and its attachments if there are any. */
+export const decodeImage = (
+  { state: codec }: HostedType,
+  data: unknown,
+  attachments?: Attachments
+): Exit.Exit<Image, unknown> => {
+  const decoded = codec.decode(data)
+  if (decoded._tag === "Failure") return Exit.failCause(decoded.cause)
+  const [version, value] = untagVersion(data)
+  // a step decides all fields of the next version
+  const unknownFields = version === (codec.versions?.written ?? 1)
+    ? collectUnknownFields(encodedType(codec), value)
+    : undefined
+  return Exit.succeed({ ...attachments, state: decoded.value, unknownFields })
+}
+
+// ---- the attachments
+
+/** The ids of the entries that are no answers. That of an answer has a line break in it. */
+const AGENDA_ID = "agenda"
+const LEDGER_ID = "sends"
+
+const entries = new WeakMap<object, Uint8Array>()
+
+/** Encodes a part once: a turn that changes it replaces it. */
+const entryOf = <Part extends object>(id: string, part: Part, encode: (part: Part) => unknown): Uint8Array => {
+  const known = entries.get(part) ?? new Uint8Array(msgpack.encode([id, 0, 0, encode(part)]))
+  entries.set(part, known)
+  return known
+}
+
+const encodeAgenda = ({ ended, isStopping, timers }: Agenda): unknown => [timers.map(encodeTimer), isStopping, ended]
+
+const decodeAgenda = (u: unknown): Agenda => {
+  const [timers, isStopping, ended] = asArray(u)
+  return { timers: ownTimers(asArray(timers).map(decodeTimer)), ended: asTexts(ended), isStopping: asFlag(isStopping) }
+}
+
+const NO_ANSWERS: AttachedBytes = { recent: new Uint8Array(), blocks: [], bytes: 0 }
+
+export const attachedBytes = (
+  { agenda, answers: own, ledger }: Attachments,
+  answers: KeyedAnswers["frozen"] | undefined = own
+): AttachedBytes | undefined => {
+  const known = answers?.size === 0 ? undefined : answers
+  if (agenda === undefined && ledger === undefined) return known
+  const { blocks, bytes, recent } = known ?? NO_ANSWERS
+  const first = [
+    ...agenda === undefined ? [] : [entryOf(AGENDA_ID, agenda, encodeAgenda)],
+    ...ledger === undefined ? [] : [entryOf(LEDGER_ID, ledger, encodeLedger)]
+  ]
+  const added = first.reduce((sum, { byteLength }) => sum + byteLength, 0)
+  return { recent: joined([...first, recent], added + recent.byteLength), blocks, bytes: bytes + added }
+}
+
+/** `undefined` if there are none. */
+export const encodeAttachments = (attachments: Attachments): Uint8Array | undefined => {
+  const parts = attachedBytes(attachments)
+  return parts === undefined
+    ? undefined
+    : joined([parts.recent, ...parts.blocks.map(({ bytes }) => bytes)], parts.bytes)
+}
+
+/** Decodes attachments. `type` says how long answers are remembered; it is `undefined` where this node doesn't know it. */
+export const decodeAttachments = (
+  type: HostedType | undefined,
+  bytes: Uint8Array | undefined,
+  now: Moment
+): Attachments => {
+  if (bytes === undefined || bytes.byteLength === 0) return {}
+  let rest = bytes
+  const take = <Part>(id: string, decode: (u: unknown) => Part): Part | undefined => {
+    if (rest.byteLength === 0) return undefined
+    const [entry, end] = msgpack.decodePart(rest, 0)
+    const [found, , , value] = asArray(entry, 4)
+    if (found !== id) return undefined
+    rest = rest.subarray(end)
+    return decode(value)
+  }
+  const agenda = take(AGENDA_ID, decodeAgenda)
+  const ledger = take(LEDGER_ID, decodeLedger)
+  return { agenda, ledger, answers: KeyedAnswers.decode(rest, now, type?.options.rememberKeysMs) }
+}
+
+// ---- snapshots
+
+/** Packs an encoded state with its attachments. */
+export const packImage = (encoded: unknown, attachments: Attachments): PackedState =>
+  withAttachments(pack(encoded), attachedBytes(attachments))
+
+export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): Exit.Exit<Image, unknown> => {
+  try {
+    const { answers, state } = unpack(packed)
+    return decodeImage(type, state, decodeAttachments(type, answers, now))
+  } catch (error) {
+    return Exit.fail(error)
+  }
+}
+
+/** Whether a snapshot has a `stop` that ends the registration of this spec. Its state may be one that this node can't decode. */
+export const hasFinalStop = (packed: Uint8Array, spec: Spec | undefined): boolean => {
+  try {
+    const { answers } = unpack(packed)
+    const [id, , , agenda] = answers === undefined ? [] : asArray(msgpack.decodePart(answers, 0)[0])
+    return id === AGENDA_ID && decodeAgenda(agenda).isStopping && spec?.restart !== "permanent"
+  } catch {
+    // an empty or damaged snapshot has no agenda
+    return false
+  }
+}
+
+/** Decodes answers that were stored one by one; `undefined` if there are none. */
+export const decodeSpilled = (
+  stored: ReadonlyArray<Uint8Array>,
+  now: Moment,
+  rememberMs: number
+): KeyedAnswers | undefined =>
+  stored.map((bytes) => KeyedAnswers.decode(bytes, now, rememberMs)).reduce<KeyedAnswers | undefined>(
+    KeyedAnswers.merge,
+    undefined
+  )

@@ -1,0 +1,87 @@
+/** Merges two images of one process: after a network partition, or when a snapshot is all that is left of a lost copy. */
+import { textOf } from "../../protocol/wire/failures.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { stampMillis } from "../../protocol/rules/stamp.ts"
+import { mergedTimers } from "../../protocol/rules/timers.ts"
+import type { ConflictSide } from "../../Process.ts"
+import type { HostedType } from "../../model/hosted/hosted.ts"
+import { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
+import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
+import type { Agenda, Attachments, Image } from "./image.ts"
+
+/** The image of one copy. */
+export interface Side extends Image {
+  readonly section: SectionId
+  readonly epoch: number
+  readonly continuity: number
+}
+
+/** The process whose copies are merged. */
+export interface Merged {
+  readonly type: HostedType
+  readonly sworm: string
+  readonly name: string
+}
+
+const sideOf = ({ continuity, epoch, section }: Side): ConflictSide => ({
+  node: nodeOf(section),
+  epoch,
+  since: new Date(stampMillis(continuity))
+})
+
+type Lineage = Pick<Side, "continuity">
+
+/**
+ * The default conflict resolution: whether `theirs` replaces `mine`. The older lineage wins. Within one lineage it
+ * fast-forwards if `mine` is behind, which means that `theirs` includes all of its acknowledged changes.
+ */
+export const replaces = (theirs: Lineage, mine: Lineage, isBehind: boolean): boolean =>
+  theirs.continuity === mine.continuity ? isBehind : theirs.continuity < mine.continuity
+
+const joinedAgendas = (mine: Agenda | undefined, theirs: Agenda | undefined): Agenda | undefined =>
+  mine === undefined || theirs === undefined
+    ? mine ?? theirs
+    : { ...mergedTimers(mine, theirs), isStopping: mine.isStopping }
+
+const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments => ({
+  answers: KeyedAnswers.merge(mine.answers, theirs.answers),
+  agenda: joinedAgendas(mine.agenda, theirs.agenda),
+  // from a deployment in which the type could send
+  ledger: mine.ledger ?? theirs.ledger
+})
+
+/**
+ * Merges `theirs` into `mine` by the process type's `resolveConflict`. Without one, or if it throws, returns `mine` or
+ * `theirs` itself, as `replaces` decides. Attachments stay with the changes that they belong to; without a state, those of
+ * both copies stay.
+ */
+export const mergeImages = (
+  { name, sworm, type }: Merged,
+  mine: Side,
+  theirs: Side,
+  warn: (text: string) => void,
+  isBehind = false
+): Side => {
+  if (!type.hasState) return { ...mine, ...joinedAttachments(mine, theirs) }
+  const resolve = type.implementation?.resolveConflict
+  if (resolve !== undefined) {
+    try {
+      const state = resolve(mine.state, theirs.state, { sworm, name, mine: sideOf(mine), theirs: sideOf(theirs) })
+      const unknownFields = state === theirs.state
+        ? theirs.unknownFields
+        : state === mine.state
+        ? mine.unknownFields
+        : mergeUnknownFields(mine.unknownFields, theirs.unknownFields)
+      const isMerged = (state === mine.state) === (state === theirs.state)
+      const { agenda, answers, ledger } = isMerged
+        ? joinedAttachments(mine, theirs)
+        : state === mine.state
+        ? mine
+        : theirs
+      return { ...mine, state, unknownFields, answers, agenda, ledger }
+    } catch (error) {
+      warn(`resolveConflict of "${name}" threw, so the state that has existed for longer stays: ${textOf(error)}`)
+    }
+  }
+  return replaces(theirs, mine, isBehind) ? theirs : mine
+}

@@ -1,0 +1,275 @@
+/**
+ * The views that programs of this node follow. All followers of a view of a process share one stream from its node:
+ *
+ * ```text
+ *   the process's node                 this node
+ *   publishedViews.ts --- frames --->  followedViews.ts --- values ---> each follower, at its own pace
+ * ```
+ *
+ * The stream is opened again for each new follower, which has to see what was changed before it began, and when it ends
+ * because the process has moved or was lost. Its first frame is the whole value. Followers fail if the process has ended,
+ * or can't be followed; and each that has no value in time.
+ *
+ * A view with middleware has a stream for each follower, which carries that follower's headers.
+ */
+import { Deferred, Effect, Exit, Fiber, type Schema, Stream } from "effect"
+import { RpcClient } from "effect/rpc"
+import type { Callee, Following } from "../../Dispatch.ts"
+import type { Message } from "../../model/hosted/hosted.ts"
+import { CallError } from "../../SwormError.ts"
+import { describe } from "../../util/describe.ts"
+import { errorOf } from "../../util/done.ts"
+import { keyOf } from "../../util/keyOf.ts"
+import { openStream } from "../../util/openStream.ts"
+import type { AnyView } from "../../View.ts"
+import { applyFrame, type ViewFrame } from "../../model/schemas/viewFrame.ts"
+import { LatestValue } from "./latestValue.ts"
+import { codecOf } from "./viewCodecs.ts"
+import { MIN_EVERY_MS, viewMessage } from "./viewMessages.ts"
+import { shared } from "../../model/schemas/structuralSharing.ts"
+
+/** How many followers one node may have. */
+const MAX_FOLLOWERS = 65_536
+/** Delay before a stream is opened again; it doubles with each failure. */
+const RETRY_MS = 50
+const RETRY_MS_MAX = 1000
+
+export interface FollowingParts {
+  readonly nowMs: () => number
+  readonly fork: (run: Effect.Effect<void>) => Fiber.Fiber<void>
+  /** Calls the process for a stream of frames. */
+  readonly open: (callee: Callee, message: Message, everyMs: number) => Effect.Effect<unknown, unknown>
+}
+
+export class FollowedViews {
+  readonly #parts: FollowingParts
+  readonly #views = new Map<AnyView, Map<string, FollowedView>>()
+  /** Streams of views with middleware. */
+  readonly #unshared = new Set<FollowedView>()
+  #followers = 0
+  #isClosed = false
+
+  constructor(parts: FollowingParts) {
+    this.#parts = parts
+  }
+
+  follow(callee: Callee, view: AnyView, everyMs: number): Following {
+    const pace = Math.max(MIN_EVERY_MS, everyMs)
+    const read = <A>(from: (followed: FollowedView) => Stream.Stream<A, CallError>): Stream.Stream<A, CallError> =>
+      openStream((onEnd) => {
+        const { name } = callee
+        if (this.#isClosed) return Stream.fail(leaving(name))
+        if (this.#followers === MAX_FOLLOWERS) {
+          const detail = `this node has ${MAX_FOLLOWERS} followers already`
+          return Stream.fail(new CallError({ name, reason: "MailboxFull", detail }))
+        }
+        const followed = this.#find(callee, view)
+        this.#followers++
+        onEnd(() => this.#leave(followed))
+        return followed.join(callee, pace, from(followed))
+      })
+    return {
+      values: read((followed) => followed.values(pace)),
+      frames: read((followed) => followed.frames(pace))
+    }
+  }
+
+  #find(callee: Callee, view: AnyView): FollowedView {
+    if (view.middleware !== undefined) {
+      const headers = Fiber.getCurrent()!.getRef(RpcClient.CurrentHeaders)
+      const own = new FollowedView(this.#parts, { ...callee, headers }, view)
+      this.#unshared.add(own)
+      return own
+    }
+    let processes = this.#views.get(view)
+    if (processes === undefined) this.#views.set(view, processes = new Map())
+    const key = keyOf(callee.sworm, callee.name)
+    let followed = processes.get(key)
+    if (followed === undefined || followed.hasEnded) {
+      processes.set(key, followed = new FollowedView(this.#parts, callee, view))
+    }
+    return followed
+  }
+
+  #leave(followed: FollowedView): void {
+    this.#followers--
+    if (!followed.leave() || this.#unshared.delete(followed)) return
+    const { callee, view } = followed
+    const processes = this.#views.get(view)
+    const key = keyOf(callee.sworm, callee.name)
+    if (processes?.get(key) === followed) processes.delete(key)
+    if (processes?.size === 0) this.#views.delete(view)
+  }
+
+  /** Called when the node leaves. */
+  close(): void {
+    this.#isClosed = true
+    for (const followed of this.#unshared) followed.end(leaving(followed.callee.name))
+    for (const processes of this.#views.values()) {
+      for (const followed of processes.values()) followed.end(leaving(followed.callee.name))
+    }
+  }
+}
+
+const leaving = (name: string): CallError =>
+  new CallError({ name, reason: "Stopped", detail: "this node has left the cluster" })
+
+/** One view of one process. */
+class FollowedView {
+  readonly callee: Callee
+  readonly view: AnyView
+  readonly #parts: FollowingParts
+  readonly #latest: LatestValue
+  #followers = 0
+  /** The pace of the fastest follower. */
+  #everyMs = Infinity
+  #fiber: Fiber.Fiber<void> | undefined
+  /** Completes with the first frame of the stream that is being opened, if one is. */
+  #opening: Deferred.Deferred<void> | undefined
+  /** The same for the stream after that. */
+  #next: Deferred.Deferred<void> | undefined
+  #hasEnded = false
+  /** Why the last stream ended. */
+  #lastError: CallError | undefined
+  /** The latest value that was decoded, for all followers. */
+  #decoded: { readonly from: Schema.Json; readonly exit: Exit.Exit<unknown, CallError> } | undefined
+
+  constructor(parts: FollowingParts, callee: Callee, view: AnyView) {
+    this.callee = callee
+    this.view = view
+    this.#parts = parts
+    this.#latest = new LatestValue({ nowMs: parts.nowMs, isJson: codecOf(view).isJson })
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded
+  }
+
+  /** Adds a follower. It gets values from a stream that is opened now, or fails if there is none in time. */
+  join<A>(
+    { name, timeoutMs }: Callee,
+    everyMs: number,
+    values: Stream.Stream<A, CallError>
+  ): Stream.Stream<A, CallError> {
+    this.#followers++
+    this.#everyMs = Math.min(this.#everyMs, everyMs)
+    const late = Effect.suspend(() => {
+      const why = this.#lastError === undefined ? "" : `: ${this.#lastError.detail}`
+      return Effect.fail(new CallError({ name, reason: "Timeout", detail: `no value within ${timeoutMs} ms${why}` }))
+    })
+    const first = Effect.timeoutOrElse(Deferred.await(this.#open()), { duration: timeoutMs, orElse: () => late })
+    return Stream.unwrap(Effect.as(first, values))
+  }
+
+  /** Opens the stream again. Followers that join while it is being opened share the next one. */
+  #open(): Deferred.Deferred<void> {
+    if (this.#opening !== undefined) return this.#next ??= Deferred.makeUnsafe()
+    const opening = this.#opening = Deferred.makeUnsafe<void>()
+    this.#begin()
+    return opening
+  }
+
+  #begin(): void {
+    this.#fiber?.interruptUnsafe()
+    this.#fiber = this.#parts.fork(this.#run)
+  }
+
+  /** Called with the first frame of a stream. */
+  #opened(opening: Deferred.Deferred<void>): void {
+    this.#opening = this.#next
+    this.#next = undefined
+    Deferred.doneUnsafe(opening, Exit.void)
+    if (this.#opening !== undefined) this.#begin()
+  }
+
+  /** `true` if it was the last follower. */
+  leave(): boolean {
+    if (--this.#followers > 0) return false
+    this.#hasEnded = true
+    this.#fiber?.interruptUnsafe()
+    return true
+  }
+
+  end(error: CallError): void {
+    this.#hasEnded = true
+    this.#latest.end(Exit.fail(error))
+    for (const opening of [this.#opening, this.#next]) {
+      if (opening !== undefined) Deferred.doneUnsafe(opening, Exit.void)
+    }
+    this.#fiber?.interruptUnsafe()
+  }
+
+  values(everyMs: number): Stream.Stream<unknown, CallError> {
+    return this.#latest.read(everyMs, (value) => this.#decode(value))
+  }
+
+  frames(everyMs: number): Stream.Stream<ViewFrame, CallError> {
+    return this.#latest.frames(everyMs)
+  }
+
+  #decode(value: Schema.Json): Exit.Exit<unknown, CallError> {
+    if (this.#decoded?.from === value) return this.#decoded.exit
+    const decoded = codecOf(this.view).decode(value)
+    const before = this.#decoded?.exit
+    const exit = decoded._tag === "Success"
+      ? Exit.succeed(shared(before?._tag === "Success" ? before.value : undefined, decoded.value))
+      : Exit.fail(new CallError({ name: this.callee.name, reason: "Encoding", detail: describe(decoded) }))
+    this.#decoded = { from: value, exit }
+    return exit
+  }
+
+  readonly #run: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
+    const { callee, view } = this
+    const message = viewMessage(view.type.name, view)
+    let failures = 0
+    while (true) {
+      const opened = this.#parts.open(callee, message, this.#everyMs) as Effect.Effect<
+        Stream.Stream<ViewFrame, unknown>
+      >
+      const take = (frame: ViewFrame): Effect.Effect<void> =>
+        Effect.sync(() => {
+          failures = 0
+          this.#lastError = undefined
+          this.#take(frame)
+          if (this.#opening !== undefined) this.#opened(this.#opening)
+        })
+      const exit = yield* Effect.exit(Stream.runForEach(Stream.unwrap(opened), take))
+      const refusal = this.#refusalOf(exit)
+      if (refusal !== undefined) return this.end(refusal.error as CallError)
+      const error = this.#errorOf(exit)
+      if (this.#endsAll(error)) {
+        // the process has ended: followers get the reason, as readers of its other streams do
+        const isGone = error.reason === "NotRegistered" && this.#lastError?.reason === "Stopped"
+        return this.end(isGone ? this.#lastError! : error)
+      }
+      this.#lastError = error
+      if (failures > 0) yield* Effect.sleep(Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** (failures - 1)))
+      failures++
+    }
+  })
+
+  #take(frame: ViewFrame): void {
+    const latest = this.#latest
+    // a stream that was opened again begins with the whole value, which may be the same
+    if ("all" in frame) latest.set(frame.all)
+    else if (frame.patch.length > 0) latest.advance(applyFrame(latest.value, frame), frame)
+  }
+
+  /** The error of the view's middleware, if that has ended the stream. */
+  #refusalOf(exit: Exit.Exit<unknown, unknown>): { readonly error: unknown } | undefined {
+    const reason = exit._tag === "Failure" && this.view.middleware !== undefined ? exit.cause.reasons[0] : undefined
+    return reason?._tag === "Fail" && !(reason.error instanceof CallError) ? reason : undefined
+  }
+
+  #errorOf(exit: Exit.Exit<unknown, unknown>): CallError {
+    const { name } = this.callee
+    const error = errorOf(exit)
+    return error instanceof CallError ? error : new CallError({ name, reason: "Crashed", detail: describe(exit) })
+  }
+
+  /** Whether the error is no matter of time. */
+  #endsAll({ reason }: CallError): boolean {
+    return reason === "NotRegistered" || reason === "UnknownMessage" || reason === "Encoding" ||
+      (reason === "MailboxFull" && this.#latest.value === undefined)
+  }
+}

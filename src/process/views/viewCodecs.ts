@@ -1,0 +1,28 @@
+/** Codecs of the values of views, compiled at their first use. */
+import { Exit, Function, SchemaAST } from "effect"
+import type { PlainCodec } from "../../model/hosted/hosted.ts"
+import type { StateView } from "../../Process.ts"
+import { textOf } from "../../protocol/wire/failures.ts"
+import { plainCodec } from "../../model/schemas/plainCodec.ts"
+import { isOpen } from "../../model/schemas/unchecked.ts"
+
+export interface ViewCodec extends PlainCodec {
+  /** Whether all encoded values are JSON: `Schema.Any` lets other plain data through. */
+  readonly isJson: boolean
+}
+
+export const codecOf: (view: StateView) => ViewCodec = Function.memoize((view) => {
+  const codec = plainCodec(view.schema, prefix(view))
+  return { ...codec, isJson: !isOpen(SchemaAST.toEncoded(codec.schema)) }
+})
+
+/** Encodes what a view shows of a state. */
+export const encodeView = (view: StateView, state: unknown): Exit.Exit<unknown, unknown> => {
+  try {
+    return codecOf(view).encode(view.show(state as never))
+  } catch (error) {
+    return Exit.fail(prefix(view) + textOf(error))
+  }
+}
+
+const prefix = ({ name }: StateView): string => `view "${name}": `

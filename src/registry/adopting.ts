@@ -1,0 +1,194 @@
+/**
+ * Adopted names: names for things that run already, and that no supervisor has started. An adopted thing may answer
+ * messages. Its name ends with its scope; if other nodes end it earlier, because this node seemed dead, it is registered
+ * again.
+ *
+ * A node has one adoption of a name at a time, and an adopted claim only while it has that adoption. So an adoption accepts
+ * only the registration that it waits for, and ends by a local write, which needs neither a store nor another node.
+ */
+import { Duration, Effect, Exit, Latch, Scope } from "effect"
+import type { AdoptOptions } from "../Registry.ts"
+import type { Answering } from "../model/hosted/hosted.ts"
+import type { Core } from "../node/core.ts"
+import type { Adopted } from "../node/launcher.ts"
+import { AdoptedProcess } from "../process/adoptedProcess.ts"
+import { type Claim, union } from "../protocol/rules/claims.ts"
+import type { RegistrationId } from "../protocol/rules/ids.ts"
+import type { Registration } from "../messaging/requests/messages/registration.ts"
+import { NameTaken, type ProcessRef, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
+import { keyOf } from "../util/keyOf.ts"
+import { registerMillis } from "./limits.ts"
+import type { Registering } from "./register.ts"
+import type { Ends } from "./ends.ts"
+
+export interface AdoptingParts {
+  readonly core: Core
+  readonly ends: Ends
+  readonly registering: Registering
+}
+
+/** Retry interval for a lost name that could not be registered again. */
+const RETRY_MS = 1000
+
+export const adopt = (
+  parts: AdoptingParts,
+  sworm: string,
+  name: string,
+  { lease, metadata }: AdoptOptions,
+  answering: Answering | undefined
+): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
+  Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
+    const leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
+    const adoption = new Adoption(parts, { sworm, name, spec: undefined, metadata, leaseMs }, answering)
+    // a child scope, so that a failed adoption leaves no finalizer in the caller's
+    const scope = yield* Scope.fork(yield* Effect.scope)
+    yield* Scope.addFinalizer(scope, Effect.suspend(() => adoption.end()))
+    return yield* Effect.onError(interruptible(adoption.begin()), () => Scope.close(scope, Exit.void))
+  }))
+
+class Adoption implements Adopted {
+  readonly #parts: AdoptingParts
+  readonly #registration: Registration
+  readonly #key: string
+  readonly #process: AdoptedProcess | undefined
+  readonly settled = Latch.makeUnsafe(false)
+  #status: "beginning" | "holding" | "restoring" | "over" = "beginning"
+  /** The latest registration that it has asked for. */
+  #wanted: RegistrationId | undefined
+  /** Whether this node's claim of the name is its own. Otherwise an end or a loss is that of another holder. */
+  #isClaimed = false
+  #epoch = 0
+  /** The claim that it had when it lost its name. */
+  #before: Claim | undefined
+
+  constructor(parts: AdoptingParts, registration: Registration, answering: Answering | undefined) {
+    const { name, sworm } = this.#registration = registration
+    this.#parts = parts
+    this.#key = keyOf(sworm, name)
+    this.#process = answering && new AdoptedProcess(parts.core.parts.owner.part, sworm, name, answering)
+  }
+
+  get ref(): ProcessRef {
+    const { name, sworm } = this.#registration
+    return { sworm, name, node: this.#parts.core.parts.node.id, epoch: this.#claim?.epoch ?? this.#epoch }
+  }
+
+  get #claim(): Claim | undefined {
+    const { name, sworm } = this.#registration
+    const claim = this.#isClaimed ? this.#parts.core.names.entry(sworm, name)?.claim : undefined
+    return claim?.mode === "adopted" ? claim : undefined
+  }
+
+  // ---- getting the name
+
+  begin(): Effect.Effect<ProcessRef, RegisterError> {
+    const { adopted, parts: { nowMs } } = this.#parts.core
+    const { name, sworm } = this.#registration
+    return Effect.gen({ self: this }, function* () {
+      if (this.#process?.status === "starting") yield* Effect.orDie(this.#process.code.start(undefined))
+      for (const untilMs = nowMs() + registerMillis(undefined); nowMs() < untilMs;) {
+        if (this.#status === "over") return yield* new Unregistered({ sworm, name })
+        const first = adopted.get(this.#key) ?? this
+        adopted.set(this.#key, first)
+        if (first !== this) {
+          yield* first.settled.await
+          if (adopted.get(this.#key) === first) return yield* new NameTaken({ ref: first.ref })
+        } else if (yield* this.#register()) return this.ref
+        else if (adopted.get(this.#key) === this) yield* Effect.sleep(RETRY_MS)
+      }
+      const detail = "this node could not keep the name, since it is losing contact with its cluster. Try again"
+      return yield* new Unavailable({ operation: `adopt "${name}"`, detail })
+    })
+  }
+
+  /** Registers the name, or confirms the claim of an earlier attempt. Returns `false` if the claim was lost meanwhile. */
+  #register(): Effect.Effect<boolean, RegisterError> {
+    const { registering } = this.#parts
+    const { metadata } = this.#before ?? this.#registration
+    this.#wanted = this.#claim?.registrations[0] ?? registering.nextId()
+    return Effect.catchIf(
+      Effect.map(registering.registerNow({ ...this.#registration, metadata }, this.#wanted), () => this.#hold()),
+      // the registration was ended with this node, or has got another id when the node rejoined (R11)
+      ({ _tag }: RegisterError) => _tag === "Unregistered" || (_tag === "NameTaken" && this.#claim !== undefined),
+      () => Effect.succeed(false)
+    )
+  }
+
+  accept(reg: RegistrationId): boolean {
+    if (reg !== this.#wanted) return false
+    this.#isClaimed = true
+    if (this.#process !== undefined) this.#parts.core.parts.processes.welcome(this.#process)
+    return true
+  }
+
+  #hold(): boolean {
+    const [before, claim] = [this.#before, this.#claim]
+    if (claim === undefined) return false
+    this.#status = "holding"
+    this.#epoch = claim.epoch
+    if (before !== undefined) this.#restoreDetails(before, claim)
+    this.#process?.serve(claim.epoch)
+    this.settled.openUnsafe()
+    return true
+  }
+
+  // ---- ending
+
+  /** Ends its own claim, and no other: the name may have another holder by now. */
+  end(): Effect.Effect<void> {
+    if (this.#status === "over") return Effect.void
+    const { core: { adopted, parts: { processes } }, ends } = this.#parts
+    const { name, sworm } = this.#registration
+    const [claim, hasBegun] = [this.#claim, this.#status !== "beginning"]
+    this.#status = "over"
+    this.#isClaimed = false
+    if (adopted.get(this.#key) === this) adopted.delete(this.#key)
+    if (this.#process !== undefined) processes.dismiss(this.#process)
+    const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false })
+    this.settled.openUnsafe()
+    const closed = this.#process?.close("Unregistered") ?? Effect.void
+    // an `adopt` that has timed out must not wait for the store once more
+    return version !== undefined && hasBegun ? Effect.ensuring(ends.published(name, version), closed) : closed
+  }
+
+  ended(): void {
+    if (this.#isClaimed) this.#parts.core.parts.fork(this.end())
+  }
+
+  // ---- losing the name
+
+  leaseLost(): void {
+    if (this.#status === "holding") this.#before = this.#claim
+  }
+
+  lost(before?: Claim): void {
+    if (this.#claim !== undefined) return
+    this.#isClaimed = false
+    if (this.#status !== "holding") return
+    this.#status = "restoring"
+    this.#before = before ?? this.#before
+    this.#parts.core.parts.fork(this.#restore())
+  }
+
+  /** No other node could start an adopted name, so its owner registers it again, unless somebody has it by now. */
+  #restore(): Effect.Effect<void> {
+    const { parts: { members }, reports, restoring } = this.#parts.core
+    const isDue = (): boolean => this.#status === "restoring" && members.self().status === "alive"
+    const retry = () => Effect.andThen(Effect.sleep(RETRY_MS), this.#restore())
+    const attempt = Effect.suspend(() => isDue() ? this.#register() : Effect.succeed(true))
+    return Effect.matchEffect(restoring.withPermits(1)(attempt), {
+      onSuccess: (isDone) => isDone ? Effect.void : retry(),
+      onFailure: (error) => {
+        if (error._tag === "Unavailable" || !isDue()) return retry()
+        reports.emit({ _tag: "Stopped", ref: this.ref, detail: error.message })
+        return this.end()
+      }
+    })
+  }
+
+  #restoreDetails({ extras, groups }: Claim, claim: Claim): void {
+    const { name, sworm } = this.#registration
+    const change = { _tag: "Restore", groups: union(groups, claim.groups), extras } as const
+    this.#parts.core.names.attempt(sworm, name, { _tag: "Change", change })
+  }
+}

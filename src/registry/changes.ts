@@ -1,0 +1,165 @@
+/**
+ * Changes of registrations: metadata, groups, aliases, links and leases (PROTOCOL H28). They are sent to the
+ * holder of the name, the only node that writes its claim.
+ */
+import { Effect, Exit, type Fiber } from "effect"
+import type { Location } from "../messaging/calls/locator.ts"
+import type { Change } from "../protocol/rules/claimExtras.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import { type InvalidInput, NotOwner, NotRegistered, Unavailable } from "../SwormError.ts"
+import {
+  AGAIN,
+  again,
+  CHANGE_TIMEOUT_MS,
+  checkMetadata,
+  retryingUntilKept,
+  tryAsk,
+  type WritePosition
+} from "../node/attempts.ts"
+import type { Core } from "../node/core.ts"
+import { Method } from "../messaging/requests/table.ts"
+import type { Leases } from "./leases.ts"
+import type { Lookups } from "./lookups.ts"
+import { isOrder, type Order } from "../protocol/rules/rows.ts"
+import { CurrentProcess } from "../process/currentProcess.ts"
+import { outputGate } from "../process/outputGate.ts"
+
+/** The output gate for a change of the registry; `undefined` if the code on that fiber need not wait. */
+export const gateOf = (
+  fiber: Fiber.Fiber<unknown, unknown> | undefined,
+  operation: string
+): Effect.Effect<void, Unavailable> | undefined =>
+  fiber &&
+  outputGate(fiber, fiber.getRef(CurrentProcess), CHANGE_TIMEOUT_MS, (detail) => new Unavailable({ operation, detail }))
+
+export const gated = (operation: string): Effect.Effect<void, Unavailable> =>
+  Effect.withFiber((fiber) => gateOf(fiber, operation) ?? Exit.void)
+
+/** Runs a batch behind the output gate. If that stays shut, each of its items fails. */
+export const gatedAll = <A, E>(
+  operation: string,
+  items: ReadonlyArray<unknown>,
+  batch: () => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
+): Effect.Effect<ReadonlyArray<Exit.Exit<A, E | Unavailable>>> =>
+  Effect.matchEffect(gated(operation), {
+    onSuccess: batch,
+    onFailure: (error) => Exit.succeed(items.map(() => Exit.fail(error)))
+  })
+
+export class Changes {
+  readonly #core: Core
+  readonly #lookups: Lookups
+  readonly #leases: Leases
+
+  constructor(core: Core, lookups: Lookups, leases: Leases) {
+    this.#core = core
+    this.#lookups = lookups
+    this.#leases = leases
+    core.parts.requests.answer(
+      Method.change,
+      ({ change, name, sworm }) =>
+        Effect.map(this.#change(sworm, name, change), (version) => version === AGAIN ? undefined : version)
+    )
+  }
+
+  change(sworm: string, name: string, change: Change): Effect.Effect<void, NotRegistered | Unavailable> {
+    const process = this.#core.parts.processes.get(sworm, name)
+    if (process?.status === "starting") {
+      // called from inside `init`: the claim that is written afterwards contains the change
+      return Effect.sync(() => process.changeEarly(change))
+    }
+    return Effect.asVoid(this.changed(sworm, name, change))
+  }
+
+  /** Like `change`, and returns the position of the changed claim: its section, and the version there. */
+  changed(sworm: string, name: string, change: Change): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
+    const { node } = this.#core.parts
+    const operation = `change "${name}" (${change._tag})`
+    const attempt = Effect.gen({ self: this }, function* () {
+      const at = yield* this.#holderOf(sworm, name)
+      if (at === AGAIN) return AGAIN
+      if (at.section === node.section) {
+        const version = yield* this.#change(sworm, at.name, change)
+        return version === AGAIN ? AGAIN : { section: node.section, version }
+      }
+      const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, { sworm, name: at.name, change })
+      return version === undefined ? AGAIN : { section: at.section, version }
+    })
+    return Effect.andThen(
+      gated(operation),
+      () => retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt)
+    )
+  }
+
+  /** Computes new metadata from the current one. Only the holder can do so atomically: others fail with `NotOwner`. */
+  updateMetadata(
+    sworm: string,
+    name: string,
+    update: (metadata: unknown) => unknown
+  ): Effect.Effect<unknown, NotOwner | NotRegistered | InvalidInput | Unavailable> {
+    const core = this.#core
+    const { node, options } = core.parts
+    const operation = `update the metadata of "${name}"`
+    const attempt = Effect.gen({ self: this }, function* () {
+      const at = yield* this.#holderOf(sworm, name)
+      if (at === AGAIN) return AGAIN
+      if (at.section !== node.section) {
+        const ref = { sworm, name: at.name, node: nodeOf(at.section), epoch: at.epoch }
+        return yield* Effect.fail(new NotOwner({ ref }))
+      }
+      const claim = core.names.entry(sworm, at.name)?.claim
+      if (claim === undefined || core.operations.isUnderWay(sworm, at.name) || this.#isArriving(sworm, at.name)) {
+        return AGAIN
+      }
+      const metadata = update(claim.metadata)
+      const invalid = checkMetadata(at.name, metadata, options.deltaBytes)
+      if (invalid !== undefined) return yield* Effect.fail(invalid)
+      const version = core.names.attempt(sworm, at.name, {
+        _tag: "Change",
+        change: { _tag: "Metadata", metadata }
+      })
+      if (version === undefined) return AGAIN
+      yield* this.#commit(sworm, at.name, { _tag: "Metadata", metadata })
+      return { section: node.section, version, metadata }
+    })
+    return Effect.map(
+      Effect.andThen(gated(operation), () => retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt)),
+      ({ metadata }) => metadata
+    )
+  }
+
+  #commit(sworm: string, name: string, order: Order): Effect.Effect<void> {
+    return this.#core.parts.processes.get(sworm, name)?.snapshots?.commitOrder(order) ?? Exit.void
+  }
+
+  /** Locates the holder; `AGAIN` while the name moves. */
+  #holderOf(sworm: string, name: string): Effect.Effect<Location | typeof AGAIN, NotRegistered> {
+    return Effect.gen({ self: this }, function* () {
+      const at = this.#core.parts.directory.find(sworm, name) ?? (yield* this.#lookups.locate(sworm, name))
+      if (at === "moving" || (at === undefined && this.#core.names.isReturning(sworm, name))) return AGAIN
+      return at ?? (yield* Effect.fail(new NotRegistered({ sworm, name })))
+    })
+  }
+
+  /** Whether the name is arriving by a move. That may still be undone, and a change made here would be lost with it. */
+  #isArriving(sworm: string, name: string): boolean {
+    return this.#core.names.entry(sworm, name)?.claim?.mode === "prepared"
+  }
+
+  #change(sworm: string, name: string, change: Change): Effect.Effect<number | typeof AGAIN> {
+    return Effect.suspend((): Effect.Effect<number | typeof AGAIN> => {
+      if (this.#core.operations.isUnderWay(sworm, name) || this.#isArriving(sworm, name)) return again
+      // an expiry that is on its way to the store would end a lease that was renewed
+      if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayHaveEnded === true) return again
+      const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })
+      // the name has left this node since it was located
+      if (version === undefined) return again
+      if (change._tag === "Renew") this.#leases.renew(sworm, name)
+      const committed = isOrder(change) && change._tag !== "Renew" ? this.#commit(sworm, name, change) : Exit.void
+      return Effect.map(
+        Effect.flatMapEager(committed, () => this.#core.accepted(version)),
+        (is) => is ? version : AGAIN
+      )
+    })
+  }
+}

@@ -1,0 +1,45 @@
+/** The limits of the data of a registration, and its timeouts. */
+import type { Spec, SpecOptions } from "../protocol/rules/claims.ts"
+import { weigh } from "../protocol/wire/weigh.ts"
+import type { Registration } from "../messaging/requests/messages/registration.ts"
+import { InvalidInput } from "../SwormError.ts"
+import { checkMetadata, checkName } from "../node/attempts.ts"
+
+/** Default timeout of `init`, plus time for the requests and for replication. */
+const START_TIMEOUT_MS = 30_000
+const MARGIN_MS = 5000
+
+export const startMillis = (spec: Spec | undefined): number =>
+  Math.min(MAX_WAIT_MS, Math.max(START_TIMEOUT_MS, spec?.options?.startTimeoutMs ?? 0) + MARGIN_MS)
+
+export const registerMillis = (spec: Spec | undefined): number => startMillis(spec) + MARGIN_MS
+
+/** Longest delay that timers support. */
+const MAX_WAIT_MS = 0x7fff0000
+
+/** Args and metadata are replicated to every node, so they must be plain data of limited size. */
+export const checkData = (registration: Registration, maxBytes: number): InvalidInput | undefined => {
+  const { aliasOf, leaseMs, metadata, name, spec } = registration
+  const invalid = checkOptions(spec?.options) ?? checkLease(leaseMs) ?? checkMetadata(name, metadata, maxBytes) ??
+    (aliasOf === undefined ? undefined : checkName("name", aliasOf))
+  if (invalid !== undefined || weigh(spec?.args) + weigh(metadata) <= maxBytes) return invalid
+  const detail = `args and metadata of "${name}" take more than ${maxBytes} bytes: keep large data elsewhere`
+  return new InvalidInput({ what: "registration", detail })
+}
+
+/** Rejects numbers that other nodes would reject. */
+const checkOptions = (options: SpecOptions | undefined): InvalidInput | undefined => {
+  if (options === undefined) return undefined
+  const { mailboxCapacity, restartLimit, ...rest } = options
+  const isLimit = (n = 0): boolean => n === Infinity || (Number.isSafeInteger(n) && n >= 0)
+  const refuse = (what: string): InvalidInput => new InvalidInput({ what, detail: "it must be a number of at least 0" })
+  if (!isLimit(mailboxCapacity)) return refuse("mailboxCapacity")
+  if (!isLimit(restartLimit?.max) || !((restartLimit?.withinMs ?? 0) >= 0)) return refuse("restartLimit")
+  for (const [what, value] of Object.entries(rest)) if (typeof value === "number" && !(value >= 0)) return refuse(what)
+  return undefined
+}
+
+const checkLease = (leaseMs = 1): InvalidInput | undefined =>
+  leaseMs > 0 && leaseMs < Infinity
+    ? undefined
+    : new InvalidInput({ what: "lease", detail: `${leaseMs} ms: give a finite time, or none` })

@@ -1,0 +1,125 @@
+/**
+ * Look-ups that need other nodes: `locate` asks the registrar for a name that this node's registry does not have, `lookup`
+ * confirms with the holder that the process runs there.
+ */
+import { Effect, Option } from "effect"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import type { Lookup } from "../Registry.ts"
+import type { Location } from "../messaging/calls/locator.ts"
+import type { ProcessRef, Unavailable } from "../SwormError.ts"
+import { AGAIN, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying, tryAsk } from "../node/attempts.ts"
+import type { Core } from "../node/core.ts"
+import { whyNameHasNoHost } from "../node/placement/missingTypes.ts"
+import { registrarOf } from "./registrarOf.ts"
+import type { View } from "../membership/backend.ts"
+import { Method } from "../messaging/requests/table.ts"
+import type { Waking } from "../storage/names/waking.ts"
+
+export class Lookups {
+  readonly #core: Core
+  readonly #waking: Waking
+
+  constructor(core: Core, waking: Waking) {
+    this.#core = core
+    this.#waking = waking
+    const { requests } = core.parts
+    requests.answer(Method.locate, ({ canWake, name, sworm }) => this.#onLocate(sworm, name, canWake))
+    requests.answer(Method.confirm, ({ name, sworm }) => Effect.succeed(this.#confirmed(sworm, name)))
+  }
+
+  /**
+   * Locates a name that this node's registry does not have: asks the registrar, which has seen every registration, and
+   * just after a change of members also the registrar before it. A durable name that none of them knows is woken.
+   */
+  locate(sworm: string, name: string): Effect.Effect<Location | "moving" | undefined> {
+    return Effect.gen({ self: this }, function* () {
+      const { warming } = this.#core
+      if (!warming.isHere) yield* warming.awaited
+      // not synced within the time limit: this node can't tell that a name does not exist
+      if (!warming.isHere) return "moving"
+      const { directory, members } = this.#core.parts
+      if (directory.isClaimed(sworm, name)) return this.#awaited(sworm, name)
+      const at = yield* this.#askWhere(sworm, name, members.view().active)
+      if (at !== undefined) return at
+      const present = new Set(members.view().present.map(({ id }) => id))
+      for (const view of members.previous()) {
+        const before = yield* this.#askWhere(sworm, name, view.active.filter(({ id }) => present.has(id)))
+        if (before !== undefined) return before
+      }
+      return yield* this.#wake(sworm, name)
+    })
+  }
+
+  /** Notes that a caller waits for a registered name that no node runs. */
+  #awaited(sworm: string, name: string): "moving" {
+    this.#core.wanted.note(sworm, name)
+    return "moving"
+  }
+
+  /** While nobody can tell whether the name exists, it counts as moving: the caller looks again until its deadline. */
+  #wake(sworm: string, name: string): Effect.Effect<Location | "moving" | undefined> {
+    // a node without its lease, as after a freeze, may have missed the registration
+    if (this.#core.parts.authority?.holds() === false) return Effect.succeed("moving")
+    return Effect.map(
+      this.#waking.wake(sworm, name),
+      // it may run already: no change would wake the caller any more
+      (woken) => woken === "absent" ? undefined : this.#core.parts.directory.find(sworm, name) ?? "moving"
+    )
+  }
+
+  #askWhere(
+    sworm: string,
+    name: string,
+    active: View["active"]
+  ): Effect.Effect<Location | "moving" | undefined> {
+    const { directory, isVisitor, members, node, requests } = this.#core.parts
+    const registrar = registrarOf(members, name, active)
+    if (registrar === undefined || registrar === node.id) return Effect.undefined
+    const body = { sworm, name, canWake: !isVisitor && directory.isStored(sworm) }
+    return Effect.orElseSucceed(requests.ask(registrar, Method.locate, body, ASK_TIMEOUT_MS), () => "moving" as const)
+  }
+
+  /** Wakes a durable name for an asker that can't do so itself. */
+  #onLocate(sworm: string, name: string, canWake: boolean): Effect.Effect<Location | "moving" | undefined> {
+    const { directory } = this.#core.parts
+    const at = directory.find(sworm, name)
+    if (at !== undefined) return Effect.succeed(at)
+    if (directory.isClaimed(sworm, name)) return Effect.succeed(this.#awaited(sworm, name))
+    return canWake ? Effect.undefined : this.#wake(sworm, name)
+  }
+
+  /** Finds the process with a name, and confirms with its node that it runs there. */
+  lookup(sworm: string, name: string): Effect.Effect<Lookup, Unavailable> {
+    const { directory, node } = this.#core.parts
+    const attempt = Effect.gen({ self: this }, function* () {
+      const at = directory.find(sworm, name) ?? (yield* this.locate(sworm, name))
+      if (at === "moving") return AGAIN
+      if (at === undefined) return Option.none<ProcessRef>()
+      const epoch = at.section === node.section
+        ? this.#confirmed(sworm, at.name)
+        : yield* tryAsk(this.#core, nodeOf(at.section), Method.confirm, { sworm, name: at.name })
+      // the process has just left that node: the registry is about to change
+      if (epoch === undefined) return AGAIN
+      return Option.some({ sworm, name: at.name, node: nodeOf(at.section), epoch })
+    })
+    const why = () => this.#waking.trouble(sworm, name) ?? whyNameHasNoHost(this.#core.hosts, directory, sworm, name)
+    const found = retrying(this.#core, `look up "${name}"`, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
+    return Effect.map(found, (ref) => ({ ref, guarantee: "owner" as const }))
+  }
+
+  /** Resolves an alias, and wakes a sleeping process, so that the registry has its claim. An unknown name stays as it is. */
+  resolve(sworm: string, name: string): Effect.Effect<string, Unavailable> {
+    return Effect.suspend(() => {
+      const { directory, processes } = this.#core.parts
+      const known = directory.find(sworm, name)?.name ?? processes.get(sworm, name)?.name
+      if (known !== undefined || !directory.isStored(sworm)) return Effect.succeed(known ?? name)
+      return Effect.map(this.lookup(sworm, name), ({ ref }) => Option.getOrUndefined(ref)?.name ?? name)
+    })
+  }
+
+  /** The epoch at which this node holds a name. */
+  #confirmed(sworm: string, name: string): number | undefined {
+    const claim = this.#core.names.entry(sworm, name)?.claim
+    return claim?.mode === "live" || claim?.mode === "adopted" ? claim.epoch : undefined
+  }
+}

@@ -1,0 +1,69 @@
+/** Selects the node that starts a newly registered name, or explains why there is none. */
+import { Effect, Exit } from "effect"
+import { AGAIN, ASK_TIMEOUT_MS } from "../node/attempts.ts"
+import type { Core } from "../node/core.ts"
+import { askInformed } from "./outdatedRefusals.ts"
+import type { NoAnswer } from "../messaging/requests/requests.ts"
+import { Method } from "../messaging/requests/table.ts"
+
+const NOWHERE = "nowhere" as const
+
+export class Targets {
+  readonly #core: Core
+
+  constructor(core: Core) {
+    this.#core = core
+    core.parts.requests.answer(Method.home, ({ caller, name, refused, sworm, type }) => {
+      const hosted = core.parts.processes.hosted(sworm)
+      return hosted === undefined || core.quorum.isWaiting(hosted)
+        ? Exit.succeed({ isHost: false, target: undefined })
+        : Exit.succeed({ isHost: true, target: core.placing.target(hosted, name, type, caller, refused)?.id })
+    })
+  }
+
+  /** Applies the placement without nodes that have refused. A node that does not host the sworm asks one that does. */
+  of(
+    sworm: string,
+    name: string,
+    type: string,
+    caller: string,
+    refused: ReadonlyArray<string>
+  ): Effect.Effect<string | typeof AGAIN | undefined> {
+    const { node, processes, requests } = this.#core.parts
+    const hosted = processes.hosted(sworm)
+    if (hosted !== undefined) {
+      // waits until processes of a dead node have certainly stopped
+      return Effect.succeed(
+        this.#core.quorum.isWaiting(hosted) ? AGAIN : this.#core.placing.target(hosted, name, type, caller, refused)?.id
+      )
+    }
+    const host = this.#core.hosts.of(sworm).find(({ id }) => id !== node.id)
+    if (host === undefined) return Effect.succeed(undefined)
+    const ask = (): Effect.Effect<string, NoAnswer | typeof AGAIN | typeof NOWHERE> =>
+      Effect.flatMap(
+        requests.ask(host.id, Method.home, { sworm, name, type, caller, refused }, ASK_TIMEOUT_MS),
+        ({ isHost, target }) =>
+          !isHost ? Effect.fail(AGAIN) : target === undefined ? Effect.fail(NOWHERE) : Exit.succeed(target)
+      )
+    return Effect.catch(
+      askInformed(this.#core, host.id, ask, (error) => error === NOWHERE),
+      (error) => Effect.succeed(error === NOWHERE ? undefined : AGAIN)
+    )
+  }
+
+  /** The reason why no node can start the name now. */
+  whyNowhere(sworm: string, type: string | undefined): string {
+    const hosts = this.#core.hosts.of(sworm).length
+    const hosted = this.#core.parts.processes.hosted(sworm)
+    const quorum = hosted?.placement.quorum ?? 0
+    if (hosts === 0) return `no node hosts "${sworm}" now`
+    if (hosted !== undefined && hosts >= quorum && !this.#core.quorum.holds(hosted)) {
+      return `this side of the cluster may not run "${sworm}": too few of its nodes have answered lately`
+    }
+    if (hosts < quorum) return `${hosts} nodes host "${sworm}", its quorum is ${quorum}`
+    if (type !== undefined && this.#core.hosts.of(sworm, type).length === 0) {
+      return `none of the ${hosts} nodes that host "${sworm}" has the process type "${type}"`
+    }
+    return `placement picks none of the ${hosts} nodes that host it`
+  }
+}

@@ -1,0 +1,311 @@
+/**
+ * Starts a registered process on its host (PROTOCOL R1), and writes the claim. Runs synchronously, without a fiber, if
+ * `init` does.
+ */
+import { Effect, Exit } from "effect"
+import type { Refused } from "../membership/backend.ts"
+import type { Claim, Spec } from "../protocol/rules/claims.ts"
+import { NO_EXTRAS } from "../protocol/rules/claimExtras.ts"
+import type { RegistrationId } from "../protocol/rules/ids.ts"
+import { isDone } from "../util/done.ts"
+import { keyOf } from "../util/keyOf.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { NameTaken, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
+import { AGAIN, again } from "../node/attempts.ts"
+import type { Core } from "../node/core.ts"
+import { isAboutToEnd, known } from "./knownOutcome.ts"
+import { applyRecalled, type Recall, type Recalled, type StoredState } from "../storage/snapshots/recall.ts"
+import type { Registered, Registration } from "../messaging/requests/messages/registration.ts"
+import { Method } from "../messaging/requests/table.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
+import type { Waking } from "../storage/names/waking.ts"
+import type { Lives } from "../storage/names/lives.ts"
+import type { DurableParts } from "../storage/names/parts.ts"
+import { joinedRegistrations, type RowEnd } from "../protocol/rules/rows.ts"
+import { withLife } from "../protocol/rules/lives.ts"
+
+/** A registrar's request to start a process, or to claim an adopted name. */
+export interface StartCommand {
+  readonly reg: RegistrationId
+  readonly registration: Registration
+  /** Minimum epoch of the claim. */
+  readonly epoch: number
+  /** Hybrid timestamp of the registration: it orders claims with the same epoch. */
+  readonly start: number
+  /** Set if a durable name has ended before: what is stored of that registration is not continued. */
+  readonly storedEnd?: RowEnd
+  /** Set by the host if the registration begins a life. */
+  readonly isLife?: boolean
+}
+
+/** Shared by all claims, most of which have empty lists. */
+const NONE: ReadonlyArray<never> = []
+
+/** The outcome of an attempt to register a name; `AGAIN` if it has to be repeated. */
+export type StartAttempt = Effect.Effect<Registered | typeof AGAIN, RegisterError>
+
+/** Without the name of a holder, the refusal of an external store is worth another attempt. */
+const onRefused = ({ ref }: Refused): StartAttempt => ref === undefined ? again : Effect.fail(new NameTaken({ ref }))
+
+/** The state whose lineage goes on: the older lineage of a copy behind a partition would win against a new one. */
+const continuedOf = (stored: StoredState | undefined): Recalled | undefined =>
+  stored?.mayRunElsewhere === true && stored.recalled?.isComplete === true ? stored.recalled : undefined
+
+export class Starter {
+  readonly #core: Core
+  readonly #recall: Recall
+  readonly #durable: DurableNames
+  readonly #lives: Lives
+  readonly #waking: Waking
+
+  constructor(
+    core: Core,
+    recall: Recall,
+    { durable, lives, waking }: Pick<DurableParts, "durable" | "lives" | "waking">
+  ) {
+    this.#core = core
+    this.#recall = recall
+    this.#durable = durable
+    this.#lives = lives
+    this.#waking = waking
+    core.parts.requests.answer(
+      Method.start,
+      ({ epoch, leaseMs, metadata, name, reg, spec, start, sworm }) =>
+        Effect.exit(this.start({ reg, registration: { sworm, name, spec, metadata, leaseMs }, epoch, start }))
+    )
+  }
+
+  /** Starts the process under the name's lock. Returns `AGAIN` if the registrar has to retry. */
+  start(asked: StartCommand): StartAttempt {
+    const { name, sworm } = asked.registration
+    return this.#core.operations.run(sworm, name, () => this.#startAccepted(asked)) ?? again
+  }
+
+  /** Starts the process, and waits until the store of names has its claim, if there is one. */
+  #startAccepted(asked: StartCommand): StartAttempt {
+    const { name, spec, sworm } = asked.registration
+    if (spec === undefined || !this.#durable.keeps(sworm)) return this.#startInBackend(asked)
+    const { authority, directory, processes } = this.#core.parts
+    const isLife = this.#lives.mayBegin(sworm, processes.hosted(sworm)?.types.get(spec.type))
+    const start = (): StartAttempt => this.#startDurable({ ...asked, isLife })
+    if (authority === undefined || directory.isClaimed(sworm, name)) return start()
+    if (isLife) this.#waking.readAhead(sworm, name)
+    // otherwise another node could start the name and put it to sleep between the reads here and the start
+    return authority.owning(sworm, name, this.#above(asked), Effect.suspend(start)).pipe(
+      Effect.catchTag("Refused", () => again),
+      Effect.catchTag("Unavailable", this.#unlessLost)
+    )
+  }
+
+  /** Starts the process, and waits until a strict backend has accepted its claim. */
+  #startInBackend(asked: StartCommand): StartAttempt {
+    const started = this.#start(asked)
+    if (this.#core.parts.authority === undefined) return started
+    return Effect.flatMapEager(
+      started,
+      (made): StartAttempt =>
+        made === AGAIN ? again : Effect.mapEager(this.#core.accepted(made.version), (is) => is ? made : AGAIN)
+    )
+  }
+
+  /** Starts a durable name, unless its process still exists in the store: then that is woken, and has the name. */
+  #startDurable(asked: StartCommand): StartAttempt {
+    const { name, sworm } = asked.registration
+    const operation = `register "${name}"`
+    // on a strict backend each start has a higher epoch, so a record would take any claim that is no life
+    const isConditional = asked.isLife === true || this.#core.parts.authority === undefined
+    return this.#waking.beforeStart(sworm, name, isConditional).pipe(
+      Effect.mapError((detail) => new Unavailable({ operation, detail })),
+      Effect.flatMap((before): StartAttempt =>
+        before === "woken"
+          ? again
+          : before === undefined
+          ? this.#startInBackend(asked)
+          : this.#startInBackend({ ...asked, epoch: Math.max(asked.epoch, before.epoch + 1), storedEnd: before })
+      ),
+      Effect.flatMap((made): StartAttempt => {
+        if (made === AGAIN || asked.isLife === true || made.section !== this.#core.parts.node.section) {
+          return Effect.succeed(made)
+        }
+        // the name stays if the store doesn't answer in time: other callers may have been given it already
+        return Effect.flatMap(
+          this.#durable.settled(sworm, name, operation),
+          // another partition side has registered the name, too, and was first
+          (outcome): StartAttempt =>
+            outcome === "written" ? Effect.succeed(made) : Effect.andThen(this.#undo(asked), again)
+        )
+      })
+    )
+  }
+
+  /** Erases what has just been started, so that the same registration can be made once more. */
+  #undo({ reg, registration: { name, sworm } }: StartCommand): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      const { names, parts: { processes } } = this.#core
+      const claim = names.entry(sworm, name)?.claim
+      const process = processes.get(sworm, name)
+      if (claim?.registrations.includes(reg) !== true) return Effect.void
+      names.apply(sworm, name, { _tag: "Erase" })
+      return process === undefined ? Effect.void : this.#core.launcher.abandon(process)
+    })
+  }
+
+  #start(asked: StartCommand): StartAttempt {
+    const { reg, registration: { name, spec, sworm }, start } = asked
+    const { processes, stamps, wallMs } = this.#core.parts
+    // a request of this node has a stamp of its own clock
+    if (start > stamps.last) stamps.observe(start, wallMs())
+    if (isAboutToEnd(this.#core, sworm, name)) return again
+    const made = known(this.#core, sworm, name, reg)
+    if (made !== undefined) return made
+    // the registrar does not know yet that a copy is closing, or is of a release that does not check it
+    if (this.#core.closings.at(sworm, name) !== undefined) return again
+    if (spec === undefined) return this.#take(asked)
+    // this node has stopped hosting the sworm, or does not know its other hosts yet: the registrar tries again
+    const hosted = processes.hosted(sworm)
+    if (hosted === undefined || !this.#core.quorum.holds(hosted)) return again
+    const full = this.#core.launcher.fullFor(hosted, name)
+    if (full !== undefined) return Exit.fail(full)
+    return this.#recall.mayBeStored(sworm, spec)
+      ? Effect.flatMap(
+        this.#recall.stored(sworm, name, spec, asked.storedEnd),
+        (stored) => this.#startFrom(asked, spec, stored)
+      )
+      : this.#startFrom(asked, spec, undefined)
+  }
+
+  #startFrom(asked: StartCommand, spec: Spec, stored: StoredState | undefined): StartAttempt {
+    const { name, sworm } = asked.registration
+    const begun = this.#core.launcher.start(sworm, name, spec, this.#above(asked), stored?.recalled)
+    if (isDone(begun)) return this.#started(asked, begun.value, stored)
+    return Effect.flatMap(begun, (process) => this.#started(asked, process, stored)).pipe(
+      Effect.catchTag("Refused", onRefused),
+      // a stored state of this name does not decode here
+      Effect.catchTag(
+        "Undecodable",
+        ({ undecodable }) => Effect.fail(new Unavailable({ operation: `register "${name}"`, detail: undecodable }))
+      ),
+      Effect.catchTag(["StartFailed", "Unavailable"], this.#unlessLost)
+    )
+  }
+
+  /** Writes the claim, unless the name was given away or has ended during `init`. */
+  #started(asked: StartCommand, process: LocalProcess, stored: StoredState | undefined): StartAttempt {
+    const { reg, registration: { name, sworm } } = asked
+    const taken = known(this.#core, sworm, name, reg)
+    if (taken !== undefined) return Effect.andThen(this.#core.launcher.abandon(process), taken)
+    return asked.isLife === true
+      ? this.#beginLife(asked, process, stored!)
+      : Exit.succeed(this.#claim(asked, process, stored, process.epoch))
+  }
+
+  /** Stores the registration, and then writes its claim: also beside that of an earlier life, which has arrived meanwhile. */
+  #beginLife(asked: StartCommand, process: LocalProcess, stored: StoredState): StartAttempt {
+    const { launcher, names, parts: { processes } } = this.#core
+    const { name, sworm } = process
+    const made = this.#claimOf(asked, process, stored, process.epoch)
+    const claim = names.withEarly(process, { ...made, registrations: withLife(made.registrations, made.epoch) })
+    const abandon = Effect.suspend(() => launcher.abandon(process))
+    return this.#lives.begin(process, claim, stored).pipe(
+      Effect.onError(() => abandon),
+      Effect.mapError(({ detail }) => new Unavailable({ operation: `register "${name}"`, detail })),
+      Effect.flatMap((base): StartAttempt => {
+        if (base === "over") return Effect.andThen(abandon, Effect.fail(new Unregistered({ sworm, name })))
+        // if the life has begun without this process, the next attempt wakes it
+        const isClosed = process.status !== "starting" || processes.get(sworm, name) !== process
+        if (base === "refused" || isClosed) return Effect.andThen(abandon, again)
+        return Exit.succeed(this.#write(asked, process, { ...stored, base }, claim))
+      })
+    )
+  }
+
+  /** Writes the claim of an adopted name, which starts no process. An external store still has to grant the name. */
+  #take(asked: StartCommand): StartAttempt {
+    const { authority } = this.#core.parts
+    if (authority === undefined) return this.#claimAdopted(asked, 0)
+    const { name, sworm } = asked.registration
+    return authority.acquire(sworm, name, this.#above(asked)).pipe(
+      Effect.flatMap(({ epoch }) => this.#claimAdopted(asked, epoch)),
+      Effect.catchTag("Refused", onRefused),
+      Effect.catchTag("Unavailable", this.#unlessLost)
+    )
+  }
+
+  /** The request may arrive, or the store may answer, after the `adopt` has given up: nothing would end that claim. */
+  #claimAdopted(asked: StartCommand, epoch: number): StartAttempt {
+    const { reg, registration: { name, sworm } } = asked
+    const isWanted = this.#core.adopted.get(keyOf(sworm, name))?.accept(reg) === true
+    if (isWanted) return Exit.succeed(this.#claim(asked, undefined, undefined, epoch))
+    this.#core.parts.authority?.release(sworm, name)
+    return Exit.fail(new Unregistered({ sworm, name }))
+  }
+
+  /** A failure because of a lost lease says nothing about the process: the registrar tries again. */
+  readonly #unlessLost = <E>(error: E): Effect.Effect<typeof AGAIN, E> =>
+    this.#core.parts.authority?.holds() === false ? again : Effect.fail(error)
+
+  /** Minimum epoch of the claim. It is computed again after `init`: the name may have been used and ended meanwhile. */
+  #above({ epoch, registration: { name, sworm } }: StartCommand): number {
+    return Math.max(epoch, this.#core.names.nextEpoch(sworm, name))
+  }
+
+  #claim(
+    asked: StartCommand,
+    process: LocalProcess | undefined,
+    stored: StoredState | undefined,
+    least: number
+  ): Registered {
+    return this.#write(asked, process, stored, this.#claimOf(asked, process, stored, least))
+  }
+
+  #claimOf(
+    asked: StartCommand,
+    process: LocalProcess | undefined,
+    stored: StoredState | undefined,
+    least: number
+  ): Claim {
+    const { reg, registration: { leaseMs, metadata, name, spec, sworm }, start } = asked
+    const core = this.#core
+    const { stamps, wallMs } = core.parts
+    const epoch = Math.max(this.#above(asked), (stored?.epoch ?? 0) + 1, least)
+    const continued = continuedOf(stored)
+    const isJoined = continued !== undefined && process?.snapshots?.storage.storesOrders(process) === true
+    return {
+      epoch,
+      start,
+      registrations: isJoined ? joinedRegistrations(stored!.base.head, reg) : [reg],
+      mode: process === undefined ? "adopted" : "live",
+      merged: NONE,
+      continuity: continued?.continuity ?? stamps.next(wallMs()),
+      // an adopted name has a spec if it answers messages
+      spec: spec ?? core.parts.processes.adopted(sworm, name)?.spec,
+      metadata,
+      groups: NONE,
+      extras: leaseMs === undefined ? undefined : { ...NO_EXTRAS, leaseMs }
+    }
+  }
+
+  #write(
+    { registration: { name, sworm } }: StartCommand,
+    process: LocalProcess | undefined,
+    stored: StoredState | undefined,
+    claim: Claim
+  ): Registered {
+    const core = this.#core
+    const { node, wallMs } = core.parts
+    const { epoch } = claim
+    const recalled = stored?.recalled
+    const continued = continuedOf(stored)
+    // otherwise the stored state would count as that of another copy until the first write has replaced it
+    if (recalled !== undefined) process?.snapshots?.ancestry.comesAfter(recalled.after, true)
+    if (stored !== undefined) process?.snapshots?.row.advance(stored.base)
+    if (process !== undefined && continued !== undefined) applyRecalled(core, process, continued)
+    const first = process === undefined ? claim : core.names.withEarly(process, claim)
+    const version = core.names.apply(sworm, name, { _tag: "Start", claim: first })
+    core.reports.started(sworm, name, epoch, wallMs())
+    if (recalled !== undefined) {
+      core.reports.emit({ _tag: "Restored", ref: { sworm, name, node: node.id, epoch }, ageMs: recalled.ageMs })
+    }
+    return { section: node.section, version, epoch }
+  }
+}

@@ -1,0 +1,61 @@
+/**
+ * Start requests that have timed out. The host may still be starting the process, and will claim the name then. Until
+ * that is known, the registrar grants the name to nobody else, and starts this registration nowhere else (H14).
+ */
+import { Effect } from "effect"
+import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { tryAsk } from "../node/attempts.ts"
+import type { Core } from "../node/core.ts"
+import { keyOf } from "../util/keyOf.ts"
+import { Method } from "../messaging/requests/table.ts"
+
+interface Unanswered {
+  readonly reg: RegistrationId
+  /** The host that was asked. */
+  readonly section: SectionId
+  /** The latest time at which the start can still be under way. */
+  readonly untilMs: number
+}
+
+export class UnansweredStarts {
+  readonly #core: Core
+  readonly #starts = new Map<string, Unanswered>()
+
+  constructor(core: Core) {
+    this.#core = core
+    core.parts.requests.answer(
+      Method.starting,
+      ({ name, sworm }) =>
+        Effect.sync(() => core.operations.isUnderWay(sworm, name) || core.names.entry(sworm, name)?.claim !== undefined)
+    )
+  }
+
+  note(sworm: string, name: string, start: Unanswered): void {
+    this.#starts.set(keyOf(sworm, name), start)
+  }
+
+  answered(sworm: string, name: string): void {
+    this.#starts.delete(keyOf(sworm, name))
+  }
+
+  /** The pending start of a name, if there is one. */
+  of(sworm: string, name: string): Unanswered | undefined {
+    if (this.#starts.size === 0) return undefined
+    const key = keyOf(sworm, name)
+    const start = this.#starts.get(key)
+    if (start === undefined) return undefined
+    const { directory, members, nowMs } = this.#core.parts
+    const { claims, tombed } = directory.view(sworm, name)
+    const isKnown = tombed.includes(start.reg) ||
+      claims.some(({ claim }) => claim.registrations.includes(start.reg))
+    if (!isKnown && !members.isGone(start.section) && nowMs() < start.untilMs) return start
+    this.#starts.delete(key)
+    return undefined
+  }
+
+  /** Asks the host whether the start is still under way. If not, and there is no claim, the name is free. */
+  resolve(sworm: string, name: string, { section }: Unanswered): Effect.Effect<void> {
+    const asked = tryAsk(this.#core, nodeOf(section), Method.starting, { sworm, name })
+    return Effect.map(asked, (isStarting) => isStarting === false ? this.answered(sworm, name) : undefined)
+  }
+}

@@ -1,0 +1,264 @@
+/** The caller's side of `unregister` (PROTOCOL R2, H2): asks the holder (`ends.ts`) until there is an outcome. */
+import { Effect, Exit } from "effect"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { hasLife } from "../protocol/rules/lives.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
+import { NotRegistered, Unavailable } from "../SwormError.ts"
+import {
+  AGAIN,
+  again,
+  ASK_TIMEOUT_MS,
+  CHANGE_TIMEOUT_MS,
+  retryingUntilKept,
+  type WritePosition
+} from "../node/attempts.ts"
+import type { Core } from "../node/core.ts"
+import { registrarOf } from "./registrarOf.ts"
+import { sectionOf } from "../membership/views.ts"
+import type { Changes } from "./changes.ts"
+import type { Lookups } from "./lookups.ts"
+import { beginEachAsked, type Grouping, type Responded, type Single } from "../messaging/requests/grouped.ts"
+import type { NoAnswer } from "../messaging/requests/requests.ts"
+import { Method } from "../messaging/requests/table.ts"
+import type { HolderAnswer, ToEnd } from "../messaging/requests/messages/registration.ts"
+import type { EndedName, StoredEnds } from "../storage/names/storedEnds.ts"
+import type { Ends } from "./ends.ts"
+import { notifyRegistrars } from "./notifyRegistrars.ts"
+import type { Waking } from "../storage/names/waking.ts"
+import type { Lives } from "../storage/names/lives.ts"
+import type { DurableParts } from "../storage/names/parts.ts"
+
+export type UnregisterOutcome = Exit.Exit<void, NotRegistered | Unavailable>
+
+/** An end in progress. */
+interface Ending {
+  readonly sworm: string
+  readonly name: string
+  /** Registrations to end. */
+  registrations: ReadonlyArray<string>
+  /** Set if a holder was asked and may have ended them: then a tombstone proves it. */
+  mayHaveEnded: boolean
+  /** Set if the holder has stored the end before its answer, as it does for a life. */
+  isStored?: boolean
+  /** The holder to which the first request was sent, if that was in a batch. */
+  firstAsked?: SectionId
+}
+
+const grouping: Grouping<ToEnd, HolderAnswer> = {
+  alone: Method.unregister,
+  together: Method.unregisterAll,
+  bytes: () => 0
+}
+
+const HAS_SENDS =
+  "it has pending sends, or senders that are not done with it, and stays registered. Repeat this when their " +
+  "other ends are back, or drop them by reset with dropState"
+
+const NOT_CONFIRMED = "its node or the store has not confirmed the end, so it may go on. Repeat this when both are back"
+
+export class Unregistering {
+  readonly #core: Core
+  readonly #ends: Ends
+  readonly #stored: StoredEnds
+  readonly #lookups: Lookups
+  readonly #changes: Changes
+  readonly #waking: Waking
+  readonly #lives: Lives
+
+  constructor(
+    core: Core,
+    ends: Ends,
+    lookups: Lookups,
+    changes: Changes,
+    { lives, storedEnds, waking }: Pick<DurableParts, "lives" | "storedEnds" | "waking">
+  ) {
+    this.#lives = lives
+    this.#waking = waking
+    this.#core = core
+    this.#ends = ends
+    this.#stored = storedEnds
+    this.#lookups = lookups
+    this.#changes = changes
+  }
+
+  unregister(sworm: string, name: string): Effect.Effect<void, NotRegistered | Unavailable> {
+    return Effect.suspend(() => {
+      const ending = this.#want(sworm, name)
+      return Effect.flatMapEager(
+        this.#begin(ending),
+        (written) =>
+          Effect.flatMapEager(notifyRegistrars(this.#core, [[name, written]]), () => this.#kept(sworm, [ending]))
+      )
+    })
+  }
+
+  /** Waits until the ends are durable, if the names of the sworm are. */
+  #kept(sworm: string, endings: ReadonlyArray<Ending>): Effect.Effect<void, Unavailable> {
+    // without a registration it was an alias
+    const ended = endings.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
+      registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
+    )
+    return (ended.length === 0 ? undefined : this.#stored.kept(sworm, ended)) ?? Exit.void
+  }
+
+  /** Ends a list of names. The first requests to each holder are sent as one. */
+  unregisterAll(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<UnregisterOutcome>> {
+    return Effect.gen({ self: this }, function* () {
+      const endings = names.map((name) => this.#want(sworm, name))
+      const exits = yield* beginEachAsked(
+        this.#core.parts.requests,
+        grouping,
+        endings,
+        (ending) => this.#requestOf(ending),
+        (ending, responded) => this.#begin(ending, responded)
+      )
+      yield* notifyRegistrars(
+        this.#core,
+        exits.flatMap((exit, at) => exit._tag === "Success" ? [[names[at]!, exit.value] as const] : [])
+      )
+      const kept = yield* Effect.exit(this.#kept(sworm, endings.filter((_, at) => exits[at]!._tag === "Success")))
+      return exits.map((exit) => exit._tag === "Success" ? kept : Exit.asVoid(exit))
+    })
+  }
+
+  /**
+   * Ends exactly the registrations that this node knows. Otherwise a repeated request, whose first response was lost,
+   * would end what somebody else has registered since.
+   */
+  #want(sworm: string, name: string): Ending {
+    const registrations = this.#core.parts.directory.slot(sworm, name)?.top?.claim.registrations ?? []
+    return { sworm, name, registrations, mayHaveEnded: false }
+  }
+
+  /** `responded`: the first response, if it came with those of other names. */
+  #begin(
+    ending: Ending,
+    responded?: Responded<ToEnd, HolderAnswer>
+  ): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
+    let first = responded
+    const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> => {
+      if (first === undefined) return this.#attempt(ending)
+      const { response } = first
+      first = undefined
+      return this.#answered(ending, ending.firstAsked!, answerOf(response))
+    }
+    const why = (): string | undefined => {
+      const { name, sworm } = ending
+      if (this.#ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is there to store the end`
+      const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
+      return claim?.extras?.hasSends === true ? HAS_SENDS : hasLife(claim) ? NOT_CONFIRMED : undefined
+    }
+    // each request has a timeout of its own
+    return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true, why)
+  }
+
+  #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
+    if (this.#ends.lacksHost(ending.sworm)) return again
+    const at = ending.mayHaveEnded ? undefined : this.#core.parts.directory.find(ending.sworm, ending.name)
+    return at?.name === ending.name ? this.#endAt(at.section, ending) : this.#search(ending)
+  }
+
+  /** Locates the holder if this node is not sure of it. */
+  readonly #search = Effect.fnUntraced({ self: this }, function* (
+    this: Unregistering,
+    ending: Ending
+  ): Effect.fn.Return<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
+    const { mayHaveEnded, name, sworm } = ending
+    const { authority, directory } = this.#core.parts
+    const written = mayHaveEnded ? this.#endedAt(ending) : undefined
+    // two concurrent calls may both have ended it: an external store can't tell which one did
+    if (written !== undefined && authority !== undefined) return yield* Effect.fail(unknownEnd(ending))
+    if (written !== undefined && !hasLife(ending)) return written
+    const at = directory.find(sworm, name) ?? (yield* this.#lookups.locate(sworm, name))
+    // the life may have ended long before this call, and the next one have begun behind a split
+    if (written !== undefined) {
+      return at === undefined ? written : at === "moving" ? AGAIN : yield* Effect.fail(livesAgain(ending))
+    }
+    if (at === undefined) {
+      if (this.#core.names.isReturning(sworm, name)) return AGAIN
+      // a life can end without a tombstone
+      if (mayHaveEnded && (authority !== undefined || hasLife(ending))) return yield* Effect.fail(unknownEnd(ending))
+      if (authority === undefined) return yield* Effect.fail(new NotRegistered({ sworm, name }))
+      // this node's view may be outdated
+      if ((yield* authority.registered(sworm, name)) !== undefined) return AGAIN
+      return yield* Effect.fail(new NotRegistered({ sworm, name }))
+    }
+    // removes an alias; the process and its other names stay
+    if (at !== "moving" && at.name !== name) {
+      return yield* this.#changes.changed(sworm, at.name, { _tag: "Unalias", alias: name })
+    }
+    const section = at === "moving" ? this.#standInFor(sworm, name) : at.section
+    return section === undefined ? AGAIN : yield* this.#endAt(section, ending)
+  })
+
+  // ---- requests
+
+  /** The node that ends a name without a holder: its registrar, or for a life a host, which has the store. */
+  #standInFor(sworm: string, name: string): SectionId | undefined {
+    const { directory, members } = this.#core.parts
+    const host = hasLife(directory.view(sworm, name).claims[0]?.claim) ? this.#waking.wakerOf(sworm, name) : undefined
+    const registrar = members.member(host?.id ?? registrarOf(members, name) ?? "")
+    return registrar === undefined ? undefined : sectionOf(registrar)
+  }
+
+  /** The first request for a name, if another node is known to hold it. */
+  #requestOf(ending: Ending): Single<ToEnd> | undefined {
+    const { authority, directory, node } = this.#core.parts
+    // with an external store, each name may take its own time
+    if (authority !== undefined) return undefined
+    const at = directory.find(ending.sworm, ending.name)
+    if (at?.name !== ending.name || at.section === node.section) return undefined
+    ending.firstAsked = at.section
+    return { node: nodeOf(at.section), body: ending, timeoutMs: ASK_TIMEOUT_MS }
+  }
+
+  #endAt(section: SectionId, ending: Ending): Effect.Effect<WritePosition | typeof AGAIN> {
+    const { node, requests } = this.#core.parts
+    return section === node.section
+      ? Effect.flatMapEager(this.#ends.endIfHeld(ending), (answer) => this.#answered(ending, section, answer))
+      : Effect.flatMap(
+        Effect.exit(requests.ask(nodeOf(section), Method.unregister, ending, ASK_TIMEOUT_MS)),
+        (response) => this.#answered(ending, section, answerOf(response))
+      )
+  }
+
+  #answered(ending: Ending, section: SectionId, answer: HolderAnswer): Effect.Effect<WritePosition | typeof AGAIN> {
+    if (answer === "perhaps" || typeof answer === "number") ending.mayHaveEnded = true
+    ending.isStored = typeof answer === "number" && hasLife(ending) && this.#lives.areKeptBy(ending.sworm, section)
+    if (typeof answer === "number") return Exit.succeed({ section, version: answer })
+    if (!Array.isArray(answer) || ending.mayHaveEnded) return again
+    // the holder has other registrations than this node knew: ends those
+    ending.registrations = answer
+    return this.#endAt(section, ending)
+  }
+
+  /** Finds the tombstone of these registrations. */
+  #endedAt({ name, registrations, sworm }: Ending): WritePosition | undefined {
+    const { directory, sections } = this.#core.parts
+    for (const [section, { tombstone }] of directory.slot(sworm, name)?.entries ?? []) {
+      if (tombstone?.reason !== "Unregistered" || !tombstone.registrations.some((id) => registrations.includes(id))) {
+        continue
+      }
+      return { section, version: sections.replica.versionOf(section, nameKey(sworm, name)) }
+    }
+    return undefined
+  }
+}
+
+const answerOf = (response: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
+  response._tag === "Failure" ? "perhaps" : response.value
+
+const operationOf = ({ name }: Ending): string => `unregister "${name}"`
+
+const unknownEnd = (ending: Ending): Unavailable =>
+  new Unavailable({
+    operation: operationOf(ending),
+    detail: "it has ended, but the answer was lost: nobody knows whether this call ended it"
+  })
+
+const livesAgain = (ending: Ending): Unavailable =>
+  new Unavailable({
+    operation: operationOf(ending),
+    detail:
+      "the process that this node knew has ended, but the name is registered again. Repeat this to end that one, too"
+  })

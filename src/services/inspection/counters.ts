@@ -1,0 +1,22 @@
+/** Counters of rejections, losses and merged conflicts. The metrics show each from 0 on. */
+import type { Metric } from "effect"
+import { dropped, lost } from "../../messaging/calls/droppedCasts.ts"
+import { overloaded } from "../../process/workload.ts"
+import { sendsDropped, statesDropped, statesLost, timersDropped, timersFailed } from "../../node/reports.ts"
+import { notKept } from "../../storage/snapshots/replication.ts"
+import { settled } from "../../supervisor/merging.ts"
+import { refused } from "../../messaging/transport/refusing.ts"
+
+export const counters: ReadonlyArray<Metric.Counter<number>> = [
+  dropped,
+  lost,
+  overloaded,
+  statesLost,
+  statesDropped,
+  timersDropped,
+  timersFailed,
+  sendsDropped,
+  notKept,
+  settled,
+  refused
+]

@@ -1,0 +1,182 @@
+/**
+ * Access to a node's internals for the page, the command and metrics, beyond what the public services offer: counts,
+ * health, call times, a search over names, and the restart of a process.
+ */
+import type { Effect } from "effect"
+import type { CallObserver } from "../../messaging/calls/observing.ts"
+import type { Message } from "../../model/hosted/hosted.ts"
+import { nodeOf } from "../../protocol/rules/ids.ts"
+import type { Entry } from "../../Registry.ts"
+import { entryOf } from "../../node/directory/nameEntries.ts"
+import { countPresent } from "../../node/directory/presentNames.ts"
+import type { Sum } from "../../process/callLatency.ts"
+import type { Child } from "../../Supervisor.ts"
+import { type NodeTimes, nodeTimesOf } from "./callTimes.ts"
+import { type ClusterRecord, makeClusterRecord } from "./clusterRecord.ts"
+import { type ConditionRequests, makeConditions } from "./conditions.ts"
+import { type DetailsOf, makeDetails } from "./details.ts"
+import type { InspectedParts } from "./parts.ts"
+import { type FindLimits, findNames, type FoundNames } from "./finding.ts"
+import { findMessage } from "./messages.ts"
+import { type SendTotals, sendTotals } from "./pendingSends.ts"
+import { makeRestart, type RestartByHand } from "./restarting.ts"
+import { type FindView, makeFindView } from "./viewing.ts"
+import { statusOf } from "./witnesses.ts"
+import { forgetMember } from "./forgetting.ts"
+import type { Unavailable } from "../../SwormError.ts"
+import { type Correct, makeCorrect } from "./corrections.ts"
+import { makeStateReading, type StateReading } from "./storedStates.ts"
+
+/** Processes grouped by type and status: there may be a million. */
+export interface SeenProcesses {
+  readonly sworm: string
+  readonly type: string
+  readonly status: Child["status"]
+  count: number
+  /** Messages that wait in mailboxes. */
+  waiting: number
+}
+
+/** A page of search results, in the node's own order. */
+export interface Page {
+  readonly entries: ReadonlyArray<Entry>
+  /** Offset of the next page; missing on the last. */
+  readonly next: number | undefined
+}
+
+export interface Inside extends ConditionRequests {
+  /** Whether the node is ready: it has learned the cluster, and all members know it. If not, it announces itself. */
+  readonly isReady: () => boolean
+  /** Set while all starts on this node fail. */
+  readonly whyFailing: () => string | undefined
+  /** Evicts a dead member. */
+  readonly forget: (id: string) => Effect.Effect<void, Unavailable>
+  /** Totals of what ended with this node because no other node took it over. */
+  readonly ended: () => { readonly processes: number; readonly states: number }
+  /** Set while the node stays outside its cluster, because another run has its id. */
+  readonly outside: () => string | undefined
+  /** Sworms that some node hosts, or that still have names. */
+  readonly sworms: () => ReadonlyArray<string>
+  readonly names: (sworm: string) => number
+  /** Whether a store keeps the sworm's names, so that some may be asleep. */
+  readonly isStored: (sworm: string) => boolean
+  /** Whether the sworm's names outlive all nodes: in a store, or on a strict backend. */
+  readonly isDurable: (sworm: string) => boolean
+  /** Number of names on each node. */
+  readonly loads: () => Readonly<Record<string, number>>
+  /** Processes of this node. */
+  readonly processes: () => ReadonlyArray<SeenProcesses>
+  /** Pending sends of this node's processes. */
+  readonly sends: () => ReadonlyArray<SendTotals>
+  /** Memory use, relative to the limit: at 1 the node accepts no more processes. */
+  readonly memoryFull: () => number
+  /** What all nodes have recorded. */
+  readonly record: ClusterRecord
+  /** Recent call times of this node. */
+  readonly times: () => NodeTimes
+  /** Totals of call times by message, since the start of the node. */
+  readonly timesInAll: () => ReadonlyArray<Sum>
+  readonly details: DetailsOf
+  readonly view: FindView
+  readonly states: StateReading
+  readonly correct: Correct
+  /** Restarts a process on any node, as if it had crashed. */
+  readonly restart: RestartByHand
+  /** Sets or removes the listener for calls that this node makes. */
+  readonly observeCalls: (observer: CallObserver | undefined) => void
+  /** Schemas of a message to a name, which may be asleep. Fails with the reason if this node can't tell them. */
+  readonly message: (sworm: string, name: string, tag: string) => Effect.Effect<Message, string>
+  /**
+   * Substring search over names, paginated: `from` is the offset, and a limited number of names is searched for each
+   * page.
+   */
+  readonly search: (sworm: string, text: string, from: number, limits: { found: number; looked: number }) => Page
+  /** Finds names of one sworm or of all, the best matches first. */
+  readonly find: (text: string, sworm: string | undefined, limits: FindLimits) => Effect.Effect<FoundNames>
+}
+
+export const inside: unique symbol = Symbol("sworm/inside")
+
+/**
+ * A node's own `Membership`, which gives access to its internals. A user's `Membership`, or a copy of a node's, does
+ * not.
+ */
+export interface InspectedMembership {
+  readonly [inside]: Inside
+}
+
+export const lookInside = (membership: object): Inside | undefined =>
+  (membership as Partial<InspectedMembership>)[inside]
+
+export const insideOf = (engine: InspectedParts): Inside => {
+  const { core, readiness, recorder } = engine
+  const { ended, parts: { directory, dispatch, members, memory, processes, timings } } = core
+  return {
+    outside: () => members.outside?.(),
+    ...makeConditions(engine),
+    sends: () => sendTotals(engine.sends),
+    record: makeClusterRecord(core, recorder),
+    details: makeDetails(engine),
+    restart: makeRestart(engine),
+    states: makeStateReading(engine),
+    correct: makeCorrect(engine),
+    memoryFull: () => memory.fullness(),
+    isReady: () => readiness.isReady,
+    whyFailing: () => core.firstStarts.whyFailing,
+    forget: (id) => forgetMember(core, id),
+    ended: () => ended,
+    sworms: () => directory.sworms(),
+    names: (sworm) => countPresent(directory, sworm),
+    isStored: (sworm) => directory.isStored(sworm),
+    isDurable: (sworm) => core.parts.authority !== undefined || directory.isStored(sworm),
+    loads: () => {
+      const loads = new Map<string, number>()
+      for (const sworm of directory.sworms()) {
+        for (const [section, names] of directory.counts(sworm)) {
+          const node = nodeOf(section)
+          if (!directory.isGone(section)) loads.set(node, (loads.get(node) ?? 0) + names)
+        }
+      }
+      return Object.fromEntries(loads)
+    },
+    processes: () => {
+      const seen: Array<SeenProcesses> = []
+      for (const { id: sworm } of processes.sworms()) {
+        const byType = new Map<string, Map<string, SeenProcesses>>()
+        for (const process of processes.of(sworm)) {
+          const { queued, type: { name: type } } = process
+          const status = statusOf(process)
+          let byStatus = byType.get(type)
+          if (byStatus === undefined) byType.set(type, byStatus = new Map())
+          let alike = byStatus.get(status)
+          if (alike === undefined) {
+            byStatus.set(status, alike = { sworm, type, status, count: 0, waiting: 0 })
+            seen.push(alike)
+          }
+          alike.count++
+          alike.waiting += queued.length
+        }
+      }
+      return seen
+    },
+    times: () => nodeTimesOf(timings.recent),
+    timesInAll: () => timings.totals,
+    observeCalls: (observer) => dispatch.observe(observer),
+    message: (sworm, name, tag) => findMessage(engine, sworm, name, tag),
+    view: makeFindView(core),
+    find: (text, sworm, limits) => findNames(directory, text, sworm, limits),
+    search: (sworm, text, from, { found, looked }) => {
+      const entries: Array<Entry> = []
+      let at = from
+      for (const slot of directory.slots(sworm, from)) {
+        if (entries.length === found || at === from + looked) return { entries, next: at }
+        at++
+        const { top } = slot
+        if (slot.name.includes(text) && top !== undefined && !directory.isGone(top.section)) {
+          entries.push(entryOf(slot, top))
+        }
+      }
+      return { entries, next: undefined }
+    }
+  }
+}

@@ -1,0 +1,94 @@
+/** What is wrong on one node and needs an operator, for `sworm doctor` and `sworm status` on any node. */
+import { keptTimersOf } from "../../process/timers/retries.ts"
+import { storeTrouble } from "../../supervisor/unreadable.ts"
+import { lastWarnings, type Warning } from "../../util/log.ts"
+import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
+import type { InspectedParts } from "./parts.ts"
+import { longSends } from "./pendingSends.ts"
+import { currentMistakes } from "../../util/mistakes.ts"
+import { awaitedMembers } from "./forgetting.ts"
+
+/** How long a warning of the log is shown. */
+const WARNINGS_MS = 10 * 60_000
+/** How long a failure of a store is shown: as long as the calls that it has delayed count in the call times. */
+const STORE_FAILURES_MS = 60_000
+
+export type ObstacleKind =
+  | "snapshots"
+  | "names"
+  | "unreadable state"
+  | "crashed timer"
+  | "unreadable timer"
+  | "pause"
+  | "quarantine"
+  | "failing starts"
+  | "dead member"
+  | "pending send"
+
+/** All obstacles of one kind: a store that fails, processes and timers that don't run, or sends that wait. */
+export interface Obstacle {
+  /** An `ObstacleKind`; later releases may add others. */
+  readonly kind: string
+  readonly count: number
+  /** The description of one of them. */
+  readonly text: string
+}
+
+export interface Problems {
+  readonly obstacles: ReadonlyArray<Obstacle>
+  /** Recent warnings of the log, oldest first. */
+  readonly warnings: ReadonlyArray<string>
+}
+
+/** Selects the last different warnings that are recent enough. */
+export const recentWarnings = (warnings: ReadonlyArray<Warning>, nowMs: number): ReadonlyArray<string> =>
+  [...new Set(warnings.filter(({ atMs }) => nowMs - atMs < WARNINGS_MS).map(({ text }) => text))].slice(-MAX_WARNINGS)
+
+/** Mistakes in the setup don't pass with time. */
+export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
+  ...currentMistakes().map((text) => ({ atMs: Infinity, text })),
+  ...lastWarnings()
+]
+
+const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): ReadonlyArray<Obstacle> => {
+  const { firstStarts: { whyFailing }, parts: { directory, processes }, reports } = core
+  const found = new Map<ObstacleKind, Obstacle>()
+  const add = (kind: ObstacleKind, text: string): void => {
+    const before = found.get(kind)
+    found.set(kind, { kind, count: (before?.count ?? 0) + 1, text: before?.text ?? text })
+  }
+  for (const { store, text } of reports.storeFailures.within(STORE_FAILURES_MS)) add(store, text)
+  for (const sworm of directory.sworms()) {
+    for (const name of directory.undecodable.names(sworm)) {
+      const why = directory.isClaimed(sworm, name) ? directory.whyNot(sworm, name) : undefined
+      if (why === undefined || storeTrouble(why) !== undefined) continue
+      add("unreadable state", `"${name}" of "${sworm}" waits with a state that no node can read`)
+    }
+  }
+  for (const process of processes.all()) {
+    const { name, sworm } = process
+    if (process.probation?.quarantine !== undefined) {
+      add("quarantine", `"${name}" of "${sworm}" is in quarantine: ${process.probation?.quarantine}`)
+    }
+    if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
+    for (const { hasCrashed, id } of keptTimersOf(process)) {
+      const timer = `Timer "${id}" of "${name}" of "${sworm}" is kept, and does not fire`
+      if (hasCrashed) add("crashed timer", `${timer}: it has crashed its process too often`)
+      else add("unreadable timer", `${timer}: its message can't be read`)
+    }
+  }
+  if (whyFailing !== undefined) add("failing starts", whyFailing)
+  const [dead] = awaitedMembers(core)
+  if (dead !== undefined && leavingMemory.awaitsMembers) {
+    const text = `Idle names stay in memory, since the dead node "${dead.id}" may return`
+    found.set("dead member", { kind: "dead member", count: awaitedMembers(core).length, text })
+  }
+  const long = longSends(sends)
+  if (long !== undefined) found.set("pending send", { kind: "pending send", ...long })
+  return [...found.values()]
+}
+
+export const problemsOf = (engine: InspectedParts): Problems => ({
+  obstacles: obstaclesOf(engine),
+  warnings: recentWarnings(warningsAndMistakes(), engine.core.parts.wallMs())
+})

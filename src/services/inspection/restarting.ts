@@ -1,0 +1,54 @@
+/**
+ * Restarts a process on request, as if it had crashed: its restart policy applies. A process that pauses goes on, and timers
+ * that were kept fire again.
+ */
+import { Effect, Exit } from "effect"
+import { keptTimersOf } from "../../process/timers/retries.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import { NotRegistered, Unavailable } from "../../SwormError.ts"
+import type { InspectedParts } from "./parts.ts"
+import { explain } from "./explain.ts"
+
+const ASK_MS = 5000
+
+const PASSIVE = "it is passive, so there is nothing to restart: its next message starts it, and runs its init"
+const BUSY = "it is not running just now: try again in a moment"
+
+export type RestartByHand = (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
+
+export const makeRestart = (engine: InspectedParts): RestartByHand => {
+  const { directory, node, processes, requests } = engine.core.parts
+  const here = (sworm: string, name: string): boolean => {
+    const process = processes.get(sworm, name)
+    if (process === undefined) return false
+    if (process.isPaused) return process.restarts.resume(false)
+    const isHeldBack = process.probation?.quarantine !== undefined ||
+      (process.status === "passive" && keptTimersOf(process).length > 0)
+    if (!isHeldBack) return process.restarts.byHand()
+    // the timers wake it
+    process.restarts.resume(false)
+    return true
+  }
+  requests.answer(Method.restart, ({ name, sworm }) => Exit.succeed(here(sworm, name)))
+  return (sworm, name) =>
+    Effect.suspend((): Effect.Effect<void, NotRegistered | Unavailable> => {
+      const operation = `restart "${name}"`
+      const refuse = (detail: string) => Effect.fail(new Unavailable({ operation, detail }))
+      const explainRefusal = Effect.flatMap(
+        explain(engine, sworm, name),
+        ({ status, why }): Effect.Effect<never, NotRegistered | Unavailable> =>
+          status === "not registered"
+            ? Effect.fail(new NotRegistered({ sworm, name }))
+            : refuse(status === "passive" ? PASSIVE : status === "waiting" ? why : BUSY)
+      )
+      const ref = directory.ref(sworm, name)
+      if (ref === undefined) return explainRefusal
+      const asked = ref.node === node.id
+        ? Effect.sync(() => here(sworm, ref.name))
+        : requests.ask(ref.node, Method.restart, { sworm, name: ref.name }, ASK_MS)
+      return Effect.matchEffect(asked, {
+        onFailure: ({ detail }) => refuse(detail),
+        onSuccess: (is) => is ? Effect.void : explainRefusal
+      })
+    })
+}

@@ -1,0 +1,143 @@
+/** Stored states as operators see them: as JSON, without secrets, and without waking their processes. */
+import { Effect, Option, Stream } from "effect"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
+import type { SnapshotStoreError } from "../../SwormError.ts"
+import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
+import { collectionsOf } from "../../model/hosted/collections.ts"
+import { unpackState } from "../../process/image/packedState.ts"
+import { decodeKey, type EntryKey } from "../../protocol/rules/collections.ts"
+import { type LogValue, partKeysOf } from "../../protocol/rules/logs.ts"
+import { payloadFingerprint } from "../../protocol/rules/payloadFingerprint.ts"
+import type { ProcessRow } from "../../protocol/rules/rows.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { readPart } from "../../model/rows/logParts.ts"
+import { ITEMS } from "../../model/rows/transactions.ts"
+import { entryMaskOf, mask, type MaskedValue } from "../../model/schemas/masking.ts"
+import { collectionsIn, findRow, scanEntries, type ScannedRow, scanRows } from "../../storage/snapshots/storeScan.ts"
+import type { InspectedParts } from "./parts.ts"
+
+export interface ShownState {
+  readonly sworm: string
+  readonly name: string
+  readonly type: string
+  /** Changes with the state. It is made of what is shown, so that it tells nothing about a secret. */
+  readonly revision: string
+  readonly state: unknown
+  readonly unreadable?: string | undefined
+}
+
+/** A line of an export. */
+export type ExportLine =
+  & { readonly name: string; readonly unreadable?: string | undefined }
+  & (
+    | { readonly type?: string | undefined; readonly state?: unknown }
+    | { readonly collection: string; readonly key?: EntryKey; readonly value?: unknown }
+    | { readonly log: string; readonly key: number; readonly value: string }
+  )
+
+export interface StateReading {
+  readonly get: (sworm: string, name: string) => Effect.Effect<ShownState, string>
+  readonly export: (sworm: string, prefix: string | undefined) => Stream.Stream<ExportLine, string>
+}
+
+export const revisionOf = ({ continuity }: ProcessRow, { shown }: MaskedValue): string =>
+  payloadFingerprint([continuity, shown])
+
+/** Returns the state of a row as plain data, with the codec of its type. */
+export const plainStateOf = (
+  hosted: Hosted | undefined,
+  row: ProcessRow | undefined
+): Effect.Effect<{ readonly row: ProcessRow; readonly type: HostedType; readonly data: unknown }, string> => {
+  const type = hosted?.types.get(row?.type ?? "")
+  if (row !== undefined && type === undefined) return Effect.fail(`it is a "${row.type}", which this node doesn't host`)
+  return Effect.try({
+    try: () => ({ row: row!, type: type!, data: unpackState(row!.state) }),
+    catch: () => "its snapshot is damaged: restore it from a backup, or reset it"
+  })
+}
+
+export const NO_STATE = "the store has no state of this name in this sworm"
+
+const entryLines = (
+  store: SnapshotStore,
+  name: string,
+  type: HostedType,
+  [collection, generation]: readonly [string, string]
+) => {
+  const codec = collectionsOf(type.declared).get(collection)?.codec
+  if (codec === undefined) {
+    return Stream.succeed<ExportLine>({ name, collection, unreadable: "this program doesn't declare it" })
+  }
+  return Stream.map(scanEntries(store, generation), ([key, bytes]): ExportLine => {
+    const { shown, unreadable } = Option.getOrElse(
+      Option.liftThrowable(() => mask(codec, msgpack.decode(bytes)))(),
+      () => ({ shown: undefined, unreadable: "it is damaged" })
+    )
+    return { name, collection, key: decodeKey(key), value: shown, unreadable }
+  })
+}
+
+const logLines = (store: SnapshotStore, name: string, type: HostedType, [field, log]: [string, LogValue]) =>
+  Stream.fromIterable(partKeysOf(log)).pipe(
+    Stream.mapEffect((key) => readPart({ get: (part) => store.get(ITEMS, part) }, name, key)),
+    Stream.concat(Stream.succeed(log.tail)),
+    Stream.flattenIterable,
+    Stream.map(entryMaskOf(type.state, field)),
+    Stream.map((value, key): ExportLine => ({ name, log: field, key, value })),
+    Stream.catchIf(
+      ({ isDamaged }) => isDamaged === true,
+      ({ detail }) => Stream.succeed<ExportLine>({ name, unreadable: detail })
+    )
+  )
+
+const linesOf = (
+  store: SnapshotStore,
+  hosted: Hosted,
+  { name, row }: ScannedRow
+): Stream.Stream<ExportLine, SnapshotStoreError> =>
+  Stream.unwrap(Effect.match(plainStateOf(hosted, row), {
+    onFailure: (unreadable) => Stream.succeed<ExportLine>({ name, type: row?.type, unreadable }),
+    onSuccess: ({ data, row, type }) => {
+      const { logs, shown, unreadable } = mask(type.state, data)
+      return Stream.flatten(Stream.fromIterable<Stream.Stream<ExportLine, SnapshotStoreError>>([
+        Stream.succeed({ name, type: type.name, state: shown, unreadable }),
+        ...collectionsIn(row).map((collection) => entryLines(store, name, type, collection)),
+        ...Object.entries(logs).map((log) => logLines(store, name, type, log))
+      ]))
+    }
+  }))
+
+export const makeStateReading = ({ core: { parts }, rows }: InspectedParts): StateReading => {
+  const sourceOf = (sworm: string) =>
+    Effect.suspend(() => {
+      const hosted = parts.processes.hosted(sworm)
+      if (hosted === undefined) return Effect.fail(`use a node that hosts "${sworm}"`)
+      return rows === undefined
+        ? Effect.fail("this node has no snapshot store")
+        : Effect.succeed({ hosted, store: rows.store })
+    })
+  return {
+    get: Effect.fnUntraced(function* (sworm, asked) {
+      const { hosted, store } = yield* sourceOf(sworm)
+      const name = parts.directory.resolve(sworm, asked)?.name ?? asked
+      const found = yield* Effect.mapError(findRow(store, sworm, name), ({ message }) => message)
+      if (found === undefined) return yield* Effect.fail(NO_STATE)
+      const { data, row, type } = yield* plainStateOf(hosted, found.row)
+      const masked = mask(type.state, data)
+      return {
+        sworm,
+        name,
+        type: type.name,
+        revision: revisionOf(row, masked),
+        unreadable: masked.unreadable,
+        state: masked.shown
+      }
+    }),
+    export: (sworm, prefix) =>
+      Stream.unwrap(Effect.map(sourceOf(sworm), ({ hosted, store }) =>
+        scanRows(store, sworm, prefix).pipe(
+          Stream.flatMap((found) => linesOf(store, hosted, found)),
+          Stream.mapError(({ message }) => message)
+        )))
+  }
+}

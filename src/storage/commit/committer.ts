@@ -1,0 +1,151 @@
+/** The order of a commit: what is written where, before a snapshot of a process counts as stored. */
+import { Effect } from "effect"
+import type { DurableParts } from "../names/parts.ts"
+import type { LogParts } from "../../model/hosted/ownCode.ts"
+import { encodeHandled } from "../../process/image/handled.ts"
+import type { Core } from "../../node/core.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import {
+  type CommitOutcome,
+  FAILED,
+  type ItemAccess,
+  type StorageOwner,
+  STORED,
+  type Taken
+} from "../../process/storage.ts"
+import type { SnapshotQueue } from "../../process/snapshotQueue.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { isInUse } from "../../protocol/rules/sends.ts"
+import type { Snapshot } from "../../protocol/rules/snapshots.ts"
+import { hasLife } from "../../protocol/rules/lives.ts"
+import type { StoredSends } from "../sends/storedSends.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+import { floorsFor } from "../snapshots/retaining.ts"
+import { RecordWriter, type RefusedCopies } from "./recordWriter.ts"
+import { logPartsIn } from "./rowItems.ts"
+import { RowWriter } from "./rowWriter.ts"
+import { PageCache } from "../../model/rows/pageCache.ts"
+
+const NOTHING = new Uint8Array()
+
+export type CommitterParts =
+  & { readonly core: Core; readonly sends: StoredSends }
+  & Pick<DurableParts, "durable" | "lives">
+  & Pick<SnapshotParts, "merger" | "replication" | "rows" | "sharing">
+  & { readonly outdated: RefusedCopies; readonly snapshotQueue: SnapshotQueue }
+
+export class Committer implements StorageOwner<LocalProcess> {
+  readonly hasStore: boolean
+  readonly logParts: LogParts | undefined
+  readonly #parts: CommitterParts
+  readonly #records: RecordWriter
+  readonly #pages = new PageCache()
+  readonly #row: RowWriter | undefined
+
+  constructor(parts: CommitterParts) {
+    const { rows } = parts
+    this.#parts = parts
+    this.#records = new RecordWriter(parts)
+    this.#row = rows && new RowWriter({ ...parts, rows, records: this.#records })
+    this.hasStore = rows !== undefined
+    this.logParts = rows && logPartsIn(rows)
+  }
+
+  readonly commit: (process: LocalProcess, taken: Taken) => Effect.Effect<CommitOutcome> = Effect.fnUntraced(
+    { self: this },
+    function* (this: Committer, process: LocalProcess, taken: Taken): Effect.fn.Return<CommitOutcome> {
+      const { core, lives, replication, sends, sharing } = this.#parts
+      // 1. the mark of sends in the claim, so that no node drops them
+      if (isInUse(taken.image.ledger) && !(yield* sends.mark(process))) return FAILED
+
+      // 2. the name's record, so that it wakes the process in time. With transactions it goes with the row
+      const isTogether = this.#records.goesWithRow(process, taken)
+      const recorded = isTogether ? STORED : yield* this.#records.writeBefore(process, taken)
+      if (recorded !== STORED) return recorded
+
+      // 3. the replicas, if it has any. A partition side without quorum acknowledges nothing
+      const claim = core.names.claimOf(process)
+      if (claim === undefined || taken.isVoid() || !core.quorum.isBigEnough(process.hosted)) return FAILED
+      const snapshot = this.#snapshotOf(process, claim, taken)
+      const replicas = replication.replicasOf(process)
+      const replicated = yield* replication.replicate(process, replicas, snapshot, taken)
+      if (replicated !== STORED) return replicated
+
+      // 4. the row and its items, over the row that this copy has read
+      const record = isTogether ? this.#records.lend(process, claim, taken) : undefined
+      if (isTogether && record === undefined) return yield* this.commit(process, taken)
+      const written = this.#row === undefined ? STORED : yield* this.#row.write(process, snapshot, taken, record)
+      if (written === "without the record") return yield* this.commit(process, taken)
+      if (written !== STORED) return written
+
+      // 5. the claim, which tells a failover where the snapshots are
+      const list = (): boolean => replication.list(process, snapshot, replicas)
+      const isListed = record === undefined ? list() : this.#records.follow(process, claim, taken, list)
+      if (!hasLife(claim)) lives.convert(process, claim.epoch)
+      // a cached process must never go back behind its row, whose entries would stay
+      return isListed || sharing.isCached(process) ? STORED : FAILED
+    }
+  )
+
+  /** Its state is added where that is sent or stored whole. */
+  #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, { answered, seq, takenMs }: Taken): Snapshot {
+    const { core } = this.#parts
+    const { name, snapshots, sworm, type } = process
+    const floors = floorsFor(core, process)
+    return {
+      epoch,
+      seq,
+      holder: core.parts.node.section,
+      after: snapshots!.ancestry.after,
+      takenMs,
+      continuity,
+      isComplete: snapshots!.isEachCall,
+      type: type.name,
+      state: NOTHING,
+      handled: encodeHandled(core.parts, sworm, name, process, { answered, floors, isForLoss: true })
+    }
+  }
+
+  schedule(process: LocalProcess, inMs: number): void {
+    this.#parts.snapshotQueue.add(process, inMs)
+  }
+
+  /** A strict backend has the one claim of a name itself. */
+  storesOrders({ type }: LocalProcess): boolean {
+    return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)
+  }
+
+  hasLife({ name, sworm, type }: LocalProcess): boolean {
+    const { core, lives, sharing } = this.#parts
+    return sharing.canCache(type) && lives.has(sworm, core.names.entry(sworm, name)?.claim)
+  }
+
+  commitEnd(process: LocalProcess, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined {
+    return this.#parts.sharing.isCached(process) ? this.#row!.end(process, isDue) : undefined
+  }
+
+  itemsOf(process: LocalProcess): ItemAccess | undefined {
+    const { rows, sharing } = this.#parts
+    const transactions = rows?.transactions
+    if (rows === undefined || transactions === undefined || !sharing.canCache(process.type)) return undefined
+    const { name, sworm } = process
+    return {
+      isShared: sharing.takesEntries(process),
+      newId: () => rows.newId(),
+      read: (query) => {
+        const page = this.#pages.get(process.snapshots!.row.base?.head.id, query)
+        if (page !== undefined) return Effect.succeed(page)
+        const read = rows.requests.run(`read entries of "${name}"`, () => transactions.items(sworm, name, query))
+        return Effect.tap(read, (found) => Effect.sync(() => this.#pages.put(query, found)))
+      }
+    }
+  }
+
+  awaitRecord(process: LocalProcess): Effect.Effect<CommitOutcome> {
+    return this.#records.settled(process)
+  }
+
+  isOutdated(process: LocalProcess): Effect.Effect<boolean> {
+    return this.#records.isOutdated(process)
+  }
+}

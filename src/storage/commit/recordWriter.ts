@@ -1,0 +1,124 @@
+/**
+ * The part of a durable name's record in a commit. The record is the index of the row: it has to wake the process for its timers
+ * and sends, whenever a node fails. With transactions both are written together. Otherwise the record is made due early enough
+ * before the row is written, and follows the claim afterwards.
+ */
+import { Effect, Exit } from "effect"
+import type { LentRecord } from "../names/nameWriter.ts"
+import type { DurableParts } from "../names/parts.ts"
+import type { Core } from "../../node/core.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { type CommitOutcome, dueMsOf, END_MS, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { dueAt, isUnstored, LOST } from "../../protocol/rules/durableNames.ts"
+import type { ProcessRow } from "../../protocol/rules/rows.ts"
+import { isInUse } from "../../protocol/rules/sends.ts"
+import { areSameTimers, type TimerList } from "../../protocol/rules/timers.ts"
+import { hasLife } from "../../protocol/rules/lives.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+
+/** The copies whose writes a store has refused. The supervisor keeps them: see `supervisor/outdatedCopies.ts`. */
+export interface RefusedCopies {
+  has(process: LocalProcess): boolean
+  refusedByRow(process: LocalProcess, row: ProcessRow): void
+  endedElsewhere(process: LocalProcess): void
+}
+
+export type RecordWriterParts =
+  & { readonly core: Core }
+  & Pick<DurableParts, "durable">
+  & Pick<SnapshotParts, "replication" | "rows">
+  & { readonly outdated: RefusedCopies }
+
+const stored = Exit.succeed(STORED)
+
+const timersOf = (claim: Claim, { image }: Taken): TimerList => image.agenda?.timers ?? extrasOf(claim).timers
+
+/** Returns when an image with a changed agenda has to run, for a timer or for its end, and records that the store may have it. */
+const noteDue = ({ snapshots }: LocalProcess, { image: { agenda }, takenMs }: Taken): number => {
+  const dueMs = agenda === snapshots!.lastAgenda ? Infinity : dueMsOf(agenda, takenMs)
+  snapshots!.mayBeDue(dueMs)
+  return dueMs
+}
+
+export class RecordWriter {
+  readonly #parts: RecordWriterParts
+
+  constructor(parts: RecordWriterParts) {
+    this.#parts = parts
+  }
+
+  /** Whether the record changes, and can be written in the transaction of the row. */
+  goesWithRow(process: LocalProcess, taken: Taken): boolean {
+    const { core, durable, replication, rows } = this.#parts
+    const { name, snapshots, sworm } = process
+    if (!durable.isIn(rows?.transactions?.names) || !durable.keeps(sworm) || !snapshots!.isEachCall) return false
+    const claim = core.names.claimOf(process)
+    if (claim === undefined || snapshots!.row.base?.over.fence !== "none") return false
+    if (taken.image.agenda?.isStopping === true) return false
+    const isChanged = isUnstored(claim) || !areSameTimers(timersOf(claim, taken), extrasOf(claim).timers)
+    return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0
+  }
+
+  /** Returns the record as it is to be after the commit; `undefined` if it has to be read first. */
+  lend(process: LocalProcess, claim: Claim, taken: Taken): LentRecord | undefined {
+    noteDue(process, taken)
+    return this.#parts.durable.lend(process, claim, { timers: timersOf(claim, taken), replicas: LOST })
+  }
+
+  /** Brings the claim up to a record that was written with the row. */
+  follow(process: LocalProcess, before: Claim, taken: Taken, list: () => boolean): boolean {
+    const { core: { names, parts }, durable } = this.#parts
+    if (names.claimOf(process) !== before || taken.isVoid()) return list()
+    return durable.withoutWrites(process, () => {
+      parts.owner.part.listTimers(process, timersOf(before, taken))
+      return list()
+    })
+  }
+
+  /** Waits for the record where the row depends on it: for timers, for sends, and before the first row of a registration. */
+  writeBefore(process: LocalProcess, taken: Taken): Effect.Effect<CommitOutcome> {
+    const { core, durable } = this.#parts
+    const { name, sworm } = process
+    const dueMs = noteDue(process, taken)
+    const claim = durable.keeps(sworm) ? core.names.entry(sworm, name)?.claim : undefined
+    if (claim === undefined) return stored
+    // otherwise the record is early enough, once the writes that are under way have ended
+    if (dueMs < Infinity && dueMs < (dueAt(claim, core.parts.wallMs()) ?? Infinity)) durable.claimed(sworm, name, claim)
+    const isFirst = hasLife(claim) ? process.snapshots!.row.base?.head.id === "" : durable.mayHaveRival(sworm, claim)
+    const isNeeded = dueMs < Infinity || isInUse(taken.image.ledger) || isFirst
+    return isNeeded ? this.settled(process) : stored
+  }
+
+  /** Makes the record due before the row gets an end, so that another node finishes that end after a crash. */
+  writeBeforeEnd(process: LocalProcess): Effect.Effect<unknown> {
+    const claim = this.#parts.core.names.claimOf(process)
+    if (claim === undefined || extrasOf(claim).leaseMs !== undefined) return Exit.void
+    process.snapshots!.mayBeDue(process.wallMs() + END_MS)
+    return this.confirm(process)
+  }
+
+  /** Waits until the record has the claim. */
+  settled(process: LocalProcess): Effect.Effect<CommitOutcome> {
+    const { durable, outdated } = this.#parts
+    if (!durable.keeps(process.sworm)) return stored
+    return Effect.matchEager(durable.settled(process.sworm, process.name, "store"), {
+      onFailure: () => FAILED,
+      onSuccess: (outcome) => outcome === "written" && !outdated.has(process) ? STORED : SUPERSEDED
+    })
+  }
+
+  /** Like `settled`, but asks the store, which compares a claim only when it is written. */
+  confirm(process: LocalProcess): Effect.Effect<CommitOutcome> {
+    const { core, durable, outdated } = this.#parts
+    const { name, sworm } = process
+    if (outdated.has(process)) return Exit.succeed(SUPERSEDED)
+    durable.claimed(sworm, name, core.names.entry(sworm, name)?.claim)
+    return this.settled(process)
+  }
+
+  isOutdated(process: LocalProcess): Effect.Effect<boolean> {
+    return Effect.mapEager(this.confirm(process), () => this.#parts.outdated.has(process))
+  }
+}

@@ -1,0 +1,64 @@
+/** Chooses how a copy deals with a row whose commit it doesn't know: the `resolution` of `protocol/rules/rows.ts`. */
+import { collectionsOf } from "../../model/hosted/collections.ts"
+import { type PackedState, unpackState } from "../../process/image/packedState.ts"
+import { hasFinalStop } from "../../process/image/formats.ts"
+import type { Core } from "../../node/core.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { areEnded } from "../../protocol/rules/lives.ts"
+import { type CopyFacts, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { isIn } from "../../protocol/rules/snapshots.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { areSame } from "../../protocol/wire/patches.ts"
+import { isLeft } from "../snapshots/formerHolders.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
+
+/**
+ * Whether a row only repeats the state from which a periodic copy has started, as when its holder got other replicas. Merging it
+ * would drop the changes of the copy for nothing.
+ */
+const isStartOf = ({ isEachCall, packed }: ProcessSnapshots, row: ProcessRow): boolean => {
+  if (isEachCall || packed === undefined) return false
+  const stateIn = (state: PackedState): Uint8Array => new Uint8Array(msgpack.encode(unpackState(state)))
+  try {
+    return areSame(stateIn(packed), stateIn(row.state))
+  } catch {
+    return false
+  }
+}
+
+export const resolutionOf = (
+  { parts: { directory, members, node } }: Core,
+  sharing: StoreSharing,
+  process: LocalProcess,
+  claim: Claim,
+  row: ProcessRow
+): CopyFacts["resolution"] => {
+  const { hosted, name, sworm, type } = process
+  const snapshots = process.snapshots!
+  const { ancestry, isEachCall, row: cursor } = snapshots
+  const isReset = cursor.isReset && !hasFinalStop(row.state, claim.spec)
+  if (snapshots.storage.hasLife(process)) return isReset ? "replace" : "take"
+  const view = directory.view(sworm, name)
+  const hasEnded = row.head.version === 0
+    ? row.epoch <= view.endedEpoch
+    : !isOfRegistration(row, claim.registrations) && areEnded(row.head.registrations, view.tombed)
+  // equal bytes say nothing about entries, which another copy may have written or cleared
+  const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&
+    row.head.collections.size + collectionsOf(type.declared).size === 0
+  if (hasEnded || isRepeated || isReset) return "replace"
+  const isCached = sharing.isCached(process) || (sharing.canCache(type) && row.head.collections.size > 0)
+  if (isCached && cursor.hasOrigin) return "take"
+  // the image may have come from a replica, by a merge, or from a node with another store
+  if (cursor.isWriterOf(row) || ancestry.descendsFrom(row)) return "replace"
+  const isMerging = type.implementation?.resolveConflict !== undefined
+  if (isEachCall && !isMerging && row.isComplete && row.continuity === claim.continuity) return "take"
+  // a store that isn't shared keeps what this node wrote long ago
+  const mayBeOld = cursor.hasMovedHere && !sharing.isShared(sworm) &&
+    !(isEachCall && isMerging && hosted.names === "durable")
+  const isAccounted = isIn([...ancestry.after, ...claim.merged], row) || isStartOf(snapshots, row)
+  // a living copy brings its state by conflict resolution
+  const isOrphan = isLeft(view, row.holder, members.isGone(row.holder) || row.holder === node.section)
+  return isOrphan && !isAccounted && !mayBeOld ? "merge" : "replace"
+}

@@ -1,0 +1,175 @@
+/**
+ * Wakes durable names that only the store knows when a timer is due, or when their lease may have expired. One of the
+ * nodes that host the sworm does it for all.
+ *
+ * A cursor goes through the records in the order of their times, as fast as `pacedWaking.ts` admits their names. A name is
+ * done once the registry has it: from then on its home starts it, and retries if that fails. Until then it is pending, and
+ * is tried again beside the cursor.
+ */
+import { Effect } from "effect"
+import { endOf, KEEP_ENDS_MS } from "../../protocol/rules/durableNames.ts"
+import type { Core } from "../../node/core.ts"
+import type { WakeOutcome } from "../../Registry.ts"
+import type { DurableNames } from "./durableNames.ts"
+import type { PacedWaking } from "./pacedWaking.ts"
+import type { RowEnd } from "../../protocol/rules/rows.ts"
+
+const LOOK_MS = 1000
+/** The longest time between two looks into a private store. */
+const REST_MS = 24 * 60 * 60 * 1000
+const PAGE = 500
+const ERASE_LIMIT_MS = 10_000
+/** Records are written a moment after their time was set. */
+const OVERLAP_MS = 10_000
+/** How often the cursor begins anew, since a write may have waited for the store, and its node be gone. */
+const REWIND_MS = 60_000
+/** Limit of pending names. The cursor returns to those beyond it. */
+const MAX_PENDING = 10_000
+/** The pause before a retry is this share of the time for which the name has failed. */
+const PAUSE_SHARE = 0.1
+const PAUSE_MAX_MS = 60_000
+/** How often records of names that ended long ago are deleted. */
+const FORGET_EVERY_MS = 60 * 60 * 1000
+
+interface Cursor {
+  readonly dueMs: number
+  readonly name: string
+}
+
+/** Before all records: a node that begins to look finds what came due while no node was there. */
+const START: Cursor = { dueMs: -1, name: "" }
+
+interface PendingName {
+  readonly sinceMs: number
+  /** `Infinity` during an attempt. */
+  retryAtMs: number
+}
+
+/** The progress of this node with the due names of a sworm. */
+interface DueSearch {
+  cursor: Cursor
+  readonly pending: Map<string, PendingName>
+  /** The earliest time of a name for which `pending` had no room. */
+  overflowMs: number
+  /** When the cursor was last at the start. */
+  rewoundMs: number
+}
+
+/** Erases the row of a name that has ended. */
+export type EraseRow = (sworm: string, name: string, end: RowEnd) => Effect.Effect<void>
+
+export class DueNames {
+  readonly #eraseRow: EraseRow
+  readonly #core: Core
+  readonly #durable: DurableNames
+  readonly #waking: PacedWaking
+  readonly #searches = new Map<string, DueSearch>()
+  #forgotAtMs = -Infinity
+
+  constructor(core: Core, durable: DurableNames, waking: PacedWaking, eraseRow: EraseRow) {
+    this.#eraseRow = eraseRow
+    this.#core = core
+    this.#durable = durable
+    this.#waking = waking
+  }
+
+  /** Looks for due names as long as this node hosts the sworm. */
+  watch(sworm: string): Effect.Effect<void> {
+    const repeated = (step: () => Effect.Effect<void, string>): Effect.Effect<void> =>
+      Effect.whileLoop({
+        while: () => this.#durable.keeps(sworm),
+        // the store's errors are logged where they occur
+        body: () => Effect.andThen(Effect.ignore(Effect.suspend(step)), () => this.#pause(sworm)),
+        step: () => {}
+      })
+    const both = [() => this.#look(sworm), () => this.#retry(sworm)]
+    return Effect.andThen(
+      this.#core.warming.awaited,
+      Effect.forEach(both, repeated, { concurrency: "unbounded", discard: true })
+    )
+  }
+
+  /** Waits for the next look. With a private store that is when a name is due, so that a test's month passes at once. */
+  #pause(sworm: string): Effect.Effect<void> {
+    if (!this.#durable.isPrivate || this.#searches.get(sworm)?.pending.size !== 0) return Effect.sleep(LOOK_MS)
+    const { wallMs } = this.#core.parts
+    const query = { after: { dueMs: wallMs() - OVERLAP_MS, name: "" }, untilMs: Number.MAX_SAFE_INTEGER, limit: 1 }
+    const due = Effect.flatMap(
+      this.#durable.access.use("look for due names", (store) => store.due(sworm, query)),
+      ([next]) => Effect.sleep(Math.max(0, Math.min(REST_MS, (next?.dueMs ?? Infinity) - wallMs())))
+    )
+    return Effect.delay(Effect.raceFirst(this.#durable.nextChange(), Effect.ignore(due)), LOOK_MS)
+  }
+
+  #forget(wallMs: number): Effect.Effect<void, string> {
+    const nowMs = this.#core.parts.nowMs()
+    if (nowMs - this.#forgotAtMs < FORGET_EVERY_MS) return Effect.void
+    this.#forgotAtMs = nowMs
+    return this.#durable.access.use("forget ended names", (store) => store.forget(wallMs - KEEP_ENDS_MS))
+  }
+
+  #look(sworm: string): Effect.Effect<void, string> {
+    if (!this.#durable.isKeeper(sworm)) return Effect.sync(() => void this.#searches.delete(sworm))
+    const nowMs = this.#core.parts.nowMs()
+    const search = this.#searches.get(sworm) ??
+      { cursor: START, pending: new Map(), overflowMs: Infinity, rewoundMs: nowMs }
+    this.#searches.set(sworm, search)
+    if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START, nowMs]
+    const untilMs = this.#core.parts.wallMs()
+    return Effect.gen({ self: this }, function* () {
+      for (let after = search.cursor, isMore = true; isMore;) {
+        const query = { after, untilMs, limit: PAGE }
+        const found = yield* this.#durable.access.use("look for due names", (store) => store.due(sworm, query))
+        const erasures: Array<Effect.Effect<void>> = []
+        for (const stored of found) {
+          const { dueMs = 0, name } = stored
+          after = { dueMs, name }
+          const record = this.#core.parts.directory.isClaimed(sworm, name)
+            ? undefined
+            : this.#durable.access.decode(stored)
+          if (typeof record !== "object" || record.claim !== undefined) yield* this.#begin(sworm, search, after)
+          else erasures.push(this.#eraseRow(sworm, name, endOf(record)))
+        }
+        // a later look finds those that are left
+        if (erasures.length > 0) {
+          yield* Effect.timeoutOption(Effect.all(erasures, { concurrency: "unbounded" }), ERASE_LIMIT_MS)
+        }
+        isMore = found.length === PAGE
+      }
+      search.cursor = { dueMs: Math.min(untilMs - OVERLAP_MS, search.overflowMs), name: "" }
+      search.overflowMs = Infinity
+      yield* this.#forget(untilMs)
+    })
+  }
+
+  #begin(sworm: string, search: DueSearch, { dueMs, name }: Cursor): Effect.Effect<void> {
+    const { directory, nowMs } = this.#core.parts
+    if (search.pending.has(name) || directory.isClaimed(sworm, name)) return Effect.void
+    const pending = { sinceMs: nowMs(), retryAtMs: Infinity }
+    if (search.pending.size < MAX_PENDING) search.pending.set(name, pending)
+    else search.overflowMs = Math.min(search.overflowMs, dueMs)
+    return this.#attempt(sworm, search, name, pending)
+  }
+
+  #retry(sworm: string): Effect.Effect<void> {
+    const search = this.#searches.get(sworm)
+    if (search === undefined) return Effect.void
+    const nowMs = this.#core.parts.nowMs()
+    const due = [...search.pending].filter(([, { retryAtMs }]) => retryAtMs <= nowMs)
+    return Effect.forEach(due, ([name, pending]) => this.#attempt(sworm, search, name, pending), { discard: true })
+  }
+
+  /** Waits for the turn of a name, and wakes it in the background. */
+  #attempt(sworm: string, search: DueSearch, name: string, pending: PendingName): Effect.Effect<void> {
+    const { directory, fork, nowMs } = this.#core.parts
+    pending.retryAtMs = Infinity
+    const onOutcome = (outcome: WakeOutcome): void => {
+      if (outcome._tag !== "Failed" || directory.isClaimed(sworm, name)) return void search.pending.delete(name)
+      pending.retryAtMs = nowMs() + Math.min(PAUSE_MAX_MS, (nowMs() - pending.sinceMs) * PAUSE_SHARE)
+      const text = `"${name}" of "${sworm}" is due and can't be woken: ${outcome.why}. It is tried again; ` +
+        `due names that wait: ${search.pending.size}`
+      this.#core.reports.warn(text, `due ${sworm}`)
+    }
+    return Effect.map(this.#waking.admit(sworm, name), (attempt) => fork(Effect.map(attempt, onOutcome)))
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * Takes idle durable processes out of memory: their node stores the state and the claim, and erases the claim from the
+ * registry. Then only the store knows the name, and the next message, timer or look-up wakes it.
+ *
+ * A name stays in the registry, where a passive process takes less than a running one,
+ * - on gossip, while a member is dead and not forgotten: it may come back with changes that only its copy has. That doesn't
+ *   concern a cached process, whose row has all changes;
+ * - while another node has an entry of the name, since that would bring an older claim back;
+ * - while a member still has the section of a dead node that this one has dropped, which may contain such an entry;
+ *   for a limited time, since a large cluster whose nodes are replaced often always has one;
+ * - while a member can't live with that (`sleepAbility.ts`);
+ * - if it has a link or a lease, or a timer that is due soon;
+ * - while its state is followed, since its followers would wake it again;
+ * - if its state is in no store.
+ */
+import { Effect } from "effect"
+import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { dueAt } from "../../protocol/rules/durableNames.ts"
+import { expireAnswers } from "../../process/keyedCalls.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Core } from "../../node/core.ts"
+import type { DurableNames } from "./durableNames.ts"
+import { allLetSleep } from "./sleepAbility.ts"
+import { STORED, SUPERSEDED } from "../../process/storage.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
+
+const LOOK_MS = 250
+/** How many processes leave at a time. */
+const MAX_LEAVING = 500
+/** A timer that is due sooner keeps its process in memory. */
+const SOON_MS = 30_000
+/** How long a passive process waits for members to drop dead sections. */
+const BURIAL_MS = 30_000
+
+export class LeavingMemory {
+  readonly #core: Core
+  readonly #durable: DurableNames
+  readonly #sharing: StoreSharing
+  /** Passive processes, and since when. */
+  readonly #passive = new Map<LocalProcess, number>()
+  #isLooking = false
+
+  constructor(core: Core, durable: DurableNames, sharing: StoreSharing) {
+    this.#sharing = sharing
+    this.#core = core
+    this.#durable = durable
+  }
+
+  /** A process has become passive. */
+  note(process: LocalProcess): void {
+    const { authority, hasSnapshotStore } = this.#core.parts
+    const isStored = !process.type.hasState || (process.snapshots !== undefined && hasSnapshotStore)
+    if (!isStored || authority?.letsSleep === false || !this.#durable.keeps(process.sworm)) return
+    this.#passive.set(process, this.#core.parts.nowMs())
+    if (this.#isLooking) return
+    this.#isLooking = true
+    this.#core.parts.fork(this.#look)
+  }
+
+  /** Whether a passive process would stay in memory for a dead member. */
+  get awaitsMembers(): boolean {
+    return [...this.#passive.keys()].some((process) => !this.#sharing.isCached(process))
+  }
+
+  readonly #look = Effect.whileLoop({
+    while: () => this.#isLooking = this.#passive.size > 0,
+    body: () => Effect.andThen(Effect.sleep(LOOK_MS), Effect.suspend(() => this.#leaveAll())),
+    step: () => {}
+  })
+
+  #leaveAll(): Effect.Effect<void> {
+    const { authority, members, nowMs, sections } = this.#core.parts
+    for (const process of this.#passive.keys()) if (process.status !== "passive") this.#passive.delete(process)
+    const away = authority !== undefined
+      ? []
+      : members.everyone().filter(({ forgotten, status, synced }) =>
+        status !== "left" && forgotten !== true && (status !== "alive" || !synced)
+      )
+    const isSteady = members.self().status === "alive" &&
+      (authority?.holds() ?? away.every(({ status }) => status === "dead"))
+    if (!isSteady || this.#passive.size === 0) return Effect.void
+    const leaving: Array<LocalProcess> = []
+    const latestMs = sections.replica.hasBurialMarks ? nowMs() - BURIAL_MS : Infinity
+    for (const [process, sinceMs] of this.#passive) {
+      if (leaving.length === MAX_LEAVING) break
+      const isSafe = away.length === 0 || this.#sharing.isCached(process)
+      if (sinceMs <= latestMs && isSafe && this.#mayLeave(process)) leaving.push(process)
+    }
+    if (leaving.length === 0) return Effect.void
+    const leave = Effect.forEach(leaving, (process) => this.#leave(process), {
+      concurrency: "unbounded",
+      discard: true
+    })
+    return Effect.flatMap(allLetSleep(this.#core), (canAll) => canAll === true ? leave : Effect.void)
+  }
+
+  #mayLeave(process: LocalProcess): boolean {
+    const { name, sworm } = process
+    const claim = this.#onlyClaim(process)
+    if (claim === undefined || process.status !== "passive" || process.waiting > 0 || process.isFollowed) return false
+    const isStored = process.snapshots !== undefined && this.#core.parts.hasSnapshotStore
+    if (!isStored && expireAnswers(process)) return false
+    if (process.probation?.quarantine !== undefined) return false
+    const { leaseMs, link } = extrasOf(claim)
+    const nowMs = this.#core.parts.wallMs()
+    const dueMs = dueAt(claim, nowMs) ?? Infinity
+    return leaseMs === undefined && link === undefined && dueMs - nowMs > SOON_MS &&
+      !this.#core.operations.isUnderWay(sworm, name)
+  }
+
+  /** The claim of the process, if no other node has an entry of the name. */
+  #onlyClaim({ epoch, name, sworm }: LocalProcess): Claim | undefined {
+    const { directory, node } = this.#core.parts
+    const slot = directory.slot(sworm, name)
+    const claim = slot?.only === undefined ? undefined : slot.entryOf(node.section)?.claim
+    return claim?.mode === "live" && claim.epoch === epoch && slot?.only?.tombstone === undefined ? claim : undefined
+  }
+
+  #leave(process: LocalProcess): Effect.Effect<void> {
+    const { name, sworm } = process
+    const leave = Effect.gen({ self: this }, function* () {
+      // written again, since calls that changed nothing are only in the deduplication table
+      process.snapshots?.expire()
+      const kept = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
+      // begins the merge with the copy that has written the store, which may be asleep
+      if (kept === SUPERSEDED) yield* process.snapshots!.storage.isOutdated(process)
+      const claim = this.#onlyClaim(process)
+      if (kept !== STORED || claim === undefined) return
+      // with the time of the next timer as it is now
+      // and without a suspicion, since waking it is no takeover
+      this.#durable.claimed(sworm, name, withExtras(claim, { suspicion: undefined }))
+      const outcome = yield* Effect.orElseSucceed(this.#durable.settled(sworm, name, "store"), () => "outdated")
+      if (outcome !== "written" || this.#onlyClaim(process) !== claim) return
+      if (process.status !== "passive" || process.waiting > 0 || process.isFollowed) return
+      this.#passive.delete(process)
+      this.#core.parts.processes.remove(process)
+      this.#core.names.apply(sworm, name, { _tag: "Erase" })
+      yield* process.closeNow("Idle")
+    })
+    return this.#core.operations.run(sworm, name, () => leave) ?? Effect.void
+  }
+}

@@ -1,0 +1,228 @@
+/**
+ * Lists durable names in the order of their UTF-8, page by page. A node that has no store for a sworm asks a host that has.
+ *
+ * On gossip the store has all names. On a strict backend the registry has those in memory, and a store the others, if a host
+ * keeps one: the two are merged. The registry is read before the store, so a name that falls asleep in between is not missed.
+ */
+import { Effect, Option, Schedule, Stream } from "effect"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { areEnded } from "../../protocol/rules/lives.ts"
+import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
+import type { Core } from "../../node/core.ts"
+import type { Host } from "../../node/placement/hosts.ts"
+import type { DurableEntry, StoredQuery } from "../../Registry.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import { Unavailable } from "../../SwormError.ts"
+import { compareUtf8 } from "../../util/compareUtf8.ts"
+import type { DurableNames } from "./durableNames.ts"
+import { MAX_WINDOW, RegistryCursor } from "./registryCursor.ts"
+
+/** Names in one answer, each with its metadata. */
+const MAX_PAGE = 200
+/** Retries of one page of a group's members. */
+const RETRIES = Schedule.spaced("500 millis")
+const RETRY_FOR_MS = 30_000
+
+type Listed = Omit<DurableEntry, "isAsleep">
+
+/** A part of a list, which may be empty. The next one begins after `last`, which is missing at the end of the list. */
+interface ListPart {
+  readonly listed: ReadonlyArray<Listed>
+  readonly last: string | undefined
+}
+
+type ReadPart = (after: string | undefined) => Effect.Effect<ListPart, string>
+
+export class Listing {
+  readonly #core: Core
+  readonly #durable: DurableNames
+
+  constructor(core: Core, durable: DurableNames) {
+    this.#core = core
+    this.#durable = durable
+    core.parts.requests.answer(
+      Method.stored,
+      ({ sworm, ...query }) => Effect.catch(this.#read(sworm, query), Effect.succeed)
+    )
+  }
+
+  /** The next names after `query.after`; none after the last. */
+  page(sworm: string, query: StoredQuery = {}): Effect.Effect<ReadonlyArray<DurableEntry>, Unavailable> {
+    if (this.#core.parts.authority === undefined) return this.#entries(sworm, this.#inStore(sworm, query))
+    const limit = Math.min(query.limit ?? MAX_PAGE, MAX_PAGE)
+    // the window has room for names that turn out to have ended
+    const read = this.#merging(sworm, { ...query, limit }, 2 * MAX_PAGE)
+    const filled = Effect.gen(function* () {
+      const page: Array<Listed> = []
+      for (let { after } = query; page.length < limit;) {
+        const { last, listed } = yield* read(after)
+        page.push(...listed)
+        if (last === undefined) break
+        after = last
+      }
+      return page.slice(0, limit)
+    })
+    return this.#entries(sworm, filled)
+  }
+
+  /** All names after `query.after`. One that exists from the beginning to the end is listed once. */
+  all(sworm: string, { after, group, prefix }: StoredQuery = {}): Stream.Stream<DurableEntry, Unavailable> {
+    const read: ReadPart = this.#core.parts.authority !== undefined
+      ? this.#merging(sworm, { group, prefix }, MAX_WINDOW)
+      : (after) =>
+        Effect.map(this.#inStore(sworm, { after, group, prefix }), (listed) => ({ listed, last: listed.at(-1)?.name }))
+    return Stream.paginate(after, (after) =>
+      Effect.mapBoth(Effect.suspend(() => read(after)), {
+        onFailure: (detail) => unavailable(sworm, detail),
+        onSuccess: ({ last, listed }) => [this.#withSleep(sworm, listed), Option.fromUndefinedOr(last)] as const
+      }))
+  }
+
+  /** The members of a group by the store and the registry. Of a name that runs, the registry has the later groups. */
+  members(sworm: string, group: string): Effect.Effect<ReadonlyArray<string>, Unavailable> {
+    const { directory, nowMs } = this.#core.parts
+    return Effect.gen({ self: this }, function* () {
+      const names = new Set<string>()
+      let after: string | undefined
+      while (true) {
+        const untilMs = nowMs() + RETRY_FOR_MS
+        const read = Effect.suspend(() => this.#inStore(sworm, { after, group }))
+        const page = yield* Effect.retry(read, { schedule: RETRIES, while: () => nowMs() < untilMs })
+        if (page.length === 0) break
+        for (const { name } of page) if (this.#laterGroups(sworm, name)?.includes(group) !== false) names.add(name)
+        after = page.at(-1)!.name
+      }
+      for (const name of directory.claimedIn(sworm, group)) names.add(name)
+      return [...names]
+    }).pipe(Effect.mapError((why) => unavailable(sworm, why)))
+  }
+
+  /** The groups of a name, where the registry is ahead of the store. On gossip a claim without a holder may be behind. */
+  #laterGroups(sworm: string, name: string): ReadonlyArray<string> | undefined {
+    const { authority, directory } = this.#core.parts
+    return (authority === undefined ? directory.entry(sworm, name) : directory.firstClaim(sworm, name))?.groups
+  }
+
+  #entries(
+    sworm: string,
+    listed: Effect.Effect<ReadonlyArray<Listed>, string>
+  ): Effect.Effect<ReadonlyArray<DurableEntry>, Unavailable> {
+    return Effect.mapBoth(listed, {
+      onFailure: (detail) => unavailable(sworm, detail),
+      onSuccess: (all) => this.#withSleep(sworm, all)
+    })
+  }
+
+  #withSleep(sworm: string, all: ReadonlyArray<Listed>): ReadonlyArray<DurableEntry> {
+    const { directory } = this.#core.parts
+    return all.map((one) => ({ ...one, isAsleep: directory.find(sworm, one.name) === undefined }))
+  }
+
+  // ---- the registry of a strict backend
+
+  /** Returns the reader of one list, which merges the registry and the store. */
+  #merging(sworm: string, query: StoredQuery, window: number): ReadPart {
+    const { parts: { directory }, warming } = this.#core
+    const { group, limit = MAX_PAGE } = query
+    const cursor = new RegistryCursor(directory, sworm, query, window)
+    const claimed = (name: string): Listed | "adopted" | undefined => {
+      const claim = directory.firstClaim(sworm, name)
+      if (claim === undefined) return undefined
+      return claim.mode === "adopted" ? "adopted" : listedOf(name, claim, claim.groups)
+    }
+    return Effect.fnUntraced(function* (this: Listing, after: string | undefined) {
+      yield* warming.awaited
+      // a long list must not keep the node from renewing its lease
+      if (after !== query.after) yield* Effect.yieldNow
+      const trouble = this.#whyIncomplete(sworm)
+      if (trouble !== undefined) return yield* Effect.fail(trouble)
+      const names = cursor.next(after, limit)
+      const known = new Map(names.map((name) => [name, claimed(name)]))
+      const stored = yield* this.#inStore(sworm, { ...query, after })
+      for (const one of stored) known.set(one.name, one)
+      // beyond the last name of either source, that one may have more
+      const [last] = [names.at(-1), stored.at(-1)?.name].filter((name) => name !== undefined).sort(compareUtf8)
+      const listed = [...known.keys()].filter((name) => compareUtf8(name, last!) <= 0).sort(compareUtf8)
+        .flatMap((name) => {
+          const one = claimed(name) ?? known.get(name)
+          return typeof one === "object" && (group === undefined || one.groups.includes(group)) ? [one] : []
+        })
+      return { listed, last }
+    }).bind(this)
+  }
+
+  /** Why this node's registry may lack names of a sworm. */
+  #whyIncomplete(sworm: string): string | undefined {
+    const { hosts, parts: { authority, directory }, warming } = this.#core
+    if (!warming.isHere || !authority!.holds()) return `this node has no lease in ${authority!.store}`
+    const isUnknown = hosts.of(sworm).length === 0 && !directory.sworms().includes(sworm)
+    return isUnknown ? noKeeper(sworm) : undefined
+  }
+
+  // ---- the store
+
+  /** The next names in the store; none after the last, or if the registry has all names. */
+  #inStore(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
+    if (this.#durable.keeps(sworm)) return this.#read(sworm, query)
+    const { authority, directory } = this.#core.parts
+    const hosts = this.#core.hosts.of(sworm)
+    const keeper = hosts.find(({ section }) => directory.storeOf(sworm, section) !== undefined)
+    if (keeper !== undefined) return this.#ask(keeper, sworm, query)
+    if (authority !== undefined) {
+      // hosts that have left have taken back their entries of the store
+      const mayBeAsleep = hosts.length === 0 && (directory.isStored(sworm) || authority.letsSleep)
+      return mayBeAsleep ? Effect.fail(noKeeper(sworm)) : Effect.succeed([])
+    }
+    return Effect.fail(hosts.length === 0 || directory.isStored(sworm) ? noKeeper(sworm) : NOT_DURABLE)
+  }
+
+  #read(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
+    if (!this.#durable.keeps(sworm)) return Effect.fail("it is not hosted here any more")
+    const { access } = this.#durable
+    const limit = Math.min(query.limit ?? MAX_PAGE, MAX_PAGE)
+    return Effect.flatMap(access.use("list names", (store) => store.list(sworm, { ...query, limit })), (records) => {
+      const listed = records.flatMap((record) => {
+        const decoded = access.decode(record)
+        // an ended record is listed until its row is erased
+        if (decoded !== "undecodable" && decoded.claim === undefined) return []
+        const claim = decoded === "undecodable" ? undefined : decoded.claim
+        return this.#hasEnded(sworm, record.name, claim) ? [] : [listedOf(record.name, claim, record.groups)]
+      })
+      // an empty answer is the end of the list
+      return listed.length === 0 && records.length > 0
+        ? this.#read(sworm, { ...query, after: records.at(-1)!.name })
+        : Effect.succeed(listed)
+    })
+  }
+
+  /** Whether a strict backend has the end of a stored claim, which the store is about to get. */
+  #hasEnded(sworm: string, name: string, claim: Claim | undefined): boolean {
+    const { authority, directory } = this.#core.parts
+    return authority !== undefined && claim !== undefined &&
+      areEnded(claim.registrations, directory.view(sworm, name).tombed)
+  }
+
+  #ask(host: Host, sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
+    const body = { ...query, sworm, limit: query.limit ?? MAX_PAGE }
+    return Effect.matchEffect(this.#core.parts.requests.ask(host.id, Method.stored, body, ASK_TIMEOUT_MS), {
+      onFailure: ({ detail }) => Effect.fail(`"${host.id}" does not answer: ${detail}`),
+      onSuccess: (reply) => typeof reply === "string" ? Effect.fail(reply) : Effect.succeed(reply)
+    })
+  }
+}
+
+const NOT_DURABLE = 'its hosts keep no names in a store: give it the option names: "durable", or use select'
+
+const noKeeper = (sworm: string): string => `no node that keeps the names of "${sworm}" is there`
+
+const unavailable = (sworm: string, detail: string): Unavailable =>
+  new Unavailable({ operation: `list the stored names of "${sworm}"`, detail })
+
+const listedOf = (name: string, claim: Claim | undefined, groups: ReadonlyArray<string>): Listed => ({
+  name,
+  type: claim?.spec?.type,
+  metadata: claim?.metadata,
+  groups,
+  names: [name, ...extrasOf(claim ?? {}).aliases]
+})

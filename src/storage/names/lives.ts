@@ -1,0 +1,219 @@
+/**
+ * Begins and ends lives (`protocol/rules/lives.ts`), each by one transaction of the name's row and its record. So the store
+ * decides whether a process exists. Its claim and its tombstone are written afterwards, and only tell the other nodes.
+ *
+ * Lives are for cached processes with durable names, in a store that has both rows and records.
+ *
+ * Faults:
+ * - The answer to a transaction is lost: it is repeated under the same id, which does no harm.
+ * - The node is lost before the claim: the next message wakes the name. Before the tombstone: the failover finds the end.
+ * - A host runs 0.1.3, which unites registrations and ends them by tombstones: no life begins until it has gone.
+ */
+import { Effect, Exit, Schedule } from "effect"
+import type { WrittenName } from "../../NameStore.ts"
+import { sectionOf } from "../../membership/views.ts"
+import type { HostedType } from "../../model/hosted/hosted.ts"
+import type { Core } from "../../node/core.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { hasImage } from "../../process/unusedOptions.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { endedOf, isOverIn } from "../../protocol/rules/durableNames.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import { areEnded, hasLife, withLife, withoutLives } from "../../protocol/rules/lives.ts"
+import { commitId, firstRow, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { LIVES_KEY } from "../../protocol/wire/entries.ts"
+import type { RowBase } from "../../model/rows/rowCursor.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+import type { StoredState } from "../snapshots/recall.ts"
+import { commitEmpty, commitEnd, erase, MAX_READS } from "../snapshots/rowEnds.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
+import type { NamedProcess } from "../snapshots/storedAnswers.ts"
+import type { Unstored } from "../snapshots/storeRequests.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
+import { type DurableNames, type RecordDraft, SETTLE_MS } from "./durableNames.ts"
+
+/** The row of the new life. `"refused"`: the name has changed since it was read. `"over"`: this registration has had its life. */
+export type Beginning = RowBase | "refused" | "over"
+
+/** `"over"`: it had ended before. `"bound"`: it goes on, since the store may have sends or senders of it. */
+export type EndOfLife = "ended" | "over" | "bound"
+
+const PAUSES = Schedule.exponential(50, 1.5)
+
+export class Lives {
+  readonly #core: Core
+  readonly #durable: DurableNames
+  readonly #sharing: StoreSharing
+  readonly #rows: RowStore | undefined
+
+  constructor(core: Core, durable: DurableNames, { rows, sharing }: Pick<SnapshotParts, "rows" | "sharing">) {
+    this.#core = core
+    this.#durable = durable
+    this.#sharing = sharing
+    this.#rows = rows
+  }
+
+  // ---- which names have lives
+
+  get #hasStore(): boolean {
+    return this.#durable.isIn(this.#rows?.transactions?.names)
+  }
+
+  /** Must be called before this node offers to host a sworm with durable names. */
+  announce(): void {
+    const { node, sections } = this.#core.parts
+    if (this.#hasStore && !this.#hasAnnounced(node.section)) sections.write(LIVES_KEY, true)
+  }
+
+  #hasAnnounced(section: SectionId): boolean {
+    return this.#core.parts.sections.replica.get(section, LIVES_KEY) === true
+  }
+
+  /** Whether a node ends the lives of a sworm by transactions. */
+  areKeptBy(sworm: string, section: SectionId): boolean {
+    return this.#hasAnnounced(section) && this.#core.parts.directory.storeOf(sworm, section) !== undefined
+  }
+
+  /** Whether a claim is that of a life which this node can end. */
+  has(sworm: string, claim: Claim | undefined): boolean {
+    return hasLife(claim) && this.#durable.keeps(sworm) && this.#hasStore
+  }
+
+  /** Whether a registration of this type gets a life now. On gossip a dead host counts, too: it may be behind a split. */
+  mayBegin(sworm: string, type: HostedType | undefined): boolean {
+    if (type === undefined || !this.#durable.keeps(sworm) || !this.#hasStore) return false
+    const { authority, directory, members } = this.#core.parts
+    return hasImage(type) && this.#sharing.canCache(type) && members.everyone().every((member) => {
+      const section = sectionOf(member)
+      const isGone = authority === undefined ? member.status === "left" : members.isGone(section)
+      const isHost = (directory.offer(sworm, section) ?? directory.storeOf(sworm, section)) !== undefined
+      return isGone || !isHost || this.areKeptBy(sworm, section)
+    })
+  }
+
+  /**
+   * Makes a life of a registration without a number. Its process has just committed under `epoch`, so every later life begins
+   * above that. A claim that is being moved or merged must stay as it was offered.
+   */
+  convert(process: LocalProcess, epoch: number): void {
+    const { names, operations } = this.#core
+    const { name, sworm, type } = process
+    const claim = this.mayBegin(sworm, type) ? names.claimOf(process) : undefined
+    if (claim?.epoch !== epoch || hasLife(claim) || !process.isServing || operations.isUnderWay(sworm, name)) return
+    const registrations = withLife(claim.registrations, epoch)
+    names.apply(sworm, name, { _tag: "Rise", epoch, registrations, isRunning: true })
+  }
+
+  // ---- beginning
+
+  /** Begins the life of a claim, if the name is free, and its row is still the one from which the process has started. */
+  readonly begin: (process: LocalProcess, claim: Claim, stored: StoredState) => Effect.Effect<Beginning, Unstored> =
+    Effect.fnUntraced(
+      { self: this },
+      function* (this: Lives, process: LocalProcess, claim: Claim, stored: StoredState) {
+        const [rows, { directory }] = [this.#rows!, this.#core.parts]
+        const patiently = this.#patience()
+        const isContinued = stored.recalled !== undefined
+        for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
+          const { after, known } = yield* patiently(this.#draft(process))
+          if (areEnded(withoutLives(claim.registrations), endedOf(known))) return "over"
+          // the end of a registration without a life may be on its way to the record
+          const ended = known?.claim?.registrations ?? []
+          const isFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
+          if (!isFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
+          let row: ProcessRow | undefined
+          if (reads > 0 || isContinued) {
+            row = yield* patiently(rows.read(process, base.over))
+            if ((row?.head.id ?? "") !== stored.base.head.id) return "refused"
+            if (reads > 0) base = rows.baseOf(process, row, base.over)
+          }
+          const record = after({ claim, ended, endedEpoch: 0 })
+          const begun = yield* patiently(this.#commitFirst(process, claim, base, record, isContinued ? row : undefined))
+          if (begun === undefined) continue
+          this.#durable.noteWritten(record, claim)
+          return begun
+        }
+        return "refused"
+      }
+    )
+
+  /** Returns the transaction that begins a life, with an empty row or the state of `continued`. It can be repeated. */
+  #commitFirst(
+    process: LocalProcess,
+    claim: Claim,
+    base: RowBase,
+    record: WrittenName,
+    continued: ProcessRow | undefined
+  ): Effect.Effect<RowBase | undefined, Unstored> {
+    const [rows, { node, wallMs }] = [this.#rows!, this.#core.parts]
+    const row = firstRow(base.head, continued, claim, {
+      holder: node.section,
+      id: commitId(rows.newId(), 0),
+      wallMs: wallMs()
+    })
+    if (continued === undefined) return commitEmpty(rows, process, base, row, { items: [], record })
+    return Effect.map(
+      rows.commit(process, base, { snapshot: row, head: row.head, items: [], parts: [], unused: [], record }),
+      (committed) => committed && rows.baseOf(process, { ...row, head: committed.head })
+    )
+  }
+
+  /** Returns a function that repeats failed requests, for as long in all as a registration waits for the store. */
+  #patience(): <A>(request: Effect.Effect<A, Unstored>) => Effect.Effect<A, Unstored> {
+    const { nowMs } = this.#core.parts
+    const untilMs = nowMs() + SETTLE_MS
+    const mayPass = ({ isDamaged, refused }: Unstored): boolean =>
+      refused === undefined && isDamaged !== true && nowMs() < untilMs
+    return (request) =>
+      Effect.catchIf(request, mayPass, () => Effect.retry(request, { while: mayPass, schedule: PAUSES }))
+  }
+
+  // ---- ending
+
+  /**
+   * Commits an end that a copy has decided, over the row that it has read. Returns `undefined` if the store has another row, and
+   * `"outdated"` if the record has a later copy, whose lease may have been renewed without a commit.
+   */
+  endOver(
+    process: LocalProcess,
+    claim: Claim,
+    base: RowBase
+  ): Effect.Effect<RowBase | "outdated" | undefined, Unstored> {
+    return Effect.flatMap(this.#draft(process), (draft): ReturnType<Lives["endOver"]> => {
+      const { known } = draft
+      if (isOverIn(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
+      if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
+      return commitEnd(this.#core, this.#rows!, process, base, claim, endIn(draft, claim))
+    })
+  }
+
+  /** Ends the life of a claim over whichever row it has. `isForced`: also if it may have sends. */
+  end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, Unstored> {
+    const record = Effect.flatMap(this.#draft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
+      if (isOverIn(draft.known, claim.registrations)) return Exit.fail("over")
+      const isBound = draft.known?.claim?.extras?.hasSends === true && !isForced
+      return isBound ? Exit.fail("bound") : Exit.succeed(endIn(draft, claim))
+    })
+    const base = this.#core.parts.processes.get(process.sworm, process.name)?.snapshots?.row.base
+    return Effect.matchEffect(erase(this.#core, this.#rows!, process, claim, base, record), {
+      onFailure: (why) => {
+        // the mark may only linger, or belong to a copy that this one has yet to learn of
+        if (why === "bound") this.#durable.claimed(process.sworm, process.name, this.#ownClaim(process))
+        return typeof why === "string" ? Exit.succeed(why) : Exit.fail(why)
+      },
+      onSuccess: (after) => Exit.succeed<EndOfLife>(after === undefined ? "over" : "ended")
+    })
+  }
+
+  #ownClaim({ name, sworm }: NamedProcess): Claim | undefined {
+    return this.#core.names.entry(sworm, name)?.claim
+  }
+
+  #draft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, Unstored> {
+    return Effect.mapError(Effect.suspend(() => this.#durable.draft(sworm, name)), (detail) => ({ detail }))
+  }
+}
+
+/** The record after the end of a life. It may list registrations that this copy lacks. */
+const endIn = ({ after, known }: RecordDraft, { epoch, registrations }: Claim): WrittenName =>
+  after({ claim: undefined, ended: [...known?.claim?.registrations ?? [], ...registrations], endedEpoch: epoch })

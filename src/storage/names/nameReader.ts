@@ -1,0 +1,54 @@
+/** Reads records of durable names: those that are asked for at the same time are read together. */
+import { Deferred, Effect, Exit } from "effect"
+import type { StoredName } from "../../NameStore.ts"
+import { inGroups } from "../../util/slices.ts"
+import type { RecentRecords } from "./recentRecords.ts"
+import type { StoreAccess } from "./storeAccess.ts"
+
+const MAX_BATCH = 1000
+
+type RecordAnswer = Deferred.Deferred<StoredName | undefined, string>
+
+export class NameReader {
+  readonly #access: StoreAccess
+  readonly #recent: RecentRecords
+  readonly #fork: (effect: Effect.Effect<unknown>) => void
+  /** Names to read next, by sworm. */
+  #asked = new Map<string, Map<string, RecordAnswer>>()
+
+  constructor(access: StoreAccess, recent: RecentRecords, fork: (effect: Effect.Effect<unknown>) => void) {
+    this.#access = access
+    this.#recent = recent
+    this.#fork = fork
+  }
+
+  /** Reads one record; the error says what has failed. */
+  read(sworm: string, name: string): Effect.Effect<StoredName | undefined, string> {
+    return Effect.suspend(() => {
+      if (this.#asked.size === 0) this.#fork(Effect.andThen(Effect.yieldNow, this.#readAll))
+      let names = this.#asked.get(sworm)
+      if (names === undefined) this.#asked.set(sworm, names = new Map())
+      let answer = names.get(name)
+      if (answer === undefined) names.set(name, answer = Deferred.makeUnsafe())
+      return Deferred.await(answer)
+    })
+  }
+
+  readonly #readAll = Effect.suspend(() => {
+    const asked = this.#asked
+    this.#asked = new Map()
+    const readAll = ([sworm, names]: readonly [string, Map<string, RecordAnswer>]) =>
+      Effect.forEach(inGroups([...names], MAX_BATCH), (batch) => this.#readBatch(sworm, batch), { discard: true })
+    return Effect.forEach(asked, readAll, { concurrency: "unbounded", discard: true })
+  })
+
+  #readBatch(sworm: string, batch: ReadonlyArray<readonly [string, RecordAnswer]>): Effect.Effect<void> {
+    const read = this.#access.use("read names", (store) => store.read(sworm, batch.map(([name]) => name)))
+    return Effect.map(Effect.exit(read), (exit) => {
+      for (const [at, [name, answer]] of batch.entries()) {
+        if (exit._tag === "Success") this.#recent.note(sworm, name, exit.value[at])
+        Deferred.doneUnsafe(answer, Exit.map(exit, (found) => found[at]))
+      }
+    })
+  }
+}

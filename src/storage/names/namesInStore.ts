@@ -1,0 +1,120 @@
+/** What the services offer for sworms with durable names. */
+import { Effect, Stream } from "effect"
+import { Audit } from "./audit.ts"
+import { BesideAuthority } from "./besideAuthority.ts"
+import { DueNames, type EraseRow } from "./dueNames.ts"
+import type { DurableNames } from "./durableNames.ts"
+import { Listing } from "./listing.ts"
+import { PacedWaking } from "./pacedWaking.ts"
+import type { Waking } from "./waking.ts"
+import type { Hosted } from "../../model/hosted/hosted.ts"
+import type { Core } from "../../node/core.ts"
+import { bootOf, compareText } from "../../protocol/rules/ids.ts"
+import { swormKey } from "../../protocol/wire/wire.ts"
+import type * as Registry from "../../Registry.ts"
+import { InvalidInput } from "../../SwormError.ts"
+
+const NO_STORE = "its names are durable, and this node has no store for them. Provide one to the backend, such as " +
+  "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or leave out the sworm's option names"
+
+export class NamesInStore implements Registry.StoredNames {
+  readonly #core: Core
+  readonly #durable: DurableNames
+  readonly #waking: Waking
+  /** Moves the processes of a sworm to other nodes. */
+  readonly #giveAway: (sworm: string) => Effect.Effect<unknown>
+  readonly #paced: PacedWaking
+  readonly #due: DueNames
+  readonly #listing: Listing
+  /** `undefined` on gossip. */
+  readonly besideAuthority: BesideAuthority | undefined
+
+  constructor(
+    core: Core,
+    durable: DurableNames,
+    waking: Waking,
+    giveAway: (sworm: string) => Effect.Effect<unknown>,
+    eraseRow: EraseRow
+  ) {
+    this.#core = core
+    this.#giveAway = giveAway
+    this.#durable = durable
+    this.#waking = waking
+    this.#paced = new PacedWaking(core, waking)
+    this.#due = new DueNames(core, durable, this.#paced, eraseRow)
+    this.#listing = new Listing(core, durable)
+    this.besideAuthority = core.parts.authority === undefined ? undefined : new BesideAuthority({
+      core,
+      durable,
+      paced: this.#paced,
+      onKept: (sworm) => this.#watchDue(sworm)
+    })
+  }
+
+  clusterChanged(): void {
+    this.besideAuthority?.clusterChanged()
+    this.#compareStores()
+  }
+
+  /**
+   * Stops hosting a sworm whose names another node keeps in another store: each of the two would know only some of them.
+   * The node that was started first goes on.
+   */
+  #compareStores(): void {
+    const { directory, fork, node, sections } = this.#core.parts
+    for (const sworm of this.#durable.sworms) {
+      const own = this.#durable.access.id
+      const first = this.#core.hosts.of(sworm).find(({ id, section }) => {
+        const store = directory.storeOf(sworm, section)
+        const isFirst = bootOf(section) - bootOf(node.section) || compareText(id, node.id)
+        return store !== undefined && store !== own && isFirst < 0
+      })
+      if (first === undefined) continue
+      const text = `This node runs no process of "${sworm}": it keeps the names in another store than "${first.id}". ` +
+        "Give all nodes that host a sworm the same store, and start this one again"
+      this.#core.reports.warn(text, `store of ${sworm}`)
+      // `unhost` comes first: on a strict backend, the write calls this method again at once
+      this.unhost(sworm)
+      sections.write(swormKey(sworm), undefined)
+      fork(this.#giveAway(sworm))
+    }
+  }
+
+  /** Called before this node hosts a sworm. Dies if its names are durable and there is no store for them. */
+  host({ id, names }: Hosted): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      if (names !== "durable") return Effect.void
+      const { authority } = this.#core.parts
+      if (!this.#durable.hasStore) {
+        // a strict backend keeps the names itself
+        return authority?.letsSleep === false
+          ? Effect.void
+          : Effect.die(new InvalidInput({ what: `sworm "${id}"`, detail: NO_STORE }))
+      }
+      if (authority !== undefined) return this.besideAuthority!.host(id, authority.letsSleep)
+      this.#durable.host(id)
+      this.#watchDue(id)
+      this.#core.parts.fork(new Audit(this.#core, this.#durable).watch(id))
+      return Effect.void
+    })
+  }
+
+  #watchDue(sworm: string): void {
+    this.#core.parts.fork(this.#due.watch(sworm))
+  }
+
+  unhost(sworm: string): void {
+    this.besideAuthority?.unhost(sworm)
+    this.#durable.unhost(sworm)
+  }
+
+  readonly declare = (sworm: string): Effect.Effect<void> => Effect.sync(() => this.#waking.declare(sworm))
+
+  readonly page: Registry.StoredNames["page"] = (sworm, query) => Effect.suspend(() => this.#listing.page(sworm, query))
+
+  readonly all: Registry.StoredNames["all"] = (sworm, query) => Stream.suspend(() => this.#listing.all(sworm, query))
+
+  readonly members: Registry.StoredNames["members"] = (sworm, group) => this.#listing.members(sworm, group)
+
+  readonly wakeEach: Registry.StoredNames["wakeEach"] = (...args) => this.#paced.each(...args)
+}

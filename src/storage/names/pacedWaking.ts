@@ -1,0 +1,90 @@
+/**
+ * Wakes many names, a bounded number at a time on this node: for due timers, and for messages to groups. A name has its
+ * place until its process runs, and its time limit begins with the place. Calls wake their names without one.
+ */
+import { Effect, Exit, FiberSet } from "effect"
+import type { Core } from "../../node/core.ts"
+import { whyNameHasNoHost } from "../../node/placement/missingTypes.ts"
+import type { WakeOutcome } from "../../Registry.ts"
+import { Alarms, later } from "../../util/alarms.ts"
+import { Places } from "../../util/stallSemaphore.ts"
+import { within } from "../../util/timeLimit.ts"
+import { UNREADABLE_RECORD } from "./storeAccess.ts"
+import type { Waking } from "./waking.ts"
+
+const PLACES = 256
+const STALL_MS = 1000
+/** Time limit of one attempt to wake a name. */
+const ATTEMPT_MS = 5000
+const LOOK_MS = 1000
+
+const RUNNING = Exit.succeed<WakeOutcome>({ _tag: "Running" })
+const ABSENT = Exit.succeed<WakeOutcome>({ _tag: "Absent" })
+const failed = (why: string, isLasting = false): Exit.Exit<WakeOutcome> =>
+  Exit.succeed({ _tag: "Failed", why, isLasting })
+
+export class PacedWaking {
+  readonly #core: Core
+  readonly #waking: Waking
+  readonly #places: Places
+  readonly #alarms: Alarms
+
+  constructor(core: Core, waking: Waking) {
+    this.#core = core
+    this.#waking = waking
+    this.#places = new Places(PLACES, STALL_MS, core.parts)
+    this.#alarms = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
+  }
+
+  /**
+   * Waits for a place, and returns the attempt to wake the name, which the caller must run. `isUrgent`: its home starts it
+   * before others, as for a call.
+   */
+  admit(sworm: string, name: string, isUrgent = false): Effect.Effect<Effect.Effect<WakeOutcome>> {
+    const { directory } = this.#core.parts
+    const late = () => failed(directory.whyNot(sworm, name) ?? `it has not started within ${ATTEMPT_MS} ms`)
+    return Effect.map(this.#places.take, (free) =>
+      Effect.suspend(() => this.#wake(sworm, name, isUrgent)).pipe(
+        Effect.timeoutOrElse({ duration: ATTEMPT_MS, orElse: late }),
+        Effect.ensuring(Effect.sync(free))
+      ))
+  }
+
+  /** Wakes all names, and runs `use` with the outcome of each as soon as it is known. Ends with the first error. */
+  each<E>(
+    sworm: string,
+    names: Iterable<string>,
+    use: (name: string, outcome: WakeOutcome) => Effect.Effect<void, E>,
+    isUrgent = false
+  ): Effect.Effect<void, E> {
+    return Effect.scoped(Effect.gen({ self: this }, function* () {
+      const running = yield* FiberSet.make<void, E>()
+      const begin = (name: string) =>
+        Effect.flatMap(
+          this.admit(sworm, name, isUrgent),
+          (attempt) => FiberSet.run(running, Effect.flatMap(attempt, (outcome) => use(name, outcome)))
+        )
+      const all = Effect.andThen(Effect.forEach(names, begin, { discard: true }), FiberSet.awaitEmpty(running))
+      yield* Effect.raceFirst(FiberSet.join(running), all)
+    }))
+  }
+
+  #wake(sworm: string, name: string, isUrgent: boolean): Effect.Effect<WakeOutcome> {
+    const { hosts, parts: { directory }, wanted } = this.#core
+    if (directory.find(sworm, name) !== undefined) return RUNNING
+    const again = Effect.suspend(() => this.#wake(sworm, name, isUrgent))
+    const changed = Effect.andThen(within(this.#alarms, LOOK_MS, directory.changed(sworm, name), Effect.void), again)
+    const arrived = Effect.suspend(() => {
+      if (directory.find(sworm, name) !== undefined) return RUNNING
+      const why = whyNameHasNoHost(hosts, directory, sworm, name)
+      if (why !== undefined) return failed(why, true)
+      if (isUrgent) wanted.note(sworm, name)
+      return changed
+    })
+    if (directory.isClaimed(sworm, name)) return arrived
+    return Effect.flatMap(this.#waking.wake(sworm, name), (woken) => {
+      if (typeof woken === "object") return failed(woken.trouble, woken.trouble === UNREADABLE_RECORD)
+      return woken === "absent" ? ABSENT : arrived
+    })
+  }
+}

@@ -1,0 +1,33 @@
+/** Builds the parts that keep durable names. `DurableNames.onRefusal` reports the claims that the store refuses. */
+import type { NameStore } from "../../NameStore.ts"
+import type { Core } from "../../node/core.ts"
+import { DurableNames } from "./durableNames.ts"
+import { LeavingMemory } from "./leavingMemory.ts"
+import { StoredEnds } from "./storedEnds.ts"
+import { Waking } from "./waking.ts"
+import { Lives } from "./lives.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
+
+export interface DurableParts {
+  readonly durable: DurableNames
+  readonly lives: Lives
+  readonly waking: Waking
+  readonly storedEnds: StoredEnds
+  readonly leavingMemory: LeavingMemory
+}
+
+export const makeDurable = (
+  core: Core,
+  store: NameStore | undefined,
+  { recall, rows, sharing }: Pick<SnapshotParts, "recall" | "rows" | "sharing">
+): DurableParts => {
+  const durable = new DurableNames(core, store)
+  const waking = new Waking(core, durable, recall)
+  return {
+    durable,
+    lives: new Lives(core, durable, { rows, sharing }),
+    waking,
+    storedEnds: new StoredEnds(core, durable, { rows, sharing }),
+    leavingMemory: new LeavingMemory(core, durable, sharing)
+  }
+}

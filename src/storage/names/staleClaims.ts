@@ -1,0 +1,44 @@
+/**
+ * Stale claims in a strict backend: it keeps the names of a cluster that has stopped, and the cluster may have run on another
+ * backend since. Only the store of names has followed that, so a failover compares the claim of a lost node with the record.
+ */
+import { Effect } from "effect"
+import { union } from "../../protocol/rules/claims.ts"
+import { claimToWake, isOverIn } from "../../protocol/rules/durableNames.ts"
+import { areApart } from "../../protocol/rules/lives.ts"
+import type { Core } from "../../node/core.ts"
+import type { Slot } from "../../node/directory/nameEntries.ts"
+import type { DurableNames } from "./durableNames.ts"
+
+/**
+ * Replaces a stale claim by that of the record, or ends it; returns whether it did. Fails if the record can't be read. This
+ * node must own the name.
+ */
+export type ReplaceStale = (slot: Slot) => Effect.Effect<boolean, string>
+
+export const makeReplaceStale = (core: Core, durable: DurableNames): ReplaceStale => ({ name, sworm, view }) => {
+  const { directory, wallMs } = core.parts
+  // a living node has made its claim from the record
+  if (!durable.keeps(sworm) || !view.claims.every(({ section }) => directory.isGone(section))) {
+    return Effect.succeed(false)
+  }
+  return Effect.map(durable.read(sworm, name), (record) => {
+    const { claims, highestEpoch } = directory.view(sworm, name)
+    if (record === undefined || claims.length === 0) return false
+    const known = union(...claims.map(({ claim }) => claim.registrations))
+    const hasEnded = isOverIn(record, known)
+    if (!hasEnded && (record.claim === undefined || record.epoch <= highestEpoch)) return false
+    if (record.claim === undefined || areApart(known, record.claim.registrations)) {
+      core.names.apply(sworm, name, { _tag: "End", registrations: known, epoch: highestEpoch, reason: "Unregistered" })
+      return true
+    }
+    core.names.apply(sworm, name, {
+      _tag: "Decline",
+      from: claimToWake(record.claim, record.dueMs, wallMs()),
+      epoch: Math.max(record.epoch + 1, core.names.nextEpoch(sworm, name)),
+      registrations: union(known, record.claim.registrations),
+      successor: undefined
+    })
+    return true
+  })
+}

@@ -1,0 +1,71 @@
+/** Operations of the store of names, with a time limit. Their errors are logged once in a while, and say what failed. */
+import { Effect, Exit } from "effect"
+import type { NameStore, StoredName } from "../../NameStore.ts"
+import type { Reports } from "../../node/reports.ts"
+import { decodeDurableName, type DurableName } from "../../protocol/rules/durableNames.ts"
+import { textOf } from "../../protocol/wire/failures.ts"
+import type { CoreParts } from "../../node/parts.ts"
+import { describe } from "../../util/describe.ts"
+import { Patience } from "../../node/patience.ts"
+
+const TIMEOUT_MS = 5000
+
+/** This text is part of the wire format: released nodes answer `wake` with it, and compare it. */
+export const UNREADABLE_RECORD = "its record in the store of names can't be read, and is kept as it is. Run the " +
+  "release that has written it, or restore the record from a backup"
+
+export class StoreAccess {
+  readonly #store: NameStore
+  readonly #reports: Reports
+  readonly patience: Patience
+  #trouble: string | undefined
+
+  constructor(store: NameStore, reports: Reports, parts: Pick<CoreParts, "fork" | "nowMs" | "workload">) {
+    this.#store = store
+    this.#reports = reports
+    this.patience = new Patience(parts, TIMEOUT_MS)
+  }
+
+  get id(): string {
+    return this.#store.id
+  }
+
+  /** Why the last operation failed; `undefined` if it did not. */
+  get trouble(): string | undefined {
+    return this.#trouble
+  }
+
+  /** Runs an operation. `what` names it in errors, as in "read names". */
+  use<A, E>(what: string, operation: (store: NameStore) => Effect.Effect<A, E>): Effect.Effect<A, string> {
+    return this.patience.run(Effect.suspend(() => operation(this.#store))).pipe(
+      Effect.matchCauseEffect({
+        onFailure: (cause) => {
+          const failure = `${what}: ${describe(Exit.failCause(cause))}`
+          this.#trouble = `the store of names failed to ${failure}`
+          this.#reports.storeFailures.report("names", `The store of names failed to ${failure}`, `names: ${what}`)
+          return Effect.fail(this.#trouble)
+        },
+        onSuccess: (value) => {
+          this.#trouble = undefined
+          return Effect.succeed(value)
+        }
+      })
+    )
+  }
+
+  /** Decodes a record for a look-up, which fails if that is impossible: the name is not absent. */
+  decodeFound(stored: StoredName): Exit.Exit<DurableName, string> {
+    const decoded = this.decode(stored)
+    return decoded === "undecodable" ? Exit.fail(UNREADABLE_RECORD) : Exit.succeed(decoded)
+  }
+
+  decode({ data, dueMs, name, sworm }: StoredName): DurableName | "undecodable" {
+    try {
+      return { ...decodeDurableName(data), dueMs }
+    } catch (error) {
+      const text = `"${name}" of "${sworm}" can't be woken or changed (${textOf(error)}): ${UNREADABLE_RECORD}`
+      this.#reports.warn(text, "record")
+      return "undecodable"
+    }
+  }
+}

@@ -1,0 +1,308 @@
+/**
+ * Wakes durable names that no node has in its registry: after a restart of the whole cluster, or because they left memory
+ * while they were idle. A node that hosts the sworm reads the record and writes its claim, released without a successor,
+ * into its own section. From there it is a failover: the home of the name starts the process from its stored state.
+ *
+ * On a strict backend the node owns the name while it reads the record: there the epoch of a start is above all earlier ones,
+ * so the store would not refuse a copy that began from an outdated record.
+ *
+ * Faults:
+ * - Several nodes wake a name at once: they write the same claim, and the home starts one process.
+ * - The claim of a running process has not arrived here yet: its holder is asked first.
+ * - The store does not answer, or its record does not decode: nobody knows whether the name exists. Callers wait,
+ *   and get the reason if they time out.
+ */
+import { Deferred, Effect, Exit } from "effect"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { claimToWake, type DurableName, endOf } from "../../protocol/rules/durableNames.ts"
+import { areEnded } from "../../protocol/rules/lives.ts"
+import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
+import type { Core } from "../../node/core.ts"
+import type { Authority } from "../../membership/backend.ts"
+import { sectionOf } from "../../membership/views.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import { keyOf } from "../../util/keyOf.ts"
+import type { DurableNames } from "./durableNames.ts"
+import { UNREADABLE_RECORD } from "./storeAccess.ts"
+import type { RowEnd } from "../../protocol/rules/rows.ts"
+import type { Slot } from "../../node/directory/nameEntries.ts"
+import type { Recall } from "../snapshots/recall.ts"
+import { ReadAhead } from "../../util/readAhead.ts"
+import type { Host } from "../../node/placement/hosts.ts"
+
+/**
+ * What became of a name that was unknown here. `"absent"`: no process has it. `"coming"`: one exists, and its claim is about
+ * to arrive. Otherwise the reason why nobody can tell.
+ */
+export type Woken = "absent" | "coming" | { readonly trouble: string }
+
+const absent = Exit.succeed<Woken>("absent")
+const coming = Exit.succeed<Woken>("coming")
+const troubled = (trouble: string): Exit.Exit<Woken> => Exit.succeed({ trouble })
+
+/** Limit of remembered names with unreadable records. Callers that still wait find theirs again. */
+const MAX_UNREADABLE = 10_000
+
+/** A stored name whose process still exists. */
+export interface Sleeping {
+  readonly name: string
+  readonly record: DurableName
+  readonly claim: Claim
+}
+
+interface LookedUp {
+  /** The record under the name itself, which may have ended. */
+  readonly record: DurableName | undefined
+  /** The process with that name or alias. */
+  readonly found: Sleeping | undefined
+}
+
+export class Waking {
+  readonly #core: Core
+  readonly #durable: DurableNames
+  readonly #underWay = new Map<string, Deferred.Deferred<Woken>>()
+  /** Sworms whose names are durable, as programs on this node have declared them. */
+  readonly #declared = new Set<string>()
+  /** Why the last look-up of a sworm's names failed. */
+  readonly #troubles = new Map<string, string>()
+  /** Names whose records can't be read, as their last look-up has found. */
+  readonly #unreadable = new Set<string>()
+
+  readonly #recall: Recall
+  /** Look-ups that have just begun. If one finds nothing, a registration is likely to follow, as that of `ensure`. */
+  readonly #ahead: ReadAhead<Effect.Effect<LookedUp, string>>
+
+  constructor(core: Core, durable: DurableNames, recall: Recall) {
+    this.#recall = recall
+    this.#ahead = new ReadAhead(core.parts.nowMs)
+    this.#core = core
+    this.#durable = durable
+    const { authority, directory, processes, requests } = core.parts
+    requests.answer(Method.wake, ({ name, sworm }) => this.#wakeHere(sworm, name))
+    // a life is in the store before its claim is written
+    requests.answer(
+      Method.claimed,
+      ({ name, sworm }) =>
+        Exit.succeed(directory.isClaimed(sworm, name) || processes.get(sworm, name)?.status === "starting")
+    )
+    requests.answer(Method.letsSleep, () => Exit.succeed(authority?.letsSleep === true))
+  }
+
+  /** A program on this node uses a sworm with durable names. */
+  declare(sworm: string): void {
+    if (this.#core.parts.authority?.letsSleep !== false) this.#declared.add(sworm)
+  }
+
+  /** Whether the names of a sworm are known to be durable, and no node could store a change of them. */
+  lacksHost(sworm: string): boolean {
+    return this.#declared.has(sworm) && !this.#durable.keeps(sworm) && this.#durable.keepers(sworm).length === 0
+  }
+
+  /** Drops what was read ahead of a name that has started or ended since. */
+  nameChanged({ first, name, sworm }: Slot): void {
+    this.#ahead.take(sworm, name)
+    for (const alias of first?.extras?.aliases ?? []) this.#ahead.take(sworm, alias)
+    if (first?.mode !== "released") this.#recall.ahead.take(sworm, name)
+  }
+
+  /** Why nobody can tell whether a name exists. */
+  trouble(sworm: string, name: string): string | undefined {
+    return this.#unreadable.has(keyOf(sworm, name)) ? UNREADABLE_RECORD : this.#troubles.get(sworm)
+  }
+
+  /** The host that looks a name up for all nodes. */
+  wakerOf(sworm: string, name: string): Host | undefined {
+    return rendezvous(hash32(name), this.#durable.keepers(sworm))
+  }
+
+  /** Looks up a name that no node knows, and wakes it if it exists. */
+  wake(sworm: string, name: string): Effect.Effect<Woken> {
+    return Effect.suspend(() => {
+      const { node, requests } = this.#core.parts
+      const home = this.wakerOf(sworm, name)
+      const woken = home === undefined
+        ? this.#declared.has(sworm) ? troubled(`no node that hosts "${sworm}" is there`) : absent
+        : home.id === node.id
+        ? this.#wakeHere(sworm, name)
+        : Effect.catch(
+          requests.ask(home.id, Method.wake, { sworm, name }, ASK_TIMEOUT_MS),
+          // the node is about to answer, or to be declared dead
+          ({ detail }) => troubled(`"${home.id}" does not answer: ${detail}`)
+        )
+      return Effect.tap(woken, (result) => Effect.sync(() => this.#note(sworm, name, result)))
+    })
+  }
+
+  #note(sworm: string, name: string, woken: Woken): void {
+    // an unreadable record says nothing about other names, nor do they about it
+    if (typeof woken === "object" && woken.trouble === UNREADABLE_RECORD) {
+      if (this.#unreadable.size >= MAX_UNREADABLE) this.#unreadable.clear()
+      return void this.#unreadable.add(keyOf(sworm, name))
+    }
+    if (this.#unreadable.size > 0) this.#unreadable.delete(keyOf(sworm, name))
+    if (typeof woken === "object") this.#troubles.set(sworm, woken.trouble)
+    else if (this.#troubles.size > 0) this.#troubles.delete(sworm)
+  }
+
+  /** Callers that ask for the same name at once share one look-up. `hasWaited`: any that is under way has begun after the call. */
+  #wakeHere(sworm: string, name: string, hasWaited = false): Effect.Effect<Woken> {
+    if (this.#core.parts.directory.isClaimed(sworm, name)) return coming
+    if (!this.#durable.keeps(sworm)) return troubled(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
+    const key = keyOf(sworm, name)
+    const before = this.#underWay.get(key)
+    if (before !== undefined) {
+      // the name may have been registered since that look-up has read its record
+      const unlessOld = (woken: Woken) =>
+        woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, true)
+      return Effect.flatMap(Deferred.await(before), unlessOld)
+    }
+    const result = Deferred.makeUnsafe<Woken>()
+    this.#underWay.set(key, result)
+    this.#recall.readAhead(sworm, name, false)
+    const look = Effect.matchEffect(this.#readAndKeep(sworm, name), {
+      onFailure: troubled,
+      onSuccess: ({ found }) => found === undefined ? absent : this.#begin(sworm, found)
+    })
+    // a caller that gives up does not stop it for the others
+    this.#core.parts.fork(Effect.map(Effect.exit(look), (exit) => {
+      this.#underWay.delete(key)
+      Deferred.doneUnsafe(result, exit)
+    }))
+    return Deferred.await(result)
+  }
+
+  /** Reads the record of a name or an alias. */
+  find(sworm: string, name: string): Effect.Effect<Sleeping | undefined, string> {
+    return Effect.map(this.#read(sworm, name), ({ found }) => found)
+  }
+
+  /** Begins the reads of a registration, unless a look-up has. On a strict backend they run while the name is acquired. */
+  readAhead(sworm: string, name: string): void {
+    if (this.#ahead.has(sworm, name)) return
+    this.#recall.readAhead(sworm, name, true)
+    this.#core.parts.fork(Effect.ignore(this.#readAndKeep(sworm, name)))
+  }
+
+  #readAndKeep(sworm: string, name: string): Effect.Effect<LookedUp, string> {
+    const result = Deferred.makeUnsafe<LookedUp, string>()
+    this.#ahead.put(sworm, name, Deferred.await(result))
+    return Effect.onExit(this.#read(sworm, name), (exit) => Deferred.done(result, exit))
+  }
+
+  #read(sworm: string, name: string): Effect.Effect<LookedUp, string> {
+    const both = Effect.zip(this.#durable.read(sworm, name), Effect.exit(this.#findByAlias(sworm, name)), {
+      concurrent: true
+    })
+    return Effect.flatMap(both, ([record, byAlias]) => {
+      const own = this.#living(sworm, name, record)
+      return Effect.map(own === undefined ? byAlias : Exit.succeed(own), (found) => ({ record, found }))
+    })
+  }
+
+  #findByAlias(sworm: string, name: string): Effect.Effect<Sleeping | undefined, string> {
+    const { access } = this.#durable
+    return Effect.gen({ self: this }, function* () {
+      const stored = yield* access.use("read names", (store) => store.withAlias(sworm, name))
+      return stored === undefined ? undefined : this.#living(sworm, stored.name, yield* access.decodeFound(stored))
+    })
+  }
+
+  /** The name if its process still exists, by the store and by the tombstones that this node has. */
+  #living(sworm: string, name: string, record: DurableName | undefined): Sleeping | undefined {
+    const claim = record?.claim
+    if (record === undefined || claim === undefined) return undefined
+    const { tombed } = this.#core.parts.directory.view(sworm, name)
+    return areEnded(claim.registrations, tombed) ? undefined : { name, record, claim }
+  }
+
+  #begin(sworm: string, sleeping: Sleeping): Effect.Effect<Woken> {
+    const { authority } = this.#core.parts
+    if (authority !== undefined) return this.#beginOwned(authority, sworm, sleeping.name)
+    return Effect.map(this.#isKnownTo(sworm, sleeping.name, sleeping.record.holder), (isKnown): Woken => {
+      if (!isKnown) this.restore(sworm, sleeping)
+      return "coming"
+    })
+  }
+
+  #beginOwned(authority: Authority, sworm: string, name: string): Effect.Effect<Woken> {
+    const { names, operations, parts: { directory } } = this.#core
+    const restored = Effect.suspend(() =>
+      Effect.match(this.#restoreIfStored(sworm, name), {
+        onFailure: (trouble): Woken => ({ trouble }),
+        onSuccess: (found): Woken => found === "woken" || directory.isClaimed(sworm, name) ? "coming" : "absent"
+      })
+    )
+    const owned = () =>
+      Effect.catch(
+        authority.owning(sworm, name, names.nextEpoch(sworm, name), restored),
+        (error) => error._tag === "Refused" ? coming : troubled(error.detail)
+      )
+    return operations.run(sworm, name, owned) ?? coming
+  }
+
+  /** Whether the last holder still has a claim of the name, which has not arrived here yet. */
+  #isKnownTo(sworm: string, name: string, holder: SectionId): Effect.Effect<boolean> {
+    const { members, node, requests } = this.#core.parts
+    const id = nodeOf(holder)
+    // an earlier run of a member has nothing any more, whatever the clocks say
+    const isThere = members.view().present.some((member) => sectionOf(member) === holder)
+    if (holder === node.section || !isThere) return Exit.succeed(false)
+    // after a failure the node answers, or is declared dead, before the caller looks again
+    return Effect.orElseSucceed(requests.ask(id, Method.claimed, { sworm, name }, ASK_TIMEOUT_MS), () => true)
+  }
+
+  /** Writes the stored claim into this node's section, for the home of the name to start it. */
+  restore(sworm: string, { claim, name, record }: Sleeping): void {
+    const core = this.#core
+    const { directory, processes } = core.parts
+    if (directory.isClaimed(sworm, name) || processes.get(sworm, name) !== undefined) return
+    const epoch = Math.max(record.epoch + 1, core.names.nextEpoch(sworm, name))
+    const { registrations } = claim
+    const from = claimToWake(claim, record.dueMs, core.parts.wallMs())
+    core.names.attempt(sworm, name, { _tag: "Decline", from, epoch, registrations, successor: undefined })
+  }
+
+  /**
+   * Called before a name is started by a registration: wakes the process that has it as its name or as an alias.
+   * Otherwise returns its stored end, or `undefined` if it was never registered. `isConditional`: the store refuses the
+   * registration if the record has changed, so an earlier look-up will do.
+   */
+  beforeStart(
+    sworm: string,
+    name: string,
+    isConditional: boolean
+  ): Effect.Effect<"woken" | RowEnd | undefined, string> {
+    if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
+    const ahead = this.#ahead.take(sworm, name)
+    const readNow = () => this.#readBeforeStart(sworm, name)
+    return ahead === undefined || !isConditional ? readNow() : Effect.matchEffect(ahead, {
+      onFailure: readNow,
+      onSuccess: ({ found, record }) => found === undefined ? Exit.succeed(record && endOf(record)) : readNow()
+    })
+  }
+
+  #readBeforeStart(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
+    this.#recall.readAhead(sworm, name, true)
+    return Effect.flatMap(
+      Effect.zip(this.#restoreIfStored(sworm, name), this.#findByAlias(sworm, name), { concurrent: true }),
+      ([before, owner]) =>
+        before === "woken" || owner === undefined
+          ? Exit.succeed(before)
+          : Effect.as(this.#begin(sworm, owner), "woken" as const)
+    )
+  }
+
+  #restoreIfStored(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
+    if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
+    return Effect.flatMap(this.#durable.read(sworm, name), (record): Effect.Effect<"woken" | RowEnd | undefined> => {
+      const found = this.#living(sworm, name, record)
+      if (found === undefined) return Exit.succeed(record && endOf(record))
+      this.restore(sworm, found)
+      // a strict backend has to count the name as registered before anyone ends it
+      const { authority, sections: { replica } } = this.#core.parts
+      return Effect.as(authority?.accepted(replica.version(replica.own)) ?? Effect.void, "woken")
+    })
+  }
+}

@@ -1,0 +1,212 @@
+/**
+ * The sends of one copy of a process: adds them to its turns, and keeps what it has learnt about them since. A receipt is
+ * stored with the next change of the process, so it costs no write of its own: a repetition after a crash changes nothing.
+ */
+import { Effect, Exit, Fiber, Ref } from "effect"
+import type { DoneQuery, Pin, Return } from "../../messaging/calls/sendMessages.ts"
+import { changeLedger, ledgerOf } from "../../process/image/image.ts"
+import { equal } from "../../process/image/packedState.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Turn } from "../../process/turn.ts"
+import * as Rules from "../../protocol/rules/sends.ts"
+import { CallError, Overloaded } from "../../SwormError.ts"
+import { describe } from "../../util/describe.ts"
+import { decodeReturned, toBytes } from "./payloads.ts"
+import { TurnSteps } from "./steps.ts"
+import { isTestClock } from "../../util/clocks.ts"
+
+/** This copy's knowledge of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
+export interface OwnSend {
+  readonly epoch: number
+  /** The receiver's lineage before the send was stored, if this node knew it. */
+  readonly continuity: number | undefined
+  isTried: boolean
+  mayHaveArrived: boolean
+}
+
+const idOf = ({ series, number }: Rules.SendId): string => `${number} ${series}`
+
+/** A fenced write has all pending sends. With many, it waits this long for each of them, so that their lanes share it. */
+const CONFIRM_MS_PER_SEND = 0.1
+const MANY_SENDS = 16
+
+export class Outbox {
+  /** The fenced write that has not begun yet. */
+  #nextConfirm: Fiber.Fiber<boolean> | undefined
+  readonly process: LocalProcess
+  readonly #series: string
+  /** Never goes back, even if a turn is undone: that turn may have been stored. */
+  #lastNumber = 0
+  readonly #own = new Map<number, OwnSend>()
+  /** Sends with a receipt, which the stored image still has. */
+  readonly #handled = new Set<string>()
+  /** The turns of `returned`. */
+  readonly #returning = new WeakSet<Turn>()
+
+  constructor(process: LocalProcess, series: string) {
+    this.process = process
+    this.#series = series
+  }
+
+  /** Identifies this copy at its present epoch. */
+  get copy(): string {
+    return `${this.#series}@${this.process.epoch}`
+  }
+
+  /** Adds a send to the running turn; returns the error if there is no room for it. */
+  add(
+    turn: Turn,
+    made: Omit<Rules.StoredSend, "series" | "number">,
+    continuity: number | undefined
+  ): CallError | undefined {
+    const { process } = this
+    this.applyReceipts()
+    const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
+    const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
+    const send = { ...made, series: this.#series, number }
+    const fits = (beside: Rules.Ledger): boolean => Rules.hasRoomFor(beside, send, this.#returning.has(turn))
+    if (!fits(ledger)) {
+      const ofTurn = Rules.withoutSends(ledger, ({ number }) => number <= turn.lastSendBefore)
+      return fits(ofTurn) ? overloaded(process.name, ledger) : tooMany(process.name)
+    }
+    this.#own.set(number, { epoch: process.epoch, continuity, isTried: false, mayHaveArrived: false })
+    changeLedger(process, () => Rules.withSend(ledger, send))
+    return undefined
+  }
+
+  own({ series, number }: Rules.SendId): OwnSend | undefined {
+    const own = series === this.#series ? this.#own.get(number) : undefined
+    return own?.epoch === this.process.epoch ? own : undefined
+  }
+
+  /** The stored sends that have no receipt. */
+  get pending(): ReadonlyArray<Rules.StoredSend> {
+    const stored = this.process.snapshots?.lastImage?.ledger?.pending ?? []
+    return this.#handled.size === 0 ? stored : stored.filter((send) => !this.#handled.has(idOf(send)))
+  }
+
+  /** The pending sends, if they may leave now: the process serves, and has stored them itself. */
+  get deliverable(): ReadonlyArray<Rules.StoredSend> {
+    return this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.pending : []
+  }
+
+  deliverableTo(to: Rules.SendAddress): ReadonlyArray<Rules.StoredSend> {
+    const { isServing, snapshots } = this.process
+    const stored = isServing && snapshots?.isStoredInEpoch === true ? snapshots.lastImage?.ledger?.pending ?? [] : []
+    return stored.filter((send) => Rules.isTo(send, to) && !this.#handled.has(idOf(send)))
+  }
+
+  /** Makes a fenced write that begins after this moment; `true` proves that this is the latest copy. */
+  readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
+    const { isServing, snapshots, type } = this.process
+    // a process that restarts still has the state that its dead handler has left
+    if (!isServing) return Exit.succeed(false)
+    const pending = snapshots!.lastImage?.ledger?.pending.length ?? 0
+    if (pending < MANY_SENDS) return snapshots!.confirm
+    // the clock of a test may stand still
+    const pause = Effect.clockWith((clock) =>
+      isTestClock(clock) ? Effect.yieldNow : Effect.sleep(pending * CONFIRM_MS_PER_SEND)
+    )
+    const shared = Effect.flatMap(pause, () => {
+      this.#nextConfirm = undefined
+      return this.process.isServing ? snapshots!.confirm : Exit.succeed(false)
+    })
+    return Fiber.join(this.#nextConfirm ??= Effect.runForkWith(type.context)(shared))
+  })
+
+  noteHandled(sends: ReadonlyArray<Rules.StoredSend>): void {
+    for (const send of sends) this.#handled.add(idOf(send))
+  }
+
+  get hasReceipts(): boolean {
+    return this.#handled.size > 0
+  }
+
+  /** Removes the sends with a receipt from the present image. */
+  applyReceipts(): void {
+    if (!this.hasReceipts) return
+    changeLedger(this.process, (ledger) => Rules.withoutSends(ledger, (send) => this.#handled.has(idOf(send))))
+  }
+
+  /** Forgets the sends that neither the stored nor the present image has. */
+  tidy(): void {
+    const ledgers = [this.process.snapshots?.lastImage?.ledger, ledgerOf(this.process)]
+    const left = new Set(ledgers.flatMap((ledger) => ledger?.pending.map(idOf) ?? []))
+    for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
+    for (const number of this.#own.keys()) {
+      if (!left.has(idOf({ series: this.#series, number }))) this.#own.delete(number)
+    }
+  }
+
+  // ---- turns
+
+  /** Answers a receiver that wants to forget this sender. */
+  isDone(query: DoneQuery): boolean {
+    this.applyReceipts()
+    const ledger = ledgerOf(this.process) ?? Rules.EMPTY_LEDGER
+    if (!Rules.isDoneWith(ledger, query.to, query)) return false
+    // otherwise this may be an outdated copy, whose image is from before the send
+    const hasHadIt = query.series === this.#series && ledger.lastNumber >= query.number
+    if (!hasHadIt) changeLedger(this.process, Rules.touched)
+    return true
+  }
+
+  pin({ pinned, ...alias }: Pin): undefined {
+    changeLedger(this.process, (ledger) => Rules.withPin(ledger, alias, pinned))
+  }
+
+  /**
+   * Runs `returned`, and removes the send in the same turn. Returns why it has not. `onRefund` is given for a process that is
+   * ending, and is called if `returned` has changed its state.
+   */
+  takeBack(
+    turn: Turn,
+    { copy, refusal, ...id }: Return,
+    onRefund: ((send: Rules.StoredSend) => void) | undefined
+  ): Effect.Effect<string | undefined> {
+    const { process } = this
+    const send = ledgerOf(process)?.pending.find((other) => Rules.isSameSend(other, id))
+    if (send === undefined || copy !== this.copy) return Exit.succeed("another copy of the sender has it")
+    const returned = process.type.implementation?.returned
+    const decoded = returned === undefined
+      ? Exit.fail("this program has none")
+      : decodeReturned(process.type, send, refusal, onRefund !== undefined)
+    if (decoded._tag === "Failure") {
+      return Exit.succeed(
+        `it has come back, and is kept for a program whose returned can read it: ${describe(decoded)}`
+      )
+    }
+    const before = onRefund === undefined ? undefined : stateBytesOf(process)
+    this.#returning.add(turn)
+    return new TurnSteps(process, turn).run(() => {
+      changeLedger(process, (ledger) => Rules.withoutRefused(ledger, send))
+      return returned!(decoded.value, process.self)
+    }, (exit) => {
+      if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
+      if (before !== undefined && !equal(before, stateBytesOf(process))) onRefund!(send)
+      return undefined
+    })
+  }
+}
+
+/** Encodes the state for a comparison, since a handler may change it in place. */
+const stateBytesOf = ({ state, type }: LocalProcess): Uint8Array => {
+  const bytes = toBytes(type.state, Ref.getUnsafe(state))
+  return bytes._tag === "Success" ? bytes.value : new Uint8Array()
+}
+
+/** The error of a turn whose sends alone exceed the limits, so that no repetition can succeed. */
+const tooMany = (name: string): CallError => {
+  const detail = `one turn may make ${Rules.MAX_PENDING_SENDS} sends, of ${Rules.MAX_PENDING_BYTES} bytes together. ` +
+    "This message has changed nothing, and would fail again: spread its sends over several turns, with a timer"
+  return new CallError({ name, reason: "Encoding", detail })
+}
+
+const overloaded = (name: string, { pending }: Rules.Ledger): Overloaded => {
+  const [first] = pending
+  const detail =
+    `it has ${pending.length} pending sends, and no room for more: ${Rules.MAX_PENDING_SENDS} are allowed, of ` +
+    `${Rules.MAX_PENDING_BYTES} bytes together. The oldest is to "${first?.name}" of "${first?.sworm}". This message has ` +
+    "changed nothing: repeat it later, unless its own sends exceed that"
+  return new Overloaded({ name, reason: "MailboxFull", detail })
+}

@@ -1,0 +1,107 @@
+/** Converts between the typed values of `self.send` and `returned`, and the bytes of a stored send. */
+import { Exit } from "effect"
+import type { HostedReceiver, HostedType, Message, PlainCodec } from "../../model/hosted/hosted.ts"
+import { checkName } from "../../node/attempts.ts"
+import type { SendArguments } from "../../process/owner.ts"
+import { bytesOfSend, MAX_SEND_BYTES, type Refusal, type StoredSend } from "../../protocol/rules/sends.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { textOf } from "../../protocol/wire/failures.ts"
+import { nestingOf } from "../../protocol/wire/nesting.ts"
+import { unfitPayload } from "../../model/schemas/misfits.ts"
+import { InvalidInput } from "../../SwormError.ts"
+import { describe } from "../../util/describe.ts"
+import * as Known from "../../util/knownOptions.ts"
+import { reportOptions } from "../../util/mistakes.ts"
+
+export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array, unknown> => {
+  const encoded = codec.encode(value)
+  if (encoded._tag === "Failure") return Exit.failCause(encoded.cause)
+  try {
+    return Exit.succeed(new Uint8Array(msgpack.encode(encoded.value)))
+  } catch (error) {
+    return Exit.fail(textOf(error))
+  }
+}
+
+export const fromBytes = (codec: PlainCodec, bytes: Uint8Array): Exit.Exit<unknown, unknown> => {
+  try {
+    // the decoded value may share its bytes with them, and a handler may change it
+    return codec.decode(msgpack.decode(new Uint8Array(bytes)))
+  } catch (error) {
+    return Exit.fail(textOf(error))
+  }
+}
+
+export const invalidSend = (detail: string): InvalidInput => new InvalidInput({ what: "send", detail })
+
+const bytesOrThrow = (codec: PlainCodec, value: unknown): Uint8Array => {
+  const bytes = toBytes(codec, value)
+  if (bytes._tag === "Failure") throw invalidSend(describe(bytes))
+  return bytes.value
+}
+
+const receiverOf = ({ name, receivers = [] }: HostedType, to: SendArguments["to"]): HostedReceiver => {
+  const [type, sworm] = "sworm" in to ? [to.type.name, to.sworm] : [to.name, undefined]
+  const found = receivers.filter((one) => one.type.name === type && (sworm === undefined || one.sworm === sworm))
+  if (found.length === 1) return found[0]!
+  throw invalidSend(
+    found.length === 0
+      ? `"${name}" doesn't declare "${type}". Add it to its Sends.from`
+      : `"${name}" sends to "${type}" of several sworms. Name one by its receiver(${type})`
+  )
+}
+
+const payloadOf = (message: Message, input: unknown): unknown => {
+  try {
+    return message.make(input)
+  } catch (error) {
+    throw invalidSend(unfitPayload(message, input, error))
+  }
+}
+
+/** Encodes the arguments of `self.send`. Throws `InvalidInput` if they can't be sent, since that is a bug in the program. */
+export const encodeSend = (
+  sender: HostedType,
+  { key, options, payload: input, tag, to }: SendArguments
+): Omit<StoredSend, "series" | "number" | "pinned" | "span"> => {
+  const { nameOf, sworm, type } = receiverOf(sender, to)
+  const message = type.messages.get(tag)
+  if (message === undefined) throw invalidSend(`"${type.name}" has no message "${tag}"`)
+  if (message.isStream || message.isRead === true) throw invalidSend(`"${tag}" only reads or streams. Call it instead`)
+  const name = nameOf(key)
+  const badName = checkName("name of a receiver", name)
+  if (badName !== undefined) throw badName
+  const payload = payloadOf(message, input)
+  const tooDeep = nestingOf(payload)
+  if (tooDeep !== undefined) throw invalidSend(`its payload ${tooDeep}`)
+  reportOptions("send", Known.send, options)
+  const start = options?.start === undefined
+    ? undefined
+    : { args: bytesOrThrow(type.args, options.start), restart: type.options.restart }
+  const send = { sworm, name, type: type.name, tag, payload: bytesOrThrow(message.payload, payload), start }
+  const bytes = bytesOfSend(send)
+  if (bytes > MAX_SEND_BYTES) throw invalidSend(`"${tag}" takes ${bytes} bytes; ${MAX_SEND_BYTES} are allowed`)
+  return send
+}
+
+/** Decodes a send for `returned`; fails with the reason if this version of the program can't. */
+export const decodeReturned = (
+  { receivers = [] }: HostedType,
+  { name, payload: bytes, sworm, tag, type }: StoredSend,
+  { detail, error: errorBytes, reason }: Refusal,
+  isEnding: boolean
+): Exit.Exit<unknown, unknown> => {
+  const receiver = receivers.find((one) => one.sworm === sworm && one.type.name === type)
+  const message = receiver?.type.messages.get(tag)
+  if (message === undefined) return Exit.fail(`this program declares no send of "${tag}" to "${type}"`)
+  const payload = fromBytes(message.payload, bytes)
+  if (payload._tag === "Failure") return payload
+  const error = errorBytes === undefined ? undefined : fromBytes(message.error, errorBytes)
+  if (error?._tag === "Failure") return error
+  try {
+    const returned = { sworm, type, name: receiver!.keyOf(name), tag, payload: payload.value, reason, detail, isEnding }
+    return Exit.succeed(error === undefined ? returned : { ...returned, error: error.value })
+  } catch (unfit) {
+    return Exit.fail(unfit)
+  }
+}

@@ -1,0 +1,142 @@
+/** The receiver's turn of a delivery: handles each new send, and records the last one with the state. */
+import { Cause, Effect, type Exit } from "effect"
+import type { Message } from "../../model/hosted/hosted.ts"
+import { agendaOf, changeLedger, ledgerOf } from "../../process/image/image.ts"
+import type { Envelope } from "../../process/envelope.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { decodeSpan, receiving } from "../../process/tracing.ts"
+import { invokeSent } from "../../process/invocation.ts"
+import * as Rules from "../../protocol/rules/sends.ts"
+import { CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
+import { describe } from "../../util/describe.ts"
+import { fromBytes, toBytes } from "./payloads.ts"
+import { TurnSteps } from "./steps.ts"
+
+/** A turn begins no further send after this time, so that its receipt comes before the sender's timeout. */
+const TURN_MS = 1000
+/** Limit of a handler's error, encoded: each snapshot has it until the sender is done. */
+const MAX_ERROR_BYTES = 4096
+const MAX_DETAIL = 500
+
+type Delivered = Rules.SendBatch["sends"][number]
+
+export interface ReceiverFacts {
+  readonly continuity: number
+  /** Why the process can't take part in sends. */
+  readonly unfit: string | undefined
+  /** For each of its own pending sends, the number of full outboxes that it waits for. */
+  readonly depths: () => ReadonlyArray<number>
+}
+
+const later = (detail: string): Rules.SendObstacle => ({ _tag: "Later", detail })
+
+/** Returns why a process takes no new send of this delivery. */
+const obstacleOf = (
+  process: LocalProcess,
+  { continuity, unfit }: ReceiverFacts,
+  { series, name, proof, sends, to, type }: Rules.SendBatch
+): Rules.SendObstacle | undefined => {
+  const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
+  if (process.name !== name) return { _tag: "Alias", name: process.name }
+  const isOtherType = process.type.name !== type
+  if (isOtherType || agendaOf(process)?.isStopping === true) {
+    // an outdated copy must not send it back: a later process of this name may have handled it
+    if (unfit === undefined) changeLedger(process, Rules.touched)
+    const detail = `it is a "${process.type.name}", not a "${type}"`
+    return isOtherType ? { _tag: "Refused", refusal: { reason: "NotRegistered", detail } } : { _tag: "Ending" }
+  }
+  if (unfit !== undefined) return later(`it can't receive sends: ${unfit}`)
+  // while it has sends of its own, their receivers may be waiting for it in the same way
+  if (process.isDraining && ledger.pending.length === 0) return later("it is being unregistered")
+  if (Rules.recordOf(ledger, series, to) !== undefined) return undefined
+  if (ledger.senders.length >= Rules.MAX_SENDERS) return later(`it remembers ${Rules.MAX_SENDERS} senders already`)
+  return Rules.isNew(ledger, continuity, sends[0]!.number, proof)
+    ? undefined
+    : { _tag: "Doubted", proof: { continuity, ticket: Rules.ticketOf(ledger) } }
+}
+
+/** Converts the exit of a handler that has not succeeded. */
+const failureOf = (
+  receiver: string,
+  message: Message,
+  exit: Exit.Failure<unknown, unknown>,
+  isLastTry: boolean
+): Rules.SendObstacle => {
+  let detail = describe(exit).slice(0, MAX_DETAIL)
+  if (!Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)) {
+    const failure = Cause.squash(exit.cause)
+    if (failure instanceof StoreUnavailable && failure.name === receiver) return later(detail)
+    const error = toBytes(message.error, failure)
+    if (error._tag === "Success" && error.value.byteLength <= MAX_ERROR_BYTES) {
+      return { _tag: "Refused", refusal: { reason: "Failed", detail, error: error.value } }
+    }
+    if (error._tag === "Success") detail = `its error takes more than ${MAX_ERROR_BYTES} bytes: ${detail}`
+    // no room for its key, or a middleware that this node lacks
+    const isOfNode = failure instanceof Overloaded ||
+      (failure instanceof CallError && failure.reason === "UnknownMessage")
+    if (error._tag === "Failure" && isOfNode) return later(detail)
+  }
+  return isLastTry ? { _tag: "Refused", refusal: { reason: "Crashed", detail } } : { _tag: "Died", detail }
+}
+
+const handleOne = (
+  process: LocalProcess,
+  { depths }: ReceiverFacts,
+  envelope: Envelope,
+  steps: TurnSteps,
+  { from, isLastTry, series, sends, to }: Rules.SendBatch,
+  send: Delivered
+): Effect.Effect<Rules.SendObstacle | undefined> => {
+  const { number, tag } = send
+  const message = process.type.messages.get(tag)
+  const payload = message === undefined ? undefined : fromBytes(message.payload, send.payload)
+  if (message === undefined || payload?._tag !== "Success") {
+    const why = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
+    return Effect.succeed(later(`its node can't read the send: ${why}. It is kept for a program that can`))
+  }
+  const span = decodeSpan(send.span)
+  const handle = (): Effect.Effect<unknown, unknown> => invokeSent(process, envelope, message, payload.value)
+  const traced = span === undefined ? handle : () => receiving(process, message, span, handle)
+  return steps.run(traced, (exit, isOverloaded) => {
+    const full = isOverloaded ? Rules.whenFull(depths()) : undefined
+    const obstacle = exit._tag === "Success"
+      ? undefined
+      : full ?? failureOf(process.name, message, exit, isLastTry && send === sends[0])
+    if (obstacle?._tag === "Died") {
+      const text =
+        `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is undone`
+      process.warn(`${text}: ${obstacle.detail}`, `send died ${process.sworm}`)
+    } else if (obstacle === undefined || obstacle._tag === "Refused") {
+      const record = { sworm: from.sworm, name: from.name, series, number, to, refusal: obstacle?.refusal }
+      changeLedger(process, (ledger) => Rules.withRecord(ledger, record))
+    }
+    return obstacle
+  })
+}
+
+export const receive = Effect.fnUntraced(function* (
+  process: LocalProcess,
+  facts: ReceiverFacts,
+  envelope: Envelope,
+  delivery: Rules.SendBatch
+): Effect.fn.Return<Rules.Receipt> {
+  const { series, sends, to } = delivery
+  const record = Rules.recordOf(ledgerOf(process) ?? Rules.EMPTY_LEDGER, series, to)
+  let handled = sends.filter(({ number }) => number <= (record?.number ?? -1)).length
+  if (record?.refusal !== undefined && sends[handled - 1]?.number === record.number) {
+    return { handled: handled - 1, obstacle: { _tag: "Refused", refusal: record.refusal } }
+  }
+  // the sender asks again for the others: an obstacle is then about its first send
+  if (handled > 0) return { handled, obstacle: undefined }
+  const obstacle = obstacleOf(process, facts, delivery)
+  if (obstacle !== undefined) return { handled, obstacle }
+  const steps = new TurnSteps(process, envelope.turn!)
+  const untilMs = process.nowMs() + TURN_MS
+  for (const send of sends) {
+    const obstacle = yield* handleOne(process, facts, envelope, steps, delivery, send)
+    if (obstacle !== undefined) return { handled, obstacle }
+    handled++
+    if (process.isEnding || process.status !== "running" || process.nowMs() > untilMs) break
+  }
+  return { handled, obstacle: undefined }
+})

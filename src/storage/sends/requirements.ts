@@ -1,0 +1,73 @@
+/**
+ * The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process. Logs and
+ * collections have the same ones.
+ */
+import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
+import { collectionsOf } from "../../model/hosted/collections.ts"
+import { typesWithLogs } from "../../model/hosted/ownCode.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+
+const NOT_FENCED = "this node has no snapshot store with conditional writes. Provide one to the backend, such as " +
+  "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or SnapshotStore.layerFencedMemory in a test"
+
+/** Returns what to change so that a process type can send and receive. */
+const whyTypeIsUnfit = (sworm: string, isDurable: boolean, type: HostedType): string | undefined => {
+  const { hasState, implementation, name, options } = type
+  if (!isDurable) return `the names of "${sworm}" are not durable. Declare it with names: "durable"`
+  if (!hasState) return `"${name}" has no state. Declare one`
+  if (options.snapshot?.everyMs !== 0) return `"${name}" doesn't store each turn. Declare it with snapshot: "eachCall"`
+  if (!options.handoff) return `"${name}" drops its state when it moves. Remove handoff: false`
+  return implementation?.resolveConflict === undefined
+    ? undefined
+    : `"${name}" has a resolveConflict, which could merge a change twice. Remove it`
+}
+
+/** Returns why a running process can't send or receive. */
+export const whyUnfit = ({ hosted, options, type }: LocalProcess, isFenced: boolean): string | undefined =>
+  whyTypeIsUnfit(hosted.id, hosted.names === "durable", { ...type, options }) ?? (isFenced ? undefined : NOT_FENCED)
+
+/** Returns the first declared send of these sworms that can't be kept. A receiver among them is checked with its code. */
+export const whySendsAreRefused = (sworms: ReadonlyArray<Hosted>, isFenced: boolean): string | undefined => {
+  for (const { id, names, types } of sworms) {
+    for (const type of types.values()) {
+      for (const receiver of type.receivers ?? []) {
+        const hosted = sworms.find((other) => other.id === receiver.sworm)?.types.get(receiver.type.name)
+        const why = whyTypeIsUnfit(id, names === "durable", type) ??
+          whyTypeIsUnfit(receiver.sworm, receiver.isDurable, hosted ?? receiver.type) ??
+          (isFenced ? undefined : NOT_FENCED) ??
+          (type.implementation?.returned === undefined
+            ? "it has no handler for those that come back. Add returned"
+            : undefined)
+        if (why !== undefined) return `"${type.name}" of "${id}" sends to "${receiver.type.name}", but ${why}`
+      }
+    }
+  }
+  return undefined
+}
+
+const NO_TRANSACTIONS =
+  "the store of this node has no transactions. Use Setup.layer, a store of @sworm/sworm/sql, or " +
+  "SnapshotStore.layerFencedMemory, and don't wrap it. In a simulation, give the World transactions: true"
+
+/** Returns why a process type of a sworm can't have its collections. */
+export const whyCollectionsAreRefused = (
+  { id, names, types }: Hosted,
+  hasTransactions: boolean
+): string | undefined => {
+  for (const type of types.values()) {
+    if (collectionsOf(type.declared).size === 0) continue
+    const why = whyTypeIsUnfit(id, names === "durable", type) ?? (hasTransactions ? undefined : NO_TRANSACTIONS)
+    if (why !== undefined) return `"${type.name}" of "${id}" has a collection, but ${why}`
+  }
+  return undefined
+}
+
+/** Returns why a process type of a sworm can't have its `Log`. */
+export const whyLogsAreRefused = ({ id, names, types }: Hosted, isFenced: boolean): string | undefined => {
+  for (const type of types.values()) {
+    if (!typesWithLogs.has(type.declared.views)) continue
+    const why = whyTypeIsUnfit(id, names === "durable", type) ?? (isFenced ? undefined : NOT_FENCED)
+    if (why !== undefined) return `"${type.name}" of "${id}" has a log, but ${why}`
+  }
+  return undefined
+}

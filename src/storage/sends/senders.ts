@@ -1,0 +1,98 @@
+/** Finds out which of its senders a receiver may forget: it asks each whose last send is some seconds old whether it is done. */
+import { Effect } from "effect"
+import { IsDone } from "../../messaging/calls/sendMessages.ts"
+import { changeLedger, ledgerOf } from "../../process/image/image.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { type KnownSender, withoutRecords } from "../../protocol/rules/sends.ts"
+import type { Post } from "./post.ts"
+
+/** By then a sender in steady traffic has stored its receipt, and answers without a write. */
+const ASK_AFTER_MS = 3000
+/** With more records than this, which each snapshot contains, senders are asked sooner. */
+const CROWDED = 100
+const CROWDED_ASK_AFTER_MS = 500
+/** The senders before this many latest ones are asked at once, so that a crowd finds room. */
+const LATEST = 256
+const MAX_PAUSE_MS = 60_000
+/** Limit of questions of one receiver that wait for their answers. */
+const MAX_ASKING = 512
+
+interface Inquiry {
+  readonly sinceMs: number
+  failures: number
+  askedMs: number
+  state: "open" | "asking" | "done"
+}
+
+const ids = new WeakMap<KnownSender, string>()
+const idOf = (record: KnownSender): string => {
+  if (!ids.has(record)) ids.set(record, `${record.number} ${record.series} ${record.to}`)
+  return ids.get(record)!
+}
+
+export class Senders {
+  readonly #process: LocalProcess
+  readonly #post: Post
+  #inquiries = new Map<string, Inquiry>()
+  #asking = 0
+  /** Whether an answer may be missing from the present image. */
+  #hasNews = false
+
+  constructor(process: LocalProcess, post: Post) {
+    this.#process = process
+    this.#post = post
+  }
+
+  get #records(): ReadonlyArray<KnownSender> {
+    return this.#process.snapshots?.lastImage?.ledger?.senders ?? []
+  }
+
+  get isCrowded(): boolean {
+    return this.#records.length > LATEST
+  }
+
+  /** Returns the questions that are due. `isUrgent`: the process waits for them to end. */
+  due(isUrgent: boolean): ReadonlyArray<Effect.Effect<void>> {
+    const nowMs = this.#process.nowMs()
+    const records = this.#records
+    const fresh = (): Inquiry => ({ sinceMs: nowMs, failures: 0, askedMs: -Infinity, state: "open" })
+    this.#inquiries = new Map(records.map((record) => [idOf(record), this.#inquiries.get(idOf(record)) ?? fresh()]))
+    const afterMs = isUrgent ? 0 : records.length > CROWDED ? CROWDED_ASK_AFTER_MS : ASK_AFTER_MS
+    // a turn that has applied answers may have been undone
+    this.#hasNews = true
+    return records.flatMap((record, at) => {
+      const inquiry = this.#inquiries.get(idOf(record))!
+      const pauseMs = Math.min(isUrgent ? ASK_AFTER_MS : MAX_PAUSE_MS, 50 * 2 ** Math.min(inquiry.failures, 16))
+      const isDue = (at < records.length - LATEST || nowMs >= inquiry.sinceMs + afterMs) &&
+        nowMs >= inquiry.askedMs + pauseMs
+      return inquiry.state === "open" && isDue && this.#asking < MAX_ASKING ? [this.#ask(record, inquiry)] : []
+    })
+  }
+
+  #ask({ series, name, number, sworm, to }: KnownSender, inquiry: Inquiry): Effect.Effect<void> {
+    inquiry.state = "asking"
+    this.#asking++
+    const query = { series, number, to: { sworm: this.#process.sworm, name: to } }
+    return Effect.map(this.#post.call({ sworm, name }, IsDone, query), (reached) => {
+      this.#asking--
+      // a process with pending sends neither ends nor runs on a host without durable names
+      const isDone = reached._tag === "Replied" ? reached.reply : reached._tag !== "Unknown"
+      inquiry.state = isDone ? "done" : "open"
+      inquiry.askedMs = this.#process.nowMs()
+      inquiry.failures++
+      this.#hasNews ||= isDone
+    })
+  }
+
+  get hasAnswers(): boolean {
+    return ledgerOf(this.#process)?.senders.some(this.#isDone) === true
+  }
+
+  readonly #isDone = (record: KnownSender): boolean => this.#inquiries.get(idOf(record))?.state === "done"
+
+  /** Removes the senders that are done from the present image. */
+  applyAnswers(): void {
+    if (this.#hasNews) changeLedger(this.#process, (ledger) => withoutRecords(ledger, this.#isDone))
+    this.#hasNews = false
+  }
+}

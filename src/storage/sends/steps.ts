@@ -1,0 +1,61 @@
+/**
+ * Runs the user's code for sends as steps of one turn. A step that doesn't succeed is undone by itself, and doesn't crash the
+ * process: a send that comes back has changed nothing, and one that is repeated must not use up the restart limit.
+ */
+import { Effect, Exit } from "effect"
+import { momentOf } from "../../process/keyedCalls.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Turn } from "../../process/turn.ts"
+import { Overloaded, StoreUnavailable } from "../../SwormError.ts"
+import { restore, type Savepoint } from "../../process/image/savepoint.ts"
+
+export class TurnSteps {
+  readonly #process: LocalProcess
+  readonly #turn: Turn
+  /** The image before the next step. */
+  #before: Savepoint | undefined
+
+  constructor(process: LocalProcess, turn: Turn) {
+    this.#process = process
+    this.#turn = turn
+  }
+
+  /**
+   * Runs one step. `conclude` gets its exit in the same moment, so that the ledger changes together with the state.
+   * `isOverloaded`: the step has had no room for a send, and its exit is a defect that says so.
+   */
+  run<A>(
+    code: () => Effect.Effect<unknown, unknown>,
+    conclude: (exit: Exit.Exit<unknown, unknown>, isOverloaded: boolean) => A
+  ): Effect.Effect<A> {
+    return Effect.suspend(() => {
+      const before = this.#before ?? this.#process.snapshots!.save()
+      if (typeof before === "string") return Effect.succeed(conclude(Exit.die(before), false))
+      this.#turn.advance()
+      return Effect.flatMap(Effect.exit(Effect.suspend(code)), (exit) => {
+        if (this.#turn.isVoid) return Effect.interrupt
+        const overload = this.#turn.takeOverload()
+        const ended = this.#end(
+          before,
+          overload === undefined
+            ? exit
+            : overload instanceof StoreUnavailable
+            ? Exit.fail(overload)
+            : Exit.die(overload.detail)
+        )
+        return Effect.succeed(conclude(ended, overload instanceof Overloaded))
+      })
+    })
+  }
+
+  #end(before: Savepoint, exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> {
+    const after = exit._tag === "Success" ? this.#process.snapshots!.save() : undefined
+    if (typeof after === "object") {
+      this.#before = after
+      return exit
+    }
+    this.#before = before
+    this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))
+    return after === undefined ? exit : Exit.die(after)
+  }
+}

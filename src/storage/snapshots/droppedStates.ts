@@ -1,0 +1,63 @@
+/** Reports the states and timers that a conflict drops. */
+import type { Merged, Side } from "../../process/image/merge.ts"
+import type { Core } from "../../node/core.ts"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import type { Claim, Held } from "../../protocol/rules/claims.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { droppedBy, ownId, type TimerList } from "../../protocol/rules/timers.ts"
+
+type Copy = Pick<Side, "section" | "continuity">
+
+/** Whether no acknowledged change is dropped: within one lineage, the store has all those of an `"eachCall"` copy. */
+const isAllStored = ({ parts }: Core, { type }: Merged, kept: Copy, dropped: Copy): boolean =>
+  parts.hasSnapshotStore && type.options.snapshot?.everyMs === 0 && kept.continuity === dropped.continuity
+
+const report = (core: Core, process: Merged, kept: Copy & Pick<Side, "epoch">, dropped: Copy): void => {
+  const { name, sworm } = process
+  const detail = `it ran twice: what "${nodeOf(kept.section)}" had stays, and replaces what ` +
+    `"${nodeOf(dropped.section)}" had. A resolveConflict can keep both`
+  core.reports.emit({ _tag: "StateDropped", ref: { sworm, name, node: core.parts.node.id, epoch: kept.epoch }, detail })
+}
+
+const reportTimers = (core: Core, { name, sworm }: Merged, epoch: number, of: SectionId, timers: TimerList): void => {
+  const ref = { sworm, name, node: core.parts.node.id, epoch }
+  for (const timer of timers) {
+    const detail = `its process ran twice, and only the copy on "${nodeOf(of)}" had it, with the message "${timer.tag}"`
+    core.reports.emit({ _tag: "TimerDropped", ref, timer: ownId(timer), detail })
+  }
+}
+
+/** Reports the side that `merged` is not, if it is one of the two, and the timers of both that `merged` lacks. */
+export const reportDropped = (
+  core: Core,
+  process: Merged,
+  [mine, theirs]: readonly [Side, Side],
+  merged: Side
+): void => {
+  const dropped = merged === mine ? theirs : merged === theirs ? mine : undefined
+  if (dropped !== undefined && isAllStored(core, process, merged, dropped)) return
+  const result = merged.agenda ?? { timers: [], ended: [] }
+  for (const { agenda, section } of [mine, theirs]) {
+    reportTimers(core, process, merged.epoch, section, droppedBy(result, agenda?.timers ?? []))
+  }
+  if (dropped !== undefined && process.type.hasState && !Object.is(mine.state, theirs.state)) {
+    report(core, process, merged, dropped)
+  }
+}
+
+/** Reports the timers in the claim of another copy that this copy's claim lacks, where no merged image has them. */
+export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { claim, section }: Held): void => {
+  const dropped = droppedBy({ timers: extrasOf(mine).timers, ended: [] }, extrasOf(claim).timers)
+  reportTimers(core, process, mine.epoch, section, dropped)
+}
+
+/** Reports the state of another copy that can't be decoded here, and that the copy with this claim would replace anyway. */
+export const reportUndecoded = (
+  core: Core,
+  process: Merged,
+  { continuity, epoch }: Pick<Side, "continuity" | "epoch">,
+  dropped: Copy
+): void => {
+  const kept = { section: core.parts.node.section, continuity, epoch }
+  if (!isAllStored(core, process, kept, dropped)) report(core, process, kept, dropped)
+}

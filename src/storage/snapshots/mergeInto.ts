@@ -1,0 +1,60 @@
+/** Merges the image of another copy into a frozen process. Conflicts and restored snapshots both come this way. */
+import { type Claim, includesAll } from "../../protocol/rules/claims.ts"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import { madeExact, type TimerList } from "../../protocol/rules/timers.ts"
+import { capture, install } from "../../process/image/image.ts"
+import { mergeImages, type Side } from "../../process/image/merge.ts"
+import type { Core } from "../../node/core.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { reportDropped } from "./droppedStates.ts"
+
+export interface OtherCopy {
+  /** Whether it has every change that the process has acknowledged. */
+  readonly isBehind: boolean
+  /** Whether it is the row, which replaces the image whatever that has. */
+  readonly isTaken?: boolean | undefined
+  /**
+   * The timers of its claim, for an image without an agenda. `undefined` if they are unknown: then those of the process's
+   * claim count. Its agenda would bring along the timers of a turn that is given up.
+   */
+  readonly claimed?: TimerList | undefined
+}
+
+/** Whether a copy has started from its args and acknowledged nothing. It gives way to any other, however old its lineage. */
+export const isBlank = ({ snapshots }: LocalProcess, { extras }: Pick<Claim, "extras">): boolean =>
+  snapshots?.isEachCall === true && snapshots.packed === undefined && extras?.replicas === undefined
+
+/** Whether the row decides the metadata, groups and aliases of two copies, so that their claims must not be united. */
+export const hasDetailsInRow = (process: LocalProcess | undefined, mine: Claim, theirs: Claim): boolean =>
+  process?.snapshots?.row.hasDetails === true && includesAll(mine.registrations, theirs.registrations)
+
+/** Returns whose image the process has now. `continuity` is that of its present image. */
+export const mergeInto = (
+  core: Core,
+  process: LocalProcess,
+  claim: Pick<Claim, "epoch" | "continuity" | "extras">,
+  other: Side,
+  copy: OtherCopy
+): "mine" | "theirs" | "both" => {
+  const { node, wallMs } = core.parts
+  const givesWay = isBlank(process, claim) && other.continuity > claim.continuity
+  const { claimed } = copy
+  const isBehind = copy.isBehind || givesWay
+  const { continuity } = givesWay ? other : claim
+  const own: Side = { section: node.section, epoch: claim.epoch, continuity, ...capture(process) }
+  const listed = extrasOf(claim).timers
+  const hasTimers = own.agenda !== undefined || other.agenda !== undefined || listed.length + (claimed?.length ?? 0) > 0
+  const agendaOf = (timers: TimerList) => ({ timers: madeExact(timers, wallMs()), ended: [], isStopping: false })
+  const isTimed = hasTimers && process.snapshots?.isEachCall === true
+  const mine = isTimed ? { ...own, agenda: own.agenda ?? agendaOf(listed) } : own
+  const theirs = isTimed ? { ...other, agenda: other.agenda ?? agendaOf(claimed ?? listed) } : other
+  const merged = copy.isTaken === true
+    ? theirs
+    : mergeImages(process, mine, theirs, (text) => core.reports.warn(text), isBehind)
+  // a copy that is behind has no changes of its own
+  if (merged === mine || !isBehind) reportDropped(core, process, [mine, theirs], merged)
+  if (merged === mine) return "mine"
+  install(process, merged)
+  process.snapshots?.merged()
+  return merged === theirs ? "theirs" : "both"
+}

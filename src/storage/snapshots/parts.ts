@@ -1,0 +1,40 @@
+/** Builds the parts that replicate, store and restore states. */
+import type { SnapshotStore } from "../../SnapshotStore.ts"
+import type { Core } from "../../node/core.ts"
+import { SnapshotTable } from "../../protocol/rules/snapshots.ts"
+import { Gathering } from "./gathering.ts"
+import { SnapshotKeeper } from "./keptForOthers.ts"
+import { Recall } from "./recall.ts"
+import { SnapshotReplication } from "./replication.ts"
+import { RowStore } from "./rowStore.ts"
+import { SnapshotMerger } from "./snapshotMerger.ts"
+import { StoreSharing } from "./storeSharing.ts"
+import { Sweeper } from "./sweeper.ts"
+
+export interface SnapshotParts {
+  /** `undefined` without a snapshot store. */
+  readonly rows: RowStore | undefined
+  readonly sweeper: Sweeper | undefined
+  readonly sharing: StoreSharing
+  readonly recall: Recall
+  readonly merger: SnapshotMerger
+  readonly keeper: SnapshotKeeper
+  readonly replication: SnapshotReplication
+}
+
+export const makeSnapshots = (core: Core, store: SnapshotStore | undefined): SnapshotParts => {
+  const table = new SnapshotTable(core.parts.options.snapshotBytes)
+  const rows = store && new RowStore(core, store)
+  const sharing = new StoreSharing(core, rows)
+  const gathering = new Gathering(core, table, rows)
+  const merger = new SnapshotMerger(core, table, gathering, sharing, rows)
+  return {
+    rows,
+    sweeper: rows && new Sweeper(core, rows),
+    sharing,
+    recall: new Recall(core, gathering, sharing, rows),
+    merger,
+    keeper: new SnapshotKeeper(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),
+    replication: new SnapshotReplication(core, sharing, table)
+  }
+}

@@ -1,0 +1,275 @@
+/**
+ * Reads and replaces rows (`protocol/rules/rows.ts`) in the program's `SnapshotStore`.
+ *
+ * | the store has | a commit is |
+ * | --- | --- |
+ * | transactions | one request |
+ * | conditional writes | new items, then the row, then the removal of unused items, which the row lists until then |
+ * | neither | the same, with a read in place of the condition. Another copy can write in between |
+ */
+import { Effect, Exit, Latch } from "effect"
+import type { WrittenName } from "../../NameStore.ts"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
+import { completed, unpackState } from "../../process/image/packedState.ts"
+import type { Core } from "../../node/core.ts"
+import type { RowBase } from "../../model/rows/rowCursor.ts"
+import { union } from "../../protocol/rules/claims.ts"
+import { hash32 } from "../../protocol/rules/hash.ts"
+import { logsIn, storedPartsOf } from "../../protocol/rules/logs.ts"
+import {
+  isEmptyRow,
+  NO_HEAD,
+  type Precondition,
+  preconditionAfter,
+  preconditionOf,
+  type ProcessRow,
+  type RowHead
+} from "../../protocol/rules/rows.ts"
+import type { Snapshot } from "../../protocol/rules/snapshots.ts"
+import { decodeRow, encodeRow } from "../../protocol/wire/rows.ts"
+import { ITEMS, type ItemWrite, type Transactions, transactionsOf } from "../../model/rows/transactions.ts"
+import { keyOf } from "../../util/keyOf.ts"
+import { orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
+import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
+import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
+import { withGrace } from "../../util/timeLimit.ts"
+
+/** How often a row is read, if others replace it meanwhile. */
+const READS = 3
+const CONCURRENCY = { concurrency: 16 }
+/** How long a commit with items goes on when its process or its node ends. */
+const GRACE_MS = 1000
+const NONE: ReadonlyArray<never> = []
+
+export interface RowChange {
+  readonly snapshot: Snapshot
+  /** Its version and garbage are set here. */
+  readonly head: RowHead
+  /** Items that the row needs. Without transactions their keys must be new. */
+  readonly items: ReadonlyArray<ItemWrite>
+  /** Items that must not be written unless the row is, such as the parts of logs. */
+  readonly parts: ReadonlyArray<ItemWrite>
+  /** Keys of the items that only the row before needed. */
+  readonly unused: ReadonlyArray<string>
+  /** Only with transactions. */
+  readonly record?: WrittenName | undefined
+}
+
+export interface Committed {
+  readonly head: RowHead
+  readonly hasParts: boolean
+}
+
+/** A row with all its answers. */
+export interface LoadedRow extends ProcessRow {
+  /** The keys of their blocks. */
+  readonly blocks: ReadonlyArray<string>
+}
+
+const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => {
+  try {
+    return read()
+  } catch {
+    // a damaged state refers to nothing
+    return NONE
+  }
+}
+
+export class RowStore {
+  readonly requests: StoreRequests
+  /** Opens when a commit has left entries to the sweeper. */
+  readonly hasTrash: Latch.Latch = Latch.makeUnsafe(false)
+  /** Whether the store has conditional writes. */
+  readonly isFenced: boolean
+  readonly #core: Core
+  readonly store: SnapshotStore
+  readonly #nonce: string
+  #ids = 0
+
+  constructor(core: Core, store: SnapshotStore) {
+    const { node, random } = core.parts
+    this.#core = core
+    this.requests = new StoreRequests(core, store)
+    this.store = store
+    this.isFenced = store.fenced !== undefined
+    this.#nonce = [hash32(node.section), random() * 2 ** 32].map((n) => (n >>> 0).toString(36).padStart(7, "0")).join(
+      ""
+    )
+  }
+
+  get transactions(): Transactions | undefined {
+    return transactionsOf(this.store)
+  }
+
+  /** Returns letters and digits that no other call returns, on any node. */
+  newId(): string {
+    return this.#nonce + (++this.#ids).toString(36)
+  }
+
+  // ---- reading
+
+  /** Reads a row without its older answers, and sets the fence that `over` demands. */
+  read({ name, sworm }: NamedProcess, over?: Precondition): Effect.Effect<ProcessRow | undefined, Unstored> {
+    const { requests } = this
+    const ask = (store: SnapshotStore) =>
+      (over?.fence === "due" ? store.fenced?.fence(sworm, name, over.version) : undefined) ?? store.get(sworm, name)
+    return Effect.flatMap(
+      requests.unlessRefused(requests.run(`read "${name}"`, ask)),
+      (bytes) =>
+        Effect.flatMapEager(
+          requests.decoded(`a snapshot of "${name}"`, () => bytes && decodeRow(bytes)),
+          (row) => row?.head.version === 0 ? this.withCollections({ sworm, name }, row) : Exit.succeed(row)
+        )
+    )
+  }
+
+  /** Restores the collections of a row whose head is lost: it was damaged, or an earlier release has dropped it. */
+  withCollections<Row extends Pick<ProcessRow, "continuity" | "head">>(
+    process: NamedProcess,
+    row: Row
+  ): Effect.Effect<Row, Unstored> {
+    if (this.transactions === undefined) return Exit.succeed(row)
+    return Effect.flatMap(
+      this.item(directoryKey(process)),
+      (item) => this.requests.decoded(`the collections of "${process.name}"`, () => withDirectory(row, item))
+    )
+  }
+
+  /** Reads a row with all its answers. */
+  load(process: NamedProcess, reads = READS): Effect.Effect<LoadedRow | undefined, Unstored> {
+    return Effect.flatMap(
+      this.read(process),
+      (row) =>
+        row === undefined
+          ? Effect.undefined
+          : Effect.mapError(this.#complete(process, row, reads), (failure) => ({ row, ...failure }))
+    )
+  }
+
+  readonly #complete = Effect.fnUntraced({ self: this }, function* (
+    this: RowStore,
+    process: NamedProcess,
+    row: ProcessRow,
+    reads: number
+  ): Effect.fn.Return<LoadedRow | undefined, Unstored> {
+    const what = `the answers of "${process.name}"`
+    const refs = yield* this.requests.decoded(what, () => blockRefsIn(row.state))
+    if (refs.length === 0) return { ...row, blocks: NONE }
+    const blocks = refs.map((ref) => blockKey(process, ref))
+    const items = yield* Effect.forEach(blocks, (key) => this.item(key), CONCURRENCY)
+    const found = yield* this.requests.decoded(what, () => refs.flatMap((ref, at) => decodeBlock(ref, items[at]) ?? []))
+    if (found.length < refs.length) {
+      if (reads > 1) return yield* this.load(process, reads - 1)
+      this.#core.reports.warn(
+        `The snapshot store lacks answers to messages with a key to "${process.name}", or replaces them while they are read`
+      )
+    }
+    return { ...row, state: completed(row.state, found), blocks }
+  })
+
+  item(key: string): Effect.Effect<Uint8Array | undefined, Unstored> {
+    return this.requests.run("read an item", (store) => store.get(ITEMS, key))
+  }
+
+  /** Returns the base for replacing a row that has just been read. `before` is as for `preconditionOf`. */
+  baseOf(process: NamedProcess, row: ProcessRow | LoadedRow | undefined, before?: Precondition): RowBase {
+    const head = row?.head ?? NO_HEAD
+    const over = this.isFenced ? preconditionOf(row, before, this.#core.parts.wallMs()) : preconditionAfter(head)
+    if (row === undefined || isEmptyRow(row)) {
+      return { over, head, continuity: 0, blocks: NONE, logs: NONE, parts: NONE }
+    }
+    const blocks = "blocks" in row
+      ? row.blocks
+      : orNone(() => blockRefsIn(row.state).map((ref) => blockKey(process, ref)))
+    const logs = orNone(() => storedPartsOf(logsIn(unpackState(row.state))))
+    return {
+      over,
+      head,
+      continuity: row.continuity,
+      state: blocks.length === 0 ? row.state : undefined,
+      blocks,
+      logs,
+      parts: NONE
+    }
+  }
+
+  // ---- writing
+
+  /** Replaces the row of `base`; returns `undefined` if the store has another. */
+  commit(process: NamedProcess, base: RowBase, change: RowChange): Effect.Effect<Committed | undefined, Unstored> {
+    if (base.head.collections.size + change.head.collections.size === 0) return this.#commit(process, base, change)
+    const { directory, trash } = collectionItems(process, base, change)
+    const committed = this.#commit(process, base, { ...change, parts: [...change.parts, ...directory, ...trash] })
+    return trash.length === 0 ? committed : Effect.ensuring(committed, this.hasTrash.open)
+  }
+
+  #commit(process: NamedProcess, base: RowBase, change: RowChange): Effect.Effect<Committed | undefined, Unstored> {
+    const { over } = base
+    if (over.fence === "due") return Effect.undefined
+    const { transactions } = this
+    const garbage = base.head.garbage.length === 0 ? change.unused : union(base.head.garbage, change.unused)
+    const head = { ...change.head, version: over.version, garbage: transactions === undefined ? garbage : NONE }
+    if (transactions === undefined) {
+      const steps = this.#commitInSteps(process, over, change, head)
+      // an item whose row doesn't follow would stay for ever
+      return this.requests.unlessRefused(change.items.length > 0 ? withGrace(steps, GRACE_MS) : steps)
+    }
+    const written = this.#write(process, change, () =>
+      transactions.commit({
+        sworm: process.sworm,
+        name: process.name,
+        version: head.version,
+        id: head.id,
+        over: over.fence === "none" && over.id !== "" ? over.id : undefined,
+        data: encodeRow(change.snapshot, head),
+        items: [...change.items, ...change.parts, ...garbage.map((key): ItemWrite => [key, undefined])],
+        record: change.record
+      }))
+    return Effect.map(this.requests.unlessRefused(written), (is) => is ? { head, hasParts: true } : undefined)
+  }
+
+  readonly #commitInSteps = Effect.fnUntraced({ self: this }, function* (
+    this: RowStore,
+    process: NamedProcess,
+    over: Precondition,
+    change: RowChange,
+    head: RowHead
+  ): Effect.fn.Return<Committed | undefined, Unstored> {
+    const { name, sworm } = process
+    if (!this.isFenced && ((yield* orMissing(this.read(process)))?.head.id ?? "") !== over.id) return undefined
+    yield* this.writeItems(change.items)
+    const isWritten = yield* this.#write(process, change, (store) => {
+      const data = encodeRow(change.snapshot, head)
+      return store.fenced?.put(sworm, name, data, { epoch: head.version, copy: head.id }) ??
+        Effect.as(store.put(sworm, name, data), true)
+    })
+    if (!isWritten) return undefined
+    // after a failure the next commit does this again
+    const rest = [...change.parts, ...head.garbage.map((key): ItemWrite => [key, undefined])]
+    const isDone = rest.length === 0 || (yield* Effect.isSuccess(this.writeItems(rest)))
+    return { head: isDone ? { ...head, garbage: NONE } : head, hasParts: isDone }
+  })
+
+  #write(
+    { name, sworm }: NamedProcess,
+    { head, snapshot }: RowChange,
+    write: (store: SnapshotStore) => Effect.Effect<boolean, unknown>
+  ): Effect.Effect<boolean, Unstored> {
+    const record = `${this.isFenced ? snapshot.epoch : ""} ${keyOf(sworm, name)}`
+    // a periodic snapshot doesn't wait for a slow store: its replicas must get the next one
+    return this.requests.run(
+      `${isEmptyRow(snapshot) && head.registrations.length === 0 ? "forget" : "write"} "${name}"`,
+      write,
+      record,
+      snapshot.isComplete
+    )
+  }
+
+  writeItems(items: ReadonlyArray<ItemWrite>): Effect.Effect<void, Unstored> {
+    const write = ([key, value]: ItemWrite): Effect.Effect<void, Unstored> =>
+      value === undefined
+        ? this.requests.run("remove an item", (store) => store.remove(ITEMS, key))
+        : this.requests.run("write an item", (store) => store.put(ITEMS, key, value))
+    return items.length === 0 ? Exit.void : Effect.forEach(items, write, { ...CONCURRENCY, discard: true })
+  }
+}

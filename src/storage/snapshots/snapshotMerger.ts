@@ -1,0 +1,243 @@
+/**
+ * Merges snapshots into a running process: those of a duplicate that has died before the conflict was resolved (H23), and
+ * the row that another copy has committed. A cached process merges nothing: it takes the row.
+ */
+import { Effect } from "effect"
+import type { Claim, Held } from "../../protocol/rules/claims.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import {
+  afterAll,
+  type HolderState,
+  isIn,
+  lineages,
+  type Snapshot,
+  type SnapshotTable
+} from "../../protocol/rules/snapshots.ts"
+import { replaces } from "../../process/image/merge.ts"
+import { momentOf } from "../../process/keyedCalls.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Core } from "../../node/core.ts"
+import { applyHandled, decodeHandled } from "../../process/image/handled.ts"
+import { reportClaimedTimers, reportUndecoded } from "./droppedStates.ts"
+import { accountedBy, decodeSide, type Gathering, isUndecodableSide, type UndecodableSnapshot } from "./gathering.ts"
+import { mergeInto } from "./mergeInto.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Slot } from "../../node/directory/nameEntries.ts"
+import { isLeft } from "./formerHolders.ts"
+import { stepDown } from "./stepDown.ts"
+import { claimAfter, isAmong, isEmptyRow, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
+import type { LoadedRow, RowStore } from "./rowStore.ts"
+import type { StoreSharing } from "./storeSharing.ts"
+
+const NOTHING: ReadonlyArray<never> = []
+
+/** Whether a row of the process has changes that this copy lacks. In less clear cases its next commit decides. */
+const lacks = ({ snapshots, type }: LocalProcess, claim: Claim, row: ProcessRow): boolean =>
+  row.type === type.name && (isOfRegistration(row, claim.registrations) || row.continuity === claim.continuity) &&
+  snapshots!.row.hasOrigin && !snapshots!.row.isReset && !isAmong(snapshots!.row.included, row.head)
+
+export class SnapshotMerger {
+  readonly #core: Core
+  readonly #table: SnapshotTable
+  readonly #gathering: Gathering
+  readonly #sharing: StoreSharing
+  readonly #rows: RowStore | undefined
+
+  constructor(
+    core: Core,
+    table: SnapshotTable,
+    gathering: Gathering,
+    sharing: StoreSharing,
+    rows: RowStore | undefined
+  ) {
+    this.#sharing = sharing
+    this.#rows = rows
+    this.#core = core
+    this.#table = table
+    this.#gathering = gathering
+    core.parts.requests.answer(Method.owed, ({ name, sworm, ...unmerged }) => this.takeIn(sworm, name, unmerged))
+  }
+
+  /** Claims of dead duplicates whose states have not been merged into the copy on this node. */
+  unmergedStates(slot: Slot): ReadonlyArray<Held> {
+    if (slot.only !== undefined) return NOTHING
+    const { name, sworm, view } = slot
+    const { members, node, processes } = this.#core.parts
+    if (view.claims.length < 2) return NOTHING
+    const process = processes.get(sworm, name)
+    const top = view.claims[0]!
+    if (process?.snapshots === undefined || top.section !== node.section || top.claim.mode !== "live") return []
+    if (process.status !== "running" && process.status !== "passive") return []
+    const after = [...process.snapshots.ancestry.after, ...top.claim.merged]
+    return view.claims.filter(({ claim, section }) =>
+      section !== node.section && claim.mode === "live" && claim.extras?.replicas !== undefined &&
+      members.isGone(section) && !isIn(after, { holder: section, epoch: claim.epoch, seq: 0 })
+    )
+  }
+
+  /** Merges what a dead duplicate had acknowledged; returns whether this copy contains it now. */
+  takeIn(sworm: string, name: string, unmergedStates: HolderState): Effect.Effect<boolean> {
+    const { directory, processes } = this.#core.parts
+    const slot = directory.slot(sworm, name)
+    const process = processes.get(sworm, name)
+    const claim = this.#core.names.entry(sworm, name)?.claim
+    if (slot === undefined || process?.snapshots === undefined || claim?.mode !== "live") return Effect.succeed(false)
+    if (process.status !== "running" && process.status !== "passive") return Effect.succeed(false)
+    if (isIn([...process.snapshots.ancestry.after, ...claim.merged], unmergedStates)) return Effect.succeed(true)
+    const merged = this.#core.operations.run(sworm, name, () => this.merge(slot, []))
+    return merged === undefined ? Effect.succeed(false) : Effect.as(merged, true)
+  }
+
+  /** Merges the snapshots of dead duplicates into the process, and those of `unable`, a copy that can't send its state. */
+  merge(slot: Slot, unmergedStates: ReadonlyArray<Held>, unable?: SectionId): Effect.Effect<void> {
+    const { name, sworm } = slot
+    const { names, parts: { members, node, processes } } = this.#core
+    const process = processes.get(sworm, name)
+    if (process?.snapshots === undefined) return Effect.void
+    const { snapshots } = process
+    const gathered = Effect.suspend(() =>
+      this.#gathering.gather(slot, names.nextEpoch(sworm, name), this.#gathering.others())
+    )
+    return this.#whileFrozen(process, gathered, ({ found, stored }, claim) => {
+      const after = [...snapshots.ancestry.after, ...claim.merged]
+      // duplicates on living nodes are merged by conflict resolution
+      const others = lineages(found).filter((one) =>
+        one.holder !== node.section && one.type === process.type.name && one.epoch > slot.view.endedEpoch &&
+        isLeft(slot.view, one.holder, one.holder === unable || members.isGone(one.holder)) && !isIn(after, one)
+      )
+      const ahead = others.filter((other) => snapshots.isIncludedIn(afterAll(other.after, [other]), node.section))
+      const isCached = this.#sharing.isCached(process)
+      const undecodable = isCached && stored !== undefined && lacks(process, claim, stored)
+        ? this.#take(process, claim, stored)
+        : this.#mergeInto(process, claim, isCached ? [] : others, ahead)
+      if (undecodable !== undefined) return undecodable
+      snapshots.ancestry.comesAfter(afterAll([], accountedBy(others, unmergedStates)), false)
+      if (!snapshots.isEachCall) {
+        for (const held of unmergedStates) reportClaimedTimers(this.#core, process, claim, held)
+      }
+      return undefined
+    })
+  }
+
+  /** Takes or merges the row that has refused a commit of the process, unless that has got another epoch meanwhile. */
+  reload(process: LocalProcess, refusing: ProcessRow, resolution: "take" | "merge"): Effect.Effect<void> {
+    const { epoch, name, snapshots, status, sworm } = process
+    if (snapshots === undefined || (status !== "running" && status !== "passive")) return Effect.void
+    const load = Effect.orElseSucceed(this.#rows!.load(process), () => undefined)
+    const merge = () =>
+      this.#whileFrozen(process, load, (row, claim) => {
+        if (claim.epoch !== epoch || row?.holder !== refusing.holder || row.epoch !== refusing.epoch) return undefined
+        if (isEmptyRow(row) || isAmong(snapshots.row.included, row.head)) return undefined
+        if (resolution === "take") return this.#take(process, claim, row)
+        const after = afterAll(row.after, [row])
+        const isBehind = snapshots.isIncludedIn(after, this.#core.parts.node.section)
+        const undecodable = this.#mergeInto(process, claim, [row], isBehind ? [row] : [])
+        if (undecodable === undefined) snapshots.ancestry.comesAfter(after, false)
+        return undecodable
+      })
+    return this.#core.operations.run(sworm, name, merge) ?? Effect.void
+  }
+
+  /** Makes a frozen process go on from its row; `false` if that can't be read. */
+  takeRow(process: LocalProcess): Effect.Effect<boolean> {
+    return Effect.map(Effect.orElseSucceed(this.#rows!.load(process), () => undefined), (row) => {
+      const claim = this.#core.names.claimOf(process)
+      return row !== undefined && claim !== undefined && process.isFrozen &&
+        this.#take(process, claim, row) === undefined
+    })
+  }
+
+  /** Replaces the image of a frozen process and the details of its claim by those of its row, and raises its epoch. */
+  #take(process: LocalProcess, claim: Claim, row: LoadedRow): UndecodableSnapshot | undefined {
+    const { names, parts } = this.#core
+    const { name, sworm, type } = process
+    const { ancestry, row: cursor } = process.snapshots!
+    const side = decodeSide(type, row, momentOf(parts))
+    if (isUndecodableSide(side)) return side
+    const handled = decodeHandled(row.handled, parts.nowMs())
+    mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true })
+    applyHandled(parts, sworm, name, process, handled, { isAll: false, isUnstored: true })
+    ancestry.comesAfter(afterAll(row.after, [row]), true)
+    cursor.advance(this.#rows!.baseOf(process, row))
+    cursor.otherChangedMs = parts.nowMs()
+    process.existing.ending?.annul()
+    const { extras, groups, merged, metadata, registrations } = claimAfter(row, claim, cursor.orders)
+    const epoch = Math.max(names.nextEpoch(sworm, name), row.epoch + 1)
+    const other = { registrations, groups, extras, metadata, merged }
+    names.apply(sworm, name, { _tag: "Merge", epoch, continuity: row.continuity, other })
+    return undefined
+  }
+
+  /**
+   * Freezes the process while `find` and `change` run, and replicates its state afterwards. If `change` needs a state that
+   * can't be decoded, the process steps down.
+   */
+  #whileFrozen<A>(
+    process: LocalProcess,
+    find: Effect.Effect<A>,
+    change: (found: A, claim: Claim) => UndecodableSnapshot | undefined
+  ): Effect.Effect<void> {
+    const { name, sworm } = process
+    const { names, parts: { options } } = this.#core
+    return process.freeze().pipe(
+      Effect.andThen(find),
+      Effect.map((found) => {
+        const claim = names.entry(sworm, name)?.claim
+        return process.isFrozen && claim?.mode === "live" ? change(found, claim) : undefined
+      }),
+      Effect.timeoutOrElse({ duration: options.handoffTimeoutMs, orElse: () => Effect.undefined }),
+      Effect.flatMap((needed) =>
+        needed === undefined ? Effect.void : stepDown(this.#core, this.#table, process, needed.undecodable)
+      ),
+      Effect.ensuring(Effect.sync(() => {
+        const claim = names.entry(sworm, name)?.claim
+        if (process.isFrozen && claim?.mode === "live") process.serve(claim.epoch)
+        process.snapshots?.schedule(0)
+      }))
+    )
+  }
+
+  /**
+   * Merges snapshots into a frozen process, and raises its epoch. Those `ahead` have all that it has acknowledged. Changes
+   * nothing if it needs one that can't be decoded, and returns that.
+   */
+  #mergeInto(
+    process: LocalProcess,
+    claim: Claim,
+    others: ReadonlyArray<Snapshot>,
+    ahead: ReadonlyArray<Snapshot>
+  ): UndecodableSnapshot | undefined {
+    const core = this.#core
+    const { name, sworm, type } = process
+    const sides = others.map((other) => decodeSide(type, other, momentOf(core.parts)))
+    const isNeeded = (other: Snapshot): boolean =>
+      type.implementation?.resolveConflict !== undefined || replaces(other, claim, ahead.includes(other))
+    const needed = sides.find((side, at): side is UndecodableSnapshot =>
+      isUndecodableSide(side) && isNeeded(others[at]!)
+    )
+    if (needed !== undefined) return needed
+    const handled = others.map(({ handled: table }) => decodeHandled(table, core.parts.nowMs()))
+    let { continuity } = claim
+    let taken: ReadonlyArray<Snapshot> = []
+    for (const [at, other] of others.entries()) {
+      const theirs = sides[at]!
+      const isBehind = taken.length === 0 && ahead.includes(other)
+      if (!isUndecodableSide(theirs)) {
+        const whose = mergeInto(core, process, { ...claim, continuity }, theirs, { isBehind })
+        taken = whose === "mine" ? taken : whose === "theirs" ? [other] : [...taken, other]
+        if (whose === "theirs") continuity = theirs.continuity
+      } else reportUndecoded(core, process, claim, { section: other.holder, continuity: other.continuity })
+    }
+    for (const [at, table] of handled.entries()) {
+      applyHandled(core.parts, sworm, name, process, table, {
+        isAll: false,
+        withAnswers: taken.includes(others[at]!),
+        isUnstored: core.parts.hasSnapshotStore
+      })
+    }
+    // a copy yields to a row of a higher epoch
+    const epoch = Math.max(core.names.nextEpoch(sworm, name), ...others.map(({ epoch }) => epoch + 1))
+    core.names.apply(sworm, name, { _tag: "Merge", epoch, continuity })
+    return undefined
+  }
+}

@@ -1,0 +1,43 @@
+/** The mark in a snapshot store, which says who uses it. `storeUse.ts` renews it, and `oneBackend.ts` reads it at a start. */
+import { Effect } from "effect"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
+import type { SnapshotStoreError } from "../../SwormError.ts"
+
+/** A key that no sworm and name can have. */
+export const MARK_KEY = ["", "used by cluster"] as const
+export const MARK_TIMEOUT_MS = 2000
+export const RENEW_MS = 5000
+/** Expiry of the mark after a crash of the whole cluster. */
+export const EXPIRY_MS = 20_000
+
+export interface StoreMark {
+  readonly cluster: string
+  readonly node: string
+  /** Time of writing, in ms since 1970. */
+  readonly atMs: number
+  /** Missing in the marks of 0.1.3 and earlier. */
+  readonly backend?: string | undefined
+}
+
+export const ageOfMark = (mark: StoreMark | undefined, wallMs: number): number =>
+  mark === undefined ? Infinity : Math.abs(wallMs - mark.atMs)
+
+export const encodeMark = (mark: StoreMark): Uint8Array => new TextEncoder().encode(JSON.stringify(mark))
+
+/** A damaged mark counts as missing, so that it is written anew. */
+export const readMark = (store: SnapshotStore): Effect.Effect<StoreMark | undefined, SnapshotStoreError> =>
+  store.get(...MARK_KEY).pipe(
+    Effect.map((bytes) => bytes && decode(bytes)),
+    Effect.catch((error) => error.isDamaged === true ? Effect.undefined : Effect.fail(error))
+  )
+
+const decode = (bytes: Uint8Array): StoreMark | undefined => {
+  try {
+    const { atMs, backend, cluster, node } = JSON.parse(new TextDecoder().decode(bytes)) as Partial<StoreMark>
+    return typeof atMs === "number" && typeof cluster === "string" && typeof node === "string"
+      ? { atMs, backend, cluster, node }
+      : undefined
+  } catch {
+    return undefined
+  }
+}

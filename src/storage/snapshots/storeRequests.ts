@@ -1,0 +1,86 @@
+/** Requests to the snapshot store, with a time limit. Their failures are logged here. */
+import { Cause, Effect, Exit } from "effect"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
+import { SnapshotStoreError } from "../../SwormError.ts"
+import type { Core } from "../../node/core.ts"
+import { Patience } from "../../node/patience.ts"
+import { describe } from "../../util/describe.ts"
+import { StoreUse } from "./storeUse.ts"
+import type { ProcessRow } from "../../protocol/rules/rows.ts"
+
+const TIMEOUT_MS = 2000
+
+/** An operation of the store failed; its content is unknown. */
+export interface Unstored {
+  readonly detail: string
+  /** Set if another cluster uses the store. */
+  readonly refused?: string
+  /** Set if the store has answered with something that is no snapshot, or that the snapshot is damaged. */
+  readonly isDamaged?: boolean
+  /** The row, if only its answers are damaged. */
+  readonly row?: ProcessRow
+}
+
+/** Takes a damaged row for missing. A process that runs has its state in memory, or was reset. */
+export const orMissing = <A>(read: Effect.Effect<A, Unstored>): Effect.Effect<A | undefined, Unstored> =>
+  Effect.catch(read, (failure) => failure.isDamaged === true ? Effect.undefined : Effect.fail(failure))
+
+export class StoreRequests {
+  readonly use: StoreUse
+  readonly #core: Core
+  readonly #store: SnapshotStore
+  readonly #limit: Patience
+
+  constructor(core: Core, store: SnapshotStore) {
+    this.#core = core
+    this.#store = store
+    this.#limit = new Patience(core.parts, TIMEOUT_MS)
+    this.use = new StoreUse(core, store)
+  }
+
+  /** Keeps the time limit after the node's scope has closed. */
+  get outlive(): Effect.Effect<void> {
+    return this.#limit.outlive
+  }
+
+  /** `record` is set for a write that the next one of that record must not overtake. `isAwaited`: a late answer is welcome. */
+  run<A, E>(
+    what: string,
+    ask: (store: SnapshotStore) => Effect.Effect<A, E>,
+    record?: string,
+    isAwaited = false
+  ): Effect.Effect<A, Unstored> {
+    const { reports } = this.#core
+    const onLate = (why: string): void => reports.storeFailures.report("snapshots", failedTo(what, why))
+    const asked = this.#limit.run(Effect.suspend(() => ask(this.#store)), record, isAwaited ? onLate : undefined)
+    return Effect.catchCause(asked, (cause) => {
+      const detail = failedTo(what, describe(Exit.failCause(cause)))
+      const error = Cause.squash(cause)
+      const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
+      if (isDamaged) reports.warn(detail)
+      else reports.storeFailures.report("snapshots", detail)
+      return Effect.fail({ detail, isDamaged })
+    })
+  }
+
+  /** Fails instead of running `use` while another cluster uses the store. */
+  unlessRefused<A>(use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> {
+    return Effect.flatMap(
+      this.use.refusal,
+      (refused): typeof use => refused === undefined ? use : Effect.fail({ detail: refused, refused })
+    )
+  }
+
+  /** Decodes an answer of the store; an exception means that it is damaged. */
+  decoded<A>(what: string, decode: () => A): Effect.Effect<A, Unstored> {
+    try {
+      return Exit.succeed(decode())
+    } catch (error) {
+      const detail = `The snapshot store has something else than ${what}: ${String(error)}`
+      this.#core.reports.warn(detail)
+      return Exit.fail({ detail, isDamaged: true })
+    }
+  }
+}
+
+const failedTo = (what: string, why: string): string => `The snapshot store failed to ${what}: ${why}`

@@ -1,0 +1,99 @@
+/** Reads the rows of a sworm and their entries from a store, page by page. It needs no node, and changes nothing. */
+import { Effect, Option, Result, Stream } from "effect"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
+import { SnapshotStoreError } from "../../SwormError.ts"
+import type { HostedType } from "../../model/hosted/hosted.ts"
+import { unpackState } from "../../process/image/packedState.ts"
+import { endOfPrefix, entryPrefix, isExpiring, justAfter } from "../../protocol/rules/collections.ts"
+import { isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { decodeRow } from "../../protocol/wire/rows.ts"
+import { ITEMS, type RangeEntry, transactionsOf } from "../../model/rows/transactions.ts"
+import { describe } from "../../util/describe.ts"
+import { directoryKey, withDirectory } from "./housekeeping.ts"
+
+const ROWS = 100
+const ENTRIES = 500
+const NO_LISTING =
+  "this store can't list its states. Use a store of @sworm/sworm/sql or the one in memory, and don't wrap it"
+
+export interface ScannedRow {
+  readonly name: string
+  /** `undefined` if it is damaged. */
+  readonly row: ProcessRow | undefined
+}
+
+const scan = (
+  store: SnapshotStore,
+  sworm: string,
+  prefix: string,
+  limit: number
+): Stream.Stream<RangeEntry, SnapshotStoreError> => {
+  const transactions = transactionsOf(store)
+  if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
+  return Stream.paginate(prefix, (from) =>
+    Effect.map(
+      transactions.range({ sworm, from, to: endOfPrefix(prefix), limit }),
+      (page) => [page, page.length < limit ? Option.none() : Option.some(justAfter(page.at(-1)![0]))] as const
+    ))
+}
+
+const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({
+  name,
+  row: Option.getOrUndefined(Option.liftThrowable(decodeRow)(bytes))
+})
+
+const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEmptyRow(row)
+
+/** Restores the collections of a row that an earlier release has written. */
+const completed =
+  (store: SnapshotStore, sworm: string) => ({ name, row }: ScannedRow): Effect.Effect<ScannedRow, SnapshotStoreError> =>
+    row?.head.version !== 0 ? Effect.succeed({ name, row }) : Effect.map(
+      store.get(ITEMS, directoryKey({ sworm, name })),
+      (directory) => ({ name, row: Option.getOrUndefined(Option.liftThrowable(withDirectory)(row, directory)) })
+    )
+
+export const scanRows = (
+  store: SnapshotStore,
+  sworm: string,
+  prefix = ""
+): Stream.Stream<ScannedRow, SnapshotStoreError> =>
+  scan(store, sworm, prefix, ROWS).pipe(
+    Stream.map(scanned),
+    Stream.filter(isLiving),
+    Stream.mapArrayEffect((page) => Effect.forEach(page, completed(store, sworm), { concurrency: ROWS }))
+  )
+
+export const findRow = (
+  store: SnapshotStore,
+  sworm: string,
+  name: string
+): Effect.Effect<ScannedRow | undefined, SnapshotStoreError> =>
+  Effect.flatMap(store.get(sworm, name), (bytes) => {
+    const found = bytes && scanned([name, bytes])
+    return found !== undefined && isLiving(found) ? completed(store, sworm)(found) : Effect.undefined
+  })
+
+/** The entries of a generation, with their encoded keys. */
+export const scanEntries = (
+  store: SnapshotStore,
+  generation: string
+): Stream.Stream<RangeEntry, SnapshotStoreError> => {
+  const prefix = entryPrefix(generation)
+  return Stream.map(scan(store, ITEMS, prefix, ENTRIES), ([key, value]) => [key.slice(prefix.length), value] as const)
+}
+
+/** The collections that programs have declared, with their generations. */
+export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<readonly [name: string, generation: string]> =>
+  [...head.collections].filter(([name]) => !isExpiring(name))
+
+/** Decodes the state of a row, or says why that fails. */
+export const stateIn = (row: ProcessRow | undefined, type: HostedType | undefined): Result.Result<unknown, string> => {
+  if (row === undefined) return Result.fail("its snapshot is damaged")
+  if (type === undefined) return Result.fail(`it is a "${row.type}", which this program doesn't declare`)
+  try {
+    const decoded = type.state.decode(unpackState(row.state))
+    return decoded._tag === "Success" ? Result.succeed(decoded.value) : Result.fail(describe(decoded))
+  } catch {
+    return Result.fail("its snapshot is damaged")
+  }
+}

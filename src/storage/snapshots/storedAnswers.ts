@@ -1,0 +1,45 @@
+/**
+ * The stored form of the answers to messages with a key. A row is written as a whole, so each call would write all answers
+ * again. Instead it has the latest ones, and refers to blocks of older ones in items:
+ *
+ * ```text
+ *   row:   [state, latest answers, [[slot, id], …]]
+ *   slot:  [id, answers]
+ * ```
+ *
+ * A slot is random and is written once, so no copy can overwrite a block of another.
+ */
+import { refersTo } from "../../process/image/packedState.ts"
+import { hash32 } from "../../protocol/rules/hash.ts"
+import type { AnswerBlock } from "../../protocol/rules/keyedAnswers.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { asArray, asBytes, asCount, asText } from "../../protocol/wire/reading.ts"
+import { keyOf } from "../../util/keyOf.ts"
+
+export interface NamedProcess {
+  readonly sworm: string
+  readonly name: string
+}
+
+export type BlockRef = readonly [slot: number, id: string]
+
+export const blockKey = ({ name, sworm }: NamedProcess, [slot]: BlockRef): string =>
+  `answers ${slot} ${keyOf(sworm, name)}`
+
+/** `id` is unique in the cluster. */
+export const newBlockRef = (id: string): BlockRef => [(hash32(id) >>> 12) * 2 ** 32 + (hash32(`slot ${id}`) >>> 0), ""]
+
+export const encodeBlock = ([, id]: BlockRef, { bytes }: AnswerBlock): Uint8Array =>
+  new Uint8Array(msgpack.encode([id, bytes]))
+
+/** Returns `undefined` if the block is gone. Earlier releases use slots again, under other ids. */
+export const decodeBlock = ([, id]: BlockRef, item: Uint8Array | undefined): Uint8Array | undefined => {
+  const [found, bytes] = item === undefined ? [] : asArray(msgpack.decode(item), 2)
+  return found === id ? asBytes(bytes) : undefined
+}
+
+export const blockRefsIn = (state: Uint8Array): ReadonlyArray<BlockRef> =>
+  asArray(refersTo(state) ?? []).map((ref) => {
+    const [slot, id] = asArray(ref, 2)
+    return [asCount(slot), asText(id)]
+  })

@@ -1,0 +1,94 @@
+/**
+ * Deletes from a store with transactions the entries of collections that are cleared, and ended rows once no late commit can
+ * revive their names. Commits queue that work as items (`housekeeping.ts`), so any node can do it, also after a crash.
+ */
+import { Effect, Semaphore } from "effect"
+import type { Core } from "../../node/core.ts"
+import { endOfPrefix, entryPrefix } from "../../protocol/rules/collections.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import { asTexts } from "../../protocol/wire/reading.ts"
+import { ITEMS, type RangeEntry, type Transactions } from "../../model/rows/transactions.ts"
+import { sweepKey, sweepRow } from "./housekeeping.ts"
+import type { RowStore } from "./rowStore.ts"
+import { orMissing, type Unstored } from "./storeRequests.ts"
+import type { NamedProcess } from "./storedAnswers.ts"
+
+const LOOK_MS = 60 * 60_000
+const RETRY_MS = 10_000
+const TASKS = 500
+/** Entries that one transaction deletes, so that others don't wait for long. */
+const ENTRIES = 1000
+
+export class Sweeper {
+  readonly #core: Core
+  readonly #rows: RowStore
+  readonly #oneRange = Semaphore.makeUnsafe(1)
+  #isBegun = false
+
+  constructor(core: Core, rows: RowStore) {
+    this.#core = core
+    this.#rows = rows
+  }
+
+  begin(): void {
+    const { hasTrash, transactions } = this.#rows
+    if (this.#isBegun || transactions === undefined) return
+    this.#isBegun = true
+    // the store's errors are logged where they occur
+    this.#core.parts.fork(Effect.forever(Effect.matchEffect(Effect.andThen(hasTrash.close, this.#sweep(transactions)), {
+      onFailure: () => Effect.sleep(RETRY_MS),
+      onSuccess: () => Effect.timeoutOption(hasTrash.await, LOOK_MS)
+    })))
+  }
+
+  #sweep(transactions: Transactions): Effect.Effect<unknown, Unstored> {
+    const due = this.#rows.requests.run(
+      "look for ended rows",
+      () =>
+        transactions.range({
+          sworm: ITEMS,
+          from: sweepKey(0),
+          to: sweepKey(this.#core.parts.wallMs() + 1),
+          limit: TASKS
+        })
+    )
+    const done = Effect.flatMap(
+      due,
+      (tasks) => Effect.forEach(tasks, (task) => this.#do(transactions, task), { concurrency: "unbounded" })
+    )
+    return Effect.repeat(done, { while: ({ length }) => length === TASKS })
+  }
+
+  /** A kill may have kept the end out of the name's record. The row then stays until the name wakes, and ends by it. */
+  #removeRow({ names, removeRow }: Transactions, process: NamedProcess, id: string): Effect.Effect<void, Unstored> {
+    const [rows, { name, sworm }] = [this.#rows, process]
+    return Effect.gen({ self: this }, function* () {
+      const [record] = names === undefined
+        ? []
+        : yield* rows.requests.run("read a name", () => names.read(sworm, [name]))
+      const isNeeded = record !== undefined && record.endedMs === undefined &&
+        (yield* orMissing(rows.read(process)))?.head.id === id
+      yield* isNeeded
+        ? rows.writeItems([sweepRow(process, id, this.#core.parts.wallMs())])
+        : rows.requests.run("delete an ended row", () => removeRow(sworm, name, id))
+    })
+  }
+
+  #do(transactions: Transactions, [key, task]: RangeEntry): Effect.Effect<void, Unstored> {
+    const { requests } = this.#rows
+    return Effect.gen({ self: this }, function* () {
+      const fields = yield* orMissing(requests.decoded("a task of the sweeper", () => asTexts(msgpack.decode(task))))
+      const [kind, id = "", sworm = "", name = ""] = fields ?? []
+      if (kind === "row") yield* this.#removeRow(transactions, { sworm, name }, id)
+      if (kind === "entries") {
+        const from = entryPrefix(id)
+        const some = requests.run(
+          "delete entries",
+          () => transactions.removeRange({ sworm: ITEMS, from, to: endOfPrefix(from), limit: ENTRIES })
+        )
+        yield* Effect.repeat(this.#oneRange.withPermit(some), { while: (count) => count > 0 })
+      }
+      yield* this.#rows.writeItems([[key, undefined]])
+    })
+  }
+}

@@ -1,0 +1,58 @@
+/** Builds the parts that look after running processes, and after the names of dead nodes. */
+import { Effect, type Scope } from "effect"
+import type { DurableParts } from "../storage/names/parts.ts"
+import { makeReplaceStale } from "../storage/names/staleClaims.ts"
+import type { Core } from "../node/core.ts"
+import { Residency } from "../process/passivation.ts"
+import * as SnapshotQueues from "../process/snapshotQueue.ts"
+import * as TimerQueues from "../process/timers/queue.ts"
+import type { RegistrationParts } from "../registry/parts.ts"
+import type { SnapshotParts } from "../storage/snapshots/parts.ts"
+import { ConflictResolver } from "./conflict.ts"
+import { GivenUps } from "./givenUp.ts"
+import { Links } from "./links.ts"
+import { OutdatedCopies } from "./outdatedCopies.ts"
+import { Reconciler } from "./reconciler.ts"
+import { Resetting } from "./resetting.ts"
+import type { Takeovers } from "./takeover.ts"
+
+export interface SupervisionParts {
+  readonly reconciler: Reconciler
+  readonly takeovers: Takeovers
+  readonly outdated: OutdatedCopies
+  readonly links: Links
+  readonly givenUps: GivenUps
+  readonly resetting: Resetting
+  readonly timers: TimerQueues.TimerQueue
+  readonly snapshotQueue: SnapshotQueues.SnapshotQueue
+  readonly residency: Residency
+}
+
+export const makeSupervision = Effect.fnUntraced(function* (
+  core: Core,
+  { durable, leavingMemory, waking }: Pick<DurableParts, "durable" | "leavingMemory" | "waking">,
+  { merger, recall, rows, sharing }: Pick<SnapshotParts, "merger" | "recall" | "rows" | "sharing">,
+  { changes, ends, leases, registering }: Pick<RegistrationParts, "changes" | "ends" | "leases" | "registering">
+): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
+  const outdated = new OutdatedCopies(core, ends, merger, rows, durable)
+  durable.onRefusal((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
+  const resolver = new ConflictResolver(core, merger, sharing)
+  const replaceStale = makeReplaceStale(core, durable)
+  const reconciler = new Reconciler({ core, resolver, recall, merger, sharing, leases, replaceStale })
+  const { takeovers } = reconciler
+  const givenUps = new GivenUps(core)
+  return {
+    reconciler,
+    takeovers,
+    outdated,
+    links: new Links(core),
+    givenUps,
+    resetting: new Resetting({ core, durable, givenUps, takeovers, registering, changes, rows, waking }),
+    timers: yield* TimerQueues.make(core.parts.workload.pacer),
+    snapshotQueue: yield* SnapshotQueues.makeQueue,
+    residency: new Residency(core.parts.nowMs, (process) => {
+      core.reports.emit({ _tag: "Passivated", ref: process.ref })
+      leavingMemory.note(process)
+    })
+  }
+})

@@ -1,0 +1,205 @@
+/**
+ * The engine's side of a process: renews its claim when it restarts, ends its registration, and stores its timers,
+ * links and groups.
+ */
+import { Deferred, Effect } from "effect"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import { areSameTimers, ownId } from "../protocol/rules/timers.ts"
+import { Alarms, later } from "../util/alarms.ts"
+import { describe } from "../util/describe.ts"
+import { countProcess } from "../util/effectInternals.ts"
+import { AnswerExpiry } from "../process/answerExpiry.ts"
+import type { LocalProcess, ProcessOwner } from "../process/localProcess.ts"
+import type { Core } from "../node/core.ts"
+import type { StoredSends } from "../storage/sends/storedSends.ts"
+import type { DurableParts } from "../storage/names/parts.ts"
+import type { SupervisionParts } from "./parts.ts"
+import { overtake } from "./soleCopies.ts"
+import { briefly } from "../registry/ends.ts"
+import { moveOn } from "../handoff/moveOn.ts"
+import type { HandoffParts } from "../handoff/parts.ts"
+import type { RegistrationParts } from "../registry/parts.ts"
+import { makeProbations } from "./probations.ts"
+import type { StorageOwner } from "../process/storage.ts"
+
+/** The parts that a process reaches through its owner. */
+export type OwnerParts =
+  & { readonly core: Core; readonly sends: StoredSends; readonly committer: StorageOwner<LocalProcess> }
+  & Pick<DurableParts, "durable" | "storedEnds">
+  & Pick<RegistrationParts, "ends">
+  & Pick<HandoffParts, "mover" | "redistribution">
+  & Pick<SupervisionParts, "givenUps" | "links" | "residency" | "snapshotQueue" | "timers">
+
+/** Limit for the answers to messages with a key that a process remembers, and the same as a share of `maxStateBytes`. */
+const MAX_ANSWER_BYTES = 4 * 1024 * 1024
+const ANSWERS_SHARE = 1 / 4
+
+/** How long the answer of a handler that has called `stop` waits for an external store. */
+const END_MS = 10_000
+
+/** Processes with durable names that have ended by themselves, and whether that is final. */
+const acceptedEnds = new WeakMap<LocalProcess, Deferred.Deferred<boolean>>()
+
+export const ownerOf = (parts: OwnerParts): ProcessOwner => {
+  const { core, durable, ends, givenUps, links, mover, redistribution, residency } = parts
+  const { sends, snapshotQueue, storedEnds, timers } = parts
+  const { closings, forked, linkedFailures, names, operations, quorum, reports } = core
+  const { authority, directory, fork, node, nowMs, options, processes, stamps, timings, wallMs } = core.parts
+  const answers = new AnswerExpiry(fork)
+
+  const claimOf = ({ name, sworm }: LocalProcess): Claim | undefined => names.entry(sworm, name)?.claim
+
+  const armTimers = (process: LocalProcess): void =>
+    timers.replace(process, process.timetable.alarmsOf(names.extras(process.sworm, process.name)?.timers ?? []))
+
+  const isFinal = ({ epoch, name, sworm }: LocalProcess): Effect.Effect<boolean> =>
+    Effect.match(storedEnds.finalEpoch(sworm, name, epoch), {
+      onFailure: () => false,
+      onSuccess: (last) => last !== undefined
+    })
+
+  return {
+    node,
+    guard: (hosted) => quorum.needsCheck(hosted) ? () => quorum.holds(hosted) : undefined,
+    admits: (process, epoch) => authority?.admits(process, epoch) ?? true,
+    continuityOf: (process) => forked.has(process) ? undefined : claimOf(process)?.continuity,
+    overtake: (process, stored) => overtake(core, process, stored),
+    nowMs,
+    wallMs,
+    timings,
+    workload: core.parts.workload,
+    renew: (process) => {
+      const { name, restarts: { isFollowing }, sworm } = process
+      const claim = claimOf(process)
+      if (claim?.mode !== "live" || processes.get(sworm, name) !== process) return undefined
+      const epoch = names.nextEpoch(sworm, name)
+      // with a snapshot after each call, the state has all acknowledged ones: its lineage goes on, and callers may retry.
+      // That also holds before the first snapshot, when nothing is acknowledged
+      const { snapshots } = process
+      const isUnbroken = snapshots?.isEachCall === true &&
+        (snapshots.packed !== undefined || extrasOf(claim).replicas === undefined)
+      const continuity = isUnbroken ? claim.continuity : stamps.next(wallMs())
+      const { link } = extrasOf(claim)
+      const restarted = link === undefined ? undefined : linkedFailures.restarted(process, link, !isFollowing)
+      names.apply(sworm, name, { _tag: "Restart", epoch, continuity, link: restarted })
+      return epoch
+    },
+    crashed: (process, exit) => {
+      const { name, sworm } = process
+      reports.emit({ _tag: "Crashed", ref: process.ref, detail: describe(exit) }, exit.cause)
+      const claim = claimOf(process)
+      // an immediate restart shows in the next epoch anyway
+      if (process.options.backoff === undefined || process.spec.restart === "temporary" || claim?.mode !== "live") {
+        return
+      }
+      names.apply(sworm, name, { _tag: "Change", change: { _tag: "Crashed" } })
+    },
+    ended: (process, how, detail) => {
+      const { name, sworm } = process
+      if (processes.get(sworm, name) !== process) return
+      countProcess()
+      const reason = how === "Ended" ? "Ended" : "Crashed"
+      const isStored = process.snapshots?.storage.hasLife(process) === true
+      const accepted = isStored || (authority !== undefined && process.hosted.names === "durable")
+        ? Deferred.makeUnsafe<boolean>()
+        : undefined
+      if (accepted !== undefined) acceptedEnds.set(process, accepted)
+      // a lost lease may take the claim while the process closes
+      const own = claimOf(process)
+      const end = (): void => {
+        const claim = claimOf(process)
+        closings.mark(process)
+        const version = ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored })
+        if (accepted !== undefined) {
+          fork(
+            Deferred.complete(
+              accepted,
+              isStored ? Effect.as(briefly(ends.published(name, version)), true) : isFinal(process)
+            )
+          )
+        }
+        if (how === "GivenUp" && claim !== undefined) givenUps.note(sworm, name, claim, detail)
+        processes.remove(process)
+        const { ref } = process
+        reports.emit(how === "GivenUp" ? { _tag: "GivenUp", ref, detail } : { _tag: "Stopped", ref })
+      }
+      // an answer that waits for the end must not wait for a slow `stop` hook: the name is marked until that is over
+      const close = (): Effect.Effect<unknown> =>
+        accepted === undefined ? process.close(reason) : briefly(closings.close(process, reason))
+      // an external store starts the next copy as soon as the name is free, so this one closes first
+      const last = authority === undefined
+        ? undefined
+        : operations.run(sworm, name, () => Effect.andThen(close(), Effect.sync(end)))
+      if (last !== undefined) return fork(last)
+      end()
+      closings.close(process, reason)
+    },
+    paused: (process, detail, forMs) => {
+      const { name, ref, sworm } = process
+      const claim = claimOf(process)
+      if (claim?.mode !== "live") return
+      names.apply(sworm, name, { _tag: "Change", change: { _tag: "Crashed" } })
+      givenUps.note(sworm, name, claim, detail)
+      reports.emit({ _tag: "GivenUp", ref, detail, pauseMs: forMs })
+    },
+    droppedState: ({ ref }) =>
+      reports.emit({
+        _tag: "StateDropped",
+        ref,
+        detail: `it has called stop, and is "permanent": it starts from its args`
+      }),
+    timersOf: (process) => {
+      const { name, sworm } = process
+      // a fiber may have outlived its process: the name belongs to another, or to nobody
+      if (process.status === "closed") return []
+      return names.extras(sworm, name)?.timers ?? (claimOf(process) === undefined ? undefined : [])
+    },
+    listTimers: (process, timers) => {
+      const { name, sworm } = process
+      if (processes.get(sworm, name) !== process || areSameTimers(timers, names.extras(sworm, name)?.timers ?? [])) {
+        return
+      }
+      names.attempt(sworm, name, { _tag: "Change", change: { _tag: "Timers", timers } })
+    },
+    armTimers,
+    probationOf: makeProbations(core, durable),
+    timerFired: (process, { tag }) => directory.history.fired(process, tag),
+    timerFailed: ({ ref }, timer, detail) => reports.emit({ _tag: "TimerFailed", ref, timer: ownId(timer), detail }),
+    warn: (text, kind) => reports.warn(text, kind),
+    serves: (process, isServing) => {
+      if (!isServing) {
+        timers.clear(process)
+        snapshotQueue.forget(process)
+        return residency.forget(process)
+      }
+      if (process.code.isResident) core.firstStarts.succeeded()
+      if (names.extras(process.sworm, process.name) === undefined) return
+      armTimers(process)
+      links.serves(process)
+      sends.serves(process)
+    },
+    arrived: (process, how) => {
+      if (how === "moved") reports.arrived()
+      redistribution.arrived(process, how)
+    },
+    moveOn: (process, late, detail) => {
+      core.firstStarts.failed(process, detail)
+      return moveOn(core, mover, process, late)
+    },
+    used: (process) => residency.used(process),
+    sends,
+    deadlines: new Alarms(nowMs, (millis, run) => fork(later(millis, run))),
+    storage: parts.committer,
+    awaitEnd: (process) => {
+      const { name, sworm } = process
+      const accepted = acceptedEnds.get(process)
+      if (accepted !== undefined) {
+        return Effect.timeoutOrElse(Deferred.await(accepted), { duration: END_MS, orElse: () => Effect.succeed(false) })
+      }
+      return durable.keeps(sworm) ? Effect.isSuccess(durable.settled(sworm, name, "store")) : undefined
+    },
+    maxAnswerBytes: Math.min(MAX_ANSWER_BYTES, options.maxStateBytes * ANSWERS_SHARE),
+    remembers: (process) => answers.add(process)
+  }
+}

@@ -1,0 +1,383 @@
+/**
+ * The reconciler: whenever the claims, the holder or the home of a name change, it asks `protocol/rules/decide.ts` what is due
+ * and does that. PROTOCOL R3 to R5 and R8 are performed here, failover (R4) in `takeover.ts`, and conflict resolution
+ * (R7) in `conflict.ts`.
+ *
+ * Names that changed are collected and decided together at the end of the turn. Most changes are of names that another
+ * living node has, and need no decision.
+ */
+import { Effect } from "effect"
+import { asEnded, type Claim } from "../protocol/rules/claims.ts"
+import { decide, type Decision, type LocalState } from "../protocol/rules/decide.ts"
+import { textOf } from "../protocol/wire/failures.ts"
+import { registrationId } from "../protocol/rules/ids.ts"
+import { hasLife } from "../protocol/rules/lives.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
+import { isDone } from "../util/done.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { resolveAliasConflicts } from "../registry/aliases.ts"
+import type { ReplaceStale } from "../storage/names/staleClaims.ts"
+import type { Core } from "../node/core.ts"
+import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
+import type { Leases } from "../registry/leases.ts"
+import { registrarOf } from "../registry/registrarOf.ts"
+import { keyOf } from "../util/keyOf.ts"
+import { Review } from "../util/slices.ts"
+import type { Slot } from "../node/directory/nameEntries.ts"
+import type { ConflictResolver } from "./conflict.ts"
+import type { Recall } from "../storage/snapshots/recall.ts"
+import type { SnapshotMerger } from "../storage/snapshots/snapshotMerger.ts"
+import type { StoreSharing } from "../storage/snapshots/storeSharing.ts"
+import { ColdOrphans } from "./coldOrphans.ts"
+import { LongWaits } from "./longWaits.ts"
+import { type TakeOver, Takeovers } from "./takeover.ts"
+import { TakeoverLine } from "./takeoverLine.ts"
+import { UnsettledNames } from "./unsettledNames.ts"
+
+/** Batch size of erased claims: a node that has moved ten thousand processes stays responsive. */
+const MAX_ERASED = 1000
+/** Batch size of decisions: messages are read in between, and some of them settle names that wait. */
+const MAX_DECIDED = 500
+
+interface ReconcilerParts {
+  readonly core: Core
+  readonly resolver: ConflictResolver
+  readonly recall: Recall
+  readonly merger: SnapshotMerger
+  readonly sharing: StoreSharing
+  readonly leases: Leases
+  readonly replaceStale: ReplaceStale
+}
+
+export class Reconciler {
+  readonly #core: Core
+  readonly #parts: ReconcilerParts
+  readonly #dirty = new Set<Slot>()
+  readonly #unsettled: UnsettledNames
+  readonly #orphans: ColdOrphans
+  readonly #review: Review<Slot>
+  /**
+   * Names whose released claim can be erased once every node has seen what supersedes it (R8). There is no hurry: if the
+   * node is leaving, its whole section goes anyway.
+   */
+  readonly #toErase = new Set<Slot>()
+  readonly takeovers: Takeovers
+  readonly line: TakeoverLine
+  readonly longWaits: LongWaits
+  #scheduled = false
+  #mayTakeOver = true
+
+  constructor(parts: ReconcilerParts) {
+    const { core, recall, replaceStale } = this.#parts = parts
+    this.#core = core
+    this.#unsettled = new UnsettledNames(core)
+    this.#orphans = new ColdOrphans(
+      core,
+      (sworm, name, type) => this.#isHomeOf(sworm, name, type),
+      (slot) => this.look(slot)
+    )
+    this.takeovers = new Takeovers(core, recall, {
+      decide: (slot, isHome) => this.#decide(slot, isHome),
+      mayStart: () => this.#mayStart(),
+      look: (slot) => this.look(slot),
+      replaceStale
+    })
+    this.line = new TakeoverLine(core.parts, (sworm, name) => this.#onTurn(sworm, name))
+    core.wanted.listen((sworm, name) =>
+      this.line.prefer(sworm, core.parts.directory.resolve(sworm, name)?.name ?? name)
+    )
+    this.longWaits = new LongWaits(core, this.takeovers)
+    this.#review = new Review(() => this.#unsettled.slots(), (slot) => this.look(slot), core.parts.fork)
+  }
+
+  /** This node was thought dead: it takes nothing over until it has exchanged state with a synced node (R14). */
+  pauseTakeovers(): void {
+    this.#mayTakeOver = false
+  }
+
+  resumeTakeovers(): void {
+    if (this.#mayTakeOver) return
+    this.#mayTakeOver = true
+    this.lookAtAll()
+  }
+
+  /** An operation on a name has ended: decides about it again. */
+  free(sworm: string, name: string): void {
+    const { directory, node, processes } = this.#core.parts
+    this.line.free(sworm, name)
+    const isResting = directory.restingHolder(sworm, name)?.section === node.section
+    // nothing is to decide about a name that only this node has, so it stays in cold storage
+    if (isResting && processes.get(sworm, name)?.status === "running") return
+    const slot = directory.slot(sworm, name)
+    if (slot !== undefined) this.look(slot)
+  }
+
+  /** Schedules a decision about a name, at the end of this turn. */
+  look(slot: Slot): void {
+    if (slot.isCold) return this.free(slot.sworm, slot.name)
+    this.#dirty.add(slot)
+    if (this.#scheduled) return
+    this.#scheduled = true
+    queueMicrotask(() => this.#decideAll())
+  }
+
+  /** Decides again about all names that a change of members, hosts or quorum can affect. */
+  lookAtAll(): void {
+    this.#review.begin()
+    this.#orphans.look()
+  }
+
+  /**
+   * Called periodically: erases claims that every node has seen superseded. Those of a sworm that is being handed off
+   * wait: mostly the whole node leaves, and its section goes with it.
+   */
+  lookAtReleased(): void {
+    if (this.#toErase.size === 0) return
+    const { hosts, parts: { processes } } = this.#core
+    const isLeaving = (sworm: string): boolean =>
+      processes.hosted(sworm) !== undefined && hosts.own(sworm) === undefined
+    const due = [...this.#toErase].slice(0, MAX_ERASED).filter(({ sworm }) => !isLeaving(sworm))
+    for (const slot of due) this.#toErase.delete(slot)
+    this.#decideEach(due, (slot, decision) => {
+      if (decision?._tag === "Erase") this.#erase(slot, decision)
+      else this.look(slot)
+    })
+  }
+
+  #decideAll(): void {
+    const slots: Array<Slot> = []
+    for (const slot of this.#dirty) {
+      if (slots.length === MAX_DECIDED) break
+      slots.push(slot)
+      this.#dirty.delete(slot)
+      this.#unsettled.note(slot)
+      this.longWaits.note(slot)
+    }
+    this.#scheduled = this.#dirty.size > 0
+    if (this.#scheduled) {
+      this.#core.parts.fork(Effect.andThen(Effect.yieldNow, Effect.sync(() => this.#decideAll())))
+    }
+    this.#decideEach(slots, (slot, decision) => {
+      if (decision?._tag !== "TakeOver") this.takeovers.forget(slot)
+      if (decision !== undefined) this.#perform(slot, decision)
+      else this.#mergeSnapshots(slot)
+      resolveAliasConflicts(this.#core, slot)
+      slot.rest()
+    })
+  }
+
+  /** Skips locked names. An error about one name must not stop the others. */
+  #decideEach(slots: Iterable<Slot>, act: (slot: Slot, decision: Decision | undefined) => void): void {
+    for (const slot of slots) {
+      if (this.#core.operations.isUnderWay(slot.sworm, slot.name)) continue
+      try {
+        act(slot, this.#decide(slot))
+      } catch (error) {
+        this.#core.reports.warn(`Cannot decide where "${slot.name}" of "${slot.sworm}" belongs: ${textOf(error)}`)
+      }
+    }
+  }
+
+  /** Merges snapshots of dead duplicates of this process, which may contain acknowledged calls that this copy lacks. */
+  #mergeSnapshots(slot: Slot): void {
+    if (slot.only !== undefined) return
+    const unmerged = this.#parts.merger.unmergedStates(slot)
+    if (unmerged.length > 0) this.#inBackground(slot, () => this.#parts.merger.merge(slot, unmerged))
+  }
+
+  /** `isHome` replaces the check whether this node is the home of the name. */
+  #decide(slot: Slot, isHome?: () => boolean): Decision | undefined {
+    const { members, node } = this.#core.parts
+    const mine = slot.entryOf(node.section)
+    if (mine === undefined ? isOthersOnly(slot, members.isGone) : this.#isOursOnly(slot)) return undefined
+    return decide(slot.view, mine, this.#localState(slot, members.isGone, isHome ?? (() => this.#isHome(slot))))
+  }
+
+  /** Whether this node's running copy is the only one known, as for nearly all processes: nothing is to decide. */
+  #isOursOnly({ name, only, sworm }: Slot): boolean {
+    return only?.claim?.mode === "live" && only.tombstone === undefined &&
+      this.#core.parts.processes.get(sworm, name)?.status === "running"
+  }
+
+  #localState(slot: Slot, isGone: LocalState["isGone"], isHome: LocalState["isHome"]): LocalState {
+    const { node, processes } = this.#core.parts
+    const process = processes.get(slot.sworm, slot.name)
+    // an `adopt` that is under way runs nothing yet, and may have woken the process with that name
+    const adopted = slot.entryOf(node.section)?.claim?.mode === "adopted" &&
+      this.#core.adopted.has(keyOf(slot.sworm, slot.name))
+    const source = process?.status === "prepared" ? process.existing.arrival?.preparedFrom : undefined
+    const hosted = processes.hosted(slot.sworm)
+    // the source may have resumed the process: the prepared copy serves only if the source has certainly stopped (H20)
+    const mayRun = source !== undefined && hosted !== undefined && !this.#core.quorum.hasStopped(hosted, source)
+    return {
+      self: node.section,
+      isGone: mayRun ? (section) => section !== source && isGone(section) : isGone,
+      isHome,
+      running: process === undefined ? adopted ? "live" : "no" : this.#running(process),
+      preparedFrom: process?.existing.arrival?.preparedFrom,
+      preparedAbove: process && (process.existing.arrival?.preparedAbove ?? 0),
+      // the expiry of a cached process has erased its row, so a renewed copy would go on with an old state
+      isRenewed: () =>
+        (process === undefined || !this.#parts.sharing.isCached(process)) &&
+        this.#parts.leases.isRenewed(slot.sworm, slot.name)
+    }
+  }
+
+  /** Treats a process that waits for the external store as live: deciding again would never end. */
+  #running(process: LocalProcess): LocalState["running"] {
+    return this.#core.parts.authority?.awaits(process) === true ? "live" : running(process)
+  }
+
+  #isHome({ name, sworm, view }: Slot): boolean {
+    const { members, node, sections } = this.#core.parts
+    if (!this.#mayStart() || view.claims.some(({ section }) => !sections.isSettled(section))) return false
+    const spec = view.claims.find(({ claim }) => claim.spec !== undefined)?.claim.spec
+    // an adopted name has no home: its registrar writes the tombstone
+    if (spec === undefined || view.claims[0]?.claim.mode === "adopted") {
+      return registrarOf(this.#core.parts.members, name, members.view().active) === node.id
+    }
+    return this.#isHomeOf(sworm, name, spec.type)
+  }
+
+  #isHomeOf(sworm: string, name: string, type: string): boolean {
+    const { node, processes } = this.#core.parts
+    const hosted = processes.hosted(sworm)
+    if (!this.#mayStart() || hosted === undefined) return false
+    const home = this.#core.placing.home(hosted, name, type)
+    const why = home === undefined ? whyTypeIsMissing(this.#core.hosts, sworm, type) : undefined
+    if (why !== undefined) this.#core.reports.warn(`"${name}" of "${sworm}" can't start: ${why}`, `${sworm} ${type}`)
+    return home?.id === node.id
+  }
+
+  #mayStart(): boolean {
+    return this.#core.parts.sections.synced && this.#mayTakeOver
+  }
+
+  #perform(slot: Slot, decision: Decision): void {
+    const { name, sworm } = slot
+    const core = this.#core
+    const { node, processes } = core.parts
+    const mine = slot.entryOf(node.section)?.claim
+    const process = processes.get(sworm, name)
+    switch (decision._tag) {
+      case "Stop": {
+        const epoch = Math.max(slot.view.endedEpoch, mine!.epoch)
+        const registrations = asEnded(slot.view, mine!.registrations)
+        const reason = slot.view.endReason ?? "Unregistered"
+        core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored: hasLife(mine) })
+        // the adopted name was thought dead together with this node, or yields: an `unregister` would have come here
+        const isLost = mine!.mode === "adopted"
+        return this.#close(slot, process, "Unregistered", isLost ? { before: mine } : undefined)
+      }
+      case "Reregister": {
+        const { epoch } = decision
+        // numbered by a stamp, far above the registrations that callers on this node make
+        const registrations = [registrationId(core.parts.stamps.next(core.parts.wallMs()), node.section)]
+        return void core.names.apply(sworm, name, { _tag: "Rise", epoch, registrations })
+      }
+      case "Bury":
+        return void core.names.apply(sworm, name, { ...decision, _tag: "End", reason: "OwnerGone" })
+      case "Decline": {
+        // a process without a claim runs on a node that rejoins, and is about to be registered again (R11)
+        if (!this.#mayStart() || process !== undefined) return
+        return void core.names.apply(sworm, name, { ...decision, successor: undefined })
+      }
+      case "Renew": {
+        const { epoch, isStale, registrations } = decision
+        // a copy that takes its row stays in its lineage: a new one would lose against an older snapshot
+        const takesRow = core.parts.hasSnapshotStore && process?.snapshots?.isEachCall === true &&
+          process.type.implementation?.resolveConflict === undefined
+        const isAnew = isStale === true && !takesRow
+        const continuity = isAnew ? core.parts.stamps.next(core.parts.wallMs()) : mine!.continuity
+        return void core.names.apply(sworm, name, { _tag: "Rise", epoch, registrations, continuity })
+      }
+      case "GoLive":
+        return void core.names.apply(sworm, name, { _tag: "Serve" })
+      case "Resume":
+        return void core.names.apply(sworm, name, { _tag: "Rise", epoch: decision.epoch })
+      case "Close": {
+        // a prepared copy has no successor: its source never released the name
+        const successor = process?.status === "prepared" ? undefined : slot.view.claims[0]!.section
+        core.names.apply(sworm, name, { _tag: "Release", successor })
+        return this.#close(slot, process, "Superseded", { before: mine })
+      }
+      case "Erase":
+        // the section of a leaving node is dropped as a whole
+        if (core.parts.members.self().status !== "leaving") this.#toErase.add(slot)
+        return
+      case "Settle":
+        return this.#parts.resolver.resolve(slot, decision.survivor, process)
+      case "TakeOver":
+        if (!this.takeovers.isDue(slot, decision)) return
+        if (this.#readsStore(slot, decision) && this.line.holdsBack(sworm, name)) return
+        return this.#takeOver(slot, decision)
+    }
+  }
+
+  #readsStore({ sworm }: Slot, { from }: TakeOver): boolean {
+    return this.#parts.recall.mayBeStored(sworm, from.spec!)
+  }
+
+  #takeOver(slot: Slot, decision: TakeOver): void {
+    this.#inBackground(slot, () => {
+      if (this.#readsStore(slot, decision)) this.line.take(slot.sworm, slot.name)
+      return this.takeovers.takeOver(slot, decision)
+    })
+  }
+
+  /** Decides again about a name that has waited in line: it may have ended, or run elsewhere. */
+  #onTurn(sworm: string, name: string): void {
+    const slot = this.#core.parts.directory.slot(sworm, name)
+    this.#decideEach(slot === undefined ? [] : [slot], (slot, decision) => {
+      if (decision?._tag === "TakeOver" && this.takeovers.isDue(slot, decision)) this.#takeOver(slot, decision)
+      else this.look(slot)
+    })
+  }
+
+  /** Runs an operation under the name's lock, in the background unless it ends at once. */
+  #inBackground(slot: Slot, begin: () => Effect.Effect<unknown>): void {
+    const exclusive = this.#core.operations.run(slot.sworm, slot.name, begin)
+    if (exclusive !== undefined && !isDone(exclusive)) this.#core.parts.fork(exclusive)
+  }
+
+  #close(
+    { name, sworm }: Slot,
+    process: LocalProcess | undefined,
+    reason: "Unregistered" | "Superseded",
+    lost?: { readonly before: Claim | undefined }
+  ): void {
+    this.#core.launcher.letGo(sworm, name, process, lost)
+    if (process === undefined) return
+    this.#core.closings.mark(process)
+    this.#core.closings.close(process, reason)
+  }
+
+  #erase(slot: Slot, { by }: Decision & { readonly _tag: "Erase" }): void {
+    const { name, sworm } = slot
+    const { convergence, sections } = this.#core.parts
+    const version = sections.replica.versionOf(by.section, nameKey(sworm, name))
+    if (convergence?.seenByAll(by.section, version) ?? true) this.#core.names.apply(sworm, name, { _tag: "Erase" })
+    else this.#toErase.add(slot)
+  }
+}
+
+/**
+ * Whether a living node has the name and this one has no entry for it. True for nearly every replicated change, and much
+ * cheaper than `decide`, which would return nothing.
+ */
+const isOthersOnly = ({ top }: Slot, isGone: LocalState["isGone"]): boolean => top !== undefined && !isGone(top.section)
+
+const running = (process: LocalProcess): LocalState["running"] => {
+  switch (process.status) {
+    case "running":
+    case "restarting":
+    case "passive":
+    case "waking":
+      return "live"
+    case "frozen":
+    case "prepared":
+      return process.status
+    default:
+      return "no"
+  }
+}

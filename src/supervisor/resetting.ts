@@ -1,0 +1,191 @@
+/** `reset`: starts a process that has crashed too often, or whose state no node can read. */
+import { Effect, Exit } from "effect"
+import type { Waking } from "../storage/names/waking.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
+import { type AGAIN, again, retrying } from "../node/attempts.ts"
+import type { Core } from "../node/core.ts"
+import type { Changes } from "../registry/changes.ts"
+import type { Registering } from "../registry/register.ts"
+import { Method, type ReplyOf } from "../messaging/requests/table.ts"
+import type { ResetOptions } from "../Supervisor.ts"
+import { NotRegistered, type ProcessRef, type RegisterError, Unavailable } from "../SwormError.ts"
+import type { GivenUps } from "./givenUp.ts"
+import type { Takeovers } from "./takeover.ts"
+import { erase } from "../storage/snapshots/rowEnds.ts"
+import type { RowStore } from "../storage/snapshots/rowStore.ts"
+import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { areEnded } from "../protocol/rules/lives.ts"
+import { registrationsOf } from "../protocol/rules/claims.ts"
+import { agendaOf } from "../process/image/image.ts"
+
+/** How long `reset` waits for the process to run. */
+const START_TIMEOUT_MS = 30_000
+
+export interface ResetParts {
+  readonly core: Core
+  readonly durable: DurableNames
+  readonly givenUps: GivenUps
+  readonly takeovers: Takeovers
+  readonly registering: Registering
+  readonly changes: Changes
+  readonly rows: RowStore | undefined
+  readonly waking: Waking
+}
+
+type Reset = Effect.Effect<ProcessRef, NotRegistered | RegisterError>
+
+/** How long the holder waits until the new state is stored. */
+const STORE_TIMEOUT_MS = 10_000
+const LOOK_MS = 20
+
+/** The holder's response. `"running"`: it was not paused, and keeps its state. */
+type Resumed = ReplyOf<typeof Method.reset>
+
+export class Resetting {
+  readonly #parts: ResetParts
+  /** The number of resets that wait for the commit of a process. */
+  readonly #waiting = new WeakMap<LocalProcess, number>()
+
+  constructor(parts: ResetParts) {
+    this.#parts = parts
+    parts.core.parts.requests.answer(
+      Method.reset,
+      ({ dropsState, name, sworm }) => this.#resumeHere(sworm, name, dropsState)
+    )
+  }
+
+  reset(sworm: string, name: string, { dropState = false }: ResetOptions = {}): Reset {
+    const { core, givenUps, takeovers } = this.#parts
+    const { directory } = core.parts
+    const isFreed = !directory.isClaimed(sworm, name) && givenUps.find(sworm, name) !== undefined
+    // a failure frees no durable name, so only its record can bring it back
+    const maySleep = directory.isStored(sworm) && !directory.isClaimed(sworm, name)
+    const isDue = directory.ref(sworm, name) !== undefined || maySleep || (dropState && !isFreed)
+    return isDue
+      ? this.#resume(sworm, name, dropState)
+      : takeovers.reset(sworm, name) ?? this.#register(sworm, name, dropState)
+  }
+
+  /** Registers a name again that was freed when its process was given up. */
+  #register(sworm: string, name: string, dropsState: boolean): Reset {
+    const { changes, core, givenUps, registering, rows } = this.#parts
+    const entry = givenUps.find(sworm, name)
+    if (entry === undefined) return Effect.fail(new NotRegistered({ sworm, name }))
+    const { epoch, groups, metadata, spec } = entry
+    return Effect.gen({ self: this }, function* () {
+      if (dropsState) {
+        const unavailable = ({ detail }: { readonly detail: string }) =>
+          new Unavailable({ operation: `reset "${name}"`, detail })
+        if (rows !== undefined) {
+          yield* Effect.mapError(erase(core, rows, { sworm, name }, { registrations: [], epoch }), unavailable)
+        } else if (core.parts.processes.hosted(sworm) === undefined) {
+          return yield* unavailable({ detail: `only a node that hosts "${sworm}" can drop a state` })
+        }
+        this.#reportDrop({ sworm, name, node: this.#parts.core.parts.node.id, epoch })
+      }
+      const ref = yield* registering.register({ sworm, name, spec, metadata })
+      for (const group of groups) yield* changes.change(sworm, name, { _tag: "Join", group })
+      return ref
+    })
+  }
+
+  /** Restarts a process with a durable name, which may be asleep or unable to start, and waits until it runs. */
+  #resume(sworm: string, asked: string, dropsState: boolean): Reset {
+    const { core, takeovers, waking } = this.#parts
+    const { directory } = core.parts
+    const operation = `reset "${asked}"`
+    const unknown = Effect.fail(new NotRegistered({ sworm, name: asked }))
+    const running = (last: ProcessRef, above: number): Reset =>
+      retrying(core, operation, START_TIMEOUT_MS, () => {
+        // it has ended or fallen asleep since
+        if (!directory.isClaimed(sworm, last.name)) return Exit.succeed(last)
+        const ref = directory.ref(sworm, last.name)
+        return ref !== undefined && ref.epoch > above ? Exit.succeed(ref) : again
+      })
+    const attempt = (): Effect.Effect<ProcessRef | typeof AGAIN, NotRegistered | RegisterError> => {
+      const name = directory.resolve(sworm, asked)?.name ?? asked
+      if (!directory.isClaimed(sworm, name)) {
+        return Effect.flatMap(waking.wake(sworm, name), (woken) => woken === "absent" ? unknown : again)
+      }
+      const ref = directory.ref(sworm, name)
+      const type = directory.view(sworm, name).claims[0]?.claim.spec?.type
+      const node = ref?.node ?? core.hosts.of(sworm, type)[0]?.id
+      if (node === undefined) return again
+      const last = ref ?? { sworm, name, node, epoch: directory.view(sworm, name).highestEpoch }
+      return Effect.flatMap(this.#ask(node, sworm, name, dropsState), (resumed): ReturnType<typeof attempt> => {
+        if (resumed === "busy") return again
+        if (resumed === "not durable") return takeovers.reset(sworm, name) ?? unknown
+        if (resumed !== "not stored") return running(last, resumed === "restarts" ? ref?.epoch ?? -1 : -1)
+        const detail = "it has started from its args, but its new state is not stored yet: the old one may come back"
+        return Effect.fail(new Unavailable({ operation, detail }))
+      })
+    }
+    return retrying(core, operation, START_TIMEOUT_MS, attempt)
+  }
+
+  #ask(node: string, sworm: string, name: string, dropsState: boolean): Effect.Effect<Resumed, Unavailable> {
+    const { node: self, requests } = this.#parts.core.parts
+    if (node === self.id) return this.#resumeHere(sworm, name, dropsState)
+    return Effect.mapError(
+      requests.ask(node, Method.reset, { sworm, name, dropsState }, START_TIMEOUT_MS),
+      ({ detail }) => new Unavailable({ operation: `reset "${name}"`, detail })
+    )
+  }
+
+  readonly #resumeHere = Effect.fnUntraced({ self: this }, function* (
+    this: Resetting,
+    sworm: string,
+    name: string,
+    dropsState: boolean
+  ): Effect.fn.Return<Resumed> {
+    const { core: { names, parts: { directory, processes } }, takeovers } = this.#parts
+    // the request may be meant for an earlier run of this node, or have come while it leaves
+    if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
+    if (processes.hosted(sworm)?.names !== "durable") return "not durable"
+    if (dropsState && this.#mayForgetSenders(sworm, name)) {
+      if (!(yield* Effect.isSuccess(this.#parts.durable.dropSenders(sworm, name)))) return "busy"
+    }
+    const before = processes.get(sworm, name)
+    const registrations = registrationsOf(directory.view(sworm, name).claims)
+    if (!dropsState) return before === undefined ? "busy" : before.restarts.resume(false) ? "restarts" : "running"
+    const isBegun = before === undefined ? yield* takeovers.startFromArgs(sworm, name) : before.restarts.resume(true)
+    const process = processes.get(sworm, name)
+    if (!isBegun || process === undefined) return "busy"
+    this.#reportDrop(process.ref)
+    const { snapshots } = process
+    const isAtEnd = agendaOf(process)?.isStopping === true
+    if (snapshots === undefined) return "restarts"
+    // the order also drops a stored state that the process has yet to read
+    snapshots.row.isReset = true
+    const count = (more: number): void => {
+      this.#waiting.set(process, (this.#waiting.get(process) ?? 0) + more)
+      if (this.#waiting.get(process) === 0) snapshots.row.isReset = false
+    }
+    count(1)
+    const isStored = (): boolean => {
+      snapshots.schedule(0)
+      // a process that has called `stop` may end without another snapshot
+      return snapshots.isStored || (isAtEnd && areEnded(registrations, directory.view(sworm, name).tombed))
+    }
+    const stored = yield* Effect.repeat(Effect.sleep(LOOK_MS), { until: isStored }).pipe(
+      Effect.timeoutOption(STORE_TIMEOUT_MS),
+      Effect.ensuring(Effect.sync(() => count(-1)))
+    )
+    return stored._tag === "Some" ? "restarts" : "not stored"
+  })
+
+  /** Without a process, or while another copy may run, only the mark in the record tells. */
+  #mayForgetSenders(sworm: string, name: string): boolean {
+    const { authority, directory, members, processes } = this.#parts.core.parts
+    const process = processes.get(sworm, name)
+    if (!directory.isClaimed(sworm, name)) return false
+    return process === undefined || process.ending.forgetsSenders ||
+      (authority === undefined && !isClusterWhole(members))
+  }
+
+  #reportDrop(ref: ProcessRef): void {
+    const detail = "it was reset with dropState, and starts from its args"
+    this.#parts.core.reports.emit({ _tag: "StateDropped", ref, detail })
+  }
+}

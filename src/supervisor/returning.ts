@@ -1,0 +1,222 @@
+/**
+ * Rejoining after an eviction (PROTOCOL R11): this node was away for longer than the others keep tombstones for it, so
+ * its view of other nodes may contain registrations that have ended since. It drops that view and learns it anew. Its
+ * own processes are registered again where the name is free, and stopped where somebody has it.
+ *
+ * If three sides meet at once, each may yield to another. The last node to rejoin then has no cluster to return to: it keeps
+ * all names that it knew, whatever `onReturn` says.
+ */
+import { Effect } from "effect"
+import { asEnded, type Claim, type Held, type NameEntry, registrationsOf, union } from "../protocol/rules/claims.ts"
+import { isLapse, lapsedIn, registrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { areApart, hasLife } from "../protocol/rules/lives.ts"
+import { parseKey } from "../protocol/wire/wire.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import type { Core } from "../node/core.ts"
+import type { Adopted } from "../node/launcher.ts"
+import { keyOf } from "../util/keyOf.ts"
+import type { Convergence } from "../membership/backend.ts"
+
+interface OwnName {
+  readonly sworm: string
+  readonly name: string
+  readonly claim: Claim
+  /** The process that had the name before. */
+  readonly process: LocalProcess | undefined
+  readonly adopted?: Adopted | undefined
+}
+
+/** The last known state of a name. */
+interface Known {
+  readonly sworm: string
+  readonly name: string
+  readonly epoch: number
+  readonly top: Held | undefined
+  /** Registrations that have ended. */
+  readonly ended: ReadonlyArray<string>
+}
+
+/**
+ * Fate of this node's processes. `"merge"`: another run with the same id had replaced this node for a while
+ * (R15), and others may have restarted the processes; duplicates are merged as after a partition.
+ */
+export type ReturnMode = "register" | "stop" | "merge"
+
+export const comeBack = (
+  core: Core,
+  convergence: Convergence,
+  mode: ReturnMode
+): Effect.Effect<void> =>
+  Effect.suspend(() => {
+    const { fork, processes } = core.parts
+    const known = knownOf(core, convergence)
+    const own = ownOf(core)
+    core.names.clear()
+    for (const process of [...processes.all()]) {
+      if (process.status !== "prepared") continue
+      // the source will never commit the move
+      processes.remove(process)
+      fork(process.close("Superseded"))
+    }
+    return Effect.flatMap(convergence.rejoin(), ({ isLast }) => {
+      pass(core, known)
+      // under their old registrations, so that the ends which the others have published apply
+      const settled = settle(core, own, isLast && mode === "stop" ? "merge" : mode)
+      if (isLast) keepForOthers(core, known, () => true)
+      else if (mode === "register") keepForOthers(core, known, convergence.isForgotten)
+      return settled
+    })
+  })
+
+/** This node's running processes, and names that wait here for a host. */
+const ownOf = (core: Core): ReadonlyArray<OwnName> => {
+  const { directory, processes, sections: { replica } } = core.parts
+  const own: Array<OwnName> = []
+  for (const key of replica.keysOf(replica.own)) {
+    const parsed = parseKey(key)
+    if (parsed?._tag !== "Name") continue
+    const { name, sworm } = parsed
+    const { claim } = replica.get(replica.own, key) as NameEntry
+    if (claim === undefined) continue
+    const process = processes.get(sworm, name)
+    if (isServing(claim)) own.push({ sworm, name, claim, process, adopted: core.adopted.get(keyOf(sworm, name)) })
+    // a released name belongs to its successor, unless that only prepared it: prepared copies are dropped, too
+    else if (claim.mode === "released" && !directory.view(sworm, name).claims.some((held) => isServing(held.claim))) {
+      own.push({ sworm, name, claim: { ...claim, successor: undefined }, process })
+    }
+  }
+  return own
+}
+
+const isServing = ({ mode }: Claim): boolean => mode === "live" || mode === "adopted"
+
+/**
+ * Preserves names of other nodes of this node's former partition that nobody else knows: if those nodes are dead, any
+ * host can start them. `hasLostClaims`: whether the cluster lacks what a section had.
+ */
+const keepForOthers = (
+  core: Core,
+  known: ReadonlyArray<Known>,
+  hasLostClaims: (section: SectionId) => boolean
+): void => {
+  const { directory, node } = core.parts
+  for (const { name, sworm, top } of known) {
+    if (top === undefined || top.section === node.section || top.claim.spec === undefined) continue
+    if (top.claim.mode === "adopted") continue
+    if (!hasLostClaims(top.section) || directory.view(sworm, name).claims.length > 0) continue
+    const epoch = core.names.nextEpoch(sworm, name)
+    const { claim: from, section: successor } = top
+    core.names.apply(sworm, name, { _tag: "Decline", from, epoch, registrations: from.registrations, successor })
+  }
+}
+
+/** Whether a name waits for any host, or for `holder`. */
+const isWaiting = ({ mode, successor }: Claim, holder?: SectionId): boolean =>
+  mode === "released" && (successor === undefined || successor === holder)
+
+const knownOf = (core: Core, convergence: Convergence): ReadonlyArray<Known> => {
+  const { directory } = core.parts
+  const known: Array<Known> = []
+  for (const { name, sworm, view } of directory.slots()) {
+    const { claims, highestEpoch: epoch, tombed } = view
+    known.push({ sworm, name, epoch, top: claims[0], ended: asEnded(view, tombed) })
+    convergence.raiseFloor(epoch)
+  }
+  return known
+}
+
+/**
+ * Publishes what ended in this node's partition (R2). Other nodes may also have seen epochs that were used there, so an
+ * empty tombstone makes the holder continue above them (H5).
+ */
+const pass = (core: Core, known: ReadonlyArray<Known>): void => {
+  for (const { ended, epoch, name, sworm, top: before } of known) {
+    const { claims } = core.parts.directory.view(sworm, name)
+    const [top] = claims
+    if (top === undefined) continue
+    const registrations = ended.filter((id) =>
+      claims.some(({ claim }) => claim.registrations.includes(isLapse(id) ? lapsedIn(id) : id))
+    )
+    const isAbove = top.claim.epoch > epoch || (top.claim.epoch === epoch && top.section === before?.section)
+    if (registrations.length > 0 || !isAbove) {
+      core.names.apply(sworm, name, { _tag: "Inherit", tombstone: { registrations, epoch, reason: "Unregistered" } })
+    }
+  }
+}
+
+/** Runs once this node has the cluster's current view. */
+const settle = (core: Core, own: ReadonlyArray<OwnName>, mode: ReturnMode): Effect.Effect<void> => {
+  const { directory, node, processes } = core.parts
+  let [kept, stopped] = [0, 0]
+  const closing: Array<Effect.Effect<void>> = []
+  for (const one of own) {
+    const { claim, name, process, sworm } = one
+    // the process ended meanwhile
+    if (process !== undefined && processes.get(sworm, name) !== process) continue
+    if (claim.mode === "adopted" && core.adopted.get(keyOf(sworm, name)) !== one.adopted) continue
+    const others = directory.view(sworm, name).claims
+    const already = core.names.entry(sworm, name)?.claim
+    // reserved for this node by the others, and resumed already
+    if (already !== undefined && isServing(already)) kept++
+    else if (mode === "merge") {
+      resume(core, one)
+      kept++
+    } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
+      // a durable name may be asleep, or have ended. Its record tells that only by the old registrations
+      const isAlone = others.length === 0 || areApart(claim.registrations, registrationsOf(others))
+      if (hasLife(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)) resume(core, one)
+      else registerAnew(core, one, registrationsOf(others))
+      kept++
+    } else if (!isWaiting(claim)) {
+      closing.push(stop(core, one, mode === "register"))
+      stopped++
+    }
+  }
+  core.reports.emit({ _tag: "Returned", node: node.id, kept, stopped })
+  return Effect.forEach(closing, (close) => close, { concurrency: "unbounded", discard: true })
+}
+
+const registerAnew = (core: Core, { claim, name, process, sworm }: OwnName, waiting: ReadonlyArray<string>): void => {
+  const { node, stamps, wallMs } = core.parts
+  const epoch = core.names.nextEpoch(sworm, name)
+  const start = stamps.next(wallMs())
+  // a row tells only by the old registrations that its process has ended
+  const hasRow = process?.snapshots?.storage.storesOrders(process) === true
+  // numbered by a stamp, far above the registrations that callers on this node make
+  const registrations = union(hasRow ? claim.registrations : [registrationId(start, node.section)], waiting)
+  write(core, { claim: { ...claim, epoch, registrations, merged: [], start }, name, process, sworm })
+}
+
+/**
+ * Resumes a process under its old registrations. If those have ended, or a duplicate exists, the reconciler handles that.
+ */
+const resume = (core: Core, own: OwnName): void => {
+  const { claim, name, sworm } = own
+  const { directory, members } = core.parts
+  const isElsewhere = directory.view(sworm, name).claims
+    .some((other) => isServing(other.claim) && !members.isGone(other.section))
+  // the replaced run's claim has the same epoch, and others have seen it as a fencing token
+  const epoch = isElsewhere ? claim.epoch : core.names.nextEpoch(sworm, name)
+  write(core, { ...own, claim: { ...claim, epoch } })
+}
+
+const write = (core: Core, { claim: anew, name, process, sworm }: OwnName): void => {
+  const { fork, processes } = core.parts
+  const isRunning = process !== undefined && process.status !== "restarting"
+  if (isRunning) {
+    return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarly(process, anew) })
+  }
+  if (anew.mode !== "live") return void core.names.apply(sworm, name, { _tag: "Start", claim: anew })
+  // a crashed process could not restart without a claim: its home starts it
+  if (process !== undefined) {
+    processes.remove(process)
+    fork(process.close("Superseded"))
+  }
+  const { epoch, registrations } = anew
+  core.names.apply(sworm, name, { _tag: "Decline", from: anew, epoch, registrations, successor: undefined })
+}
+
+const stop = (core: Core, { claim: before, name, process, sworm }: OwnName, isLost: boolean): Effect.Effect<void> => {
+  core.launcher.letGo(sworm, name, process, isLost ? { before } : undefined)
+  return process?.close("Superseded") ?? Effect.void
+}

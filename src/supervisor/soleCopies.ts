@@ -1,0 +1,91 @@
+/**
+ * Raises the epoch of a copy that a fenced storage has refused although no other copy exists (PROTOCOL H5). That happens if
+ * all nodes that knew the stored epoch are lost: after a restart of the whole cluster, or with one side of a partition.
+ *
+ * A copy rises above the stored token only if
+ * 1. the token's writer is a member, or began before all members: it then belongs to an earlier cluster. Of two clusters that
+ *    don't know each other, this holds for at most one, so they never overtake each other in turns;
+ * 2. no member is dead, or this side of a partition is the only one that may run the sworm;
+ * 3. every living member answers, after the refusal, that this node has the name.
+ */
+import { Effect } from "effect"
+import type { FencingToken } from "../Process.ts"
+import { latestEpoch } from "../protocol/rules/claims.ts"
+import type { Hosted } from "../model/hosted/hosted.ts"
+import type { Core } from "../node/core.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { Method } from "../messaging/requests/table.ts"
+import { info } from "../util/log.ts"
+
+/** Limit for the members' answers, during which the refused write waits. */
+const ASK_MS = 1000
+/**
+ * A node's `boot` is its start time. Programs may also give `Fenced.make` tokens of their own, with a counter as `boot`.
+ * Such a writer is no node of an earlier cluster, and may be alive, so it is never overtaken.
+ */
+const MAX_AGE_MS = 1e12
+
+/** Returns whether the process has an epoch above the stored token afterwards. */
+export const overtake = (core: Core, process: LocalProcess, stored: FencingToken): Effect.Effect<boolean> =>
+  Effect.gen(function* () {
+    const { members, node, wallMs } = core.parts
+    const { name, sworm } = process
+    const mayRise = (): boolean =>
+      hasName(core, process) && isOursOrEarlier(core, stored) && isOnlySide(core, process.hosted)
+    // a corrupt token must leave room for later epochs
+    const isPlausible = Number.isSafeInteger(stored.epoch) && stored.epoch < (wallMs() + latestEpoch(wallMs())) / 2
+    if (!isPlausible || wallMs() - stored.boot > MAX_AGE_MS || !mayRise()) return false
+    const others = (): ReadonlyArray<string> =>
+      members.view().present.map(({ id }) => id).filter((id) => id !== node.id)
+    const asked = others()
+    const answers = yield* Effect.forEach(asked, (id) => agrees(core, process, id), { concurrency: "unbounded" })
+    if (answers.includes(false) || others().some((id) => !asked.includes(id)) || !mayRise()) return false
+    // a write to another key has raised it meanwhile
+    if (process.epoch > stored.epoch) return true
+    const epoch = Math.max(stored.epoch + 1, core.names.nextEpoch(sworm, name))
+    core.names.apply(sworm, name, { _tag: "Rise", epoch, isRunning: true })
+    yield* info(
+      `"${name}" of "${sworm}" continues at epoch ${epoch}: its fenced storage has epoch ${stored.epoch}, ` +
+        `written on "${stored.node}" by a copy that has ended`
+    )
+    return true
+  })
+
+/** Whether, as far as this node knows, the process has the name, and no other copy lives. */
+const hasName = ({ names, operations, parts }: Core, process: LocalProcess): boolean => {
+  const { directory, node, processes, sections } = parts
+  const { name, status, sworm } = process
+  if (!sections.synced || processes.get(sworm, name) !== process) return false
+  const { claims } = directory.view(sworm, name)
+  const hasRival = claims.some(({ claim, section }) =>
+    section !== node.section && claim.mode !== "released" && !directory.isGone(section)
+  )
+  if (hasRival) return false
+  // a move or a merge chooses the next epoch itself
+  if (status === "closed" || status === "frozen" || operations.isUnderWay(sworm, name)) return false
+  return claims[0]?.section === node.section && names.entry(sworm, name)?.claim?.mode === "live"
+}
+
+const isOursOrEarlier = ({ parts: { members } }: Core, { boot, node }: FencingToken): boolean => {
+  const writer = members.member(node)
+  return (writer !== undefined && writer.boot >= boot) || members.view().present.every((member) => member.boot > boot)
+}
+
+/** Whether no dead member can be running the sworm behind a partition. */
+const isOnlySide = ({ parts: { authority, members }, quorum }: Core, hosted: Hosted): boolean => {
+  if (!quorum.mayStart(hosted)) return false
+  const all = members.everyone().filter(({ status }) => status !== "left")
+  if (authority !== undefined || all.every(({ status }) => status !== "dead")) return true
+  return hosted.placement.survives !== undefined || 2 * (hosted.placement.quorum ?? 0) > all.length
+}
+
+/** Whether a member knows this node as the holder. */
+const agrees = (
+  { parts: { node, requests } }: Core,
+  { name, sworm }: LocalProcess,
+  id: string
+): Effect.Effect<boolean> =>
+  Effect.match(requests.ask(id, Method.locate, { sworm, name, canWake: true }, ASK_MS), {
+    onFailure: () => false,
+    onSuccess: (location) => typeof location === "object" && location.section === node.section
+  })

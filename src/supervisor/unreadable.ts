@@ -1,0 +1,57 @@
+/**
+ * Names that wait because no node can decode their state, or because the store that has it is away. The node that found out
+ * publishes the reason until the name runs again or ends, so that callers on any node get it as their error.
+ */
+import { undecodableKey } from "../protocol/wire/wire.ts"
+import type { Core } from "../node/core.ts"
+import { keyOf } from "../util/keyOf.ts"
+import type { Slot } from "../node/directory/nameEntries.ts"
+
+/** This prefix is part of the wire format: released nodes publish it, and know a store's outage only by it. */
+const STORE_AWAY = "its state is in the snapshot store, for which it waits: "
+const REMEDIES =
+  "It waits, and its state is kept: run a program that can read it, or restore a damaged one from a backup. " +
+  "A reset of the name deletes the state, and starts the process from its args"
+
+/** Returns the reason why a name waits, if that is the store. */
+export const storeTrouble = (why: string | undefined): string | undefined =>
+  why?.startsWith(STORE_AWAY) ? why : undefined
+
+export class UndecodableNames {
+  readonly #core: Core
+  /** Names published by this node. */
+  readonly #noted = new Set<string>()
+
+  constructor(core: Core) {
+    this.#core = core
+  }
+
+  note(slot: Slot, why: string): void {
+    this.#publish(slot, `no node can continue "${slot.name}": ${why}. ${REMEDIES}`)
+  }
+
+  /** Publishes that a name waits for the store, which logs its own failures. */
+  noteUnread(slot: Slot, why: string): void {
+    const { name, sworm } = slot
+    if (storeTrouble(this.#core.parts.directory.whyNot(sworm, name)) !== undefined) return
+    this.#publish(slot, `"${name}" can't start yet: ${STORE_AWAY}${why}`, STORE_AWAY + why)
+  }
+
+  #publish({ name, sworm }: Slot, detail: string, reason = detail): void {
+    this.#core.reports.emit({ _tag: "StartFailed", sworm, name, detail })
+    this.#noted.add(keyOf(sworm, name))
+    this.#core.parts.sections.write(undecodableKey(sworm, name), reason)
+  }
+
+  /** Withdraws the reason once the name runs again or has ended. */
+  look(slot: Slot): void {
+    const { name, sworm } = slot
+    if (this.#noted.size === 0 || !this.#noted.has(keyOf(sworm, name))) return
+    const top = slot.view.claims[0]
+    const isWaiting = top !== undefined &&
+      (top.claim.mode === "released" || this.#core.parts.members.isGone(top.section))
+    if (isWaiting) return
+    this.#noted.delete(keyOf(sworm, name))
+    this.#core.parts.sections.write(undecodableKey(sworm, name), undefined)
+  }
+}

@@ -1,0 +1,61 @@
+/**
+ * Index of the names that a change of members can affect. Nearly all names have one live claim and nothing else, and need
+ * no look; with millions of names a full scan on every change would be too slow.
+ */
+import type { SectionId } from "../protocol/rules/ids.ts"
+import { parseKey } from "../protocol/wire/wire.ts"
+import type { Core } from "../node/core.ts"
+import type { Slot } from "../node/directory/nameEntries.ts"
+
+export class UnsettledNames {
+  readonly #core: Core
+  readonly #slots = new Set<Slot>()
+
+  constructor(core: Core) {
+    this.#core = core
+  }
+
+  /** Updates the index after a change of the name. */
+  note(slot: Slot): void {
+    if (!this.#isSteady(slot)) this.#slots.add(slot)
+    else if (this.#slots.size > 0) this.#slots.delete(slot)
+  }
+
+  /** Whether only the death of its holder can affect the name. */
+  #isSteady(slot: Slot): boolean {
+    const { node, processes } = this.#core.parts
+    const { name, only, sworm } = slot
+    if (only === undefined) return slot.isEmpty
+    const { claim, tombstone } = only
+    if (claim === undefined) return true
+    if (claim.mode !== "live" || claim.extras !== undefined || tombstone !== undefined) return false
+    return slot.entryOf(node.section) === undefined || processes.get(sworm, name)?.status === "running"
+  }
+
+  /** Names to decide about after a change of members, besides those in cold storage (`coldOrphans.ts`). */
+  *slots(): Generator<Slot> {
+    const { members, sections } = this.#core.parts
+    for (const slot of this.#slots) if (!this.#isElsewhere(slot)) yield slot
+    for (const section of sections.replica.sections()) {
+      // until then, nobody takes its names over
+      if (members.isGone(section) && sections.isSettled(section)) yield* this.#leftBy(section)
+    }
+  }
+
+  /** Names of a dead node that nobody else has. */
+  *#leftBy(section: SectionId): Generator<Slot> {
+    const { directory, sections } = this.#core.parts
+    for (const key of sections.replica.keysOf(section, false)) {
+      const parsed = parseKey(key)
+      const slot = parsed?._tag === "Name" ? directory.slot(parsed.sworm, parsed.name) : undefined
+      if (slot !== undefined && !this.#isElsewhere(slot)) yield slot
+    }
+  }
+
+  /** Whether a living node has the name and this one has no entry for it. */
+  #isElsewhere(slot: Slot): boolean {
+    const { members, node } = this.#core.parts
+    const { top } = slot
+    return top !== undefined && !members.isGone(top.section) && slot.entryOf(node.section) === undefined
+  }
+}

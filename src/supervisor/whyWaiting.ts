@@ -1,0 +1,59 @@
+/** Says what a registered name waits for while no node runs it, for `explain` and the log. Read-only. */
+import { nodeOf } from "../protocol/rules/ids.ts"
+import type { Hosted } from "../model/hosted/hosted.ts"
+import type { Core } from "../node/core.ts"
+import type { Takeovers } from "./takeover.ts"
+import { whyHostsDropSends } from "../node/placement/sendHosts.ts"
+import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
+
+export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name: string): string => {
+  const { directory, node, processes } = core.parts
+  const { claims } = directory.view(sworm, name)
+  const hosted = processes.hosted(sworm)
+  const type = claims.find(({ claim }) => claim.spec !== undefined)?.claim.spec?.type
+  const obstacle = directory.whyNot(sworm, name) ?? whyTypeIsMissing(core.hosts, sworm, type) ??
+    whyHostsDropSends(core.hosts, directory, sworm, name) ?? whyNowhere(core, hosted, sworm, name, type)
+  if (obstacle !== undefined) return obstacle
+  const copy = claims.find(({ claim, section }) => claim.mode !== "released" && !directory.isGone(section))
+  if (copy !== undefined) return `it waits for its copy on "${nodeOf(copy.section)}" to take it over`
+  const successor = claims[0]?.claim.successor
+  if (successor !== undefined && successor !== node.section && !directory.isGone(successor)) {
+    return `it was released to "${nodeOf(successor)}", and waits for that node to claim it`
+  }
+  const failure = takeovers.lastFailure(sworm, name)
+  if (failure !== undefined) return `it waits for a start that succeeds; the last one failed: ${failure}`
+  if (core.operations.isUnderWay(sworm, name)) {
+    return `"${node.id}" is starting it, and waits for its state, its init, or the node that it has asked`
+  }
+  const home = hosted === undefined || type === undefined ? undefined : core.placing.home(hosted, name, type)?.id
+  return `its node is gone or has released it: it waits for ${home === undefined ? "another" : `"${home}"`} to start it`
+}
+
+/** The reason why no node may start the name now, if there is one. */
+const whyNowhere = (
+  { hosts, placing, quorum }: Core,
+  hosted: Hosted | undefined,
+  sworm: string,
+  name: string,
+  type: string | undefined
+): string | undefined => {
+  const count = hosts.candidates(sworm).length
+  if (count === 0) return `no node hosts "${sworm}" now: it starts when one does`
+  if (hosted === undefined) return undefined
+  const { placement } = hosted
+  if (!quorum.holds(hosted)) {
+    return count < (placement.quorum ?? 0)
+      ? `${count} nodes host "${sworm}", its quorum is ${placement.quorum}: it starts when there are as many`
+      : "this node is not in contact with enough members, or has no lease: it starts on a node that is"
+  }
+  if (!quorum.mayStart(hosted)) return "a dead member may still run it: it starts when that has certainly stopped"
+  if (type === undefined) return undefined
+  if (placement.isSticky !== true && placing.home(hosted, name, type) === undefined) {
+    return `${placement.name} accepts none of the ${count} nodes that host it: it starts when one comes that it accepts`
+  }
+  // a full node is chosen only if there is no other
+  const next = placing.target(hosted, name, type, "")?.id
+  return next !== undefined && hosts.at(sworm, next)?.hasRoom === false
+    ? `no node that may run it has room: it starts when one has, or when one more hosts "${sworm}"`
+    : undefined
+}

@@ -1,0 +1,46 @@
+// [P79] [H19] Flap damping: a node that is repeatedly declared dead runs nothing until it is stable.
+import { assert, describe, it } from "@effect/vitest"
+import { TestCluster } from "../testCluster.ts"
+import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
+
+/** Stalls a node until the others declare it dead, and lets it return. */
+const flap = async <Self>(cluster: TestCluster<Self>, id: string, others: ReadonlyArray<string>) => {
+  cluster.world.hold(id, true)
+  await cluster.until(`${id} is dead`, () => others.every((other) => cluster.status(other, id) === "dead"))
+  cluster.world.hold(id, false)
+  await cluster.until(`${id} is back`, () => others.every((other) => cluster.status(other, id) === "alive"))
+}
+
+describe("[P79] a node that flaps", () => {
+  it(
+    "[H19] runs nothing after its third death within a minute, until it has been stable for a while",
+    async () => {
+      const cluster = new TestCluster(thingsOf(new Stage()), { seed: 3 })
+      await cluster.form("a", "b", "c")
+      await cluster.get("a", (things) => things.register("one@c", Thing, { start: 1 }))
+      for (let times = 1; times <= 2; times++) await flap(cluster, "c", ["a", "b"])
+      await cluster.until("it is on c", () => cluster.running().join() === "one@c on c")
+      assert.include(cluster.syncedOn("a"), "c")
+      await flap(cluster, "c", ["a", "b"])
+      await cluster.until(
+        "c steps back",
+        () => !cluster.syncedOn("a").includes("c") && !cluster.syncedOn("b").includes("c")
+      )
+      await cluster.until("its process is elsewhere", () => cluster.running("a", "b").length === 1)
+      await cluster.always("c stays back", () => !cluster.syncedOn("a").includes("c"), 20_000)
+      await cluster.until(
+        "c takes part again",
+        () => cluster.syncedOn("a").includes("c") && cluster.syncedOn("b").includes("c")
+      )
+      await cluster.until("its process is back", () => cluster.running().join() === "one@c on c")
+    },
+    TIMEOUT_MS
+  )
+
+  it("keeps running what no other node could", async () => {
+    const cluster = new TestCluster(thingsOf(new Stage()), { seed: 4 })
+    await cluster.form("a", "b")
+    for (let times = 1; times <= 4; times++) await flap(cluster, "b", ["a"])
+    await cluster.always("b takes part", () => cluster.syncedOn("a").includes("b"), 5000)
+  }, TIMEOUT_MS)
+})

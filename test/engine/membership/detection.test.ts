@@ -1,0 +1,256 @@
+// Failure detection and rejoining: whole nodes with default timings, in simulated time.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit } from "effect"
+import { Discovery, Membership } from "@sworm/sworm"
+import { VirtualNetwork } from "@sworm/sworm/testing"
+import { sameNames, TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+
+const clusterOf = (options: TestClusterOptions = {}, stage = new Stage()): TestCluster<Things> =>
+  new TestCluster(thingsOf(stage, { redistribution: "passive" }), options)
+
+const begun = (stage: Stage): number => stage.lines.filter((line) => line.startsWith("init")).length
+
+const fill = async (cluster: TestCluster<Things>, asked: string, names: ReadonlyArray<string>): Promise<void> => {
+  await cluster.get(
+    asked,
+    (things) =>
+      Effect.forEach(names, (name) => things.register(name, Thing, { start: 1 }), { concurrency: 50, discard: true })
+  )
+}
+
+const on = (node: string, count: number): ReadonlyArray<string> =>
+  Array.from({ length: count }, (_, i) => `n${10 + i}@${node}`)
+
+describe("a lost node", () => {
+  const detection: ReadonlyArray<readonly [string, (cluster: TestCluster<Things>) => void]> = [
+    ["that crashes, and whose port refuses connections", (cluster) => cluster.world.crash("c")],
+    ["that hangs", (cluster) => cluster.world.hold("c", true)],
+    ["whose cable is cut", (cluster) => cluster.world.network.partition(["c"], ["a", "b", "d"])]
+  ]
+  it.each(detection)(
+    "[D24] %s: is dead for all others within 5 s, and its processes run again 2 s later",
+    async (_, lose) => {
+      const cluster = clusterOf()
+      await cluster.form("a", "b", "c", "d")
+      await fill(cluster, "a", on("c", 100))
+      lose(cluster)
+      const rest = ["a", "b", "d"]
+      await cluster.until("it is dead", () => rest.every((id) => cluster.status(id, "c") === "dead"), 5000)
+      await cluster.until("all runs again", () => cluster.running(...rest).length === 100, 2000)
+      for (const id of rest) await cluster.until("as all know", () => cluster.whereis(id, "n10@c") !== "c", 1000)
+    },
+    TIMEOUT_MS
+  )
+
+  it("[D24] is followed by all others but one, and that one has every process", async () => {
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c", "d")
+    for (const id of ["a", "b", "c", "d"]) await fill(cluster, "a", on(id, 20))
+    for (const [i, id] of ["b", "c", "d"].entries()) {
+      cluster.world.crash(id)
+      const left = ["a", "b", "c", "d"].filter((other) => !["b", "c", "d"].slice(0, i + 1).includes(other))
+      await cluster.until("the rest have all", () => cluster.running(...left).length === 80, 7000)
+    }
+  }, TIMEOUT_MS)
+})
+
+describe("a partition", () => {
+  it.each([[["a"], ["b"]], [["a", "b"], ["c", "d"]], [["a"], ["b", "c", "d"]]])(
+    "[P80] [D19] [T2] into %j and %j, for longer than nodes are remembered, heals by itself",
+    async (one, other) => {
+      const cluster = clusterOf({ settings: { forgetAfter: "30 seconds" } })
+      await cluster.form(...one, ...other)
+      for (const id of [...one, ...other]) await fill(cluster, id, on(id, 3))
+      await cluster.part(one, other)
+      await cluster.pass(90_000)
+      assert.deepStrictEqual(cluster.members("a").length, one.length, "the others are forgotten")
+      cluster.world.network.heal()
+      await cluster.together(20_000)
+      await cluster.until("each name runs once", () => {
+        const names = cluster.running().map((copy) => copy.split(" on ")[0])
+        return cluster.isAgreed() && names.length === new Set(names).size
+      })
+      sameNames(cluster.names("a"), [...one, ...other].flatMap((id) => on(id, 3)))
+    },
+    TIMEOUT_MS
+  )
+
+  it("[P80] [D19] [T2] heals also if the seeds have forgotten the node, since one side still dials", async () => {
+    const addresses = { a: [], b: [VirtualNetwork.addressOf("a")] } as Record<string, ReadonlyArray<string>>
+    const cluster = clusterOf({
+      settings: { forgetAfter: "10 seconds" },
+      discovery: (id) => Discovery.seeds(addresses[id]!)
+    })
+    await cluster.form("a", "b")
+    await cluster.part(["a"], ["b"])
+    await cluster.until("a has forgotten b", () => cluster.status("a", "b") === undefined, 120_000)
+    cluster.world.network.heal()
+    await cluster.together(20_000)
+  }, TIMEOUT_MS)
+
+  it("[P80] that comes and goes loses no name, and each returning node is a member again", async () => {
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c")
+    await fill(cluster, "a", [...on("a", 3), ...on("b", 3), ...on("c", 3)])
+    for (const [one, other] of [[["a"], ["b", "c"]], [["b"], ["a", "c"]], [["c"], ["a", "b"]]] as const) {
+      await cluster.part(one, other)
+      await cluster.heal()
+      await cluster.until("nine, once each", () => cluster.running().length === 9 && cluster.isAgreed())
+    }
+  }, TIMEOUT_MS)
+})
+
+describe("a node that has left", () => {
+  it(
+    "[D20] [P81] is not dialled, doesn't return because of old updates, and can join again with a new boot",
+    async () => {
+      const cluster = clusterOf({ discovery: () => Discovery.seeds([VirtualNetwork.addressOf("a")]) })
+      await cluster.form("a", "b", "c")
+      await fill(cluster, "a", on("c", 3))
+      await cluster.leave("c")
+      await cluster.until("all know", () => ["a", "b"].every((id) => cluster.status(id, "c") === "left"))
+      assert.strictEqual(cluster.running("a", "b").length, 3, "handed over before it went")
+      const stays = () =>
+        ["a", "b"].every((id) => cluster.status(id, "c") === "left" && cluster.candidates(id).length === 2)
+      await cluster.always("it stays away", stays, 60_000)
+      assert.deepStrictEqual(
+        ["a", "b"].map((id) =>
+          cluster.world.nodes.get(id)!.machine.warnings.filter((line) => line.includes(`:c"`)).length
+        ),
+        [0, 0],
+        "nobody looks for it"
+      )
+      await cluster.form("c")
+      assert.strictEqual(cluster.status("a", "c"), "alive")
+    },
+    TIMEOUT_MS
+  )
+
+  it("[D20] [P81] is known as left also to a node that was away meanwhile", async () => {
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c")
+    cluster.world.hold("b", true)
+    await cluster.until("b is dead", () => cluster.status("a", "b") === "dead" && cluster.status("c", "b") === "dead")
+    await cluster.leave("c")
+    assert.strictEqual(cluster.status("a", "c"), "left")
+    cluster.world.hold("b", false)
+    await cluster.until("b is back", () => cluster.status("a", "b") === "alive")
+    await cluster.until("b knows", () => cluster.status("b", "c") === "left", 20_000)
+    await cluster.always("c is gone", () => cluster.status("a", "c") === "left", 20_000)
+  }, TIMEOUT_MS)
+
+  it(
+    "[P81] ends and saves what it can, also if it is alone, leaves twice, or leaves together with another",
+    async () => {
+      const cluster = clusterOf()
+      await cluster.form("a", "b", "c")
+      await fill(cluster, "a", [...on("a", 5), ...on("b", 5), ...on("c", 5)])
+      const leaving = ["b", "c"].map((id) => {
+        cluster.begin(id, () => Effect.flatMap(Membership.Membership, ({ leave }) => Effect.andThen(leave, leave)))
+        return cluster.world.leave(id)!
+      })
+      await cluster.until(
+        "both have left",
+        () => leaving.every(({ exit }) => exit !== undefined && Exit.isSuccess(exit)),
+        15_000
+      )
+      await cluster.until("a has all", () => cluster.running("a").length === 15)
+      await cluster.leave("a")
+    },
+    TIMEOUT_MS
+  )
+})
+
+describe("a slow node", () => {
+  it(
+    "[D22] that is suspended for a second now and then declares nobody dead, is not declared dead, and loses no process",
+    async () => {
+      const stage = new Stage()
+      const cluster = clusterOf({}, stage)
+      await cluster.form("a", "b", "c", "d")
+      await fill(cluster, "a", [...on("a", 5), ...on("b", 5), ...on("c", 5)])
+      for (let round = 0; round < 20; round++) {
+        cluster.world.hold("b", true)
+        await cluster.pass(1000)
+        cluster.world.hold("b", false)
+        await cluster.pass(700)
+        for (const id of ["a", "b", "c", "d"]) {
+          assert.isFalse(
+            cluster.statuses(id).some((status) => status.endsWith("dead")),
+            `${round}: ${cluster.statuses(id)}`
+          )
+        }
+      }
+      assert.strictEqual(begun(stage), 15)
+      await cluster.together()
+    },
+    TIMEOUT_MS
+  )
+
+  it("[D22] whose frames are lost, late and out of order declares nobody dead, and nothing moves", async () => {
+    const stage = new Stage()
+    const cluster = clusterOf({ seed: 3 }, stage)
+    await cluster.form("a", "b", "c", "d")
+    await fill(cluster, "a", [...on("a", 5), ...on("b", 5), ...on("c", 5)])
+    cluster.world.network.change({ delay: { minMs: 1, maxMs: 100 }, loss: 0.05, reordering: 0.1, duplication: 0.1 })
+    for (let second = 0; second < 60; second++) {
+      await cluster.pass(1000)
+      for (const id of ["a", "b", "c", "d"]) assert.notInclude(cluster.statuses(id).join(), "dead")
+    }
+    assert.strictEqual(begun(stage), 15)
+  }, TIMEOUT_MS)
+})
+
+describe("broken links", () => {
+  const cuts: ReadonlyArray<readonly [string, ReadonlyArray<readonly [string, string]>]> = [
+    ["in one direction", [["a", "b"]]],
+    ["in both directions", [["a", "b"], ["b", "a"]]],
+    ["of two pairs", [["a", "b"], ["b", "a"], ["c", "d"], ["d", "c"]]],
+    ["of two pairs in one direction", [["a", "b"], ["c", "d"]]]
+  ]
+  it.each(cuts)(
+    "[D23] [H19] between some nodes, %s: nobody is dead whom others can reach, and no name has two copies",
+    async (
+      _,
+      pairs
+    ) => {
+      const stage = new Stage()
+      const cluster = clusterOf({}, stage)
+      const ids = ["a", "b", "c", "d"]
+      await cluster.form(...ids)
+      for (const id of ids) await fill(cluster, id, on(id, 5))
+      for (const [from, to] of pairs) cluster.world.network.cut(from, to)
+      for (let second = 0; second < 60; second++) {
+        await cluster.pass(1000)
+        for (const id of ids) assert.notInclude(cluster.statuses(id).join(), "dead")
+      }
+      assert.strictEqual(begun(stage), 20, "nothing was taken over")
+      await cluster.heal()
+      await cluster.until("all as before", () => cluster.isAgreed() && cluster.running().length === 20)
+    },
+    TIMEOUT_MS
+  )
+
+  it.each([1, 5, 6, 7])(
+    "[D23] [H19] don't make nodes restart anything that never lost contact, when another one returns (seed %i)",
+    async (seed) => {
+      const stage = new Stage()
+      const app = thingsOf(stage, { redistribution: "passive" })
+      // node c hosts nothing, so any process that starts does so without need
+      const cluster = new TestCluster<Things>((id) => id === "c" ? { ...app, layer: app.service.layerClient } : app, {
+        seed
+      })
+      cluster.start("a", "b", "c")
+      await cluster.until("a and b are one", () => ["a", "b"].every((id) => cluster.candidates(id).join() === "a,b"))
+      await fill(cluster, "a", on("a", 20))
+      await cluster.until("c knows", () => cluster.names("c").length === 20)
+      await cluster.part(["c"], ["a", "b"])
+      cluster.world.network.heal()
+      await cluster.pass(10_000)
+      assert.strictEqual(cluster.status("a", "c"), "alive")
+      assert.strictEqual(begun(stage), 20)
+    },
+    TIMEOUT_MS
+  )
+})

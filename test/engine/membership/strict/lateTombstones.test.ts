@@ -1,0 +1,133 @@
+// Two nodes end the same name, whose holder is gone: the end counts for the one that has deleted the name in the store.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber, type Scope } from "effect"
+import { TestClock } from "effect/testing"
+import type { EtcdError } from "../../../../adapters/etcd/EtcdError.ts"
+import * as Memory from "../../../../adapters/etcd/memory.ts"
+import { storeOf } from "../../../../adapters/etcd/store.ts"
+import type { NameEntry } from "../../../../src/protocol/rules/claims.ts"
+import { hash32 } from "../../../../src/protocol/rules/hash.ts"
+import { sectionId } from "../../../../src/protocol/rules/ids.ts"
+import { Replica } from "../../../../src/protocol/rules/replica.ts"
+import { nameKey } from "../../../../src/protocol/wire/wire.ts"
+import { StoreAuthority } from "../../../../src/membership/strict/authority.ts"
+import { Commits } from "../../../../src/membership/strict/commits.ts"
+import {
+  encodeEntry,
+  encodeMember,
+  encodeName,
+  encodeVersion,
+  Layout
+} from "../../../../src/membership/strict/layout.ts"
+import { LeaseClock } from "../../../../src/membership/strict/leaseClock.ts"
+import { KeyLookups } from "../../../../src/membership/strict/lookups.ts"
+import { Mirror } from "../../../../src/membership/strict/mirror.ts"
+import { StoreSections } from "../../../../src/membership/strict/sections.ts"
+import { claim, entry, tombstone } from "../../../protocol/support.ts"
+
+const layout = new Layout("test/")
+const SELF = sectionId("a", 1)
+const GONE = sectionId("b", 1)
+const KEY = nameKey("Bells", "bell")
+
+interface Bed {
+  readonly memory: Memory.EtcdMemory
+  /** Deletes the name, as another node that ends it does. */
+  readonly endElsewhere: Effect.Effect<unknown, EtcdError>
+  /** Writes a tombstone, and returns whether it counts as the end of the name. */
+  readonly end: Effect.Effect<boolean>
+}
+
+/** A node that knows a claim and the record of the name, and hears of no change since. */
+const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
+  Effect.gen(function* () {
+    const memory = yield* Memory.make
+    const other = yield* memory.client({ name: "other" })
+    const store = storeOf(yield* memory.client({ name: "own", retryFor: 0, requestTimeout: "1 second" }))
+    const member = { id: "a", boot: 1, incarnation: 0, status: "alive" as const, address: "", synced: true, labels: {} }
+    const { revision } = yield* other.put(
+      layout.member(SELF),
+      encodeMember({ ...member, cordoned: false, hash: hash32("a") })
+    )
+    yield* other.put(layout.name(KEY), encodeName({ _tag: "Held", holder, epoch: 20, isNew: false }))
+    yield* other.put(layout.entry(holder, KEY), encodeEntry(KEY, 1, entry(claim(20, ["r1"]))))
+    yield* other.put(layout.version(holder), encodeVersion(1))
+    const replica = new Replica(SELF, () => {})
+    const nothing = () => {}
+    const mirror = new Mirror(layout, replica, { onMember: nothing, onName: nothing, onArrived: nothing })
+    const commits = new Commits({
+      store,
+      layout,
+      mirror,
+      self: SELF,
+      memberKey: () => ({ revision }),
+      onLost: nothing,
+      onTrouble: nothing
+    })
+    const sections = new StoreSections({
+      store: "store",
+      replica,
+      layout,
+      mirror,
+      commits,
+      onClaimed: nothing,
+      onRefused: nothing
+    })
+    const authority = new StoreAuthority({
+      store: "store",
+      raiseLimit: "",
+      lookups: new KeyLookups(store, nothing),
+      layout,
+      mirror,
+      commits,
+      sections,
+      leaseClock: new LeaseClock(() => 0, () => 0),
+      maxKeptBytes: 1,
+      letsSleep: false,
+      ttlSeconds: 1,
+      isBusy: () => false,
+      declines: nothing
+    })
+    yield* Effect.forkScoped(commits.drive)
+    mirror.reset(yield* other.range(layout.watched))
+    const settled = (version: number): Effect.Effect<boolean> =>
+      Effect.gen(function* () {
+        const accepted = yield* Effect.forkChild(authority.accepted(version), { startImmediately: true })
+        for (let step = 0; step < 100 && accepted.pollUnsafe() === undefined; step++) yield* TestClock.adjust(50)
+        return yield* Fiber.join(accepted)
+      })
+    if (holder === SELF) assert.isTrue(yield* settled(sections.write(KEY, entry(claim(20, ["r1"])))))
+    return {
+      memory,
+      endElsewhere: other.deleteRange({ key: layout.name(KEY) }),
+      end: Effect.suspend(() => {
+        const ended: NameEntry = entry(undefined, tombstone(20, ["r1"]))
+        return settled(sections.write(KEY, ended))
+      })
+    }
+  })
+
+describe("a tombstone for a name", () => {
+  it.effect("of a node that is gone ends it", () =>
+    Effect.gen(function* () {
+      const { end } = yield* open(GONE)
+      assert.isTrue(yield* end)
+    }))
+
+  it.effect("that another node has ended before does not count as its end", () =>
+    Effect.gen(function* () {
+      const { end, endElsewhere } = yield* open(GONE)
+      yield* endElsewhere
+      assert.isFalse(yield* end)
+    }))
+
+  it.effect("of this node ends it, also if the response of the store was lost", () =>
+    Effect.gen(function* () {
+      const { end, memory } = yield* open(SELF)
+      yield* memory.fault("answerLost", { client: "own" })
+      const ended = yield* Effect.forkChild(end, { startImmediately: true })
+      yield* TestClock.adjust(100)
+      yield* memory.fault(undefined, { client: "own" })
+      assert.isTrue(yield* Fiber.join(ended))
+    }))
+})

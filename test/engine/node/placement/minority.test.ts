@@ -1,0 +1,57 @@
+// Many processes on a side that has lost its quorum are stopped with breaks, in which the quorum may return.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import type { Core } from "../../../../src/node/core.ts"
+import type { Hosted } from "../../../../src/model/hosted/hosted.ts"
+import { minorityOf } from "../../../../src/handoff/stopping.ts"
+import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.ts"
+import { SLICE } from "../../../../src/util/slices.ts"
+
+describe("a large minority", () => {
+  it.effect("has no quorum again until each of its processes has begun to close", () =>
+    Effect.gen(function* () {
+      const hosted = { id: "Things", placement: { quorum: 1 } } as Hosted
+      const processes = new Map<string, object>()
+      const hosts: Array<{ readonly id: string }> = []
+      /** Whether the sworm had a quorum when each process began to close. */
+      const held: Array<boolean> = []
+      const closed: Array<string> = []
+      let now = 0
+      const close = (name: string) =>
+        Effect.suspend(() => {
+          held.push(quorum.holds(hosted))
+          return Effect.andThen(Effect.yieldNow, Effect.sync(() => void closed.push(name)))
+        })
+      for (let i = 0; i < 3 * SLICE; i++) {
+        const name = `thing-${i}`
+        processes.set(name, { sworm: "Things", name, status: "running", close: () => close(name) })
+      }
+      const parts = {
+        authority: undefined,
+        nowMs: () => ++now,
+        self: "a",
+        stopWithinMs: 1000,
+        hosts: { of: () => hosts },
+        requests: { answer: () => {} },
+        processes: {
+          sworms: () => [hosted],
+          of: () => processes.values(),
+          get: (_: string, name: string) => processes.get(name),
+          remove: ({ name }: { readonly name: string }) => processes.delete(name)
+        }
+      }
+      const quorum = new Quorum(parts as unknown as QuorumParts)
+      const core = {
+        parts,
+        quorum,
+        names: { entry: () => undefined },
+        operations: { run: (_: string, __: string, run: () => Effect.Effect<void>) => run() }
+      } as unknown as Core
+      const hasBroken = Effect.repeat(Effect.yieldNow, { until: () => held.length > 0 })
+      const isBack = Effect.andThen(hasBroken, Effect.sync(() => void hosts.push({ id: "a" })))
+      yield* Effect.all([minorityOf(core).stopMinority, isBack], { concurrency: "unbounded" })
+      assert.lengthOf(closed, 3 * SLICE)
+      assert.lengthOf(held.filter(Boolean), 0)
+      assert.isTrue(quorum.holds(hosted))
+    }))
+})

@@ -1,0 +1,105 @@
+// Which side of a split continues, and that both never run a name at once. [H20]
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Placement } from "@sworm/sworm"
+import { TestCluster } from "../../testCluster.ts"
+import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../../support.ts"
+
+const ids = ["a", "b", "c", "d", "e"]
+const names = ids.map((id) => `one@${id}`)
+
+const clusterOf = (placement: Placement.Placement) => new TestCluster(thingsOf(new Stage(), { placement }), { seed: 5 })
+
+/** All five host one name each, then the cluster falls apart. */
+const parted = async (placement: Placement.Placement, ...sides: ReadonlyArray<ReadonlyArray<string>>) => {
+  const cluster = clusterOf(placement)
+  // starts the nodes in order, so that a is the oldest
+  for (const id of ids) {
+    cluster.start(id)
+    await cluster.until(`${id} is one of them`, () => cluster.isTogether())
+  }
+  for (const name of names) await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))
+  await cluster.until("each runs one", () => ids.every((id) => cluster.running(id).length === 1))
+  for (const [at, side] of sides.entries()) cluster.world.network.partition(side, sides.slice(at + 1).flat())
+  return cluster
+}
+
+const policies: ReadonlyArray<
+  readonly [
+    what: string,
+    placement: Placement.Placement,
+    sides: ReadonlyArray<ReadonlyArray<string>>,
+    goesOn: ReadonlyArray<string>
+  ]
+> = [
+  ["quorum(3), sides of 3 and 2", Placement.quorum(3, steer), [["a", "b", "c"], ["d", "e"]], ["a", "b", "c"]],
+  ["quorum(3), sides of 2, 2 and 1", Placement.quorum(3, steer), [["a", "b"], ["c", "d"], ["e"]], []],
+  ["keepMajority, sides of 2 and 3", Placement.keepMajority(steer), [["a", "b"], ["c", "d", "e"]], ["c", "d", "e"]],
+  ["keepMajority, sides of 2, 2 and 1", Placement.keepMajority(steer), [["a", "b"], ["c", "d"], ["e"]], []],
+  ["keepOldest, sides of 2 and 3", Placement.keepOldest(steer), [["a", "b"], ["c", "d", "e"]], ["a", "b"]],
+  ["keepOldest, the oldest alone", Placement.keepOldest(steer), [["a"], ["b", "c", "d", "e"]], ["b", "c", "d", "e"]],
+  ["downAll, sides of 4 and 1", Placement.downAll(steer), [["a", "b", "c", "d"], ["e"]], []]
+]
+
+describe("[H20] a split with", () => {
+  it.each(policies)("%s: leaves the right side running", async (_, placement, sides, goesOn) => {
+    const cluster = await parted(placement, ...sides)
+    const never = (): void => {
+      for (const name of names) {
+        const at = cluster.running().filter((line) => line.startsWith(`${name} on`))
+        assert.isAtMost(at.length, 1, at.join(" and "))
+      }
+    }
+    const wanted = goesOn.length === 0 ? 0 : names.length
+    await cluster.until("the side that goes on has all, the others nothing", () => {
+      never()
+      return cluster.running().length === wanted &&
+        ids.every((id) => goesOn.includes(id) || cluster.running(id).length === 0)
+    })
+    await cluster.always("it stays so", () => cluster.running().length === wanted, 10_000)
+    cluster.world.network.heal()
+    await cluster.until("all run, once", () => {
+      never()
+      return cluster.running().length === names.length && cluster.isAgreed()
+    })
+  }, TIMEOUT_MS)
+
+  it("keepMajority of four: leaves the half with the lowest id running", () => {
+    const all = ["d", "b", "c", "a"].map((id) => ({ id, boot: 1 }))
+    const survives = Placement.keepMajority().survives!
+    assert.isTrue(survives(new Set(["a", "d"]), all))
+    assert.isFalse(survives(new Set(["b", "c"]), all))
+  })
+
+  it("any policy: never leaves two sides running, however a cluster of up to five is divided", () => {
+    for (const placement of [Placement.keepMajority(), Placement.keepOldest(), Placement.downAll()]) {
+      for (let count = 1; count <= 5; count++) {
+        const all = ids.slice(0, count).map((id, at) => ({ id, boot: 10 - at }))
+        for (let bits = 0; bits < 1 << count; bits++) {
+          const one = new Set(all.filter((_, at) => (bits & (1 << at)) !== 0).map(({ id }) => id))
+          const other = new Set(all.filter(({ id }) => !one.has(id)).map(({ id }) => id))
+          const both = placement.survives!(one, all) && placement.survives!(other, all)
+          assert.isFalse(both && one.size > 0 && other.size > 0, `${placement.name}: ${[...one]} and ${[...other]}`)
+        }
+      }
+    }
+  })
+
+  it("a suspended node: it handles no message after the others have continued", async () => {
+    const cluster = await parted(Placement.quorum(3, steer))
+    cluster.world.hold("e", true)
+    await cluster.until("the others have it", () => cluster.running("a", "b", "c", "d").length === names.length)
+    cluster.world.hold("e", false)
+    const asked = cluster.begin(
+      "e",
+      (things) => Effect.exit(things.client(Thing, "one@e", { timeout: 500 }).Add({ by: 1 }))
+    )
+    await cluster.until("it is settled", () => cluster.running().length === names.length && cluster.isAgreed())
+    const exit = await cluster.ended(asked)
+    assert.strictEqual(exit._tag, "Success")
+    await cluster.until("it is home again", () => cluster.running("e").length === 1)
+    // the call counts only if the surviving copy has handled it
+    const value = await cluster.get("a", (things) => things.client(Thing, "one@e").Get())
+    assert.include([1, 2], value)
+  }, TIMEOUT_MS)
+})

@@ -1,0 +1,25 @@
+// All attempts of a registration share one timeout.
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import type { VirtualNetwork } from "@sworm/sworm/testing"
+import { Channel } from "../../../src/protocol/wire/wire.ts"
+import { registerMillis } from "../../../src/registry/limits.ts"
+import { failureOf, TestCluster } from "../testCluster.ts"
+import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+
+it("a registration whose registrar lives and never answers fails when its time is over", async () => {
+  const cluster = new TestCluster<Things>(thingsOf(new Stage()))
+  const { attach } = cluster.world.network
+  const withoutRequests: VirtualNetwork.VirtualNetwork["attach"] = (node, host) =>
+    Effect.map(attach(node, host), (transport) => ({
+      ...transport,
+      send: (to, channel, body, lane) => channel === Channel.request || transport.send(to, channel, body, lane)
+    }))
+  Object.assign(cluster.world.network, { attach: withoutRequests })
+  await cluster.form("a", "b")
+  const name = cluster.nameAt("b", (n) => `n${n}`)
+  const sinceMs = cluster.nowMs
+  const exit = await cluster.ask("a", (things) => things.register(name, Thing, { start: 0 }))
+  assert.strictEqual(failureOf(exit), "Unavailable")
+  assert.closeTo(cluster.nowMs - sinceMs, registerMillis(undefined), 1000)
+}, TIMEOUT_MS)

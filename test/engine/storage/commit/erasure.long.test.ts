@@ -1,0 +1,118 @@
+// An end erases all data of a name, and a kill between any two writes leaves it whole or absent.
+import { assert, expect, it } from "@effect/vitest"
+import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
+import { encodeRow } from "../../../../src/protocol/wire/rows.ts"
+import { eitherWay, NAME, type Opened } from "./wallets.ts"
+
+const ALONE = { nodes: ["a"], hasLog: true }
+const COINS = [1, 2, 3, 4, 5, 6, 7]
+const HOUR_MS = 3_600_000
+
+const unregister = ({ on }: Opened) => on("a", (all) => all.unregister(NAME))
+const close = (wallet: Opened) => wallet.close("a")
+
+eitherWay((start, transactions) => {
+  it.each<[string, (wallet: Opened) => Promise<unknown>, number?]>([
+    ["unregister", unregister],
+    ["a stop in a handler", close],
+    ["a stop in run", ({ inRun }) => inRun("a", "stop")],
+    ["a temporary crash", ({ inRun }) => inRun("a", "crash")],
+    ["an expiry", ({ pass }) => pass(6000), 5000]
+  ])("Nothing is left after a kill at any write of %s", async (_, end, lease = undefined) => {
+    const left: Array<string> = []
+    for (let writes = 1, isKilled = true; isKilled; writes++) {
+      const wallet = await start({ ...ALONE, options: { restart: "temporary" } }, lease)
+      await wallet.pay("a", ...COINS)
+      assert.deepStrictEqual(await wallet.traces(), ["answers", "log", "row"])
+      isKilled = await wallet.killedAt(writes, () => end(wallet))
+      assert.isTrue(isKilled || writes > (transactions ? 1 : 2))
+      await wallet.restart()
+      await wallet.pass(120_000)
+      // the record is made due before a turn stores its `stop`, and without transactions before the process ends itself
+      if (writes === 1 && (end === close || (!transactions && end !== unregister && lease === undefined))) {
+        assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [COINS, COINS])
+        continue
+      }
+      left.push(...(await wallet.traces()).map((kind) => `${kind} after write ${writes}`))
+      await expect(wallet.coins("a"), `write ${writes}`).rejects.toThrow()
+      await wallet.until(async () => (await wallet.traces()).length === 0)
+      await wallet.until(() => wallet.register("a"))
+      await wallet.pay("a", 1)
+      assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [[1], [1]])
+    }
+    assert.isEmpty(left, `left until the next message: ${left}`)
+  })
+
+  it("A kill at any write of answers and logs loses, doubles and leaves behind nothing", async () => {
+    const left: Array<string> = []
+    for (let writes = 1, isKilled = true; isKilled; writes++) {
+      const wallet = await start(ALONE)
+      isKilled = await wallet.killedAt(writes, () => wallet.pay("a", ...COINS))
+      assert.isTrue(isKilled || writes > COINS.length)
+      await wallet.restart()
+      await wallet.pay("a", ...COINS)
+      assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [COINS, COINS], `write ${writes}`)
+      await unregister(wallet)
+      await wallet.pass(60_000)
+      left.push(...(await wallet.traces()).map((kind) => `${kind} after write ${writes}`))
+    }
+    // without transactions, no row lists a block of answers until the write after it
+    assert.isEmpty(left.filter((one) => transactions || !one.startsWith("answers")), `left after the end: ${left}`)
+  })
+
+  it("A reset with dropState erases the log and the answers", async () => {
+    const { logged, on, pay, traces } = await start(ALONE)
+    await pay("a", ...COINS)
+    await on("a", (all) => all.reset(NAME, { dropState: true }))
+    assert.deepStrictEqual([await traces(), await logged("a")], [["row"], []])
+  })
+
+  it("What a reset sets aside stays with its log until the name ends", async () => {
+    const wallet = await start(ALONE)
+    const { add, coins, inStore, on, pay, restart, row, traces, until } = wallet
+    await pay("a", 1, 2, 3, 4)
+    const stored = await row()
+    // renames a field, so that the schema refuses the state
+    const state = stored.state.with(String.fromCharCode(...stored.state).indexOf("coins"), "j".charCodeAt(0))
+    await restart(() => inStore((store) => store.put("Wallets", NAME, encodeRow({ ...stored, state }, stored.head))))
+    await expect(coins("a")).rejects.toThrow()
+    await on("a", (all) => all.reset(NAME))
+    assert.deepStrictEqual(await add("a", 9), [9])
+    await restart()
+    await add("a", 10)
+    assert.deepStrictEqual(await traces(), ["log", "row", "unreadable"])
+    await unregister(wallet)
+    await until(async () => (await traces()).length === 0)
+  })
+
+  it("An end that a kill has kept out of the record holds after seven days", async () => {
+    const { add, coins, inRun, killedAt, pass, row, world } = await start(ALONE)
+    await add("a", 1)
+    await killedAt(2, () => inRun("a", "stop"))
+    assert.isTrue(isEmptyRow(await row()))
+    world.start("a", []).machine.jump(8 * 24 * HOUR_MS)
+    await pass(120_000)
+    await expect(coins("a")).rejects.toThrow(/NotRegistered/)
+  })
+
+  it.each([false, true])(
+    "An ended row goes after seven days, only with transactions (registered again: %s)",
+    async (isBack) => {
+      const wallet = await start(ALONE)
+      const { add, bytes, pass, register, row, traces, world } = wallet
+      await add("a", 1)
+      await unregister(wallet)
+      if (isBack) await register("a").then(() => add("a", 2))
+      const startAfter = (hours: number) => {
+        world.crash("a")
+        world.start("a", []).machine.jump(hours * HOUR_MS)
+        return pass(5000)
+      }
+      await startAfter(7 * 24 - 0.5)
+      assert.strictEqual(isEmptyRow(await row()), !isBack)
+      await (transactions && !isBack ? pass(HOUR_MS) : startAfter(8 * 24))
+      assert.strictEqual(await bytes() === undefined, transactions && !isBack)
+      assert.notInclude(await traces(NAME), "sweep")
+    }
+  )
+})

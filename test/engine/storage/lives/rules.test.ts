@@ -1,0 +1,323 @@
+// The five rules of lives (docs/internals/protocol.md), and how a registration without a number gets one.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Option } from "effect"
+import { KEEP_ENDS_MS } from "../../../../src/protocol/rules/durableNames.ts"
+import { lifeIn } from "../../../../src/protocol/rules/lives.ts"
+import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
+import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
+import { backends, type Carts, LEASE_MS, NAME, openCarts } from "./carts.ts"
+
+/** The number of the life in the record and in the row. */
+const livesOf = async ({ stored }: Carts): Promise<readonly [record: number, row: number]> => {
+  const { record, row } = await stored()
+  return [lifeIn(record?.claim?.registrations ?? []), lifeIn(row?.head.registrations ?? [])]
+}
+
+/** The writes of rows and records that an operation causes, within half a minute. */
+const writesOf = async (
+  { cluster, stores }: Carts,
+  operation: () => Promise<unknown>
+): Promise<ReadonlyArray<string>> => {
+  const writes: Array<string> = []
+  const unobserve = stores.observe(({ args, method }) => {
+    if (method === "write") writes.push("record")
+    if (method === "commit") writes.push((args[0] as RowCommit).record === undefined ? "row" : "both")
+  })
+  await operation()
+  await cluster.pass(30_000)
+  unobserve()
+  return writes
+}
+
+/** Loses the answer to the next transaction of a row and a record. */
+const loseAnswer = ({ stores }: Carts): void => {
+  stores.change({ lostAnswers: 1 }, { store: "snapshots" })
+  const unobserve = stores.observe(({ method }) => {
+    if (method !== "commit") return
+    unobserve()
+    stores.heal()
+  })
+}
+
+describe.each(backends)("on the %s backend", (backend) => {
+  it("Each life has a higher number, in its record and its row", async () => {
+    const carts = await openCarts({ backend })
+    for (let before = 0, count = 0; count < 3; count++) {
+      await carts.register("a", "first")
+      const [record, row] = await livesOf(carts)
+      assert.strictEqual(record, row)
+      assert.isAbove(record, before)
+      before = record
+      await carts.unregister("b")
+    }
+  })
+
+  it("A life begins by one transaction, before any node sees it", async () => {
+    const carts = await openCarts({ backend })
+    const registering = carts.cluster.begin("a", (all) => all.register(NAME, carts.Cart, { owner: "first" }))
+    await carts.arrival(({ method }) => method === "commit" || method === "write")
+    assert.isFalse([..."abc"].some((id) => carts.cluster.isRegistered(id, NAME)))
+    assert.isUndefined(registering.exit)
+    await carts.restart()
+    assert.isTrue(isEmptyRow((await carts.stored()).row!))
+    assert.strictEqual(await carts.add("b", 1), "first [1]")
+  })
+
+  it.each<[string, (carts: Carts) => Promise<unknown>]>([
+    ["unregister", (carts) => carts.unregister("b")],
+    ["a stop in run", (carts) => carts.inRun(carts.sides()[0], "stop")],
+    ["a temporary crash", (carts) => carts.call("b", "Crash")],
+    ["an expiry", (carts) => carts.cluster.pass(LEASE_MS)]
+  ])("A life ends by one transaction: %s", async (_, end) => {
+    const carts = await openCarts({ backend, options: { restart: "temporary" } })
+    await carts.register("a", "first", LEASE_MS)
+    await carts.add("a", 1)
+    assert.deepStrictEqual(await writesOf(carts, () => end(carts)), ["both"])
+    assert.deepStrictEqual(await livesOf(carts), [0, 0])
+    assert.strictEqual(await carts.call("c", "Show"), "NotRegistered")
+  })
+
+  it("unregister succeeds although the store's answer is lost", async () => {
+    const carts = await openCarts({ backend })
+    await carts.register("a", "first")
+    loseAnswer(carts)
+    assert.strictEqual(await carts.unregister("b"), "ok")
+    assert.strictEqual(await carts.register("c", "second"), "ok")
+  })
+
+  it("A name goes on after an unregister that has not reached the store", async () => {
+    const carts = await openCarts({ backend })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    carts.stores.change({ away: "refusing" }, { store: "snapshots" })
+    assert.strictEqual(await carts.unregister("b"), "Unavailable")
+    await carts.cluster.pass(1000)
+    await carts.heal()
+    assert.strictEqual(await carts.add("b", 2), "first [1,2]")
+  })
+
+  it("Nothing of an ended life reaches the next, although its node was killed before the tombstone", async () => {
+    const carts = await openCarts({ backend })
+    const { Cart, cluster, on } = carts
+    await carts.register("a", "first", 40_000)
+    await carts.add("a", 1)
+    const equipped = await on(
+      "a",
+      (all) =>
+        Effect.all([
+          all.alias("old", NAME),
+          all.join("olds", NAME),
+          all.client(Cart, NAME).Remind({ item: 9, inMs: 40_000 })
+        ])
+    )
+    assert.strictEqual(equipped, "ok")
+    const [holder, other] = carts.sides()
+    cluster.begin(holder, (all) => all.unregister(NAME))
+    await carts.arrival(({ method }) => method === "commit")
+    cluster.world.crash(holder)
+    assert.strictEqual(await on(other, (all) => all.whereisOrRegister(NAME, Cart, { owner: "second" })), "ok")
+    await cluster.pass(150_000)
+    assert.strictEqual(await carts.call(other, "Show"), "second []")
+    const { groups, names } = Option.getOrThrow(await cluster.get(other, (all) => all.entry(NAME)))
+    assert.deepStrictEqual([groups, names], [[], [NAME]])
+    assert.strictEqual(await on(other, (all) => all.client(Cart, "old").Show()), "NotRegistered")
+  })
+
+  it.each([true, false])("A handler can unregister its own name (durable: %s)", async (isDurable) => {
+    const carts = await openCarts({ backend, isDurable: () => isDurable })
+    await carts.register("a", "first")
+    await carts.call("a", "Unregister")
+    await carts.cluster.until("it has ended", () => !carts.cluster.isRegistered("a", NAME))
+    assert.strictEqual(await carts.register("a", "second"), "ok")
+  })
+
+  it("A refused adopt doesn't keep a sleeping process from starting", async () => {
+    const carts = await openCarts({ backend, ids: ["a"], options: { idleTimeout: "1 second" } })
+    await carts.register("a", "first")
+    await carts.cluster.until("it sleeps", () => carts.cluster.running().length === 0)
+    assert.strictEqual(await carts.on("a", (all) => Effect.scoped(all.adopt(NAME))), "NameTaken")
+    assert.strictEqual(await carts.add("a", 1), "first [1]")
+  })
+
+  it("The stop of a permanent process ends no life", async () => {
+    const carts = await openCarts({ backend, options: { restart: "permanent" } })
+    await carts.register("a", "first")
+    const before = await livesOf(carts)
+    await carts.add("a", 1)
+    await carts.call("a", "Close")
+    assert.strictEqual(await carts.add("a", 2), "first [2]")
+    assert.deepStrictEqual(await livesOf(carts), before)
+  })
+
+  it("reset doesn't bring back a paused process that was unregistered", async () => {
+    const carts = await openCarts({ backend, options: { restartLimit: { max: 0, within: "1 minute" } } })
+    await carts.register("a", "first")
+    await carts.call("a", "Crash")
+    const givenUp = () => carts.cluster.get(carts.sides()[0] ?? "a", (all) => all.givenUp)
+    assert.lengthOf(await givenUp(), 1)
+    assert.strictEqual(await carts.unregister("a"), "ok")
+    assert.isEmpty(await givenUp())
+    assert.strictEqual(await carts.on("a", (all) => all.reset(NAME, { dropState: true })), "NotRegistered")
+  })
+
+  it.each([false, true])(
+    "reset doesn't undo a stop that waits for a send (all nodes restart: %s)",
+    async (restarts) => {
+      const carts = await openCarts({ backend })
+      await carts.register("a", "first")
+      assert.strictEqual(await carts.call("a", "Leave"), "ok")
+      if (restarts) await carts.restart()
+      const outcome = await carts.on("a", (all) => all.reset(NAME, { dropState: true }))
+      assert.oneOf(outcome, restarts ? ["ok", "NotRegistered"] : ["ok"])
+      await carts.cluster.until("it has ended", () => !carts.cluster.isRegistered("a", NAME))
+      assert.strictEqual(await carts.call("a", "Show"), "NotRegistered")
+    }
+  )
+
+  it("A registration becomes a life once all hosts keep lives", async () => {
+    const carts = await openCarts({ backend, isOneStore: (id) => id !== "c" })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    assert.deepStrictEqual(await livesOf(carts), [0, 0])
+    await carts.cluster.leave("c")
+    await carts.cluster.together()
+    await carts.add("a", 2)
+    assert.strictEqual(await carts.add("a", 3), "first [1,2,3]")
+    const [record, row] = await livesOf(carts)
+    assert.isAbove(record, 0)
+    assert.strictEqual(row, record)
+    assert.deepStrictEqual(await writesOf(carts, () => carts.unregister("b")), ["both"])
+  })
+
+  it("A host that keeps no lives can end one", async () => {
+    let keepsLives = true
+    const carts = await openCarts({ backend, isOneStore: () => keepsLives })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    keepsLives = false
+    await carts.restart()
+    assert.strictEqual(await carts.add("a", 2), "first [1,2]")
+    assert.deepStrictEqual([await carts.unregister("a"), await carts.register("a", "second")], ["ok", "ok"])
+    await carts.add("a", 3)
+    keepsLives = true
+    await carts.restart()
+    assert.strictEqual(await carts.add("a", 4), "second [3,4]")
+  })
+
+  it("A program that switches to durable names keeps its states, also if it is killed as their lives begin", async () => {
+    let isDurable = false
+    const carts = await openCarts({ backend, isDurable: () => isDurable })
+    await carts.register("a", "first")
+    await carts.call("a", "Show")
+    isDurable = true
+    await carts.restart()
+    if (backend === "gossip") {
+      carts.cluster.begin("a", (all) => all.register(NAME, carts.Cart, { owner: "second" }))
+      await carts.arrival(({ method }) => method === "commit")
+      await carts.restart()
+    }
+    await carts.add("a", 2)
+    assert.strictEqual(await carts.add("a", 3), "first [2,3]")
+    assert.isAbove(Math.min(...await livesOf(carts)), 0)
+  })
+})
+
+describe("in a split", () => {
+  /** The holder is cut off with an idle copy, and the others have ended its life. */
+  const withEndedCopy = async () => {
+    const carts = await openCarts({ backend: "gossip" })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    const [holder, other] = carts.sides()
+    carts.split(holder)
+    carts.loseStore(holder)
+    await carts.add(other, 2)
+    assert.strictEqual(await carts.unregister(other), "ok")
+    return { carts, holder, other }
+  }
+
+  it("Of two sides that register a name at once, one begins a life", async () => {
+    const carts = await openCarts({ backend: "gossip", ids: ["a", "b"] })
+    await carts.cluster.part(["a"], ["b"])
+    carts.stores.change({ delay: { minMs: 20, maxMs: 20 } })
+    const first = carts.cluster.begin("a", (all) => all.register(NAME, carts.Cart, { owner: "first" }))
+    await carts.cluster.pass(10)
+    assert.strictEqual(await carts.register("b", "second"), "NameTaken")
+    assert.strictEqual(first.exit?._tag, "Success")
+    await carts.heal()
+    assert.strictEqual(await carts.add("b", 1), "first [1]")
+  })
+
+  it("unregister ends the life that the store has, not the one that its node knows", async () => {
+    const { carts, holder, other } = await withEndedCopy()
+    await carts.register(other, "second")
+    carts.stores.heal()
+    assert.strictEqual(await carts.unregister(holder), "ok")
+    await carts.heal()
+    assert.strictEqual(await carts.call(other, "Show"), "NotRegistered")
+  })
+
+  it("An ended life stays ended after more ends than any list holds", async () => {
+    const { carts, holder, other } = await withEndedCopy()
+    for (let count = 0; count < 120; count++) {
+      await carts.register(other, "later")
+      await carts.unregister(other)
+    }
+    carts.stores.heal()
+    assert.notInclude(await carts.add(holder, 3), "first")
+    await carts.restart()
+    assert.strictEqual(await carts.call("a", "Show"), "NotRegistered")
+  })
+
+  it("A later life ends an earlier one whose tombstone is lost", async () => {
+    const { carts, holder, other } = await withEndedCopy()
+    const { cluster } = carts
+    const side = [..."abc"].filter((id) => id !== holder)
+    for (const id of side) cluster.world.crash(id)
+    cluster.start(...side)
+    await cluster.until("the side has formed", () => cluster.isTogether(side))
+    assert.strictEqual(await carts.register(other, "second"), "ok")
+    await cluster.heal()
+    await cluster.until("the earlier copy has gone", () => cluster.running().length === 1, 1000)
+    await carts.heal()
+    assert.strictEqual(await carts.add(holder, 3), "second [3]")
+  })
+
+  it.each([
+    ["a name that is forgotten stays ended", KEEP_ENDS_MS, "NotRegistered"],
+    ["a store that has lost a name gets it again", 0, "ok"]
+  ])("Without record and row, %s", async (_, awayMs, expected) => {
+    const { carts, holder, other } = await withEndedCopy()
+    const { names, snapshots } = carts.storesOf(other)
+    await carts.on(other, () => Effect.all([names.forget(Infinity), snapshots.remove("Carts", NAME)]))
+    carts.cluster.world.nodes.get(holder)!.machine.jump(awayMs)
+    carts.stores.heal()
+    await carts.add(holder, 3)
+    await carts.restart()
+    assert.strictEqual(await carts.call("a", "Clear"), expected)
+  })
+})
+
+it("A name that is not durable any more erases the row of its life, also after an outage", async () => {
+  let isDurable = true
+  const carts = await openCarts({ backend: "gossip", ids: ["a"], isDurable: () => isDurable })
+  await carts.register("a", "first")
+  await carts.add("a", 1)
+  isDurable = false
+  await carts.restart()
+  await carts.register("a", "second")
+  carts.loseStore("a")
+  assert.strictEqual(await carts.unregister("a"), "ok")
+  await carts.heal()
+  assert.isTrue(isEmptyRow((await carts.stored()).row!))
+})
+
+it("A call doesn't share a look-up that has read the record before the name was registered", async () => {
+  const carts = await openCarts({ backend: "gossip", ids: ["a", "b"] })
+  await carts.cluster.part(["a"], ["b"])
+  carts.stores.change({ delay: { minMs: 500, maxMs: 500 } }, { node: "a" })
+  carts.cluster.begin("a", (all) => all.client(carts.Cart, NAME).Show())
+  await carts.arrival(({ method, node }) => node === "a" && method === "read")
+  assert.strictEqual(await carts.register("b", "first"), "ok")
+  assert.notStrictEqual(await carts.call("a", "Show"), "NotRegistered")
+})

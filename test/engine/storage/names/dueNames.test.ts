@@ -1,0 +1,39 @@
+// Timers of names that only the store knows, if these can't be woken at first.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import type { NameStore } from "@sworm/sworm"
+import { TIMEOUT_MS } from "../../support.ts"
+import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
+import { clusterOn, startLater, Stores } from "./rooms.ts"
+
+describe("due names", { timeout: TIMEOUT_MS }, () => {
+  it.each(["a", "b"])("are tried again if a node can't reach the store for a minute: %s", async (id) => {
+    const stores = new Stores()
+    const names = namesOf(10)
+    await leaveBehind(stores, names, 60_000)
+    const cluster = clusterOn(stores, { seed: 2 })
+    await cluster.form("a", "b")
+    stores.cut.add(id)
+    // ends between two rewinds of the search, which would find the names, too
+    await cluster.pass(100_000)
+    assert.isBelow(withLine(stores, names, "rang").length, names.length)
+    stores.cut.clear()
+    await cluster.pass(8000)
+    assert.deepStrictEqual(withLine(stores, names, "rang"), names)
+  })
+
+  it("don't wait for those whose records can't be read in time", async () => {
+    const stores = new Stores()
+    const names = namesOf(260)
+    await leaveBehind(stores, names.slice(0, -1), 60_000)
+    await leaveBehind(stores, names.slice(-1), 70_000)
+    const last = names.at(-1)!
+    const read: NameStore.NameStore["read"] = (sworm, wanted) =>
+      wanted.includes(last) ? stores.names.read(sworm, wanted) : Effect.never
+    const cluster = clusterOn(stores, { seed: 2, names: { ...stores.names, read } })
+    await startLater(cluster, 3_600_000, "a")
+    await cluster.until("the last one has rung", () => withLine(stores, [last], "rang").length === 1, 3000)
+    await cluster.pass(5000)
+    assert.match(warningsOf(cluster), /"room 1\d+" of "Rooms" is due and can't be woken: .* It is tried again/)
+  })
+})

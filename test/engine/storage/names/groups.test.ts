@@ -1,0 +1,119 @@
+// Messages to groups whose members sleep.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit, Metric } from "effect"
+import type { NameStore } from "@sworm/sworm"
+import { dropped } from "../../../../src/messaging/calls/droppedCasts.ts"
+import { TIMEOUT_MS } from "../../support.ts"
+import { droppedOn, leaveBehind, namesOf, SerialStore, warningsOf, withLine } from "./crowds.ts"
+import { clusterOn, Room, type RoomsClient, Sleeper, startLater, Stores } from "./rooms.ts"
+
+const news = (rooms: RoomsClient) => rooms.publish(Room, "all", "Say", { line: "news" })
+
+/** A new cluster, all of whose members of "all" sleep. */
+const asleep = async (count: number, namesOfStores?: (stores: Stores) => NameStore.NameStore) => {
+  const stores = new Stores()
+  const names = namesOf(count)
+  await leaveBehind(stores, names)
+  const serial = new SerialStore(stores)
+  const cluster = clusterOn(stores, {
+    seed: 2,
+    store: serial.store,
+    ...namesOfStores && { names: namesOfStores(stores) }
+  })
+  await startLater(cluster, 3_600_000, "a")
+  return { names, serial, stores, cluster }
+}
+
+describe("a message to a group", { timeout: TIMEOUT_MS }, () => {
+  it("reaches all members, however long waking them takes", async () => {
+    const { names, serial, stores, cluster } = await asleep(400)
+    serial.readMs = 15
+    const published = cluster.begin("a", news)
+    await cluster.pass(500)
+    assert.isFalse(cluster.isRegistered("a", names.at(-1)!), "the last member is not woken yet")
+    assert.deepStrictEqual(await cluster.ended(published), Exit.succeed(names.length))
+    await cluster.pass(1000)
+    assert.strictEqual(withLine(stores, names, "news").length, names.length)
+    assert.strictEqual(warningsOf(cluster), "")
+  })
+
+  it("counts the timeout of a multicall from when a member runs", async () => {
+    const { names, serial, cluster } = await asleep(30)
+    serial.readMs = 50
+    const results = await cluster.get(
+      "a",
+      (rooms) => rooms.multicall(Room, "all", "Lines", undefined, { timeout: 500 })
+    )
+    assert.deepStrictEqual(results.filter(({ exit }) => Exit.isSuccess(exit)).map(({ ref }) => ref.name), names)
+  })
+
+  it("reaches a member that wakes while the store is listed, and none that has left", async () => {
+    const { names, cluster } = await asleep(3, ({ names }) => ({
+      ...names,
+      list: (...args) => Effect.tap(names.list(...args), () => Effect.sleep(1000))
+    }))
+    const published = cluster.begin("a", news)
+    await cluster.get("a", (rooms) => rooms.client(Room, names[0]!).Lines())
+    await cluster.get("a", (rooms) => rooms.leave("all", names[1]!))
+    assert.deepStrictEqual(await cluster.ended(published), Exit.succeed(2))
+    const lines = await cluster.get("a", (rooms) => Effect.forEach(names, (name) => rooms.client(Room, name).Lines()))
+    assert.deepStrictEqual(lines, [["news"], [], ["news"]])
+  })
+
+  it("waits for a store that is away, before and after the members are listed", async () => {
+    const { names, stores, cluster } = await asleep(3, (stores) => {
+      const names = stores.namesFor("a")
+      const cutAfterLast = (page: ReadonlyArray<unknown>) => Effect.sync(() => page.length === 0 && stores.cut.add("a"))
+      return { ...names, list: (...args) => Effect.tap(names.list(...args), cutAfterLast) }
+    })
+    stores.cut.add("a")
+    const published = cluster.begin("a", news)
+    for (let times = 0; times < 2; times++) {
+      await cluster.pass(15_000)
+      stores.cut.clear()
+    }
+    assert.deepStrictEqual(await cluster.ended(published), Exit.succeed(names.length))
+  })
+
+  it("is logged and counted for members that can't be woken at all", async () => {
+    const { names, cluster } = await asleep(3, ({ names }) => ({ ...names, read: () => Effect.die("no such table") }))
+    const before = droppedOn(cluster, "a")
+    assert.strictEqual(await cluster.get("a", news), 0)
+    assert.strictEqual(droppedOn(cluster, "a") - before, names.length)
+    assert.match(warningsOf(cluster), /"all" of "Rooms" is dropped for 3 of its members \("room 1000", .*no such table/)
+  })
+
+  it("is logged for the members that it has not reached when publish is interrupted", async () => {
+    const { serial, cluster } = await asleep(3)
+    serial.readMs = 400
+    await cluster.get("a", (rooms) => Effect.timeoutOption(news(rooms), 600))
+    assert.match(warningsOf(cluster), /dropped for 2 of its members .* interrupted/)
+  })
+})
+
+describe("a cast to a durable name", { timeout: TIMEOUT_MS }, () => {
+  it("is logged and counted if the name can't be woken in time", async () => {
+    const { names, stores, cluster } = await asleep(3, (stores) => stores.namesFor("a"))
+    stores.cut.add("a")
+    const before = Effect.runSync(Metric.value(dropped)).count
+    const cast = (rooms: RoomsClient) =>
+      Effect.forEach(names, (name) => rooms.cast(Room, name, "Close"), { concurrency: "unbounded" })
+    assert.deepStrictEqual(await cluster.get("a", cast), [false, false, false])
+    await cluster.pass(11_000)
+    assert.strictEqual(Effect.runSync(Metric.value(dropped)).count - before, 3)
+    assert.match(warningsOf(cluster), /A cast was dropped, "Close" to "room 100\d" of "Rooms": .*it is away/)
+    assert.match(warningsOf(cluster), /2 casts were dropped/)
+  })
+
+  it("wakes a name that has left memory while the cast was on its way", async () => {
+    const stores = new Stores()
+    const cluster = clusterOn(stores, { weather: { delay: { minMs: 100, maxMs: 100 } } })
+    await cluster.form("a", "b")
+    await cluster.get("a", (rooms) => rooms.register("hall@a", Sleeper, {}))
+    await cluster.until("it has left memory", () => cluster.whereis("a", "hall@a") === undefined)
+    assert.strictEqual(cluster.whereis("b", "hall@a"), "a")
+    assert.isTrue(await cluster.get("b", (rooms) => rooms.cast(Sleeper, "hall@a", "Say", { line: "late" })))
+    await cluster.pass(3000)
+    assert.deepStrictEqual(await cluster.get("b", (rooms) => rooms.client(Sleeper, "hall@a").Lines()), ["late"])
+  })
+})

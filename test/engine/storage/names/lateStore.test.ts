@@ -1,0 +1,20 @@
+// A registration whose record is stored late.
+import { assert, it } from "@effect/vitest"
+import { Account, AccountCluster, NAME } from "../../process/turns/accounts.ts"
+import { failureOf } from "../../testCluster.ts"
+
+it("a durable name that a caller was given stays, although its registration has timed out at the store", async () => {
+  const books = new AccountCluster()
+  const { stores, cluster } = books
+  await cluster.form("a", "b")
+  const first = cluster.begin("a", (bank) => bank.register(NAME, Account, { init: ["sleep 100"] }))
+  await cluster.until("it starts", () => books.count("sleep 100") === 1)
+  stores.cut.add("a")
+  await cluster.pass(1000)
+  await cluster.get("b", (bank) => bank.whereisOrRegister(NAME, Account, { init: [] }))
+  assert.strictEqual(failureOf(await cluster.ended(first)), "Unavailable")
+  stores.cut.clear()
+  await books.done("b", "+kept")
+  await books.restart()
+  assert.deepStrictEqual(await books.lines("a"), ["kept"])
+})

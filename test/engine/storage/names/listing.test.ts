@@ -1,0 +1,153 @@
+// The merge of a strict backend's registry with a store of names, in which names sleep.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Stream } from "effect"
+import { NameStore } from "@sworm/sworm"
+import type { DurableNames } from "../../../../src/storage/names/durableNames.ts"
+import { Listing } from "../../../../src/storage/names/listing.ts"
+import { RegistryCursor } from "../../../../src/storage/names/registryCursor.ts"
+import { StoreAccess } from "../../../../src/storage/names/storeAccess.ts"
+import type { Core } from "../../../../src/node/core.ts"
+import type { Claim } from "../../../../src/protocol/rules/claims.ts"
+import { encodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
+import { seededRandom } from "../../../../src/protocol/rules/random.ts"
+import type { Directory } from "../../../../src/node/directory/directory.ts"
+import type { Exchange, RequestHandler } from "../../../../src/messaging/requests/exchange.ts"
+import { makeRequests } from "../../../../src/messaging/requests/requests.ts"
+import { idleWorkload } from "../../idleWorkload.ts"
+import { itVirtual } from "../../../support/virtualTime.ts"
+
+const claimOf = (metadata: string, groups: ReadonlyArray<string>): Claim => ({
+  epoch: 1,
+  mode: "live",
+  registrations: ["r"],
+  continuity: 0,
+  start: 0,
+  merged: [],
+  spec: { type: "Room", args: {}, restart: "transient" },
+  metadata,
+  groups
+})
+
+/** A registry and a store that a test fills, and the listings of a host and of a node that asks it. */
+const makeCluster = () => {
+  const store = NameStore.makeMemory()
+  /** `undefined`: the name has ended. */
+  const registry = new Map<string, Claim | undefined>()
+  const events = { afterRead: Effect.void, hosts: [{ id: "host", section: "host" }], isStored: true }
+  const directory = {
+    names: () => registry.keys(),
+    claimedIn: (_: string, group: string) =>
+      [...registry].flatMap(([name, claim]) => claim?.groups.includes(group) === true ? [name] : []),
+    firstClaim: (_: string, name: string) => registry.get(name),
+    find: (_: string, name: string) => registry.get(name),
+    view: (_: string, name: string) => ({ tombed: registry.has(name) && !registry.get(name) ? ["r"] : [] }),
+    sworms: () => ["Rooms"],
+    storeOf: () => store.id,
+    isStored: () => events.isStored
+  }
+  const access = new StoreAccess(
+    {
+      ...store,
+      list: (...args) => Effect.tap(store.list(...args), () => events.afterRead)
+    },
+    { warn: () => {}, storeFailures: { report: () => {} } } as never,
+    { nowMs: () => 0, fork: () => {}, workload: idleWorkload() }
+  )
+  let answer: RequestHandler | undefined
+  const exchange: Exchange = {
+    answer: (_, handler) => void (answer ??= handler),
+    ask: (_node, _method, body) => answer!({ id: "caller", boot: 1, address: "" }, body),
+    announce: () => {},
+    underWay: () => 0
+  }
+  const listingOf = (keeps: boolean): Listing =>
+    new Listing({
+      hosts: { of: () => events.hosts },
+      warming: { awaited: Effect.void, isHere: true },
+      parts: {
+        directory,
+        nowMs: () => 0,
+        authority: { holds: () => true, letsSleep: true },
+        requests: makeRequests(exchange, { member: () => undefined, letsSleep: true })
+      }
+    } as unknown as Core, { keeps: () => keeps, access } as unknown as DurableNames)
+  const write = (name: string, claim: Claim) =>
+    Effect.asVoid(Effect.orDie(store.write([{
+      ...{ sworm: "Rooms", name, revision: 1, aliases: [], groups: claim.groups, dueMs: undefined, endedMs: undefined },
+      data: encodeDurableName({ epoch: 1, holder: "host", claim, ended: [] })
+    }])))
+  return { registry, events, write, host: listingOf(true), caller: listingOf(false) }
+}
+
+const nameAt = (at: number): string => `room ${String(at).padStart(4, "0")}`
+
+describe("the registry and a store beside it", () => {
+  itVirtual("are merged in order, and the registry has the later data", () =>
+    Effect.gen(function* () {
+      const { caller, host, registry, write } = makeCluster()
+      const random = seededRandom(1)
+      const expected: Array<readonly [string, Claim]> = []
+      for (let at = 0; at < 1300; at++) {
+        // long runs of one kind, and mixed ones
+        const kind = at < 750 ? ["asleep", "ended", "new"][Math.floor(at / 250)] : ["asleep", "ended", "new", "both"][
+          Math.floor(random() * 4)
+        ]
+        const [stored, live] = ["stored", "live"].map((from) => claimOf(from, random() < 0.5 ? ["open"] : []))
+        if (kind !== "new") yield* write(nameAt(at), stored!)
+        if (kind !== "asleep") registry.set(nameAt(at), kind === "ended" ? undefined : live)
+        if (kind !== "ended") expected.push([nameAt(at), kind === "asleep" ? stored! : live!])
+      }
+      for (const listing of [host, caller]) {
+        for (const query of [{}, { group: "open" }, { prefix: "room 07" }] as { group?: string; prefix?: string }[]) {
+          const wanted = expected
+            .filter(([name, { groups }]) => name.startsWith(query.prefix ?? "") && (!query.group || groups.length > 0))
+            .map(([name, { metadata }]) => `${name} ${metadata} ${metadata === "stored"}`)
+          const shown = (all: ReadonlyArray<{ name: string; metadata: unknown; isAsleep: boolean }>) =>
+            all.map(({ isAsleep, metadata, name }) => `${name} ${metadata} ${isAsleep}`)
+          assert.deepStrictEqual(shown(yield* Stream.runCollect(listing.all("Rooms", query))), wanted)
+          let after: string | undefined
+          for (let at = 0; at < wanted.length; at += 170) {
+            const page = yield* listing.page("Rooms", { ...query, after, limit: 170 })
+            assert.deepStrictEqual(shown(page), wanted.slice(at, at + 170))
+            after = page.at(-1)!.name
+          }
+        }
+        assert.deepStrictEqual(
+          (yield* listing.members("Rooms", "open")).toSorted(),
+          expected.filter(([, { groups }]) => groups.length > 0).map(([name]) => name)
+        )
+      }
+    }))
+
+  itVirtual("miss no name that falls asleep while the store is read", () =>
+    Effect.gen(function* () {
+      const { events, host, registry, write } = makeCluster()
+      const claim = claimOf("live", [])
+      registry.set("lobby", claim)
+      events.afterRead = Effect.andThen(write("lobby", claim), Effect.sync(() => void registry.delete("lobby")))
+      assert.deepStrictEqual((yield* host.page("Rooms")).map(({ name }) => name), ["lobby"])
+    }))
+
+  itVirtual("are not listed in part while the hosts are gone", () =>
+    Effect.gen(function* () {
+      const { caller, events, registry } = makeCluster()
+      registry.set("lobby", claimOf("live", []))
+      events.hosts = []
+      for (const hasLeft of [false, true]) {
+        events.isStored = !hasLeft
+        assert.include((yield* Effect.flip(caller.page("Rooms"))).message, "no node that keeps the names")
+      }
+    }))
+})
+
+it("a cursor sorts only a window of the registry's names, and passes over all once for each window", () => {
+  const names = Array.from({ length: 5000 }, (_, at) => nameAt(at * 37 % 5000))
+  let passes = 0
+  const directory = { names: () => (passes++, names) } as unknown as Directory
+  const cursor = new RegistryCursor(directory, "Rooms", {}, 10)
+  const seen = [...cursor.next(undefined, 5000)]
+  assert.isBelow(seen.length, 20)
+  for (let next; (next = cursor.next(seen.at(-1), 200)).length > 0;) seen.push(...next)
+  assert.deepStrictEqual(seen, names.toSorted())
+  assert.strictEqual(passes, 2)
+})

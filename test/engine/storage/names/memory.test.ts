@@ -1,0 +1,144 @@
+// Durable names that leave memory while they are idle, and what needs a store.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit, Layer, Option, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Memory, NameStore, Process, type Registry, Sworm } from "@sworm/sworm"
+import { itVirtual } from "../../../support/virtualTime.ts"
+import { TIMEOUT_MS } from "../../support.ts"
+import { clusterOn, messageOf, Room, type RoomCluster, Sleeper, Stores } from "./rooms.ts"
+
+const sleeper = Sleeper as unknown as typeof Room
+const say = (cluster: RoomCluster, id: string, name: string, line: string) =>
+  cluster.ask(id, (rooms) => rooms.client(sleeper, name).Say({ line }))
+const linesOf = (cluster: RoomCluster, id: string, name: string) =>
+  cluster.get(id, (rooms) => rooms.client(sleeper, name).Lines())
+const asleep = (cluster: RoomCluster) =>
+  cluster.until(
+    "only the store knows them",
+    () => cluster.world.ready.every(({ id }) => cluster.names(id).length === 0)
+  )
+
+describe("an idle process with a durable name", { timeout: TIMEOUT_MS }, () => {
+  it("leaves memory on all nodes, and wakes for a call, a cast, a look-up and a message to its group", async () => {
+    const stores = new Stores()
+    const cluster = clusterOn(stores)
+    await cluster.form("a", "b", "c")
+    await cluster.get("b", (rooms) => rooms.register("one@a", sleeper, {}))
+    await cluster.get("c", (rooms) => rooms.join("public", "one@a"))
+    await say(cluster, "c", "one@a", "1")
+    await asleep(cluster)
+    assert.deepStrictEqual(await linesOf(cluster, "b", "one@a"), ["1"])
+    await asleep(cluster)
+    assert.isTrue(await cluster.get("c", (rooms) => rooms.cast(sleeper, "one@a", "Say", { line: "2" })))
+    await asleep(cluster)
+    const { ref } = await cluster.get("b", (rooms) => rooms.whereis("one@a", "owner"))
+    assert.strictEqual(Option.getOrThrow(ref).node, "a")
+    await asleep(cluster)
+    assert.strictEqual(await cluster.get("b", (rooms) => rooms.publish(sleeper, "public", "Say", { line: "3" })), 1)
+    await asleep(cluster)
+    const [told] = await cluster.get("b", (rooms) => rooms.multicall(sleeper, "public", "Lines"))
+    assert.deepStrictEqual(told!.exit, Exit.succeed(["1", "2", "3"]))
+    await asleep(cluster)
+    assert.strictEqual((await cluster.get("c", (rooms) => rooms.explain("one@a"))).status, "passive")
+    await cluster.get("c", (rooms) => rooms.setMetadata("one@a", "changed"))
+    await cluster.get("c", (rooms) => rooms.unregister("one@a"))
+    assert.match(messageOf(await say(cluster, "a", "one@a", "4")), /NotRegistered/)
+  })
+
+  it("wakes in time for its timer", async () => {
+    const cluster = clusterOn(new Stores())
+    await cluster.form("a", "b")
+    await cluster.get("b", (rooms) => rooms.register("one@a", sleeper, {}))
+    await cluster.get("b", (rooms) => rooms.client(sleeper, "one@a").Arm({ afterMs: 120_000 }))
+    await asleep(cluster)
+    const since = cluster.nowMs
+    await cluster.until("it wakes", () => cluster.names("b").length === 1, 150_000)
+    assert.isAtLeast(cluster.nowMs - since, 100_000)
+    await cluster.pass(500)
+    assert.deepStrictEqual(await linesOf(cluster, "b", "one@a"), ["rang"])
+  })
+
+  it("leaves memory after a move, and goes on where placement wants it", async () => {
+    const cluster = clusterOn(new Stores())
+    await cluster.form("a", "b")
+    await cluster.get("b", (rooms) => rooms.register("one@c", sleeper, {}))
+    await say(cluster, "b", "one@c", "1")
+    cluster.start("c")
+    await cluster.together()
+    await cluster.until("it has moved", () => cluster.whereis("a", "one@c") === "c")
+    await asleep(cluster)
+    assert.deepStrictEqual(await linesOf(cluster, "a", "one@c"), ["1"])
+    assert.deepStrictEqual(cluster.running(), ["one@c on c"])
+  })
+
+  it("stays in memory while a node is dead, which may come back with an older copy", async () => {
+    const cluster = clusterOn(new Stores())
+    await cluster.form("a", "b", "c")
+    await cluster.get("b", (rooms) => rooms.register("one@a", sleeper, {}))
+    cluster.world.crash("c")
+    await cluster.until("c is dead", () => cluster.status("a", "c") === "dead")
+    await cluster.pass(20_000)
+    assert.deepStrictEqual(cluster.names("b"), ["one@a"])
+    cluster.start("c")
+    await asleep(cluster)
+  })
+
+  it("is not reported as ended", async () => {
+    const cluster = clusterOn(new Stores())
+    await cluster.form("a", "b")
+    await cluster.get("b", (rooms) => rooms.register("one@a", sleeper, {}))
+    const [watched, monitored]: [Array<Registry.WatchEvent>, Array<Registry.MonitorEvent>] = [[], []]
+    cluster.begin(
+      "b",
+      (rooms) => Stream.runForEach(rooms.watch("everything"), (event) => Effect.sync(() => void watched.push(event)))
+    )
+    cluster.begin(
+      "b",
+      (rooms) => Stream.runForEach(rooms.monitor("one@a"), (event) => Effect.sync(() => void monitored.push(event)))
+    )
+    await asleep(cluster)
+    await linesOf(cluster, "b", "one@a")
+    await cluster.pass(100)
+    await cluster.get("a", (rooms) => rooms.unregister("one@a"))
+    await cluster.pass(100)
+    assert.deepStrictEqual(watched.map(({ _tag }) => _tag), ["Present", "Registered", "Unregistered"])
+    assert.deepStrictEqual(monitored.map((event) => event._tag === "Down" ? event.reason : event._tag), [
+      ...["Up", "Stopped", "Up", "Unregistered"]
+    ])
+  })
+})
+
+describe("a sworm with durable names", { timeout: TIMEOUT_MS }, () => {
+  it("is refused by a node whose names are in another store", async () => {
+    const [stores, others] = [new Stores(), NameStore.makeMemory()]
+    const cluster = clusterOn(stores, { names: (id) => id === "c" ? others : stores.namesFor(id) })
+    await cluster.form("a", "b")
+    cluster.start("c")
+    await cluster.until(
+      "c has left the hosts",
+      () =>
+        cluster.syncedOn("a").length === 3 && cluster.candidates("c").join() === "a,b" &&
+        cluster.candidates("a").join() === "a,b"
+    )
+    await cluster.get("c", (rooms) => rooms.register("one@c", Room, {}))
+    assert.deepStrictEqual(cluster.running(), ["one@c on a"])
+  })
+
+  const Plain = Process.make("Plain", { protocol: [Rpc.make("Get", { success: Schema.Int })] })
+  class Plains extends Sworm.Service<Plains>()("Plains", { processes: [Plain], names: "durable" }) {}
+  const PlainLayer = Plains.toLayer(Plain, { init: () => Effect.void, handlers: { Get: () => Effect.succeed(1) } })
+
+  itVirtual("has a store in memory with the memory backend", () =>
+    Effect.gen(function* () {
+      const plains = yield* Plains
+      yield* plains.register("one", Plain, {})
+      assert.deepStrictEqual((yield* Stream.runCollect(plains.stored())).map(({ name }) => name), ["one"])
+    }).pipe(Effect.provide(Layer.fresh(Plains.layer.pipe(Layer.provide(PlainLayer), Layer.provide(Memory.layer))))))
+
+  it("does not start without a store, and says why", async () => {
+    const cluster = clusterOn(new Stores(), { names: undefined as unknown as NameStore.NameStore })
+    cluster.start("a")
+    await cluster.pass(5000)
+    assert.strictEqual(cluster.world.ready.length, 0)
+  })
+})

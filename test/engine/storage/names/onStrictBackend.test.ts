@@ -1,0 +1,219 @@
+// Durable names beside a strict backend: they sleep with the option `sleepingNames`, and come along when the backend changes.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit, Option, Stream } from "effect"
+import type { StoreOptions } from "../../../../src/membership/strict/options.ts"
+import { failureOf } from "../../testCluster.ts"
+import { TIMEOUT_MS } from "../../support.ts"
+import { clusterOn, Room, Sleeper, Stores } from "./rooms.ts"
+
+const WITH: StoreOptions = { sleepingNames: true }
+const NAME = "lobby@a"
+
+/** A cluster whose nodes start with `backend`, which a test may change: `undefined` is gossip. */
+const open = async (first: StoreOptions | undefined, ...ids: ReadonlyArray<string>) => {
+  const stores = new Stores()
+  const next = { backend: first }
+  const cluster = clusterOn(stores, { strict: () => next.backend })
+  await cluster.form(...ids)
+  const say = (id: string, line: string, name = NAME) =>
+    cluster.get(id, (rooms) => rooms.client(Sleeper, name).Say({ line }))
+  const add = async (name = NAME): Promise<void> => {
+    await cluster.get(ids[0]!, (rooms) => rooms.register(name, Sleeper, {}))
+    await say(ids[0]!, "first", name)
+  }
+  const inMemory = (): ReadonlyArray<string> => [...new Set(cluster.world.ready.flatMap(({ id }) => cluster.names(id)))]
+  const asleep = () => cluster.untilLasting("no name is in memory", () => inMemory().length === 0, 300)
+  const restart = async (backend: StoreOptions | undefined, ...others: ReadonlyArray<string>): Promise<void> => {
+    for (const { id } of cluster.world.running) cluster.world.crash(id)
+    await cluster.pass(6000)
+    next.backend = backend
+    await cluster.form(...others)
+  }
+  const lines = (id: string, name = NAME) => cluster.ask(id, (rooms) => rooms.client(Sleeper, name).Lines())
+  const record = (name = NAME) => Effect.runSync(stores.names.read("Rooms", [name]))[0]
+  return { stores, next, cluster, say, add, inMemory, asleep, restart, lines, record }
+}
+
+describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
+  it("leaves memory, and starts once when all nodes call it", async () => {
+    const { add, asleep, lines, cluster } = await open(WITH, "a", "b", "c")
+    await add()
+    await asleep()
+    const calls = ["a", "b", "c"].map((id) =>
+      cluster.begin(id, (rooms) => rooms.client(Sleeper, NAME).Say({ line: id }))
+    )
+    const counts = []
+    for (const call of calls) counts.push(await cluster.ended(call))
+    assert.sameDeepMembers(counts, [2, 3, 4].map(Exit.succeed))
+    assert.deepStrictEqual(cluster.running(), [`${NAME} on a`])
+    await asleep()
+    assert.isTrue(Exit.isSuccess(await lines("b")))
+  })
+
+  it("is woken by its timer and by its group, also after a restart of all nodes", async () => {
+    const { add, asleep, inMemory, lines, restart, cluster } = await open(WITH, "a", "b")
+    await add()
+    await cluster.get("a", (rooms) => rooms.client(Sleeper, NAME).Arm({ afterMs: 50_000 }))
+    await cluster.get("a", (rooms) => rooms.join("all", NAME))
+    await asleep()
+    await restart(WITH, "c")
+    await cluster.always("it sleeps", () => inMemory().length === 0, 10_000)
+    await cluster.until("its timer wakes it", () => inMemory().length === 1)
+    await asleep()
+    await cluster.get("c", (rooms) => rooms.publish(Sleeper, "all", "Say", { line: "to all" }))
+    assert.deepStrictEqual(await lines("c"), Exit.succeed(["first", "rang", "to all"]))
+  })
+
+  it("is taken, and once unregistered it begins anew", async () => {
+    const { add, asleep, lines, restart, cluster } = await open(WITH, "a", "b")
+    await add()
+    await asleep()
+    assert.strictEqual(failureOf(await cluster.ask("b", (rooms) => rooms.register(NAME, Sleeper, {}))), "NameTaken")
+    await asleep()
+    await cluster.get("b", (rooms) => rooms.unregister(NAME))
+    await restart(WITH, "a")
+    assert.match(String(await lines("a")), /NotRegistered/)
+    await add()
+    assert.deepStrictEqual(await lines("a"), Exit.succeed(["first"]))
+  })
+
+  it("is unregistered with a certain outcome, although that races with its start", async () => {
+    const { add, asleep, cluster } = await open(WITH, "a", "b")
+    const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)
+    for (const name of names) await add(name)
+    await asleep()
+    for (const name of names) await cluster.get("a", (rooms) => rooms.unregister(name))
+    assert.isEmpty(await cluster.get("b", (rooms) => Stream.runCollect(rooms.stored())))
+  })
+
+  it("is woken by its alias, which no other process can get meanwhile", async () => {
+    const { add, asleep, lines, cluster } = await open(WITH, "a", "b")
+    await add()
+    await cluster.get("a", (rooms) => rooms.alias("hall", NAME))
+    await asleep()
+    assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
+    await asleep()
+    assert.strictEqual(failureOf(await cluster.ask("a", (rooms) => rooms.register("hall", Room, {}))), "NameTaken")
+    assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
+  })
+
+  it.each(["wakes", "is registered"])("has its state read only by its owner when it %s", async (how) => {
+    const { add, asleep, stores, cluster } = await open(WITH, "a")
+    if (how === "wakes") await add()
+    await asleep()
+    cluster.world.stores.change({ away: "silent" }, { store: "strict" })
+    const before = stores.snapshotReads
+    const call = cluster.begin("a", (rooms) => rooms.ensure(Sleeper, NAME, {}).Lines())
+    await cluster.pass(1000)
+    assert.strictEqual(stores.snapshotReads, before)
+    cluster.world.stores.heal()
+    assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
+  })
+})
+
+describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
+  it("a name stays in memory, and an empty store of names stays empty", async () => {
+    const { add, inMemory, record, cluster } = await open({}, "a", "b")
+    await add()
+    await cluster.always("it is in memory", () => inMemory().length === 1, 10_000)
+    assert.isUndefined(record())
+  })
+
+  it("on one member, all names come back to memory, and sleep again when that has left", async () => {
+    const { add, asleep, inMemory, next, cluster } = await open(WITH, "a")
+    for (const name of ["one@a", "two@a", "three@a"]) await add(name)
+    await asleep()
+    next.backend = {}
+    await cluster.form("b")
+    await cluster.untilLasting("all are in memory", () => cluster.names("b").length === 3, 5000)
+    await cluster.leave("b")
+    await asleep()
+    assert.isEmpty(inMemory())
+  })
+
+  it("a name that ends on a node with no store of names doesn't come back", async () => {
+    const stores = new Stores()
+    const cluster = clusterOn(stores, {
+      strict: (id) => id === "a" ? WITH : {},
+      names: (id) => id === "a" ? stores.namesFor(id) : undefined
+    })
+    await cluster.form("a", "b")
+    await cluster.get("a", (rooms) => rooms.register(NAME, Room, {}))
+    await cluster.ended(cluster.moving(NAME, "b", "a"))
+    // "a" erases its released claim, and so doesn't end the name itself
+    await cluster.pass(10_000)
+    // like a node of an earlier release, it asks no other to store the end
+    cluster.world.network.partition(["a"], ["b"])
+    cluster.begin("b", (rooms) => rooms.unregister(NAME))
+    await cluster.until(
+      "its end is stored",
+      () => Effect.runSync(stores.names.list("Rooms", { limit: 1 })).length === 0
+    )
+  })
+
+  it("names that were registered before the option was turned on sleep, too", async () => {
+    const { add, asleep, lines, next, cluster } = await open({}, "a")
+    await add()
+    next.backend = WITH
+    await cluster.form("b")
+    await cluster.leave("a")
+    await asleep()
+    assert.deepStrictEqual(await lines("b"), Exit.succeed(["first"]))
+  })
+})
+
+describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
+  it.each([WITH, {}])("keeps names, states and ends: from gossip to a strict one with %o, and back", async (strict) => {
+    const { add, lines, restart, say, cluster } = await open(undefined, "a", "b")
+    await add()
+    await add("ended@a")
+    await restart(strict, "c")
+    await say("c", "strict")
+    await cluster.get("c", (rooms) => rooms.unregister("ended@a"))
+    await cluster.get("c", (rooms) => rooms.register("new", Sleeper, {}))
+    await restart(undefined, "d")
+    await say("d", "gossip")
+    assert.deepStrictEqual(await lines("d"), Exit.succeed(["first", "strict", "gossip"]))
+    assert.deepStrictEqual(await lines("d", "new"), Exit.succeed([]))
+    assert.match(String(await lines("d", "ended@a")), /NotRegistered/)
+  })
+
+  it("to a strict one that still has its claims of an earlier time follows the store of names", async () => {
+    const { restart, cluster } = await open(WITH, "a")
+    for (const name of [NAME, "ended@a"]) await cluster.get("a", (rooms) => rooms.register(name, Room, {}))
+    const room = (id: string, line: string) => cluster.get(id, (rooms) => rooms.client(Room, NAME).Say({ line }))
+    await room("a", "strict")
+    await restart(undefined, "b")
+    await room("b", "gossip")
+    await cluster.get("b", (rooms) => rooms.unregister("ended@a"))
+    await restart(WITH, "c")
+    await cluster.untilLasting("only one name is left", () => cluster.names("c").join() === NAME)
+    assert.strictEqual(await room("c", "again"), 3)
+  })
+
+  it.each([WITH, {}])("back to a strict one with %o starts no claim that is older than its record", async (strict) => {
+    const { lines, restart, say, cluster, stores } = await open(WITH, "a")
+    for (const name of ["anew", "changed", "ended"]) {
+      await cluster.get("a", (rooms) => rooms.register(name, Room, {}, { metadata: "old" }))
+    }
+    await restart(undefined, "b")
+    for (const name of ["anew", "ended"]) await cluster.get("b", (rooms) => rooms.unregister(name))
+    await cluster.get("b", (rooms) => rooms.register("anew", Sleeper, {}, { metadata: "new" }))
+    await say("b", "gossip", "anew")
+    await cluster.get("b", (rooms) => rooms.setMetadata("changed", "new"))
+    await cluster.get("b", (rooms) => rooms.join("all", "changed"))
+    await cluster.pass(1000)
+    // its row would have the changes, too
+    Effect.runSync(stores.snapshots.remove("Rooms", "changed"))
+    await restart(strict, "c")
+    await cluster.until("the changed one runs", () => cluster.running().includes("changed on c"))
+    assert.strictEqual(Option.getOrThrow(await cluster.get("c", (rooms) => rooms.entry("changed"))).metadata, "new")
+    await cluster.always("the ended name doesn't start", () => !cluster.running().includes("ended on c"), 5000)
+    assert.deepStrictEqual(await lines("c", "anew"), Exit.succeed(["gossip"]))
+    const listed = await cluster.get("c", (rooms) => Stream.runCollect(rooms.stored()))
+    assert.deepStrictEqual(listed.map(({ groups, metadata, name, type }) => [name, type, metadata, groups]), [
+      ["anew", "Sleeper", "new", []],
+      ["changed", "Room", "new", ["all"]]
+    ])
+  })
+})

@@ -1,0 +1,61 @@
+// Many names that start at once: after a restart, or after the loss of a node.
+import { assert, describe, it } from "@effect/vitest"
+import { TestCluster } from "../../testCluster.ts"
+import { TIMEOUT_MS } from "../../support.ts"
+import { leaveBehind, namesOf, populate, SerialStore, warningsOf, withLine } from "./crowds.ts"
+import {
+  clusterOn,
+  clusterOptions,
+  Room,
+  Rooms,
+  type RoomsClient,
+  SLOW_INIT_MS,
+  startLater,
+  Stores,
+  withSlowInit
+} from "./rooms.ts"
+
+describe("many names that start at once", { timeout: TIMEOUT_MS }, () => {
+  it("read their states a few at a time, so that no read times out", async () => {
+    const stores = new Stores()
+    const names = namesOf(200)
+    await leaveBehind(stores, names, 60_000)
+    const serial = new SerialStore(stores)
+    serial.readMs = 15
+    const cluster = clusterOn(stores, { seed: 2, store: serial.store })
+    await startLater(cluster, 3_600_000, "a")
+    await cluster.pass(6000)
+    assert.strictEqual(withLine(stores, names, "rang").length, names.length)
+    assert.strictEqual(serial.most, 64)
+    assert.strictEqual(warningsOf(cluster), "")
+  })
+
+  it("don't wait for each other's init", async () => {
+    const stores = new Stores()
+    const names = namesOf(130)
+    await leaveBehind(stores, names, 60_000)
+    const cluster = new TestCluster<Rooms, RoomsClient>(
+      { service: Rooms, layer: withSlowInit },
+      clusterOptions(stores, 2)
+    )
+    await startLater(cluster, 3_600_000, "a")
+    await cluster.pass(SLOW_INIT_MS + 1500)
+    assert.strictEqual(withLine(stores, names, "rang").length, names.length)
+  })
+
+  it("start first if a caller on another node waits for them", async () => {
+    const stores = new Stores()
+    const names = namesOf(200, "@b")
+    const serial = new SerialStore(stores)
+    const cluster = clusterOn(stores, { store: serial.store })
+    await cluster.form("a", "b", "c")
+    await populate(cluster, names)
+    serial.readMs = 25
+    cluster.world.crash("b")
+    await cluster.until("the failovers have begun", () => serial.most > 0 && cluster.status("c", "b") === "dead")
+    await cluster.get("c", (rooms) => rooms.client(Room, names.at(-1)!).Lines())
+    assert.isBelow(cluster.running().length, 100)
+    await cluster.pass(5000)
+    assert.strictEqual(cluster.running().length, names.length)
+  })
+})

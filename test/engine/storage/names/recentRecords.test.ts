@@ -1,0 +1,77 @@
+// A record that a node has just read or written is replaced without a read, and never by mistake.
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { NameStore } from "@sworm/sworm"
+import { NameWriter } from "../../../../src/storage/names/nameWriter.ts"
+import { RecentRecords } from "../../../../src/storage/names/recentRecords.ts"
+import { StoreAccess } from "../../../../src/storage/names/storeAccess.ts"
+import type { Claim } from "../../../../src/protocol/rules/claims.ts"
+import type { NameWrite } from "../../../../src/protocol/rules/durableNames.ts"
+import { idleWorkload } from "../../idleWorkload.ts"
+
+const claimAt = (epoch: number, holder: string): Claim => ({
+  ...{ epoch, start: 1, continuity: 1, mode: "live", registrations: [`1/${holder}`] },
+  ...{ merged: [], groups: [], spec: undefined, metadata: undefined }
+})
+
+/** The writer of a node. Each write returns its outcome, and the operations of the store that it has taken. */
+const writerOn = (store: NameStore.NameStore, holder: string) => {
+  const clock = { nowMs: 0 }
+  const operations: Array<string> = []
+  const counted: NameStore.NameStore = {
+    ...store,
+    read: (...args) => (operations.push("read"), store.read(...args)),
+    write: (...args) => (operations.push("write"), store.write(...args))
+  }
+  const writer = new NameWriter({
+    access: new StoreAccess(counted, {} as never, { nowMs: () => 0, fork: () => {}, workload: idleWorkload() }),
+    recent: new RecentRecords(() => clock.nowMs),
+    fork: (effect) => void Effect.runFork(effect),
+    refused: () => {}
+  })
+  const write = (change: Partial<NameWrite>): Effect.Effect<string> =>
+    Effect.suspend(() => {
+      writer.put("S", "n", { holder, atMs: 0, claim: undefined, ended: [], endedEpoch: 0, ...change })
+      return Effect.map(writer.settled("S", "n")!, (outcome) => `${outcome}: ${operations.splice(0).join(" ")}`)
+    })
+  return {
+    clock,
+    claim: (epoch: number) => write({ claim: claimAt(epoch, holder) }),
+    end: (epoch: number) => write({ ended: [`1/${holder}`], endedEpoch: epoch })
+  }
+}
+
+const twoWriters = () => {
+  const store = NameStore.makeMemory()
+  return { store, a: writerOn(store, "a@1"), b: writerOn(store, "b@1") }
+}
+
+it.effect("a record is read before a write only if it is not recent", () =>
+  Effect.gen(function* () {
+    const { a } = twoWriters()
+    assert.deepStrictEqual([yield* a.claim(1), yield* a.claim(2)], ["written: read write", "written: write"])
+    a.clock.nowMs += 3_600_000
+    assert.strictEqual(yield* a.claim(3), "written: read write")
+  }))
+
+it.effect("a recent record that another node has replaced is read again", () =>
+  Effect.gen(function* () {
+    const { a, b } = twoWriters()
+    yield* Effect.all([a.claim(1), b.claim(5)])
+    assert.strictEqual(yield* a.claim(2), "outdated: write read")
+  }))
+
+it.effect("a claim that equals the recent record is still compared with the store's", () =>
+  Effect.gen(function* () {
+    const { a, b } = twoWriters()
+    yield* Effect.all([a.claim(1), b.claim(5)])
+    assert.strictEqual(yield* a.claim(1), "outdated: read")
+  }))
+
+it.effect("an ended record is not mistaken for a later one with the same revision", () =>
+  Effect.gen(function* () {
+    const { a, b, store } = twoWriters()
+    yield* Effect.all([a.end(1), store.forget(1), b.claim(5)])
+    assert.strictEqual(yield* a.end(2), "written: read write")
+    assert.lengthOf(yield* store.list("S", { limit: 1 }), 1)
+  }))

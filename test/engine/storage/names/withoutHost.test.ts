@@ -1,0 +1,33 @@
+// A durable name after its last host has stopped hosting it.
+import { assert, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { Memory, NameStore, Process, Registry, Sworm } from "@sworm/sworm"
+import { itVirtual } from "../../../support/virtualTime.ts"
+import { failureOf, TestCluster } from "../../testCluster.ts"
+
+const Lamp = Process.make("Lamp", { protocol: [] })
+class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], names: "durable" }) {}
+const host = Layer.provide(Lamps.layer, Lamps.toLayer(Lamp, { init: () => Effect.void, handlers: {} }))
+
+itVirtual("unregister fails, and ends nothing, until a host can store the end", () =>
+  Effect.gen(function* () {
+    yield* Effect.provide(Effect.flatMap(Lamps, (lamps) => lamps.register("hall", Lamp, {})), host)
+    const unregister = (yield* Registry.Registry).unregister("Lamps", "hall")
+    assert.include((yield* Effect.flip(unregister)).message, 'no node that hosts "Lamps" is there')
+    yield* Effect.provide(unregister, host)
+    assert.isEmpty(yield* (yield* NameStore.NameStore).list("Lamps", { limit: 1 }))
+  }).pipe(Effect.provide(Layer.provideMerge(Memory.layer, NameStore.layerMemory))))
+
+it("unregister ends nothing while all hosts are dead", async () => {
+  const cluster = new TestCluster((id) => ({ service: Lamps, layer: id === "caller" ? Lamps.layerClient : host }), {
+    names: NameStore.makeMemory()
+  })
+  cluster.start("a", "caller")
+  await cluster.until("the caller knows the host", () => cluster.candidates("caller").length > 0)
+  await cluster.get("caller", (lamps) => lamps.register("hall", Lamp, {}))
+  cluster.world.crash("a")
+  await cluster.until("the host is dead", () => cluster.status("caller", "a") === "dead")
+  assert.strictEqual(failureOf(await cluster.ask("caller", (lamps) => lamps.unregister("hall"))), "Unavailable")
+  cluster.start("b")
+  await cluster.until("it runs again", () => cluster.whereis("caller", "hall") === "b")
+})

@@ -1,0 +1,191 @@
+// A name ends only when its sends are settled, and nothing of them is lost without a report.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Schedule } from "effect"
+import { decodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
+import { textOf } from "../../process/turns/accounts.ts"
+import { Account, ADA, backends, type Bank, BO, CY, openAlone, Tellers } from "./tellers.ts"
+
+const gone = (bank: Tellers, name: string): Promise<void> =>
+  bank.until(`"${name}" has ended`, () => !bank.cluster.isRegistered("a", name))
+
+/** The ways in which "ada" ends while the send in these steps is pending. */
+const ends = {
+  stop: async (bank: Tellers, step: string): Promise<void> => {
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}))
+    await bank.done("a", ADA, step, "stop")
+  },
+  unregister: async (bank: Tellers, step: string): Promise<void> => {
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}))
+    await bank.done("a", ADA, step)
+    await bank.cluster.get("a", (names) => names.unregister(ADA))
+  },
+  lease: async (bank: Tellers, step: string): Promise<void> => {
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
+    await bank.done("a", ADA, step)
+  },
+  crash: async (bank: Tellers, step: string): Promise<void> => {
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { restart: "temporary" }))
+    await bank.done("a", ADA, step)
+    await bank.do("a", ADA, "die")
+  }
+}
+
+describe.each(backends)("on %s", (backend) => {
+  describe.each(Object.entries(ends))("a sender that ends by %s", (_, end) => {
+    it("delivers its sends first, and reports a refund into its state", async () => {
+      const bank = await new Tellers(backend).open(["a"], BO)
+      bank.code.set(
+        "send",
+        ({ send }) =>
+          Effect.forEach([["sleep 2500", "+1"], ["fail"], ["+2"]], (steps) => send(Account, BO, "Do", { steps }))
+      )
+      await end(bank, "code send")
+      await gone(bank, ADA)
+      assert.deepStrictEqual([await bank.lines("a", BO), bank.count("+Failed: fail")], [["1", "2"], 1])
+      assert.lengthOf(bank.details("SendsDropped"), 1)
+      assert.match(bank.details("SendsDropped")[0]!, /"Do" to "bo@b" of "Bank" came back while it was ending/)
+    })
+  })
+})
+
+describe("a sender that is ending", () => {
+  it("can pass a refund on, and then loses nothing", async () => {
+    const bank = await new Tellers("gossip").open(["a"], BO, CY)
+    bank.onReturn = (line, { isEnding }) => [isEnding ? `>${CY} +${line}` : `+${line}`]
+    await ends.stop(bank, `>${BO} fail`)
+    await gone(bank, ADA)
+    assert.deepStrictEqual([await bank.lines("a", CY), bank.told("SendsDropped")], [["Failed: fail"], 0])
+  })
+
+  it("refuses calls and sends meanwhile, and ends after the loss of all nodes", async () => {
+    const bank = await openAlone()
+    await bank.cluster.get("a", (names) => names.register(CY, Account, {}))
+    await bank.done("a", ADA, `>${BO} wait door;+1`, "stop")
+    await bank.restart("a")
+    assert.isNotEmpty(textOf(await bank.do("a", ADA, "+late")))
+    await bank.done("a", CY, `>${ADA} +late`)
+    await bank.settled([CY])
+    bank.opened.add("door")
+    await gone(bank, ADA)
+    assert.deepStrictEqual([await bank.lines("a", BO), await bank.lines("a", CY)], [["1"], ["NotRegistered: +late"]])
+    assert.strictEqual(bank.count("+late"), 0)
+  })
+
+  it("goes on as before if unregister fails, and keeps its refunds", async () => {
+    const bank = await openAlone()
+    await bank.done("a", ADA, `>${BO} sleep 500;fail`, `>${BO} wait door`)
+    assert.match(textOf(await bank.cluster.ask("a", (names) => names.unregister(ADA))), /has pending sends/)
+    bank.opened.add("door")
+    await bank.settled()
+    assert.deepStrictEqual(await bank.lines("a", ADA), ["Failed: sleep 500;fail"])
+    await bank.cluster.get("a", (names) => names.unregister(ADA))
+    assert.strictEqual(bank.told("SendsDropped"), 0)
+  })
+})
+
+describe("a sender whose lease has expired", () => {
+  it("refuses calls while it waits for its sends, and serves again if the lease is renewed", async () => {
+    const bank = await new Tellers("gossip").open(["a"], BO)
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 5000 }))
+    await bank.done("a", ADA, `>${BO} wait door`)
+    await bank.cluster.pass(5200)
+    assert.isNotEmpty(textOf(await bank.do("a", ADA, "+refused")))
+    await bank.cluster.get("a", (names) => names.renew(ADA))
+    const served = (names: Bank["Service"]) => names.client(Account, ADA).Do({ steps: ["+served"] })
+    await bank.cluster.get("a", (names) => Effect.retry(served(names), { schedule: Schedule.spaced(250), times: 8 }))
+    assert.deepStrictEqual(await bank.lines("a", ADA), ["served"])
+  })
+
+  it("ends although calls that send go on", async () => {
+    const bank = await new Tellers("gossip").open(["a"], BO)
+    await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
+    const call = (names: Bank["Service"]) => Effect.exit(names.client(Account, ADA).Do({ steps: [`>${BO} +1`] }))
+    bank.cluster.begin("a", (names) => Effect.forever(Effect.andThen(Effect.forkChild(call(names)), Effect.sleep(20))))
+    await bank.until("it has ended", () => !bank.cluster.isRegistered("a", ADA), 2000)
+    assert.strictEqual(bank.count("+1"), bank.count(`>${BO} +1`))
+  })
+})
+
+describe("a receiver", () => {
+  it("ends only when its senders are done, so that its name can be registered again", async () => {
+    const bank = await openAlone()
+    await bank.done("a", ADA, `>${BO} +old`)
+    await bank.cluster.until("it is handled", () => bank.ledger(BO).senders.length > 0)
+    await bank.cluster.get("a", (names) => Effect.andThen(names.unregister(BO), names.register(BO, Account, {})))
+    await bank.restart("c")
+    await bank.done("c", ADA, `>${BO} +new`)
+    await bank.settled()
+    assert.deepStrictEqual([await bank.lines("c", BO), await bank.lines("c", ADA)], [["new"], []])
+  })
+})
+
+describe("reset with dropState", () => {
+  const drop = (bank: Tellers, id: string) => bank.cluster.get(id, (names) => names.reset(ADA, { dropState: true }))
+
+  it("drops the pending sends of a running process, and reports those without a receipt", async () => {
+    const bank = await new Tellers("gossip").open(["a"], ADA, BO, CY)
+    await bank.done("a", ADA, `>${BO} wait door`, `>${CY} +delivered`)
+    await bank.cluster.until("it is handled", () => bank.ledger(CY).senders.length > 0)
+    await bank.cluster.pass(100)
+    await drop(bank, "a")
+    await bank.cluster.get("a", (names) => names.unregister(ADA))
+    assert.deepStrictEqual(bank.details("SendsDropped"), ["its state was reset, with 1 pending send"])
+  })
+
+  it.each(backends)("reports those of a process that no node can start, on %s", async (backend) => {
+    const bank = await openAlone(backend)
+    await bank.done("a", ADA, `2* >${BO} wait door`)
+    bank.refusesStates = true
+    await bank.restart("c")
+    await bank.cluster.until("its start has failed", () => bank.told("StartFailed") > 0)
+    await drop(bank, "c")
+    await bank.cluster.get("c", (names) => names.unregister(ADA))
+    assert.deepStrictEqual(bank.details("SendsDropped"), ["its state was reset, with 2 pending sends"])
+  })
+
+  it.each([true, false])(
+    "set to %s reports that a state which no node can read may have had some",
+    async (dropState) => {
+      const bank = await openAlone("gossip", { releases: { c: "otherState" } })
+      await bank.done("a", ADA, "+debit", `>${BO} wait door`)
+      await bank.restart("c")
+      await bank.cluster.until("its start has failed", () => bank.told("StartFailed") > 0)
+      await bank.cluster.get("c", (names) => names.reset(ADA, { dropState }))
+      await bank.until("it is reported", () => bank.told("SendsDropped") > 0)
+      assert.deepStrictEqual(bank.details("SendsDropped"), ["its state was reset, and may have had pending sends"])
+    }
+  )
+})
+
+describe("a receiver whose node is lost while it removes its mark", () => {
+  const isMarked = async ({ stores }: Tellers): Promise<boolean> => {
+    const [record] = await Effect.runPromise(stores.names.read("Bank", [BO]))
+    return decodeDurableName(record!.data).claim?.extras?.hasSends === true
+  }
+
+  const lost = async (): Promise<Tellers> => {
+    const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
+    await bank.do("a", ADA, `>${BO} +credit`)
+    // by then it has forgotten its sender, and keeps the mark for five more seconds
+    await bank.cluster.pass(7000)
+    bank.stores.cut.add("b")
+    await bank.cluster.pass(5000)
+    assert.isTrue(await isMarked(bank))
+    bank.cluster.world.crash("b")
+    await bank.lines("a", BO)
+    return bank
+  }
+
+  it("ends without a report of dropped sends", async () => {
+    const bank = await lost()
+    await bank.cluster.get("a", (names) => names.unregister(BO))
+    await bank.cluster.pass(1000)
+    assert.deepStrictEqual([bank.cluster.whereis("a", BO), bank.told("SendsDropped")], [undefined, 0])
+  })
+
+  it("removes the mark from its record on the next node", async () => {
+    const bank = await lost()
+    await bank.cluster.pass(10_000)
+    assert.isFalse(await isMarked(bank))
+  })
+})

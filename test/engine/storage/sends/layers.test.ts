@@ -1,0 +1,90 @@
+// A layer that can't keep the promise of sends is refused when it is built, with what to change.
+import { assert, describe } from "@effect/vitest"
+import { Effect, Layer, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Memory, Process, Sends, SnapshotStore, Sworm } from "@sworm/sworm"
+import { itVirtual } from "../../../support/virtualTime.ts"
+import { textOf } from "../../process/turns/accounts.ts"
+
+/** How one end differs from one that may take part in sends. */
+interface End {
+  readonly names?: "memory"
+  readonly type?: object
+  readonly code?: object
+}
+
+const endOf = (name: string, { code, names, type: changed }: End, to: ReadonlyArray<Sends.Declared>) => {
+  const options = { state: Schema.Int, snapshot: "eachCall", protocol: [Rpc.make("Ping")] } as const
+  const type = Process.make(name, { ...options, ...changed })
+  const sworm = Sworm.Service<never>()(`${name}s`, { processes: [type], names: names ?? "durable" })
+  const implementation = sworm.toLayer(to.length === 0 ? type : Sends.from(type, to) as typeof type, {
+    init: () => Effect.succeed(0),
+    handlers: { Ping: () => Effect.void },
+    returned: () => Effect.void,
+    ...code
+  })
+  return { type, receiver: sworm.receiver(type), layer: Layer.provide(sworm.layer, implementation) }
+}
+
+const fenced = Layer.sync(SnapshotStore.SnapshotStore)(SnapshotStore.makeMemory)
+
+/** Builds the layers one after the other; returns why that has failed. */
+const refusalOf = (
+  [first, second]: ReadonlyArray<Layer.Layer<never, unknown, Memory.Services>>,
+  store: Layer.Layer<never> = fenced
+) =>
+  Layer.build(second!.pipe(Layer.provide(first!), Layer.provide(Memory.layer), Layer.provide(store))).pipe(
+    Effect.scoped,
+    Effect.exit,
+    Effect.map(textOf)
+  )
+
+const layersOf = (sender: End, receiver: End) => {
+  const shop = endOf("Shop", receiver, [])
+  return [endOf("Buyer", sender, [shop.receiver]).layer, shop.layer]
+}
+
+const faults: ReadonlyArray<readonly [string, End, string]> = [
+  ["names in memory", { names: "memory" }, 'the names of "ENDs" are not durable. Declare it with names: "durable"'],
+  ["no state", { type: { state: undefined, snapshot: undefined } }, '"END" has no state. Declare one'],
+  ["no snapshots", { type: { snapshot: undefined } }, `"END" doesn't store each turn. Declare it with snapshot`],
+  ["periodic snapshots", { type: { snapshot: { every: 1000 } } }, `"END" doesn't store each turn`],
+  ["handoff: false", { type: { handoff: false } }, '"END" drops its state when it moves. Remove handoff: false'],
+  ["a resolveConflict", { code: { resolveConflict: Math.max } }, '"END" has a resolveConflict']
+]
+
+describe("the layer of a sworm that sends", () => {
+  itVirtual("is built if both ends are fit", () => Effect.map(refusalOf(layersOf({}, {})), assert.isEmpty))
+
+  for (const [what, end, advice] of faults) {
+    itVirtual(`is refused if either end has ${what}, whichever is built first`, () =>
+      Effect.gen(function* () {
+        for (const [name, layers] of [["Buyer", layersOf(end, {})], ["Shop", layersOf({}, end)]] as const) {
+          const expected = `"Buyer" of "Buyers" sends to "Shop", but ${advice.replace("END", name)}`
+          assert.include(yield* refusalOf(layers), expected)
+          assert.include(yield* refusalOf(layers.toReversed()), expected)
+        }
+      }))
+  }
+
+  itVirtual("is refused without a store that has conditional writes", () =>
+    Effect.gen(function* () {
+      for (const store of [SnapshotStore.layerMemory, Layer.empty]) {
+        assert.include(yield* refusalOf(layersOf({}, {}), store), "no snapshot store with conditional writes. Provide")
+      }
+    }))
+
+  itVirtual("is refused without returned", () =>
+    Effect.map(
+      refusalOf(layersOf({ code: { returned: undefined } }, {})),
+      (text) => assert.include(text, "Add returned")
+    ))
+
+  itVirtual("is refused if it names a type of another sworm without that sworm", () => {
+    const shop = endOf("Shop", {}, [])
+    return Effect.map(
+      refusalOf([shop.layer, endOf("Buyer", {}, [shop.type]).layer]),
+      (text) => assert.include(text, `"Buyers" has no process type "Shop". Name one of another sworm by that sworm's`)
+    )
+  })
+})

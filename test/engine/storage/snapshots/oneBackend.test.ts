@@ -1,0 +1,79 @@
+// Which starts the mark of a store refuses, and how long the others wait.
+import { Clock, Effect, Exit, Logger } from "effect"
+import { expect } from "vitest"
+import { Node, SnapshotStore } from "../../../../mod.ts"
+import { GOSSIP, MarksAtStart, OwnBackend, requireOneBackend } from "../../../../src/storage/snapshots/oneBackend.ts"
+import { encodeMark, MARK_KEY, readMark, type StoreMark } from "../../../../src/storage/snapshots/storeMark.ts"
+import { itVirtual } from "../../../support/virtualTime.ts"
+
+type Store = SnapshotStore.SnapshotStore
+
+const write = (store: Store, mark: Partial<StoreMark>) =>
+  Effect.flatMap(
+    Clock.currentTimeMillis,
+    (atMs) => store.put(...MARK_KEY, encodeMark({ cluster: "default", node: "other", atMs, ...mark }))
+  )
+
+const start = (store: Store, name: string) =>
+  requireOneBackend(store).pipe(
+    Effect.provideService(MarksAtStart, true),
+    Effect.provideService(OwnBackend, {
+      name,
+      backendOf: (node) => node === "unknown" ? Effect.fail("away") : Effect.succeed(node === "leased" ? name : GOSSIP)
+    }),
+    Effect.provide([Node.layer({ id: name }), Logger.layer([])])
+  )
+
+const gossip = { backend: GOSSIP }
+
+/** The marks, one every 10 seconds, and what becomes of a node on etcd. */
+const cases: Record<string, readonly [ReadonlyArray<Partial<StoreMark>>, string]> = {
+  "its own backend": [[{ backend: "etcd" }, { backend: "etcd" }], "starts after 0 s"],
+  "another backend": [[gossip, gossip], "is refused after 10 s"],
+  "nodes that take turns": [["a", "b", "c"].map((node) => ({ ...gossip, node })), "is refused after 20 s"],
+  "killed nodes of another backend": [[gossip], "starts after 12 s"],
+  "a mark of another time": [[{ ...gossip, atMs: 2 ** 50 }], "starts after 0 s"],
+  "0.1.3 with a lease": [[{ node: "leased" }, { node: "leased" }], "starts after 0 s"],
+  "0.1.3 without a lease": [[{}, {}], "is refused after 10 s"],
+  "0.1.3 whose lease can't be looked up": [[{ node: "unknown" }, { node: "unknown" }], "starts after 0 s"],
+  "nodes of 0.1.3 that leave": [[{ node: "a" }, { node: "b" }, { node: "leased" }], "starts after 20 s"]
+}
+
+for (const [title, [marks, expected]] of Object.entries(cases)) {
+  itVirtual(`beside ${title}, a node ${expected}`, () =>
+    Effect.gen(function* () {
+      const store = SnapshotStore.makeMemory()
+      const renewals = Effect.forEach(marks, (mark) => Effect.andThen(write(store, mark), Effect.sleep("10 seconds")))
+      yield* Effect.forkScoped(renewals, { startImmediately: true })
+      const beganMs = yield* Clock.currentTimeMillis
+      const isStarted = yield* Effect.isSuccess(start(store, "etcd"))
+      const seconds = Math.round(((yield* Clock.currentTimeMillis) - beganMs) / 1000)
+      expect(`${isStarted ? "starts" : "is refused"} after ${seconds} s`).toBe(expected)
+      expect((yield* readMark(store))?.backend === "etcd").toBe(isStarted)
+    }))
+}
+
+itVirtual("of two backends that start at the same moment, one is refused", () =>
+  Effect.gen(function* () {
+    const memory = SnapshotStore.makeMemory()
+    const store: Store = { ...memory, get: (...key) => Effect.tap(memory.get(...key), Effect.sleep(10)) }
+    const run = (backend: string) => {
+      const renewal = Effect.delay(write(store, { backend, node: backend }), "5 seconds")
+      return Effect.exit(Effect.andThen(start(store, backend), Effect.forkScoped(renewal)))
+    }
+    const exits = yield* Effect.forEach(["etcd", GOSSIP, "etcd"], run, { concurrency: "unbounded" })
+    expect(exits.map(Exit.isSuccess)).toEqual([true, false, true])
+  }))
+
+itVirtual("a start leaves the mark of another cluster as it is", () =>
+  Effect.gen(function* () {
+    const store = SnapshotStore.makeMemory()
+    yield* write(store, { cluster: "staging" })
+    yield* start(store, "etcd")
+    expect((yield* readMark(store))?.cluster).toBe("staging")
+  }))
+
+itVirtual(
+  "a silent store refuses no start",
+  () => start({ ...SnapshotStore.makeMemory(), get: () => Effect.never }, "etcd")
+)

@@ -1,0 +1,62 @@
+// A snapshot store gets answers to messages with a key once, and always has those that belong to the stored state.
+import { assert, describe } from "@effect/vitest"
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
+import { itVirtual } from "../../../support/virtualTime.ts"
+import { until } from "../../support.ts"
+
+describe("answers in a snapshot store", () => {
+  itVirtual("are written once, and removed with their name", () => {
+    const Account = Process.make("Account", {
+      state: Schema.Int,
+      protocol: [
+        Rpc.make("Pay", { payload: { id: Schema.Int }, primaryKey: ({ id }) => `order ${id}`, success: Schema.Int })
+      ],
+      snapshot: "eachCall"
+    })
+    class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Account] }) {}
+    const AccountLayer = Accounts.toLayer(Account, {
+      init: () => Effect.succeed(0),
+      handlers: { Pay: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
+    })
+    const memory = SnapshotStore.makeMemory()
+    const records = new Set<string>()
+    let written = 0
+    const put: SnapshotStore.SnapshotStore["put"] = (sworm, name, data) => {
+      written += data.byteLength
+      records.add(`${sworm}\n${name}`)
+      return memory.put(sworm, name, data)
+    }
+    const remove: SnapshotStore.SnapshotStore["remove"] = (sworm, name) => {
+      records.delete(`${sworm}\n${name}`)
+      return memory.remove(sworm, name)
+    }
+    const Store = Layer.succeed(SnapshotStore.SnapshotStore)({ get: memory.get, put, remove })
+    const cluster = <A, E>(program: Effect.Effect<A, E, Accounts>) =>
+      Effect.provide(
+        program,
+        Layer.fresh(Accounts.layer.pipe(Layer.provide(AccountLayer), Layer.provide(Memory.layer), Layer.provide(Store)))
+      )
+    const CALLS = 3000
+    return Effect.gen(function* () {
+      yield* cluster(Effect.gen(function* () {
+        const accounts = yield* Accounts
+        yield* accounts.register("ada", Account, {})
+        const ada = accounts.client(Account, "ada")
+        for (let id = 1; id <= CALLS; id++) assert.strictEqual(yield* ada.Pay({ id }), id)
+      }))
+      assert.isBelow(written / CALLS, 10_000)
+      assert.isAbove(records.size, 10)
+      yield* cluster(Effect.gen(function* () {
+        const accounts = yield* Accounts
+        yield* accounts.register("ada", Account, {})
+        const ada = accounts.client(Account, "ada")
+        for (let id = CALLS; id > 0; id -= 7) assert.strictEqual(yield* ada.Pay({ id }), id)
+        assert.strictEqual(yield* ada.Pay({ id: 0 }), CALLS + 1)
+        yield* accounts.unregister("ada")
+        yield* until("nothing is left", Effect.sync(() => ![...records].some((record) => record.includes("ada"))))
+      }))
+    })
+  })
+})
