@@ -19,13 +19,13 @@ import { later } from "../../src/util/alarms.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
 import { Ticker } from "../../src/util/ticking.ts"
 import { publish } from "../../src/util/publish.ts"
-import { makeDial } from "./dialling.ts"
-import { drive } from "./antiEntropy.ts"
+import { makeDial } from "./membership/dialling.ts"
+import { drive } from "./replication/antiEntropy.ts"
 import { decodeSwim } from "./frames.ts"
-import * as Joiner from "./join.ts"
-import type { GossipMembers } from "./members.ts"
+import * as Joiner from "./joining/join.ts"
+import type { GossipMembers } from "./membership/members.ts"
 import type { ResolvedGossipOptions } from "./Options.ts"
-import { Replication } from "./replication.ts"
+import { Replication } from "./replication/replication.ts"
 
 /**
  * Members send their full list with each round of dials: a member that is missing for this many rounds has been

@@ -1,8 +1,8 @@
 // The addresses that a node dials, and its log lines about those that can't be reached.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { makeDial } from "../../adapters/gossip/dialling.ts"
-import { unusedFamily } from "../../adapters/gossip/addressFamilies.ts"
+import { makeDial } from "../../adapters/gossip/membership/dialling.ts"
+import { unusedFamily } from "../../adapters/gossip/membership/addressFamilies.ts"
 import { TransportError } from "../../src/SwormError.ts"
 import { Dialler } from "../../src/messaging/transport/dialler.ts"
 import type { Transport } from "../../src/Transport.ts"

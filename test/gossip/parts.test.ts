@@ -1,7 +1,7 @@
 // A node that joins a large cluster gets its state in parts, and does other things between them.
 import { assert, describe, it } from "@effect/vitest"
-import { ArrivedParts } from "../../adapters/gossip/parts.ts"
-import { Replication, type ReplicationHooks } from "../../adapters/gossip/replication.ts"
+import { ArrivedParts } from "../../adapters/gossip/replication/parts.ts"
+import { Replication, type ReplicationHooks } from "../../adapters/gossip/replication/replication.ts"
 import { nameKey } from "../../src/protocol/wire/entries.ts"
 import type { Peer, Transport } from "../../src/Transport.ts"
 import { claim, entry } from "../protocol/support.ts"

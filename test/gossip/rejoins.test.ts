@@ -1,6 +1,6 @@
 // PROTOCOL R11: whether a node that rejoins is the last one that has had the cluster's data.
 import { assert, it } from "@effect/vitest"
-import { Rejoins } from "../../adapters/gossip/rejoins.ts"
+import { Rejoins } from "../../adapters/gossip/joining/rejoins.ts"
 import type { MemberRecord } from "../../src/protocol/rules/members.ts"
 
 const member = (id: string, life: number, more?: Partial<MemberRecord>): MemberRecord => ({

@@ -375,7 +375,11 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "last-rejoiner-stops",
     what: "the last of three nodes that all rejoin stops its processes, too",
     rule: "R11",
-    edits: edit("adapters/gossip/rejoins.ts", "return members.some(hasRejoined) &&", "return members.length < 0 &&"),
+    edits: edit(
+      "adapters/gossip/joining/rejoins.ts",
+      "return members.some(hasRejoined) &&",
+      "return members.length < 0 &&"
+    ),
     test: ["test/gossip/rejoins.test.ts", "is the last to rejoin"]
   }
 ]

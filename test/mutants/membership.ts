@@ -38,7 +38,11 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "pause-outlives-peers",
     what: "a node that was declared dead waits for ever for a synced peer, though the last one has died",
     rule: "R14",
-    edits: edit("adapters/gossip/failoverPause.ts", "isSynced() && !hasPeer", 'isSynced() && !hasPeer && self === ""'),
+    edits: edit(
+      "adapters/gossip/failover/failoverPause.ts",
+      "isSynced() && !hasPeer",
+      'isSynced() && !hasPeer && self === ""'
+    ),
     test: ["test/engine/supervisor/lastSurvivor.test.ts", "runs all names, although it was declared dead"]
   },
   {
@@ -54,7 +58,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "a node doesn't repeat the exchange of members with a connected peer that it holds dead",
     rule: "R14",
     edits: edit(
-      "adapters/gossip/members.ts",
+      "adapters/gossip/membership/members.ts",
       `(swim.members.get(peer)?.status ?? "dead") === "dead"`,
       "!swim.members.has(peer)"
     ),
@@ -83,7 +87,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "a node counts as synced at once, and registers and takes over names before it knows anything",
     rule: "R13, H13",
     edits: edit(
-      "adapters/gossip/join.ts",
+      "adapters/gossip/joining/join.ts",
       "  let othersBefore = 0\n",
       "  replication.synced = true\n  let othersBefore = 0\n"
     ),
@@ -116,7 +120,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "all-form",
     what: "every node that finds no synced one forms a cluster, not only the one with the lowest id",
     rule: "R13",
-    edits: edit("adapters/gossip/join.ts", "compareText(self, id) <= 0", "compareText(self, id) !== undefined"),
+    edits: edit("adapters/gossip/joining/join.ts", "compareText(self, id) <= 0", "compareText(self, id) !== undefined"),
     test: ["test/engine/registry/onceOnly.test.ts", "[R13]"]
   },
   {
@@ -202,7 +206,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "dead-dialled-rarely",
     what: "dead nodes are only dialled together with all addresses",
     rule: "R14",
-    edits: edit("adapters/gossip/redialing.ts", "      redialling(id, redial(id))\n", ""),
+    edits: edit("adapters/gossip/membership/redialing.ts", "      redialling(id, redial(id))\n", ""),
     test: [
       "test/engine/membership/afterACut.test.ts",
       ": a few seconds long, all nodes are one cluster at once"

@@ -123,7 +123,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a change is acknowledged before a second node has stored it",
     rule: "R1, R2, H1, H2",
     edits: edit(
-      "adapters/gossip/pushes.ts",
+      "adapters/gossip/replication/pushes.ts",
       "this.#storedTo = others.length === 0 ? Infinity : 0",
       "this.#storedTo = others.length >= 0 ? Infinity : 0"
     ),

@@ -3,7 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const replica = "src/protocol/rules/replica.ts"
 const deltas = "src/protocol/rules/deltas.ts"
-const replication = "adapters/gossip/replication.ts"
+const replication = "adapters/gossip/replication/replication.ts"
 const garbageCollector = "src/registry/garbageCollector.ts"
 const collection = "src/protocol/rules/garbage.ts"
 
@@ -75,7 +75,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "copies are never compared, so that lost updates stay lost",
     rule: "R12",
     edits: edit(
-      "adapters/gossip/antiEntropy.ts",
+      "adapters/gossip/replication/antiEntropy.ts",
       "      if (peer !== undefined) replication.compareWith(peer)\n",
       "      void peer\n"
     ),
@@ -304,9 +304,9 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "data of a forgotten node is accepted before it has rejoined",
     rule: "R11",
     edits: [
-      ...edit("adapters/gossip/replication.ts", "if (!this.#view.isAccepted(from.id)) return", ""),
+      ...edit("adapters/gossip/replication/replication.ts", "if (!this.#view.isAccepted(from.id)) return", ""),
       ...edit(
-        "adapters/gossip/replication.ts",
+        "adapters/gossip/replication/replication.ts",
         "peer === undefined || !this.#view.isAccepted(from.id)",
         "peer === undefined"
       )
@@ -321,7 +321,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "a part that waits for its turn is merged though its sender has been forgotten meanwhile",
     rule: "R11",
     edits: edit(
-      "adapters/gossip/replication.ts",
+      "adapters/gossip/replication/replication.ts",
       " || !this.#view.isAccepted(from.id)) return false",
       ") return false"
     ),

@@ -1,6 +1,6 @@
 // Encoded entries: frames that are read or written without objects equal those with objects.
 import { assert, describe, it } from "@effect/vitest"
-import { packSync, unpackSync } from "../../adapters/gossip/deltaFrames.ts"
+import { packSync, unpackSync } from "../../adapters/gossip/replication/deltaFrames.ts"
 import { decodeSync, encodeSync, type SyncMessage } from "../../adapters/gossip/frames.ts"
 import type { Claim, NameEntry } from "../../src/protocol/rules/claims.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"

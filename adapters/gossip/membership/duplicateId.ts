@@ -3,10 +3,10 @@
  * its id is alive. Drives the state machine `Contest` over a transport.
  */
 import { Effect, Latch, type Scope } from "effect"
-import { ALIVE_MS, Contest, type ContestOutput, type RunAnswer } from "../../src/protocol/rules/runs.ts"
-import type { Update } from "../../src/protocol/rules/members.ts"
-import type { Transport } from "../../src/Transport.ts"
-import { info, warn } from "../../src/util/log.ts"
+import { ALIVE_MS, Contest, type ContestOutput, type RunAnswer } from "../../../src/protocol/rules/runs.ts"
+import type { Update } from "../../../src/protocol/rules/members.ts"
+import type { Transport } from "../../../src/Transport.ts"
+import { info, warn } from "../../../src/util/log.ts"
 
 /** How long a run that is outside stays connected to a member, to receive what it knows about the id. */
 const LISTEN_MS = 300

@@ -3,9 +3,9 @@
  * node sees alive is dialled at once. Runs beside the periodic dials of all addresses.
  */
 import { Effect, FiberMap, type Scope, Semaphore } from "effect"
-import { Redials } from "./swim/redials.ts"
-import type { MemberRecord } from "../../src/protocol/rules/members.ts"
-import type { ResolvedGossipOptions } from "./Options.ts"
+import { Redials } from "../swim/redials.ts"
+import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
+import type { ResolvedGossipOptions } from "../Options.ts"
 
 /** Limits for concurrent dials: to members that no peer reaches, and to those that a peer reaches. */
 const MAX_UNREACHABLE = 32

@@ -3,8 +3,8 @@
  * loop, and none times out while the data makes progress.
  */
 import { Effect, Exit } from "effect"
-import { type After, type Alarm, Alarms } from "../../src/util/alarms.ts"
-import { Unavailable } from "../../src/SwormError.ts"
+import { type After, type Alarm, Alarms } from "../../../src/util/alarms.ts"
+import { Unavailable } from "../../../src/SwormError.ts"
 
 export interface WaitTarget {
   /** Name of the operation, for errors. */

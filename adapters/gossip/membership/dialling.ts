@@ -1,12 +1,12 @@
 /** Connects to the addresses from discovery and to unconnected members, and logs those that can't be reached. */
 import { Effect } from "effect"
-import type { Discovery } from "../../src/Discovery.ts"
-import type { MemberRecord } from "../../src/protocol/rules/members.ts"
-import type { TransportError } from "../../src/SwormError.ts"
-import type { Dialler } from "../../src/messaging/transport/dialler.ts"
-import { Sharing } from "../../src/messaging/transport/sharedAddresses.ts"
-import type { Transport } from "../../src/Transport.ts"
-import { info, warn } from "../../src/util/log.ts"
+import type { Discovery } from "../../../src/Discovery.ts"
+import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
+import type { TransportError } from "../../../src/SwormError.ts"
+import type { Dialler } from "../../../src/messaging/transport/dialler.ts"
+import { Sharing } from "../../../src/messaging/transport/sharedAddresses.ts"
+import type { Transport } from "../../../src/Transport.ts"
+import { info, warn } from "../../../src/util/log.ts"
 import { isOfFamily, unusedFamily } from "./addressFamilies.ts"
 
 export const DIAL_TIMEOUT_MS = 2000

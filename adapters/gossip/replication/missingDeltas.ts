@@ -1,8 +1,8 @@
 /** Selects what a peer lacks of the replicated state, given its digest and the parts that are on their way to it. */
-import type { AnyDelta, VersionVector } from "../../src/protocol/rules/deltas.ts"
-import type { SectionId } from "../../src/protocol/rules/ids.ts"
-import type { Replica } from "../../src/protocol/rules/replica.ts"
-import { shownTo } from "../../src/protocol/rules/visitors.ts"
+import type { AnyDelta, VersionVector } from "../../../src/protocol/rules/deltas.ts"
+import type { SectionId } from "../../../src/protocol/rules/ids.ts"
+import type { Replica } from "../../../src/protocol/rules/replica.ts"
+import { shownTo } from "../../../src/protocol/rules/visitors.ts"
 import type { PeerState } from "./peerKnowledge.ts"
 
 /** Time after which a part that was not acknowledged counts as lost. */

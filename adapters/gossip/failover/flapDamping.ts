@@ -5,8 +5,8 @@
  * itself (H19).
  */
 import { Effect } from "effect"
-import { warn } from "../../src/util/log.ts"
-import type { Members } from "../../src/membership/backend.ts"
+import { warn } from "../../../src/util/log.ts"
+import type { Members } from "../../../src/membership/backend.ts"
 
 const DEATHS = 3
 const WITHIN_MS = 60_000

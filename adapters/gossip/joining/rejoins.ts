@@ -1,5 +1,5 @@
 /** Tracks when members have rejoined, so that a rejoining node can tell whether any has kept its data (PROTOCOL R11). */
-import { lifeOf, type MemberRecord } from "../../src/protocol/rules/members.ts"
+import { lifeOf, type MemberRecord } from "../../../src/protocol/rules/members.ts"
 
 /** Limit of remembered members. */
 const MAX_MEMBERS = 1000

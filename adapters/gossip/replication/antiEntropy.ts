@@ -3,12 +3,12 @@
  * peer after the other.
  */
 import { Clock, Effect } from "effect"
-import { Channel } from "../../src/protocol/wire/wire.ts"
-import type { Transport } from "../../src/Transport.ts"
-import { later } from "../../src/util/alarms.ts"
-import { steadyMs } from "../../src/util/clocks.ts"
-import { type Ticker, tidyMs } from "../../src/util/ticking.ts"
-import type { ResolvedGossipOptions } from "./Options.ts"
+import { Channel } from "../../../src/protocol/wire/wire.ts"
+import type { Transport } from "../../../src/Transport.ts"
+import { later } from "../../../src/util/alarms.ts"
+import { steadyMs } from "../../../src/util/clocks.ts"
+import { type Ticker, tidyMs } from "../../../src/util/ticking.ts"
+import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "./replication.ts"
 
 /** `tend` is called after each comparison; writes wake the `ticker`. */

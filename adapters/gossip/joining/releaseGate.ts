@@ -2,9 +2,9 @@
  * Keeps a node from joining a cluster whose release it can't mix with. The node that comes second sees that cluster, and
  * so forms none of its own, but never counts as synced. It still replicates, since each write waits for a second node.
  */
-import type { Members, ReleaseChecks } from "../../src/membership/backend.ts"
-import { olderRelease } from "../../src/protocol/rules/versions.ts"
-import type { Transport } from "../../src/Transport.ts"
+import type { Members, ReleaseChecks } from "../../../src/membership/backend.ts"
+import { olderRelease } from "../../../src/protocol/rules/versions.ts"
+import type { Transport } from "../../../src/Transport.ts"
 
 export interface ReleaseGate {
   /** Whether one of this node and the peer may join through the other. */

@@ -3,12 +3,12 @@
  * new cluster if there is none.
  */
 import { Clock, Effect, Latch } from "effect"
-import { compareText } from "../../src/protocol/rules/ids.ts"
-import { steadyMs } from "../../src/util/clocks.ts"
-import { info, warn } from "../../src/util/log.ts"
-import type { GossipMembers } from "./members.ts"
-import type { ResolvedGossipOptions } from "./Options.ts"
-import type { Replication } from "./replication.ts"
+import { compareText } from "../../../src/protocol/rules/ids.ts"
+import { steadyMs } from "../../../src/util/clocks.ts"
+import { info, warn } from "../../../src/util/log.ts"
+import type { GossipMembers } from "../membership/members.ts"
+import type { ResolvedGossipOptions } from "../Options.ts"
+import type { Replication } from "../replication/replication.ts"
 
 const STEP_MS = 5
 const WARMING_REDIAL_MS = 1000

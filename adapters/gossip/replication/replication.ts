@@ -14,17 +14,17 @@
  * then dropped; its last version is remembered (`buried`), so that no peer's copy brings it back.
  */
 import { type Effect, Exit } from "effect"
-import type { NameEntry } from "../../src/protocol/rules/claims.ts"
-import { nodeOf, type SectionId, sectionId } from "../../src/protocol/rules/ids.ts"
-import type { VersionVector } from "../../src/protocol/rules/deltas.ts"
-import { type OnChange, Replica } from "../../src/protocol/rules/replica.ts"
+import type { NameEntry } from "../../../src/protocol/rules/claims.ts"
+import { nodeOf, type SectionId, sectionId } from "../../../src/protocol/rules/ids.ts"
+import type { VersionVector } from "../../../src/protocol/rules/deltas.ts"
+import { type OnChange, Replica } from "../../../src/protocol/rules/replica.ts"
 import { packSync, unpackSync } from "./deltaFrames.ts"
-import type { SyncMessage } from "./frames.ts"
-import { BadFrame, Channel } from "../../src/protocol/wire/wire.ts"
-import type { After } from "../../src/util/alarms.ts"
-import type { Unavailable } from "../../src/SwormError.ts"
-import type { Peer, Transport } from "../../src/Transport.ts"
-import type { EngineEvents, Sections } from "../../src/membership/backend.ts"
+import type { SyncMessage } from "../frames.ts"
+import { BadFrame, Channel } from "../../../src/protocol/wire/wire.ts"
+import type { After } from "../../../src/util/alarms.ts"
+import type { Unavailable } from "../../../src/SwormError.ts"
+import type { Peer, Transport } from "../../../src/Transport.ts"
+import type { EngineEvents, Sections } from "../../../src/membership/backend.ts"
 import { IN_FLIGHT_MS, nextPart } from "./missingDeltas.ts"
 import { ArrivedParts, PART_BYTES, PARTS_UNDER_WAY } from "./parts.ts"
 import { highestEpoch, reportedVersion } from "./plausibility.ts"
@@ -262,7 +262,7 @@ export class Replication implements Sections {
       inFlight: new Map(),
       inFlightSinceMs: 0
     })
-    // a joining node requests the full state from one peer at a time, not from all (see `join.ts`)
+    // a joining node requests the full state from one peer at a time, not from all (see `../joining/join.ts`)
     this.#send(peer.id, this.#digest(this.synced))
   }
 

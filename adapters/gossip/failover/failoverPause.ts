@@ -3,9 +3,9 @@
  * know of yet. The pause normally ends when replication has caught up with a synced peer. If no such peer is left, it ends
  * here, or the last node of a cluster would never start the names of the others.
  */
-import type { EngineEvents, Members } from "../../src/membership/backend.ts"
-import { isGone, type MemberRecord } from "../../src/protocol/rules/members.ts"
-import type { After } from "../../src/util/alarms.ts"
+import type { EngineEvents, Members } from "../../../src/membership/backend.ts"
+import { isGone, type MemberRecord } from "../../../src/protocol/rules/members.ts"
+import type { After } from "../../../src/util/alarms.ts"
 
 export interface FailoverPauseParts extends Pick<EngineEvents, "onCaughtUp" | "thoughtDead"> {
   readonly members: () => Members

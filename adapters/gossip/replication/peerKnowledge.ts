@@ -2,10 +2,10 @@
  * Tracks which versions each peer has reported. Garbage collection relies on it: nothing is deleted that a member may
  * lack (PROTOCOL R9, R10).
  */
-import type { SectionId } from "../../src/protocol/rules/ids.ts"
-import type { Visitor } from "../../src/protocol/rules/visitors.ts"
-import type { VersionVector } from "../../src/protocol/rules/deltas.ts"
-import type { Replica } from "../../src/protocol/rules/replica.ts"
+import type { SectionId } from "../../../src/protocol/rules/ids.ts"
+import type { Visitor } from "../../../src/protocol/rules/visitors.ts"
+import type { VersionVector } from "../../../src/protocol/rules/deltas.ts"
+import type { Replica } from "../../../src/protocol/rules/replica.ts"
 
 export interface PeerState {
   /** Set for a visitor: it receives data, and its reports about others are ignored. */

@@ -4,9 +4,9 @@
  * A write is acknowledged once a single other node has stored it. If the writer then dies, that node may be the only
  * one that has it. So all members first exchange what they have of the dead node's section, which takes one round trip.
  */
-import type { SectionId } from "../../src/protocol/rules/ids.ts"
-import type { After } from "../../src/util/alarms.ts"
-import type { Replication } from "./replication.ts"
+import type { SectionId } from "../../../src/protocol/rules/ids.ts"
+import type { After } from "../../../src/util/alarms.ts"
+import type { Replication } from "../replication/replication.ts"
 
 /** Limit for the exchange: members that have not answered by then are not waited for. */
 const LIMIT_MS = 500

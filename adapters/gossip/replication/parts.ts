@@ -2,7 +2,7 @@
  * The full state arrives in parts. They are merged one at a time, with a break after each, so that a node answers calls while
  * it learns. Later messages of the same peer wait until then, as if the network had delayed them.
  */
-import type { After } from "../../src/util/alarms.ts"
+import type { After } from "../../../src/util/alarms.ts"
 
 /** Size of a part: the sender takes about a ms for each, and so does the receiver once it has many names. */
 export const PART_BYTES: number = 64 * 1024

@@ -2,10 +2,10 @@
  * Extracts the values by which an implausible message is detected: epochs from the future, and versions that this node
  * never wrote.
  */
-import type { NameEntry } from "../../src/protocol/rules/claims.ts"
-import type { SectionId } from "../../src/protocol/rules/ids.ts"
-import { PackedEntries } from "../../src/protocol/wire/packedEntries.ts"
-import type { SyncMessage } from "./frames.ts"
+import type { NameEntry } from "../../../src/protocol/rules/claims.ts"
+import type { SectionId } from "../../../src/protocol/rules/ids.ts"
+import { PackedEntries } from "../../../src/protocol/wire/packedEntries.ts"
+import type { SyncMessage } from "../frames.ts"
 
 /** The highest epoch in a message. */
 export const highestEpoch = (message: SyncMessage): number => {

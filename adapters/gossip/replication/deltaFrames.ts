@@ -2,14 +2,14 @@
  * Encodes and decodes frames with replicated entries, without an object for each entry. The bytes are the same as those of
  * `encodeSync`.
  */
-import { msgpack } from "../../src/protocol/wire/codec.ts"
-import { EntryWriter } from "../../src/protocol/wire/entryWriter.ts"
-import { PackedEntries } from "../../src/protocol/wire/packedEntries.ts"
-import { asCount, asFlag, asSection, fail } from "../../src/protocol/wire/reading.ts"
-import type { AnyDelta } from "../../src/protocol/rules/deltas.ts"
-import { allocate } from "../../src/protocol/wire/slabs.ts"
-import type { Transport } from "../../src/Transport.ts"
-import { decodeSync, encodeSync, type SyncMessage } from "./frames.ts"
+import { msgpack } from "../../../src/protocol/wire/codec.ts"
+import { EntryWriter } from "../../../src/protocol/wire/entryWriter.ts"
+import { PackedEntries } from "../../../src/protocol/wire/packedEntries.ts"
+import { asCount, asFlag, asSection, fail } from "../../../src/protocol/wire/reading.ts"
+import type { AnyDelta } from "../../../src/protocol/rules/deltas.ts"
+import { allocate } from "../../../src/protocol/wire/slabs.ts"
+import type { Transport } from "../../../src/Transport.ts"
+import { decodeSync, encodeSync, type SyncMessage } from "../frames.ts"
 
 const DELTAS = 2
 /** The header of an array of five: a message with deltas, and each delta. */
