@@ -11,7 +11,7 @@ const FENCED =
 const DRAINING =
   "it is ending, and stays only until its sends are settled and its end is stored. The call was not executed"
 
-type AnyExit = Exit.Exit<unknown, unknown>
+type ReplyExit = Exit.Exit<unknown, unknown>
 
 export interface RefusingProcess extends ProcessBasics {
   readonly owner: { readonly timings: Timings }
@@ -40,7 +40,7 @@ export const refuse = (process: RefusingProcess, envelope: Envelope): void =>
   envelope.answer(callError(process, "Stopped", process.isDraining ? DRAINING : FENCED))
 
 /** Converts the exit of a handler to the reply for its sender. */
-export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: AnyExit): AnyExit => {
+export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: ReplyExit): ReplyExit => {
   if (exit._tag === "Success") return exit
   const hasDied = Cause.hasDies(exit.cause)
   if (!hasDied && Cause.hasFails(exit.cause)) return exitForCaller(exit)
@@ -59,7 +59,7 @@ export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: AnyE
 export const answer = (
   process: ReplyingProcess,
   envelope: Envelope,
-  exit: AnyExit,
+  exit: ReplyExit,
   crash: Failed | undefined
 ): void => {
   envelope.from?.waits.waitFor(undefined)
@@ -76,7 +76,12 @@ export const answer = (
 }
 
 /** Replies once the end is stored: the caller of a room that closes relies on finding it closed. */
-const answerAfter = (process: ProcessBasics, end: Effect.Effect<boolean>, envelope: Envelope, reply: AnyExit): void => {
+const answerAfter = (
+  process: ProcessBasics,
+  end: Effect.Effect<boolean>,
+  envelope: Envelope,
+  reply: ReplyExit
+): void => {
   Effect.runFork(end).addObserver((exit) => {
     const isKept = exit._tag === "Success" && exit.value
     envelope.answer(isKept ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))

@@ -26,19 +26,18 @@ interface OwnProcess extends TurnTaker, CollectingProcess, Omit<Self<unknown, ne
 type SendFn = (to: Declared, key: unknown, tag: string, payload?: unknown, options?: SendOptions<unknown>) => unknown
 
 export class ProcessSelf implements Self<unknown, never> {
+  /** The name is an own property, so that logs and copies of `self` have it. */
+  readonly name: string
   readonly #process: OwnProcess
   #args: unknown
 
   constructor(process: OwnProcess) {
+    this.name = process.name
     this.#process = process
   }
 
   get sworm(): string {
     return this.#process.sworm
-  }
-
-  get name(): string {
-    return this.#process.name
   }
 
   get held(): unknown {

@@ -19,7 +19,7 @@ export interface SelfInternals {
 }
 
 /** The key of the method of `self` that returns them. The package doesn't export it. */
-export const INTERNALS: unique symbol = Symbol("sworm/internals")
+export const INTERNALS: unique symbol = Symbol.for("sworm/internals")
 
 /** A `self` that a test has made by hand stands for its own internals. */
 export const internalsOf = (self: object): SelfInternals =>

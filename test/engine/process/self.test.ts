@@ -57,6 +57,7 @@ describe("self", () => {
       assert.hasAllKeys(seen, ["write", "read", "run", "stop"])
       for (const [who, self] of Object.entries(seen)) {
         assert.sameMembers([...new Set(membersOf(self))], ["constructor", ...Object.keys(declared)], who)
+        assert.strictEqual({ ...self }.name, "one", who)
       }
     }))
 
