@@ -1,6 +1,7 @@
 // The limits of stored sends, what happens beyond each, and what sends cost.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { CurrentProcess } from "../../../../src/process/currentProcess.ts"
 import { changeLedger } from "../../../../src/process/image/image.ts"
 import { MAX_SENDERS, withRecord } from "../../../../src/protocol/rules/sends.ts"
 import { textOf } from "../../process/turns/accounts.ts"
@@ -114,10 +115,10 @@ describe("a receiver with 1,000 senders on record", () => {
   it("lets a further one wait until it has forgotten some", async () => {
     const bank = await openAlone()
     const record = { sworm: "Bank", name: "gone", number: 1, to: BO, refusal: undefined }
-    bank.code.set("crowd", (self) =>
-      Effect.sync(() => {
+    bank.code.set("crowd", () =>
+      Effect.map(CurrentProcess, (process) => {
         for (let at = 0; at < MAX_SENDERS; at++) {
-          changeLedger(self, (all) => withRecord(all, { ...record, series: `${at}` }))
+          changeLedger(process!, (all) => withRecord(all, { ...record, series: `${at}` }))
         }
       }))
     await bank.done("a", BO, "code crowd")
