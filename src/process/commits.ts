@@ -70,6 +70,8 @@ export class TurnCommits {
   /** The commit that is under way. */
   #writing: { fiber?: Fiber.Fiber<Settlement> } | undefined
   #isReplying = false
+  /** The answers that were stored with the last image. */
+  #lastAnswers: ReadonlyArray<MovedCall> | undefined
 
   constructor(process: CommittingProcess, snapshots: CommittedSnapshots) {
     this.#process = process
@@ -85,6 +87,20 @@ export class TurnCommits {
   get earlier(): Effect.Effect<boolean> | undefined {
     const last = this.#turns.at(-1)
     return last && Deferred.await(last.stored ??= Deferred.makeUnsafe())
+  }
+
+  /** The answers of the turns that wait. The node's deduplication table gets them only with their replies. */
+  get answers(): ReadonlyArray<MovedCall> {
+    return this.#turns.flatMap(({ answered }) => answered ?? [])
+  }
+
+  /** The waiting answers that belong to the stored image. If it were stored again without them, a failover would repeat their calls. */
+  get storedAnswers(): ReadonlyArray<MovedCall> {
+    return this.answers.filter((answer) => this.#lastAnswers?.includes(answer))
+  }
+
+  noteStored(answers: ReadonlyArray<MovedCall>): void {
+    if (this.#turns.length > 0) this.#lastAnswers = answers
   }
 
   /** Notes a change from outside the waiting turns, which is made again if they are undone. */
@@ -196,7 +212,7 @@ export class TurnCommits {
     const isStored = typeof settlement === "number"
     const voided = !isStored && settlement.isUndone ? this.#undo() : undefined
     const turns = this.#turns.splice(0, isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
-    if (this.#turns.length === 0) this.#latest = undefined
+    if (this.#turns.length === 0) this.#latest = this.#lastAnswers = undefined
     this.#writing = undefined
     for (const [at, { exit, goOn, hasDied }] of turns.entries()) {
       // callers that call again at once share the next commit

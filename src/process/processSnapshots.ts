@@ -349,7 +349,7 @@ export class ProcessSnapshots {
     const saved = this.save()
     return typeof saved === "string"
       ? Effect.succeed<CommitOutcome>({ _tag: "Unfit", detail: saved })
-      : this.commitSaved(saved, [])
+      : this.commitSaved(saved, this.#commits?.answers ?? [])
   })
 
   /** `answered`: the replies that wait for the image. */
@@ -393,11 +393,11 @@ export class ProcessSnapshots {
   /** Replicates the last snapshot again. */
   readonly #commitLast: Effect.Effect<CommitOutcome> = Effect.suspend(() =>
     this.#turn.withPermits(1)(
-      Effect.suspend(() =>
-        this.#last === undefined || this.#isCurrent
-          ? Effect.succeed(STORED)
-          : this.#commit({ state: this.#last, image: this.#lastImage! }, this.#lastTaken, this.#lastMs, [])
-      )
+      Effect.suspend(() => {
+        if (this.#last === undefined || this.#isCurrent) return Effect.succeed(STORED)
+        const answered = this.#commits?.storedAnswers ?? []
+        return this.#commit({ state: this.#last, image: this.#lastImage! }, this.#lastTaken, this.#lastMs, answered)
+      })
     )
   )
 
@@ -432,6 +432,7 @@ export class ProcessSnapshots {
       this.#lastImage = image
       this.#lastTaken = number
       this.#lastMs = takenMs
+      this.#commits?.noteStored(answered)
       this.#lastId = { epoch, seq: taken.seq }
       this.#unsureDueMs = Infinity
       this.#confirmedExpired = expired
