@@ -2,7 +2,7 @@
 // The report is a JSON array with a list of problems for each file. Files are written only beside the report.
 import { Cause, Context, Effect, Exit, Layer, Option, Scope } from "effect"
 import { HttpRouter } from "effect/http"
-import { readFileSync, writeFileSync } from "node:fs"
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname } from "node:path"
 import process from "node:process"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -77,6 +77,8 @@ const load = async (file: string): Promise<{ layers: ReadonlyArray<NamedLayer>; 
 
 const loaded: Array<Awaited<ReturnType<typeof load>>> = []
 for (const file of files) loaded.push(await load(file))
+// a program that stays up still has its SQLite file, on which `Setup` refuses a second node
+process.chdir(mkdtempSync("again-"))
 const problems = await Promise.all(
   loaded.map(async ({ layers, problems }) => [...problems, ...(await Promise.all(layers.map(problemsOf))).flat()])
 )
