@@ -16,7 +16,7 @@ import type { EnsureOutcome, UntilLiving } from "../Registry.ts"
 import { Method } from "../messaging/requests/table.ts"
 import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
 import type { RowStore } from "../storage/snapshots/rowStore.ts"
-import { orMissing } from "../storage/snapshots/storeRequests.ts"
+import { orMissing, type Unstored } from "../storage/snapshots/storeRequests.ts"
 import { mayHaveRow } from "../storage/snapshots/rowEnds.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import { inGroups } from "../util/slices.ts"
@@ -142,33 +142,30 @@ export class LivingNames {
   }
 
   #areLivingHere(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<boolean>> {
-    const { authority, members } = this.#core.parts
-    const mayBeSplit = authority === undefined && !isClusterWhole(members)
-    return Effect.forEach(names, (name) => this.#isLivingHere(sworm, name, mayBeSplit), { concurrency: "unbounded" })
+    return Effect.forEach(names, (name) => this.#isLivingHere(sworm, name), { concurrency: "unbounded" })
   }
 
-  #isLivingHere(sworm: string, name: string, mayBeSplit: boolean): Effect.Effect<boolean> {
-    const { names, parts: { authority, processes } } = this.#core
+  #isLivingHere(sworm: string, name: string): Effect.Effect<boolean> {
+    const { names, parts: { authority, members, processes } } = this.#core
     if (authority?.holds() === false) return Exit.succeed(false)
     const waiting = this.#waitingClaim(sworm, name)
-    if (waiting !== undefined) return this.#isLivingInStore(sworm, name, waiting)
+    if (waiting !== undefined) return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, waiting), () => false)
     const own = names.entry(sworm, name)?.claim
     const process = processes.get(sworm, name)
     const isLiving = own?.mode === "adopted" || (own?.mode === "live" && process !== undefined && !isAtEnd(process))
-    return isLiving && mayBeSplit && hasLife(own) ? this.#isLivingInStore(sworm, name, own) : Exit.succeed(isLiving)
+    if (!isLiving || authority !== undefined || !hasLife(own)) return Exit.succeed(isLiving)
+    // gossip can't rule out a split, since nodes that start during one never hear of the other side
+    return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, own), () => isClusterWhole(members))
   }
 
   /** A lost node, or the other side of a split, may have stored an end or a `stop`. A copy here learns that by a commit. */
-  #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean> {
+  #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, Unstored> {
     if (this.#rows === undefined || !mayHaveRow(this.#core, sworm, claim)) return Exit.succeed(true)
-    return Effect.match(orMissing(this.#rows.read({ sworm, name })), {
-      onFailure: () => false,
-      onSuccess: (row) => {
-        const isOver = row !== undefined &&
-          (hasEndOf(row.head, claim.registrations) || hasFinalStop(row.state, claim.spec))
-        if (isOver) this.#core.parts.processes.get(sworm, name)?.snapshots?.commitAgain()
-        return !isOver
-      }
+    return Effect.map(orMissing(this.#rows.read({ sworm, name })), (row) => {
+      const isOver = row !== undefined &&
+        (hasEndOf(row.head, claim.registrations) || hasFinalStop(row.state, claim.spec))
+      if (isOver) this.#core.parts.processes.get(sworm, name)?.snapshots?.commitAgain()
+      return !isOver
     })
   }
 }

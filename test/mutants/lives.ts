@@ -135,6 +135,20 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/ensuring.test.ts", "a stop that waits for a send"]
   },
   {
+    id: "unknown-side-ignored",
+    what: "`whereisOrRegister` reads the row only while a known member is away",
+    rule: "lives",
+    edits: edit("src/registry/livingNames.ts", "|| !hasLife(own))", "|| !hasLife(own) || isClusterWhole(members))"),
+    test: ["test/engine/storage/lives/ensuring.test.ts", "on a node that it never saw"]
+  },
+  {
+    id: "order-drops-answer",
+    what: "an order stores the image again without the answer that waits for it",
+    rule: "lives",
+    edits: edit("src/process/commits.ts", "this.#lastAnswers?.includes(answer)", "answer === undefined"),
+    test: ["test/engine/storage/lives/waitingAnswers.test.ts", "while a join was stored"]
+  },
+  {
     id: "old-look-up-shared",
     what: "a caller takes the answer of a look-up that began before its call",
     rule: "lives",

@@ -72,4 +72,29 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
     await carts.heal()
     assert.strictEqual(await carts.call(other, "Show"), "second []")
   })
+
+  it.each(["Close", "unregister"] as const)(
+    "doesn't return a copy after %s on a node that it never saw",
+    async (end) => {
+      const carts = await openCarts({ backend: "gossip", ids: ["a", "b"], hasRun: false })
+      await carts.register("a", "first")
+      for (const id of "ab") carts.cluster.world.crash(id)
+      carts.split("a")
+      carts.cluster.start("a", "b")
+      await carts.cluster.pass(30_000)
+      assert.strictEqual(await carts.add("a", 1), "first [1]")
+      assert.strictEqual(await (end === "Close" ? carts.call("b", end) : carts.unregister("b")), "ok")
+      assert.strictEqual(await ensure(carts, "a", "second"), "ok")
+      assert.strictEqual(await carts.add("a", 2), "second [2]")
+    }
+  )
+
+  it("returns a running process while the store is away, if no member is", async () => {
+    const carts = await openCarts({ backend: "gossip" })
+    await carts.register("a", "first")
+    for (const away of ["refusing", "silent"] as const) {
+      carts.stores.change({ away })
+      for (const id of carts.sides()) assert.strictEqual(await ensure(carts, id, "second"), "ok")
+    }
+  })
 })
