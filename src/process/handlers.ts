@@ -28,7 +28,7 @@ type HandlerEnd = Exit.Exit<unknown, unknown>
 type AfterHandler = (envelope: Envelope, exit: HandlerEnd) => void
 
 interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProcess {
-  readonly owner: Pick<OwnerOf<this>, "maxAnswerBytes" | "sends" | "timings">
+  readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "timings">
   readonly ending: InvokedProcess["ending"] & ReplyingProcess["ending"]
   readonly workload: Workload
   readonly existing: { readonly followers: Pick<Followers, "handled"> | undefined }
@@ -121,9 +121,9 @@ export class ProcessHandlers {
     return this.running.flatMap(({ envelope }) => envelope.turn ?? [])
   }
 
-  /** Whether the handler of this turn is running. */
+  /** Whether the handler or the stream of this turn is running. */
   isInTurn(turn: Turn): boolean {
-    return turn.isOpen && this.turns.includes(turn)
+    return turn.isOpen && (turn.isOfStream || this.turns.includes(turn))
   }
 
   /** Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held. */
@@ -133,6 +133,7 @@ export class ProcessHandlers {
 
   /** Makes a change for the code of a turn, or for code outside any: then it outlasts the turns that are undone. */
   changeFor(own: Turn | undefined, what: string, change: () => void): void {
+    if (own?.isOfStream === true && own.isOpen) return own.change(change)
     if (own?.isVoid === true) return
     const turns = this.#process.isFree ? [] : this.turns
     if (own === undefined || !turns.includes(own)) { for (const turn of turns) turn.keep(what, change) }

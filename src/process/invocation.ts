@@ -9,16 +9,20 @@ import { protect } from "./middleware.ts"
 import type { OwnerOf } from "./owner.ts"
 import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
+import { type StreamingProcess, StreamTurn } from "./streamTurn.ts"
 import { handling } from "./tracing.ts"
 import { beginTurn, type TurningProcess } from "./turnBounds.ts"
 
 type Invoked = Effect.Effect<unknown, unknown>
 
-export interface InvokedProcess extends TurningProcess, Remembering {
-  readonly owner: Pick<OwnerOf<this>, "maxAnswerBytes" | "sends">
+export interface InvokedProcess
+  extends TurningProcess, Remembering, Pick<StreamingProcess, "cancel" | "queued" | "receive"> {
+  readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends">
   readonly self: Self<unknown, never>
   readonly code: Pick<ProcessCode, "context" | "isResident" | "openStream">
-  readonly handlers: TurningProcess["handlers"] & { stateFor(envelope: Envelope): unknown }
+  readonly handlers: TurningProcess["handlers"] & StreamingProcess["handlers"] & {
+    stateFor(envelope: Envelope): unknown
+  }
   readingSelf(state: unknown): Self<unknown, never>
 }
 
@@ -48,7 +52,8 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
   if (!message.isStream) {
     return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
   }
-  const open = (stream: unknown) => process.code.openStream(stream as Stream.Stream<unknown, unknown>)
+  const turn = process.isAtomic && message.isRead !== true ? new StreamTurn(process, envelope) : undefined
+  const open = (stream: unknown) => process.code.openStream(stream as Stream.Stream<unknown, unknown>, turn)
   return Effect.mapEager(result, open)
 }
 

@@ -14,6 +14,7 @@ export const outputGate = <E>(
   late: (detail: string) => E
 ): Effect.Effect<void, E> | undefined => {
   const turn = process?.snapshots === undefined ? undefined : fiber.getRef(CurrentTurn)
+  if (turn?.isOfStream === true) return undefined
   const isShared = (): boolean =>
     process!.options.snapshot?.groupCommit === true || process!.atHand?.message.isOfSends === true
   if (turn?.isVoid === true && isShared()) return Effect.interrupt

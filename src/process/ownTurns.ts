@@ -37,7 +37,8 @@ export interface TurnTaker {
   readonly snapshots: { readonly isEachCall: boolean } | undefined
   readonly isServing: boolean
   readonly hasRun: boolean
-  readonly handlers: { isInTurn(turn: Turn): boolean }
+  readonly handlers: { isInTurn(turn: Turn): boolean; beginNested(envelope: Envelope): void }
+  readonly atHand: Envelope | undefined
 }
 
 /** The answer to a commit that has left the mailbox without a turn. */
@@ -47,14 +48,18 @@ export const forward = (): never => {
   throw new Error("a commit can't be forwarded")
 }
 
-const attempt = (process: TurnTaker, change: () => Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> =>
+const attempt = (
+  process: TurnTaker,
+  change: () => Effect.Effect<unknown, unknown>,
+  outer?: Envelope
+): Effect.Effect<unknown, unknown> =>
   Effect.suspend(() => {
     const { hasRun, isServing, status } = process
     // a move waits for the end of `run`, whose finalizers may commit
     if (status === "closed" || (status === "frozen" && !hasRun)) {
       return callError(process, "Stopped", "it moves or ends")
     }
-    const again = () => Effect.delay(attempt(process, change), LOOK_MS)
+    const again = () => Effect.delay(attempt(process, change, outer), LOOK_MS)
     if (!isServing) return again()
     const answered = Effect.callback<unknown, unknown>((answer) => {
       const envelope: Envelope = {
@@ -66,17 +71,20 @@ const attempt = (process: TurnTaker, change: () => Effect.Effect<unknown, unknow
         forward,
         isAnswered: false
       }
-      process.receive(envelope)
+      if (outer !== undefined && process.atHand === outer) process.handlers.beginNested(envelope)
+      else process.receive(envelope)
       return Effect.sync(() => void process.cancel(envelope))
     })
     return Effect.flatMap(answered, (value) => value === RECALLED ? again() : Effect.succeed(value))
   })
 
+/** While the message `outer` is at hand, the commit is a reentrant call within it. */
 export const commitOwnTurn = <A, E, R>(
   process: TurnTaker,
   change: Effect.Effect<A, E, R>,
   deadlines: Alarms | undefined,
-  timeoutMs: number
+  timeoutMs: number,
+  outer?: Envelope
 ): Effect.Effect<A, E | CallError, R> =>
   Effect.contextWith((context: Context.Context<R>) => {
     if (process.snapshots?.isEachCall !== true || deadlines === undefined) {
@@ -84,7 +92,8 @@ export const commitOwnTurn = <A, E, R>(
       return Effect.die(new InvalidInput({ what: "commit", detail }))
     }
     const turn = Context.get(context, CurrentTurn)
-    if (turn !== undefined && process.handlers.isInTurn(turn)) {
+    if (turn?.isOfStream === true) turn.noteCommit?.()
+    else if (turn !== undefined && process.handlers.isInTurn(turn)) {
       return callError(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
     }
     const provided = Effect.flatMap(
@@ -94,7 +103,10 @@ export const commitOwnTurn = <A, E, R>(
     const late = Effect.suspend(() =>
       callError(process, "OutcomeUnknown", `its commit was not stored within ${timeoutMs} ms`)
     )
-    return within(deadlines, timeoutMs, attempt(process, () => provided), late) as Effect.Effect<A, E | CallError>
+    return within(deadlines, timeoutMs, attempt(process, () => provided, outer), late) as Effect.Effect<
+      A,
+      E | CallError
+    >
   })
 
 /** Removes the commits from the mailbox of a process that ceases to serve. They are tried again if it goes on. */

@@ -22,6 +22,7 @@ import { type Probation, type RunningProcess, runOnProbation } from "./attempts.
 import type { CallingProcess } from "./currentProcess.ts"
 import type { Failed } from "./envelope.ts"
 import { closedInTime, closeInTime, Resources } from "./resources.ts"
+import type { StreamTurn } from "./streamTurn.ts"
 import type { Workload } from "./workload.ts"
 
 type Init = ErasedImplementation["init"]
@@ -232,8 +233,8 @@ export class ProcessCode {
   }
 
   /** Ties a reply stream to the resources: it fails when they are closed. */
-  openStream(stream: Stream.Stream<unknown, unknown>): Stream.Stream<unknown, unknown> {
-    return this.#opened!.open(this.#process.name, stream)
+  openStream(stream: Stream.Stream<unknown, unknown>, turn?: StreamTurn): Stream.Stream<unknown, unknown> {
+    return this.#opened!.open(this.#process.name, stream, turn)
   }
 
   /** Number of the process's reply streams that are being read. */

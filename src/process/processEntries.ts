@@ -117,7 +117,7 @@ export class ProcessEntries implements EntryAccess {
         return this.refuse(`only a handler that may change the state, or Process.commit, can write to "${collection}"`)
       }
       if (!access.isShared) return this.#unavailable(NOT_SHARED)
-      this.append(collection, key, value)
+      turn.change(() => this.append(collection, key, value))
       const [{ bytes = 0, count = 0 } = {}, before] = [lastWriteOf(this.#process), turn.lastWriteBefore]
       return count - (before?.count ?? 0) <= MAX_TURN_WRITES && bytes - (before?.bytes ?? 0) <= MAX_TURN_BYTES
         ? Exit.void
@@ -185,9 +185,10 @@ export class ProcessEntries implements EntryAccess {
       const current = fiber.getRef(CurrentTurn)
       if (current?.isVoid === true) return Effect.interrupt
       const turn = current !== undefined && this.#process.handlers.isInTurn(current) ? current : undefined
-      const generations = turn === undefined ? snapshots!.row.collections : this.generations
+      const seesPending = turn?.seesPendingWrites === true
+      const generations = seesPending ? this.generations : snapshots!.row.collections
       if (generations === undefined) return this.#confirmed(() => this.#withView(use))
-      return use({ access, turn, generations, lastWrite: turn && lastWriteOf(this.#process) })
+      return use({ access, turn, generations, lastWrite: seesPending ? lastWriteOf(this.#process) : undefined })
     })
   }
 

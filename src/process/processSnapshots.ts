@@ -202,16 +202,16 @@ export class ProcessSnapshots {
     const { last } = this
     this.row.voidCommits()
     if (last === undefined) return false
-    install(this.#process, last)
-    this.#lastImage = last
+    this.#lastImage = { ...last, streamed: this.#lastImage?.streamed }
+    install(this.#process, this.#lastImage)
     this.#voidEarlier()
     return true
   }
 
-  /** Undoes the changes that an interrupted handler has made to the state in place. */
-  restoreState(): void {
+  /** Undoes the changes that an interrupted handler has made to the state in place. `latest`: the image before it. */
+  restoreState(latest: Savepoint | undefined = this.#commits?.latest): void {
     const process = this.#process
-    const [latest, present] = [this.#commits?.latest, this.save()]
+    const present = this.save()
     if (latest !== undefined) {
       if (typeof present === "string" || !areSame(present.state, latest.state)) {
         restore(process, latest, momentOf(process))

@@ -5,6 +5,11 @@ import { textOf } from "../protocol/wire/failures.ts"
 import { CallError } from "../SwormError.ts"
 import { openStream } from "../util/openStream.ts"
 import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
+import type { StreamTurn } from "./streamTurn.ts"
+import { CurrentTurn } from "./turn.ts"
+
+/** How long a stream that has stopped its own process may go on, for its last elements. */
+const AFTER_STOP_MS = 1000
 
 /** Created when the process's code first needs a fiber: for most processes it never does. */
 export class Resources {
@@ -57,8 +62,8 @@ export class Resources {
     })
   }
 
-  open(name: string, stream: Stream.Stream<unknown, unknown>): Stream.Stream<unknown, unknown> {
-    return (this.#streams ??= new OpenStreams()).open(name, this.context, stream)
+  open(name: string, stream: Stream.Stream<unknown, unknown>, turn?: StreamTurn): Stream.Stream<unknown, unknown> {
+    return (this.#streams ??= new OpenStreams()).open(name, Context.add(this.context, CurrentTurn, turn), stream, turn)
   }
 
   endStreams(name: string, reason: StopReason): void {
@@ -99,12 +104,17 @@ class OpenStreams {
   open(
     name: string,
     context: Context.Context<never>,
-    stream: Stream.Stream<unknown, unknown>
+    stream: Stream.Stream<unknown, unknown>,
+    turn: StreamTurn | undefined
   ): Stream.Stream<unknown, unknown> {
     return openStream((onEnd) => {
       this.count++
-      onEnd(() => void this.count--)
-      return stream.pipe(
+      onEnd(() => {
+        this.count--
+        turn?.end()
+      })
+      const grace = () => turn?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
+      const elements = (turn?.run(stream) ?? stream).pipe(
         Stream.catchCause((cause) => {
           const reason = cause.reasons[0]
           // a stream that dies fails for its reader; the process continues
@@ -112,8 +122,9 @@ class OpenStreams {
           return Stream.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
         }),
         Stream.provideContext(context),
-        Stream.interruptWhen(Deferred.await(this.#ended))
+        Stream.interruptWhen(Effect.tapError(Deferred.await(this.#ended), grace))
       )
+      return turn === undefined ? elements : Stream.mapError(elements, (error) => turn.errorOf(error))
     })
   }
 

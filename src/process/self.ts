@@ -1,5 +1,5 @@
 /** The `self` of a process: all that its code may use. The process itself is out of that code's reach. */
-import { Effect, Ref } from "effect"
+import { Effect, Exit, Ref } from "effect"
 import type { FencingToken, Self, Timers } from "../Process.ts"
 import { InvalidInput } from "../SwormError.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
@@ -11,6 +11,7 @@ import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
 import { type CollectingProcess, ProcessEntries } from "./processEntries.ts"
 import type { ProcessSnapshots } from "./processSnapshots.ts"
+import { StreamTurn } from "./streamTurn.ts"
 import { CurrentTurn } from "./turn.ts"
 
 interface OwnProcess extends TurnTaker, CollectingProcess, Omit<Self<unknown, never>, "args" | "held" | "stop"> {
@@ -19,7 +20,7 @@ interface OwnProcess extends TurnTaker, CollectingProcess, Omit<Self<unknown, ne
   readonly snapshots: ProcessSnapshots | undefined
   readonly self: { readonly args: unknown }
   readonly code: { readonly held: unknown }
-  readonly handlers: Pick<ProcessHandlers, "changeFor" | "isInTurn">
+  readonly handlers: Pick<ProcessHandlers, "beginNested" | "changeFor" | "isInTurn">
   readonly ending: { stopSoon(): void }
 }
 
@@ -77,7 +78,13 @@ export class ProcessSelf implements Self<unknown, never> {
 
   get stop(): Effect.Effect<void> {
     const process = this.#process
-    return Effect.map(CurrentTurn, (turn) => process.handlers.changeFor(turn, "stop", () => process.ending.stopSoon()))
+    return Effect.flatMap(
+      CurrentTurn,
+      (turn) =>
+        turn instanceof StreamTurn && turn.isOpen
+          ? turn.commitStop(this.stop)
+          : Exit.succeed(process.handlers.changeFor(turn, "stop", () => process.ending.stopSoon()))
+    )
   }
 
   get send(): SendFn {

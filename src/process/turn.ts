@@ -17,7 +17,8 @@
  * Only messages to `"eachCall"` processes and messages with a key have a turn: the others pay nothing for it.
  */
 import { Cause, Context, Effect, Exit } from "effect"
-import { answersOf, capture, type Carrier, type Image, install } from "./image/image.ts"
+import { answersOf, capture, type Carrier, type Image, install, streamedOf } from "./image/image.ts"
+import type { Savepoint } from "./image/savepoint.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { CallError } from "../SwormError.ts"
 import type { PendingWrite } from "../protocol/rules/collections.ts"
@@ -27,12 +28,15 @@ export interface TurnOwner extends Carrier {
   /** Whether its code has called `stop`. */
   readonly isEnding: boolean
   readonly isAtomic: boolean
+  readonly snapshots: { save(): Savepoint | string } | undefined
   readonly ending: { setDue(isDue: boolean): void }
   readonly timetable: { readonly listedTimers: TimerList | undefined; listTimers(timers: TimerList): void }
 }
 
 interface Checkpoint {
   readonly image: Image
+  /** The image, encoded, if it has changes of streams that no snapshot may have. */
+  readonly saved: Savepoint | string | undefined
   readonly isEnding: boolean
   /** The timers, if they are not in the image. */
   readonly looseTimers: TimerList | undefined
@@ -40,8 +44,9 @@ interface Checkpoint {
   readonly others: Map<string, () => void>
 }
 
-const checkpointOf = (process: TurnOwner): Checkpoint => ({
+const checkpointOf = (process: TurnOwner, turn: Turn): Checkpoint => ({
   image: capture(process),
+  saved: turn.isOfStream || streamedOf(process) === undefined ? undefined : process.snapshots!.save(),
   isEnding: process.isEnding,
   looseTimers: process.isAtomic ? undefined : process.timetable.listedTimers,
   others: new Map()
@@ -65,7 +70,7 @@ export class Turn {
 
   constructor(process: TurnOwner) {
     this.#process = process
-    this.#before = checkpointOf(process)
+    this.#before = checkpointOf(process, this)
   }
 
   /**
@@ -92,6 +97,23 @@ export class Turn {
   /** Whether its handler has yet to end. */
   get isOpen(): boolean {
     return this.#handler === "not begun" && !this.#isVoid
+  }
+
+  /** Whether it is a `StreamTurn`, which runs beside the others. */
+  get isOfStream(): boolean {
+    return false
+  }
+
+  get seesPendingWrites(): boolean {
+    return true
+  }
+
+  /** Called when the code of a stream begins a commit. */
+  noteCommit?(): void
+
+  /** Makes a change of the image for its code; returns `undefined` if it is ignored. */
+  change<A>(change: () => A): A | undefined {
+    return change()
   }
 
   /** Called when a send or an operation on a collection fails: the turn is undone, however its handler goes on. */
@@ -129,7 +151,7 @@ export class Turn {
 
   /** Called when a reentrant call commits, and before each send of a delivery. */
   advance(): void {
-    this.#before = checkpointOf(this.#process)
+    this.#before = checkpointOf(this.#process, this)
   }
 
   /** Leaves the undoing of this turn to a reentrant one that is still running, and may yet commit both. */
@@ -143,10 +165,10 @@ export class Turn {
   }
 
   /** Takes the process back to where the turn began. Answers stay: only a handler that reaches its end adds one. */
-  undo(restore?: () => void): void {
-    const { image, isEnding, looseTimers, others } = this.#before
+  undo(restore?: (saved: Savepoint | undefined) => void): void {
+    const { image, isEnding, looseTimers, others, saved } = this.#before
     install(this.#process, { ...image, answers: answersOf(this.#process) })
-    restore?.()
+    restore?.(typeof saved === "object" ? saved : undefined)
     this.#process.ending.setDue(isEnding)
     if (looseTimers !== undefined) this.#process.timetable.listTimers(looseTimers)
     for (const change of [...others.values()]) change()

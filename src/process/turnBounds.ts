@@ -1,6 +1,7 @@
 /** The beginning and the end of a turn (`turn.ts`): whether its handler runs, and whether it commits or is undone. */
 import { Cause, Exit } from "effect"
 import { ledgerOf } from "./image/image.ts"
+import type { Savepoint } from "./image/savepoint.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -12,6 +13,7 @@ type HandlerReply = Exit.Exit<unknown, unknown>
 
 export interface TurningProcess extends ProcessBasics, TurnOwner {
   readonly owner: Pick<OwnerOf<this>, "sends">
+  readonly snapshots: ProcessBasics["snapshots"]
   readonly hasRun: boolean
   readonly handlers: { readonly running: ReadonlyArray<{ readonly envelope: Envelope }> }
   readonly timetable: TurnOwner["timetable"] & Pick<Timetable<never>, "beginsFiring" | "hasFired" | "noteStop">
@@ -52,8 +54,9 @@ const undo = (process: TurningProcess, envelope: Envelope, turn: Turn): void => 
   const handled = process.handlers.running.map((handler) => handler.envelope)
   const inner = handled[handled.indexOf(envelope) + 1]
   if (inner !== undefined) return inner.turn === undefined ? undefined : turn.leaveTo(inner.turn)
-  turn.undo(handled.length === 1 && !process.hasRun ? () => restoreState(process) : undefined)
+  turn.undo(handled.length === 1 && !process.hasRun ? (saved) => restoreState(process, saved) : undefined)
   process.snapshots?.cadence.undone()
 }
 
-const restoreState = ({ isAtomic, snapshots }: TurningProcess): void => isAtomic ? snapshots!.restoreState() : undefined
+const restoreState = ({ isAtomic, snapshots }: TurningProcess, saved?: Savepoint): void =>
+  isAtomic ? snapshots!.restoreState(saved) : undefined

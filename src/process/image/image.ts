@@ -31,6 +31,8 @@ export interface Attachments {
   readonly ledger?: Ledger | undefined
   /** The last write to its collections. It never travels: a commit stores it as items. */
   readonly lastWrite?: PendingWrite | undefined
+  /** The number of the last change of each stream that has yet to commit it (`streamTurn.ts`). It never travels. */
+  readonly streamed?: ReadonlyMap<object, number> | undefined
 }
 
 export interface Image extends Attachments {
@@ -59,6 +61,7 @@ const answers = new WeakMap<object, KeyedAnswers>()
 const agendas = new WeakMap<object, Agenda>()
 const ledgers = new WeakMap<object, Ledger>()
 const lastWrites = new WeakMap<object, PendingWrite>()
+const streamed = new WeakMap<object, ReadonlyMap<object, number>>()
 
 const put = <A>(parts: WeakMap<object, A>, process: object, part: A | undefined): void =>
   void (part === undefined ? parts.delete(process) : parts.set(process, part))
@@ -87,6 +90,14 @@ export const lastWriteOf = (process: object): PendingWrite | undefined => lastWr
 
 export const setLastWrite = (process: object, write: PendingWrite): void => void lastWrites.set(process, write)
 
+export const streamedOf = (process: object): Image["streamed"] => streamed.get(process)
+
+export const setStreamed = (process: object, stream: object, change: number | undefined): void => {
+  const changes = new Map(streamed.get(process))
+  put(changes, stream, change)
+  put(streamed, process, changes.size === 0 ? undefined : changes)
+}
+
 export const attachmentsOf = (process: object): Attachments => ({
   answers: answers.get(process),
   agenda: agendas.get(process),
@@ -98,6 +109,7 @@ export const capture = (process: Carrier): Image => ({
   state: Ref.getUnsafe(process.state),
   unknownFields: unknownFields.get(process),
   lastWrite: lastWrites.get(process),
+  streamed: streamed.get(process),
   answers: answers.get(process),
   agenda: agendas.get(process),
   ledger: ledgers.get(process)
@@ -109,6 +121,7 @@ export const installAttachments = (process: Carrier, given: Attachments): void =
   put(agendas, process, given.agenda)
   put(ledgers, process, given.ledger)
   put(lastWrites, process, given.lastWrite)
+  put(streamed, process, given.streamed)
   if (known !== undefined) process.remembers()
 }
 

@@ -37,5 +37,5 @@ export const restore = (process: Carrier, savepoint: Savepoint, now: Moment): vo
   const saved = unpackImage(process.type, bytesOf(packSavepoint(savepoint)), now)
   if (saved._tag === "Failure") return
   const { answers, state, unknownFields } = saved.value
-  install(process, { ...capture(process), state, unknownFields, answers })
+  install(process, { ...capture(process), state, unknownFields, answers, streamed: savepoint.image.streamed })
 }

@@ -185,12 +185,14 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       const made = encodeSend(process.type, request)
       const at = this.#parts.core.parts.directory.find(made.sworm, made.name)
       const pinned = at?.name === made.name ? undefined : at?.name
-      beginLedger(process)
-      const overload = this.#officeOf(process).outbox.add(
-        turn,
-        { ...made, pinned, span: Option.match(span, { onNone: () => null, onSome: encodeSpan }) },
-        this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
-      )
+      const overload = turn.change(() => {
+        beginLedger(process)
+        return this.#officeOf(process).outbox.add(
+          turn,
+          { ...made, pinned, span: Option.match(span, { onNone: () => null, onSome: encodeSpan }) },
+          this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
+        )
+      })
       if (overload === undefined) return
       turn.overload(overload)
       // a cast has no caller that would get the error

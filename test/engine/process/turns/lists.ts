@@ -1,7 +1,7 @@
 /** Lists of words on two nodes with a slow store. Each message runs steps that the test gives with it. */
-import { Cause, Effect, type Exit, Layer, Ref, Schema } from "effect"
+import { Cause, Effect, type Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sends, Sworm, type SwormError, View } from "@sworm/sworm"
+import { Collection, Process, Sends, Sworm, type SwormError, View } from "@sworm/sworm"
 import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
 import { TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
@@ -18,6 +18,7 @@ const job = { payload: { job: Schema.Int }, success: Schema.String, error: Schem
 const protocol = [
   Rpc.make("Do", job),
   Rpc.make("Once", { ...job, primaryKey: ({ job }) => `${job}` }),
+  Rpc.make("Flow", { ...job, stream: true }),
   Rpc.make("Get", { success: Words }),
   Rpc.make("Read", { success: Schema.String }).annotate(Process.Reads, true)
 ] as const
@@ -26,6 +27,12 @@ const protocol = [
 const textOf = (words: ReadonlyArray<string>): string => words.map((word) => word.slice(2, -2)).join(" ")
 
 type Options = Pick<Process.TypeOptions, "snapshot" | "reentrant" | "mailboxCapacity" | "backoff">
+
+/** What only some tests need: a collection of the lists, and the strict backend. */
+interface Extras {
+  readonly hasNotes?: boolean
+  readonly isStrict?: boolean
+}
 
 const declare = (options: Options) => {
   const shared = { snapshot: { every: "call", groupCommit: true } } as const
@@ -51,8 +58,12 @@ const outcomeOf = (exit: Exit.Exit<unknown, unknown>): string => {
 }
 
 /** Registers `NAME` and `OTHER`, each with a stored empty list. `run` is that of `NAME`. */
-export const openLists = async (options: Options = {}, run?: (self: Pick<Self, "timers">) => Effect.Effect<void>) => {
+export const openLists = async (
+  { hasNotes, isStrict, ...options }: Options & Extras = {},
+  run?: (self: Pick<Self, "timers">) => Effect.Effect<void>
+) => {
   const { List, Sender, Text } = declare(options)
+  const notes = hasNotes === true ? Collection.of(List, "notes", Schema.Int) : undefined
   const sworm = { processes: [List], names: "durable", placement: steer, redistribution: "passive" } as const
   class Lists extends Sworm.Service<{ readonly "~lists": never }>()("Lists", sworm) {}
   const jobs: Array<ReadonlyArray<Step>> = []
@@ -65,13 +76,26 @@ export const openLists = async (options: Options = {}, run?: (self: Pick<Self, "
     handlers: {
       Do: handle,
       Once: handle,
+      // each step ends with an element
+      Flow: ({ job }, self) =>
+        Stream.scoped(
+          Stream.unwrap(Effect.map(Lists, (lists) =>
+            Stream.mapEffect(Stream.fromIterable(jobs[job]!), (step) =>
+              Effect.map(
+                Effect.andThen(step(self, lists) as Effect.Effect<void, string>, Ref.get(self.state)),
+                textOf
+              ))))
+        ),
       Get: (_, { state }) => Ref.get(state),
       Read: (_, { state }) => Effect.map(Ref.get(state), textOf)
     },
     returned: () => Effect.void,
     ...run && { run: (self) => self.name === NAME ? run(self) : Effect.never }
   })
-  const cluster = new TestCluster({ service: Lists, layer: Layer.provide(Lists.layer, code) }, { transactions: true })
+  const cluster = new TestCluster({ service: Lists, layer: Layer.provide(Lists.layer, code) }, {
+    transactions: true,
+    strict: () => isStrict === true ? { sleepingNames: true } : undefined
+  })
   const { stores } = cluster.world
 
   /** Returns the payload of a message that runs these steps. */
@@ -124,7 +148,23 @@ export const openLists = async (options: Options = {}, run?: (self: Pick<Self, "
     return () => cluster.get("a", () => Effect.andThen(mark("expired", -1e12), Effect.sleep(MARK_KNOWN_MS)))
   }
 
-  return { cluster, List, Text, jobOf, to, turn, read, send, burst, writes, stored, witness, witnessed, loseStore }
+  return {
+    cluster,
+    List,
+    Text,
+    notes,
+    jobOf,
+    to,
+    turn,
+    read,
+    send,
+    burst,
+    writes,
+    stored,
+    witness,
+    witnessed,
+    loseStore
+  }
 }
 
 export type Lists = Awaited<ReturnType<typeof openLists>>

@@ -1,0 +1,176 @@
+/**
+ * The changes of a reply stream of an `"eachCall"` process. The stream runs beside the handlers, and changes the same image.
+ * Before its next element or its end, an empty turn commits them. A turn that ends earlier commits those made so far.
+ *
+ * The image has the number of each stream's last change (`Image.streamed`). Whatever takes the image back also takes that number
+ * back, so the stream finds that its changes are discarded. It ignores further ones, and fails instead of its next element.
+ */
+import { Channel, Effect, Exit, Fiber, type Ref, Stream } from "effect"
+import { CallError } from "../SwormError.ts"
+import { interceptWrites } from "../util/effectInternals.ts"
+import { callError, type Envelope } from "./envelope.ts"
+import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
+import type { OwnerOf } from "./owner.ts"
+import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
+import type { ProcessSnapshots } from "./processSnapshots.ts"
+import { CurrentTurn, Turn, type TurnOwner } from "./turn.ts"
+
+/** How long a stream waits for the commit of its changes. */
+const COMMIT_MS = 30_000
+
+export interface StreamingProcess extends TurnOwner, TurnTaker {
+  readonly owner: Pick<OwnerOf<this>, "deadlines">
+  readonly snapshots: ProcessSnapshots | undefined
+  readonly isFree: boolean
+  warn(text: string, kind: string): void
+}
+
+const isSame = (a: Image, b: Image | undefined): boolean =>
+  a.state === b?.state && a.agenda === b?.agenda && a.ledger === b?.ledger && a.lastWrite === b?.lastWrite
+
+const writeState = (state: Ref.Ref<unknown>, write: () => void): void => {
+  const turn = Fiber.getCurrent()?.getRef(CurrentTurn)
+  return turn instanceof StreamTurn && turn.state === state ? turn.change(write) : write()
+}
+
+let lastChange = 0
+
+export class StreamTurn extends Turn {
+  /** The state at the stream's start. A restart of the process replaces it. */
+  readonly state: Ref.Ref<unknown>
+  readonly #process: StreamingProcess
+  /** The message whose handler has called for this stream reentrantly, and may wait for its elements. */
+  readonly #reader: Envelope | undefined
+  /** The number of its last change, until its commit begins. */
+  #pending: number | undefined
+  /** The image after that change, if only this stream has changed the stored one. */
+  #ownImage: Image | undefined
+  #hasWrites = false
+  #hasCommitted = false
+  #hasStopped = false
+  #isOver = false
+
+  constructor(process: StreamingProcess, envelope: Envelope) {
+    super(process)
+    this.#process = process
+    this.#reader = process.atHand === envelope ? undefined : process.atHand
+    this.state = process.state
+    interceptWrites(this.state, writeState)
+  }
+
+  override get isOfStream(): boolean {
+    return true
+  }
+
+  override get isOpen(): boolean {
+    return !this.#isOver
+  }
+
+  override get isVoid(): boolean {
+    return this.isOpen && (this.isOverloaded || this.#isDiscarded)
+  }
+
+  override get seesPendingWrites(): boolean {
+    return this.#hasWrites
+  }
+
+  get hasStopped(): boolean {
+    return this.#hasStopped
+  }
+
+  get #isDiscarded(): boolean {
+    const process = this.#process
+    return process.status === "restarting" || process.state !== this.state ||
+      (this.#pending !== undefined && streamedOf(process)?.get(this) !== this.#pending)
+  }
+
+  override change<A>(change: () => A): A | undefined {
+    if (this.#isOver) return change()
+    if (this.isOverloaded) return undefined
+    if (this.#isDiscarded) return void (this.#pending = ++lastChange)
+    const process = this.#process
+    const before = capture(process)
+    const isAlone = isSame(before, this.#pending === undefined ? process.snapshots!.lastImage : this.#ownImage)
+    if (this.#pending === undefined) this.advance()
+    setStreamed(process, this, this.#pending = ++lastChange)
+    const result = change()
+    const after = capture(process)
+    this.#hasWrites ||= after.lastWrite !== before.lastWrite
+    this.#ownImage = isAlone ? after : undefined
+    return result
+  }
+
+  /** Undoes the pending changes, unless other code has built on them, or has stored some. */
+  override overload(error: CallError): void {
+    super.overload(error)
+    const { isFree, snapshots } = this.#process
+    const isUnstored = snapshots!.isSettled && snapshots!.lastImage?.streamed?.has(this) !== true
+    if (!isFree || !isUnstored || !isSame(capture(this.#process), this.#ownImage)) return
+    snapshots!.rollBack()
+    this.#clearPending()
+  }
+
+  override noteCommit(): void {
+    this.#hasCommitted = true
+  }
+
+  #clearPending(): void {
+    this.#hasWrites = false
+    setStreamed(this.#process, this, this.#pending = this.#ownImage = undefined)
+  }
+
+  /** Commits the pending changes together with `last`. */
+  #commit(last: Effect.Effect<void>): Effect.Effect<void, CallError> {
+    const process = this.#process
+    const turn = Effect.suspend(() => {
+      const isDiscarded = this.#isDiscarded
+      this.#clearPending()
+      return isDiscarded ? callError(process, "OutcomeUnknown", "its last changes were undone with a turn") : last
+    })
+    return commitOwnTurn(process, turn, process.owner.deadlines, COMMIT_MS, this.#reader)
+  }
+
+  /** Commits a `stop` at once, since the stream may never have another element. */
+  commitStop(stop: Effect.Effect<void>): Effect.Effect<void> {
+    if (this.#hasStopped || this.isOverloaded) return Effect.void
+    this.#hasStopped = true
+    return Effect.catch(this.#commit(stop), (error) => Exit.succeed(super.overload(error)))
+  }
+
+  /** Holds back the outcome of a step of the stream until its changes are stored. */
+  #stored<A, E>(step: Effect.Effect<A, E>): Effect.Effect<A, E | CallError> {
+    return Effect.flatMap(Effect.exit(step), (exit) => {
+      const outcome: Effect.Effect<A, E | CallError> = this.isOverloaded ? Exit.fail(this.takeOverload()!) : exit
+      return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(Effect.void), outcome)
+    })
+  }
+
+  /** Runs a stream in this turn. Its finalizers run before its end, so that their changes are committed with that. */
+  run(stream: Stream.Stream<unknown, unknown>): Stream.Stream<unknown, unknown> {
+    const open = Channel.toTransform(stream.channel)
+    const scoped = Channel.toTransform(Channel.fromTransformBracket((upstream, _, scope) => open(upstream, scope)))
+    const stored = Channel.fromTransform((upstream, scope) =>
+      Effect.map(this.#stored(scoped(upstream, scope)), (pull) => this.#stored(pull))
+    )
+    return Stream.fromChannel(stored)
+  }
+
+  /** Commits what a stream has changed whose reader has left, without holding that up. */
+  end(): void {
+    const process = this.#process
+    this.#isOver = true
+    if (this.#pending === undefined) return this.#clearPending()
+    const warn = ({ detail }: CallError): void =>
+      process.warn(`The last changes of a stream of "${process.name}" may be lost: ${detail}`, "stream")
+    Effect.runForkWith(process.type.context)(Effect.mapError(this.#commit(Effect.void), warn))
+  }
+
+  /** Returns the error for the reader. Once the stream has changed something, none may say that a repetition is safe. */
+  errorOf(error: unknown): unknown {
+    const { name } = this.#process
+    const isMisleading = error instanceof CallError && error.name === name && error.reason !== "Crashed"
+    if (!isMisleading || (!this.#hasCommitted && this.#pending === undefined)) return error
+    const why = error.detail.replace(/(\. This message|\. The call|: call again).*/, "")
+    return new CallError({ name, reason: "OutcomeUnknown", detail: `its stream has failed after a change: ${why}` })
+  }
+}

@@ -1,0 +1,171 @@
+// The changes of a stream are stored before its next element or its end, and never with half of a turn.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Option, Stream } from "effect"
+import { Process } from "@sworm/sworm"
+import { add, addInPlace, type Call, die, NAME, openLists, OTHER, type Service, sleep, type Step } from "./lists.ts"
+
+const same = assert.deepStrictEqual
+const UNKNOWN = "OutcomeUnknown"
+const all = (...steps: ReadonlyArray<Step>): Step => (self, sworm) => Effect.forEach(steps, (step) => step(self, sworm))
+const atEnd = (step: Step): Step => (self, sworm) =>
+  Effect.addFinalizer(() => Effect.ignore(step(self, sworm))) as Effect.Effect<void>
+const interrupt: Step = () => Effect.interrupt
+const stop: Step = (self) => self.stop
+const later = (ms: number, call: Call): Call => (sworm) => Effect.delay(call(sworm), ms)
+
+const open = async (options: Parameters<typeof openLists>[0] = {}) => {
+  const lists = await openLists({ snapshot: "eachCall", hasNotes: true, isStrict: true, ...options })
+  const { burst, jobOf, List, notes, turn, witness } = lists
+  const elements = (sworm: Service, ...steps: ReadonlyArray<Step>) => sworm.client(List, NAME).Flow(jobOf(...steps))
+  const flow = (...steps: ReadonlyArray<Step>): Call => (sworm) =>
+    Stream.runCollect(Stream.tap(elements(sworm, ...steps), witness))
+  const note = (key: string, value = 1): Step => (self) => notes!.set(self, key, value)
+  const timer = (word: string): Step => (self) => self.timers.after("Do", 3000, jobOf(add(word)))
+  const failWithKeys: Step = (self) =>
+    Effect.flatMap(notes!.list(self), ({ entries }) => Effect.fail(entries.map(({ key }) => key).join(" ")))
+  /** The list and the keys of the notes, once all timers have fired. */
+  const contents = () => burst("b", later(30_000, turn()), later(30_000, turn(failWithKeys)))
+  return { ...lists, contents, elements, flow, note, timer }
+}
+
+describe("the changes of a stream", () => {
+  it.each([["a", true], ["b", true], ["b", false]])(
+    "are stored before each element: reader on %s, strict %s",
+    async (id, isStrict) => {
+      const { burst, flow, witnessed, writes } = await open({ isStrict })
+      same(await burst(id, flow(all(add("1"), sleep(2000), add("2")), all(), add("3"))), ["1 2,1 2,1 2 3"])
+      same(witnessed, ["1 2", "1 2", "1 2 3"])
+      same(writes, ["1 2", "1 2 3"])
+    }
+  )
+
+  it("are stored before its error", async () => {
+    const { burst, flow, writes } = await open()
+    same(await burst("b", flow(all(add("1"), () => Effect.fail("declined")))), ["declined"])
+    same(writes, ["1"])
+  })
+
+  it("are stored before its end, if a finalizer makes them", async () => {
+    const { burst, flow, writes } = await open()
+    await burst("b", flow(atEnd(add("last"))))
+    same(writes, ["last"])
+  })
+
+  it("are stored when its reader leaves", async () => {
+    const { burst, cluster, flow, writes } = await open()
+    await burst("b", (sworm) => Effect.timeout(flow(all(add("1"), atEnd(add("2")), sleep(9000)))(sworm), 500))
+    await cluster.pass(500)
+    same(writes, ["1 2"])
+  })
+
+  it("survive a kill with its entries, timers and sends", async () => {
+    const { burst, cluster, contents, flow, note, send, timer, to } = await open()
+    await burst("b", flow(add("1"), note("n"), send(OTHER, add("sent")), timer("fired")))
+    cluster.world.crash("a")
+    same(await contents(), ["1 fired", "n"])
+    same(await burst("b", to(OTHER)), ["sent"])
+  })
+
+  it("can be read by it at once", async () => {
+    const { burst, flow, note, notes } = await open()
+    const copy: Step = (self, sworm) =>
+      Effect.flatMap(notes!.get(self, "n"), (found) => add(`${Option.getOrNull(found)}`)(self, sworm))
+    same(await burst("b", flow(all(note("n", 7), copy))), ["7"])
+  })
+
+  it("wait for the end of a running turn", async () => {
+    const { burst, flow, turn, writes } = await open()
+    await burst("a", flow(all(sleep(100), add("s"))), turn(add("1"), sleep(1000), add("2")))
+    same(writes, ["1 s 2"])
+  })
+
+  it("are committed within a reentrant handler that reads it", async () => {
+    const { burst, flow, turn, witnessed } = await open({ reentrant: true })
+    same(await burst("a", turn((_, sworm) => flow(add("s"))(sworm))), ["s"])
+    same(witnessed, ["s"])
+  })
+
+  it.each([add, addInPlace])("outlast the undoing of a later turn: %#", async (change) => {
+    const { burst, contents, flow, note, turn } = await open()
+    const [shown] = await burst("a", flow(all(add("s"), note("n"), sleep(1000))), turn(change("1"), interrupt))
+    same([shown, await contents()], ["s", ["s", "n"]])
+  })
+
+  it("end the process by `stop`, before its last elements", async () => {
+    const { burst, cluster, contents, flow } = await open()
+    same(await burst("b", flow(all(add("1"), stop), all())), ["1,1"])
+    cluster.world.crash("a")
+    same(await contents(), ["NotRegistered", "NotRegistered"])
+  })
+})
+
+describe("a stream fails", () => {
+  it.each([["an undo", interrupt], ["a crash", die]])(
+    "if %s discards its changes, and makes no more",
+    async (_, end) => {
+      const { burst, contents, flow, note, timer, turn, witnessed } = await open()
+      const step = all(sleep(100), add("s"), note("n"), timer("fired"), sleep(1000), add("late"), note("late"))
+      same((await burst("a", flow(step), turn(add("1"), sleep(500), end)))[0], UNKNOWN)
+      same([witnessed, await contents()], [[], ["", ""]])
+    }
+  )
+
+  it("if the store refuses its changes", async () => {
+    const { burst, cluster, flow, loseStore, turn, witnessed } = await open({ isStrict: false })
+    const restore = await loseStore()
+    same(await burst("a", flow(all(add("early"), sleep(2000))), flow(add("s"))), [UNKNOWN, UNKNOWN])
+    await restore()
+    same([witnessed, await cluster.get("a", turn())], [[], ""])
+  })
+
+  it("if the store stays away", async () => {
+    const { burst, cluster, flow, witnessed } = await open()
+    cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
+    same([await burst("a", flow(add("s"))), witnessed], [[UNKNOWN], []])
+  })
+
+  it("with an unfit entry, even if it catches that, and has changed nothing", async () => {
+    const { burst, contents, flow, note } = await open()
+    const unfit: Step = (self, sworm) => Effect.ignore(note("unfit", 0.5)(self, sworm))
+    same(await burst("b", flow(all(add("s"), note("n"), unfit, add("late")))), ["Encoding"])
+    same(await contents(), ["", ""])
+  })
+
+  it("without saying that it has changed nothing, if a change is stored", async () => {
+    const { cluster, flow, note, stored, turn } = await open()
+    const unfit = note("unfit", 0.5)
+    const calls = [
+      flow(add("1"), unfit),
+      flow(all((self, sworm) => Process.commit(self, add("2")(self, sworm)), unfit)),
+      flow(all(add("3"), (_, sworm) => turn()(sworm), unfit))
+    ]
+    for (const call of calls) {
+      const error = String(await cluster.get("b", (sworm) => Effect.flip(call(sworm))))
+      assert.match(error, /OutcomeUnknown.*in "notes"/)
+      assert.notInclude(error, "changed nothing")
+    }
+    same(stored(), "1 2 3")
+  })
+
+  it("with `Stopped` only if it has changed nothing", async () => {
+    const { burst, flow, turn } = await open()
+    const ends = await burst("a", flow(sleep(9000)), flow(add("1"), sleep(9000)), later(1000, turn(stop)))
+    same(ends, ["Stopped", UNKNOWN, "1"])
+  })
+})
+
+describe("a stream", () => {
+  it("doesn't hold the mailbox while it waits for its source or its reader", async () => {
+    const { burst, elements, turn } = await open()
+    const slowly: Call = (sworm) =>
+      Stream.runForEach(elements(sworm, all(add("1"), sleep(2000)), add("2"), add("3")), () => Effect.sleep(5000))
+    const quickly: Call = (sworm) => Effect.timeout(turn()(sworm), 500)
+    same((await burst("a", slowly, later(500, quickly), later(4000, quickly))).slice(1), ["1", "1 2"])
+  })
+
+  it.each([3, 30])("that changes nothing neither writes nor waits for turns: %i elements", async (length) => {
+    const { burst, flow, turn, witnessed, writes } = await open()
+    await burst("a", flow(...Array.from({ length }, () => sleep(10))), turn(add("1"), sleep(1000)))
+    same([witnessed, writes], [Array(length).fill(""), ["1"]])
+  })
+})
