@@ -4,13 +4,17 @@
  * - Results are handed out one at a time, in the order of the journal. So a race has the same winner in every replay.
  * - A branch that lacks a result waits in memory while any step is under way. Effect would suspend it, and a suspended branch
  *   goes on only by a replay, which cuts off the activities of the others.
+ * - A branch that is cut off still gets the results that it is owed (`owedResults.ts`). All others wait meanwhile.
  * - When no step is under way, the pass is at rest, and its owner decides what becomes of the waiting branches.
  */
-import { Context, Effect, Fiber, Scheduler } from "effect"
+import { Clock, Context, type Duration, Effect, Fiber, Scheduler } from "effect"
 import { WebCrypto } from "effect/crypto"
+import { type BranchFiber, OwedResults } from "./owedResults.ts"
 
 /** Results that are handed out before other work gets a turn. */
 const SLICE = 200
+/** Turns of the event loop for which a busy branch may delay an interruption or a timeout. It may never pause. */
+const MAX_BUSY_TURNS = 1000
 
 /** `"missed"`: the branch is to suspend. `"again"`: it is to look at the source of its result, and wait on. */
 export type Awaited = "stored" | "missed" | "again"
@@ -18,12 +22,14 @@ export type Awaited = "stored" | "missed" | "again"
 /** Work under way. It doesn't count while code within it waits for a result. */
 interface RunningStep {
   outer: RunningStep | undefined
+  fiber?: BranchFiber | undefined
   readonly key: string | undefined
   waiters: number
   isOver: boolean
 }
 
 interface WaitingBranch {
+  readonly fiber?: BranchFiber
   /** Why its result will never come. */
   readonly trouble: string | undefined
   readonly resume: (awaited: Awaited) => void
@@ -40,10 +46,11 @@ export interface BranchesParts {
 }
 
 export class Branches {
+  readonly owed: OwedResults = new OwedResults(() => this.#advanceSoon())
   readonly #parts: BranchesParts
   readonly #waiting = new Map<string, Set<WaitingBranch>>()
   /** Branches whose results are stored; the earliest is the last, once it is sorted. */
-  readonly #ready: Array<readonly [index: number, waiter: WaitingBranch]> = []
+  #ready: Array<readonly [index: number, waiter: WaitingBranch]> = []
   readonly #working = new Set<RunningStep>()
   #context: Context.Context<never> = Context.empty()
   #isSorted = true
@@ -54,6 +61,9 @@ export class Branches {
   #hasYielded = false
   #hasChanged = false
   #isAdvancing = false
+  /** Sleeps that are over, and wait for owed results. */
+  #overdue = 0
+  #busyTurns = 0
 
   constructor(parts: BranchesParts) {
     this.#parts = parts
@@ -76,7 +86,11 @@ export class Branches {
           hashed.then(this.#release, this.#release)
           return hashed
         }
+        const clock = Context.get(context, Clock.Clock)
+        const sleep = (duration: Duration.Duration) => Effect.andThen(clock.sleep(duration), this.#behindOwed)
         return body.pipe(
+          Effect.withSupervisor(this.owed.supervisor),
+          Effect.provideService(Clock.Clock, replacing(clock, "sleep", sleep)),
           Effect.provideService(
             WebCrypto.WebCrypto,
             replacing(crypto, "subtle", replacing(crypto.subtle, "digest", digest))
@@ -86,7 +100,8 @@ export class Branches {
             makeDispatcher: () => scheduler.makeDispatcher(),
             shouldYield: (fiber) => {
               if (!scheduler.shouldYield(fiber)) return false
-              this.#hasYielded ||= fiber.getRef(CurrentStep) === undefined
+              this.#hasYielded ||= fiber.getRef(CurrentStep) === undefined ||
+                (this.owed.isPostponing && this.owed.isGuarded(fiber))
               return true
             }
           })
@@ -94,6 +109,17 @@ export class Branches {
       })
     )
   }
+
+  /** Ends a sleep of the body after the results that are owed, so that a timeout loses against an activity that has ended. */
+  readonly #behindOwed: Effect.Effect<void> = Effect.withFiber((fiber) => {
+    const waits = fiber.getRef(CurrentStep) === undefined ? this.owed.waitsOf(fiber) : []
+    if (waits.length === 0) return Effect.void
+    return Effect.acquireUseRelease(
+      Effect.sync(() => this.#overdue++),
+      () => Effect.andThen(Effect.all(waits), this.behind(0)),
+      () => Effect.sync(() => this.#overdue--)
+    )
+  })
 
   /** Keeps all results back during a short effect. */
   hold<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
@@ -110,10 +136,12 @@ export class Branches {
   step<A, E, R>(work: Effect.Effect<A, E, R>, key?: string): Effect.Effect<A, E, R> {
     const step: RunningStep = { outer: undefined, key, waiters: 0, isOver: false }
     const begin = (context: Context.Context<R>): Context.Context<R> => {
+      step.fiber = Fiber.getCurrent()
       step.outer = Context.get(context, CurrentStep)
       return Context.add(context, CurrentStep, this.#update(step))
     }
-    return Effect.onExit(Effect.updateContext(work, begin), () => {
+    const gated = Effect.andThen(this.owed.untilDelivered, work)
+    return Effect.onExit(Effect.updateContext(gated, begin), () => {
       step.isOver = true
       this.#update(step)
       this.#advanceSoon()
@@ -128,8 +156,9 @@ export class Branches {
 
   /** Waits for a result, and for its turn. */
   wait(key: string, trouble?: string): Effect.Effect<Awaited> {
-    return Effect.flatMap(CurrentStep, (within) =>
+    return Effect.withFiber((fiber) =>
       Effect.callback<Awaited>((done) => {
+        const within = fiber.getRef(CurrentStep)
         const count = (by: number): void => {
           for (let step = within; step !== undefined; step = this.#update(step).outer) step.waiters += by
         }
@@ -144,12 +173,13 @@ export class Branches {
           leave()
           done(Effect.succeed(awaited))
         }
-        const waiter: WaitingBranch = { trouble, resume }
+        const waiter: WaitingBranch = { fiber, trouble, resume }
         count(1)
         this.#waiting.set(key, (this.#waiting.get(key) ?? new Set<WaitingBranch>()).add(waiter))
         this.see([key])
         return Effect.sync(leave)
-      }))
+      })
+    )
   }
 
   /** Waits until the first results of the journal are handed out to the branches that ask for them. */
@@ -187,7 +217,7 @@ export class Branches {
 
   #advanceSoon(): void {
     this.#hasChanged = true
-    if (this.#isAdvancing || this.#ready.length + this.#waiting.size === 0) return
+    if (this.#isAdvancing || (this.#ready.length + this.#waiting.size === 0 && !this.owed.isPostponing)) return
     this.#isAdvancing = true
     const advance = Effect.map(Effect.yieldNow, () => this.#isAdvancing = this.#advance())
     Effect.runForkWith(this.#context)(
@@ -200,25 +230,36 @@ export class Branches {
     if (this.#holds > 0) return false
     const hasMoved = this.#hasYielded || (this.#hasChanged && this.#ready.length === 0)
     this.#hasYielded = this.#hasChanged = false
-    if (hasMoved) return true
-    if (this.#ready.length > 0) return this.#handOut(this.#firstUnasked())
+    this.#busyTurns = hasMoved && (this.owed.isPostponing || this.#overdue > 0) ? this.#busyTurns + 1 : 0
+    if (hasMoved && this.#busyTurns < MAX_BUSY_TURNS) return true
+    if (this.owed.isPostponing) return this.#hasChanged = this.#handOutUrgent() || this.owed.deliver()
+    if (this.#ready.length > 0) return this.#handOut(this.#firstUnasked(this.#working))
     if (this.#working.size > 0 || this.#waiting.size === 0) return false
     this.#parts.onRest(this.#lacking().find(({ trouble }) => trouble !== undefined)?.trouble)
     return this.#hasChanged
   }
 
   /** The earliest result that is stored, while its step has yet to end. Later ones must not overtake it. */
-  #firstUnasked(): number {
+  #firstUnasked(steps: Iterable<RunningStep>): number {
     let first = Infinity
-    for (const { key } of this.#working) {
+    for (const { key } of steps) {
       if (key !== undefined) first = Math.min(first, this.#parts.indexOf(key) ?? first)
     }
     return first
   }
 
+  /** Hands out the results for which interruptions wait. Returns whether there were any. */
+  #handOutUrgent(): boolean {
+    const upTo = this.#firstUnasked([...this.#working].filter(({ fiber }) => this.owed.isUrgent(fiber)))
+    const urgent = new Set(this.#ready.filter(([index, { fiber }]) => index <= upTo && this.owed.isUrgent(fiber)))
+    this.#ready = this.#ready.filter((one) => !urgent.has(one))
+    for (const [, waiter] of [...urgent].sort(([a], [b]) => a - b)) waiter.resume("stored")
+    return urgent.size > 0
+  }
+
   #handOut(upTo: number): boolean {
     this.#hasChanged = true
-    for (let left = SLICE; left > 0 && this.#holds === 0 && !this.#hasYielded; left--) {
+    for (let left = SLICE; left > 0 && this.#holds === 0 && !this.#hasYielded && !this.owed.isPostponing; left--) {
       if (!this.#isSorted) this.#ready.sort(([a], [b]) => b - a)
       this.#isSorted = true
       if ((this.#ready.at(-1)?.[0] ?? 0) > upTo) return left < SLICE

@@ -13,7 +13,7 @@ import { type ExecuteOptions, Messenger } from "./messenger.ts"
 import type { Pass, RegisteredWorkflow } from "./pass.ts"
 import { RunningExecution } from "./running.ts"
 import { jobsOn } from "./runningJobs.ts"
-import { activityExecute, currentPass, deferredResult, scheduleClock } from "./steps.ts"
+import { activityExecute, currentPass, deferredResult, scheduleClock, settling } from "./steps.ts"
 import { type Clients, swormOf } from "./sworms.ts"
 import { ResidentExecution } from "./turns.ts"
 import { type AnyResult, codecsOf, deferredExits } from "./values.ts"
@@ -71,6 +71,7 @@ const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferre
     const text = yield* Effect.catch(deferredExits.write(exit), (why) => refuse(what, why))
     const pass = yield* currentPass
     if (pass?.self.name === id && pass.registered.workflow._tag === workflow) {
+      pass.branches.owed.owe(yield* Effect.fiber)
       // the end of a race may decide one around it
       return void (yield* pass.branches.hold(pass.journal.record(key, text)))
     }
@@ -167,6 +168,9 @@ export const makeEngine = Effect.fnUntraced(function* (
   })
   const engine: EngineService = {
     ...made,
+    activityExecute: (activity, attempt) => settling(made.activityExecute(activity, attempt)),
+    deferredResult: (deferred) => settling(made.deferredResult(deferred)),
+    deferredDone: (deferred, options) => settling(made.deferredDone(deferred, options)),
     // drops effect's finalizer that interrupts a child: it misses those in races, and hits those of compensations
     execute: (workflow, options) =>
       Effect.suspend(() => Effect.provideService(made.execute(workflow, options), Scope.Scope, Scope.makeUnsafe()))

@@ -88,6 +88,8 @@ export class Pass implements CallingPass {
   readonly #abandoned = Deferred.makeUnsafe<never>()
   #isAbandoned = false
   #isFinalizing = false
+  /** Whether it was cut short for a replay. An interrupt waits for that, since branches may have missed their results. */
+  #awaitsReplay = false
   #fiber: Fiber.Fiber<unknown, unknown> | undefined
   /** The fiber of the body, until that has ended or is interrupted. */
   #body: Fiber.Fiber<unknown, unknown> | undefined
@@ -171,6 +173,7 @@ export class Pass implements CallingPass {
     this.#isAbandoned = true
     // before the interruption, which would start the compensations otherwise
     for (const instance of [this.instance, ...this.inner.keys()]) instance.abandoned = true
+    this.branches.owed.close()
     this.#fiber?.interruptUnsafe()
     this.branches.resume("again", true)
     Deferred.doneUnsafe(this.#abandoned, Effect.interrupt)
@@ -295,7 +298,8 @@ export class Pass implements CallingPass {
     if (body === undefined || race === undefined) return
     if ([...this.inner.values()].some((branch) => branch !== race || race === this.instance)) return
     this.#body = undefined
-    this.instance.suspended = true
+    this.#awaitsReplay = this.instance.suspended = true
+    this.branches.owed.close()
     body.interruptUnsafe()
   }
 
@@ -351,7 +355,8 @@ export class Pass implements CallingPass {
     const halts = instance.suspended ||
       (exit._tag === "Failure" && Context.get(instance.workflow.annotations, Workflow.SuspendOnFailure))
     const { interrupt } = journal.state
-    if (this.#isAbandoned || interrupt === "no" || (interrupt === "safe" && !halts)) return Effect.void
+    if (this.#isAbandoned || this.#awaitsReplay) return Effect.void
+    if (interrupt === "no" || (interrupt === "safe" && !halts)) return Effect.void
     // stored before the first compensation: after a crash, a replay may get further, and must not succeed then
     const makeFinal = Effect.suspend(() =>
       Ref.getUnsafe(self.state).interrupt === "unsafe" ? Effect.void : change(self, { interrupt: "unsafe" })

@@ -4,13 +4,24 @@ import { type Activity, type DurableClock, type DurableDeferred, Workflow, Workf
 import { markOf, NEXT_CLOCKS } from "./clocks.ts"
 import { activityKey, begunKey, CLOCK, deferredKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
 import { holdingSuspension } from "./holding.ts"
+import type { BranchFiber } from "./owedResults.ts"
 import { CurrentPass } from "./retry.ts"
 import { type Instance, Pass, whySuspended } from "./pass.ts"
 import { append, hasRoom } from "./turns.ts"
-import { activityExits, type AnyExit, type AnyResult, decoding, deferredExits, type JsonCodec } from "./values.ts"
+import {
+  activityExits,
+  type AnyExit,
+  type AnyResult,
+  decoding,
+  deferredExits,
+  isSuccess,
+  type JsonCodec
+} from "./values.ts"
 
 /** The beginning of the names of the activities by which `Activity.retry` reads the time. */
 const RETRY = "Activity.retry/"
+/** The beginning of the names of the deferreds in which races store their winners. */
+const RACE = "raceAll/"
 
 const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
 
@@ -24,6 +35,10 @@ const inPass = <A, R>(step: (pass: Pass) => Effect.Effect<A, never, R>): Effect.
     if (pass === undefined) return Effect.die(new Error("A step of a workflow has run outside its execution"))
     return pass.isAbandoned ? Effect.interrupt : step(pass)
   })
+
+/** Runs a step whose branch may be owed its result, up to the end of effect's own decoding. */
+export const settling = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
+  Effect.flatMap(currentPass, (pass) => pass?.branches.owed.settling(step) ?? step)
 
 export const orStuck = <A, R>(
   pass: Pass,
@@ -42,10 +57,15 @@ const readChecked = (
   return orStuck(pass, key, Effect.tap(exits.read(pass.journal.get(key)!), (exit) => decoding(decode(exit))))
 }
 
+interface ActivityCall {
+  readonly key: string
+  readonly activity: Activity.Any
+  readonly caller: BranchFiber
+}
+
 const runActivity = (
   pass: Pass,
-  key: string,
-  activity: Activity.Any,
+  { activity, caller, key }: ActivityCall,
   outer: Instance,
   inner: Instance = WorkflowEngine.WorkflowInstance.initial(outer.workflow, outer.executionId)
 ) =>
@@ -63,18 +83,23 @@ const runActivity = (
     if (result._tag === "Suspended") return pass.isCompensating ? yield* pass.stuck(whySuspended(result)) : result
     // the interruption of a compensation by a move is no result
     if (pass.isAbandoned) return yield* Effect.interrupt
+    if (result.exit._tag === "Success") pass.branches.owed.owe(caller)
     const text = yield* pass.journal.record(key, yield* orStuck(pass, key, activityExits.write(result.exit)))
     // read back also the first time, so that a replay sees exactly the same
     return new Workflow.Complete({ exit: yield* orStuck(pass, key, activityExits.read(text)) })
   })).pipe(Effect.ensuring(Effect.sync(() => pass.inner.delete(inner) && pass.replayIfOvertaken())))
 
-const beginActivity = Effect.fnUntraced(function* (pass: Pass, key: string, activity: Activity.Any, isNew: boolean) {
-  const { journal, registered: { activities } } = pass
-  yield* journal.confirm
-  const isClock = activity.name.startsWith(CLOCK)
+const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCall, isNew: boolean) {
+  const { branches: { owed }, journal, registered: { activities } } = pass
+  // a wait for interruptions may outlast the confirmation
+  do {
+    yield* owed.untilDelivered
+    yield* journal.confirm
+  } while (owed.isPostponing)
+  const isClock = call.activity.name.startsWith(CLOCK)
   if (pass.isStopping && (isClock || isNew || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
   if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stuck(JOURNAL_FULL)
-  const run = runActivity(pass, key, activity, yield* WorkflowEngine.WorkflowInstance)
+  const run = runActivity(pass, call, yield* WorkflowEngine.WorkflowInstance)
   if (yield* IsInActivity) return yield* run
   if (activities.isLeaving || pass.isAbandoned) return yield* pass.untilAbandoned
   // a short clock is an activity that sleeps, and is not worth waiting for
@@ -96,13 +121,15 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
   inPass(Effect.fnUntraced(function* (pass) {
     const { branches, journal, registered: { slots } } = pass
     const key = activityKey(activity.name, attempt)
+    const caller = yield* Effect.fiber
     if (journal.get(key) !== undefined) {
+      if (isSuccess(journal.get(key))) branches.owed.owe(caller)
       const { exitSchemaPartial } = activity as unknown as Activity.Activity
       yield* pass.awaitResult(key)
       return new Workflow.Complete({ exit: yield* readChecked(pass, key, activityExits, exitSchemaPartial) })
     }
     const isAlone = pass.isOnBody
-    const begin = beginActivity(pass, key, activity, pass.isPastReplay)
+    const begin = beginActivity(pass, { key, activity, caller }, pass.isPastReplay)
     if (!isAlone) yield* pass.untilReplayed
     if (pass.isAbandoned) return yield* Effect.interrupt
     const isFree = slots === undefined || (yield* IsInActivity) ||
@@ -118,6 +145,8 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
     const { awaitedDeferreds } = yield* WorkflowEngine.WorkflowInstance
     // a race only looks whether it is decided
     const isAwaited = pass.journal.get(key) !== undefined || awaitedDeferreds.has(deferred.name)
+    // a replay gets the result of the winning activity from its race
+    if (deferred.name.startsWith(RACE) && isSuccess(pass.journal.get(key))) pass.branches.owed.owe(yield* Effect.fiber)
     if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
     return Option.some(
       yield* readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema)

@@ -48,6 +48,8 @@ const jsonOf = <A>(schema: Schema.Top): JsonCodec<A> => {
 
 const SUCCESS = '{"_tag":"Success"'
 
+export const isSuccess = (exit: string | undefined): boolean => exit?.startsWith(SUCCESS) === true
+
 /** Exits whose values and errors effect has encoded already. A success needs no schema, and most steps succeed. */
 const exitsWith = (defect: Schema.Top): JsonCodec<AnyExit> => {
   const encoded = Schema.Union([Schema.Undefined, Schema.Any])
@@ -57,9 +59,7 @@ const exitsWith = (defect: Schema.Top): JsonCodec<AnyExit> => {
   return {
     write: (exit) => exit._tag === "Success" ? stringify({ _tag: "Success", value: exit.value ?? null }) : write(exit),
     read: (text) =>
-      text.startsWith(SUCCESS)
-        ? Effect.succeed(Exit.succeed((JSON.parse(text) as { value: unknown }).value))
-        : read(text)
+      isSuccess(text) ? Effect.succeed(Exit.succeed((JSON.parse(text) as { value: unknown }).value)) : read(text)
   }
 }
 

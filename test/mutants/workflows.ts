@@ -3,6 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const ownTurns = "test/engine/process/turns/ownTurns.test.ts"
 const cluster = "test/workflow/cluster.test.ts"
+const compensations = "test/workflow/compensations.test.ts"
 const engine = "test/workflow/engine.test.ts"
 
 export const workflowMutants: ReadonlyArray<Mutant> = [
@@ -79,6 +80,27 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     rule: "workflows",
     edits: edit("adapters/workflow/pass.ts", "Effect.asVoid(journal.commit(makeFinal))", "Effect.void"),
     test: [cluster, "stay interrupted after a crash"]
+  },
+  {
+    id: "ended-activity-uncompensated",
+    what: "a branch is interrupted while the result of its activity is stored",
+    rule: "workflows",
+    edits: edit("adapters/workflow/steps.ts", 'if (result.exit._tag === "Success")', "if (false)"),
+    test: [compensations, "a sibling fails"]
+  },
+  {
+    id: "replay-drops-compensation",
+    what: "a replay cuts off a branch before it has got its stored result",
+    rule: "workflows",
+    edits: edit("adapters/workflow/steps.ts", "if (isSuccess(journal.get(key)))", "if (false)"),
+    test: [compensations, "a replay follows"]
+  },
+  {
+    id: "timeout-beats-ended-activity",
+    what: "a timeout discards a result that is being stored",
+    rule: "workflows",
+    edits: edit("adapters/workflow/branches.ts", "waits.length === 0", "true"),
+    test: [compensations, "a timeout within"]
   },
   {
     id: "child-result-unkept",

@@ -25,6 +25,8 @@ export interface Library {
 export interface ClusterOptions extends Workflows.WorkflowOptions {
   readonly backend?: Backend
   readonly seed?: number
+  /** Whether the stores have transactions, as the `Sql` ones do. */
+  readonly transactions?: boolean
   /** Default: this version. */
   readonly libraryOf?: (id: string) => Library | undefined
 }
@@ -36,10 +38,11 @@ export class Cluster {
   readonly #ids = new Set<string>()
 
   constructor(programOf: (id: string, machine: Simulation.Machine) => Program, options: ClusterOptions = {}) {
-    const { backend = "gossip", libraryOf, seed = 1, ...own } = options
+    const { backend = "gossip", libraryOf, seed = 1, transactions = false, ...own } = options
     const addresses = Effect.sync(() => [...this.#ids].map(VirtualNetwork.addressOf))
     this.world = new Simulation.World<Services, unknown>({
       seed,
+      transactions,
       node: (id, _seeds, machine, stores) => {
         const program = programOf(id, machine)
         const library = libraryOf?.(id) ?? { Gossip, Workflows }

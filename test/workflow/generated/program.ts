@@ -8,6 +8,9 @@ import { flatten, type Tree } from "./trees.ts"
 /** All writes of an execution together take less than half of this. */
 export const TICK_MS = 1000
 
+/** The beginning of the note that an activity has run to its end. */
+export const ENDED = "ended "
+
 export const Flow = workflowOf("Flow")
 const success = Schema.String
 const payload = { name: Schema.String, ms: Schema.Number }
@@ -29,7 +32,8 @@ const bodyOf = (tree: Tree, notes: Notes): Body => {
     notes.step(
       name,
       Effect.delay(
-        Effect.flatMap(Activity.CurrentAttempt, (n) => n > times ? Effect.succeed(name) : Effect.fail(name)),
+        Effect.flatMap(Activity.CurrentAttempt, (n) =>
+          n > times ? Effect.as(notes.note(ENDED + name), name) : Effect.fail(name)),
         ms
       )
     )

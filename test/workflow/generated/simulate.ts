@@ -1,20 +1,24 @@
 /** Runs the tree of a seed on a simulated cluster, and compares it with the model. */
 import { Cause, Effect, Option, Stream } from "effect"
+import { WorkflowEngine } from "effect/workflow"
 import { Simulation } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Notes } from "../support.ts"
 import { Cluster } from "../world.ts"
 import { predict } from "./model.ts"
-import { Flow, layerOf, signal, TICK_MS } from "./program.ts"
-import { flatten, growRaces, growTree, OUTAGE_TICKS, ROOT, show, type Tree } from "./trees.ts"
+import { ENDED, Flow, layerOf, signal, TICK_MS } from "./program.ts"
+import { flatten, growRaces, growTies, growTree, nearTick, OUTAGE_TICKS, ROOT, show, type Tree } from "./trees.ts"
 
 const END_WITHIN_MS = 300_000
 
-type Mode = "calm" | "outage" | "faults"
+type Mode = "calm" | "ties" | "outage" | "faults"
 type Event = readonly [tick: number, happen: () => unknown]
 
 const planOf = (dice: Simulation.Dice, mode: Mode): { tree: Tree; stop: number; expected: ReadonlyArray<string> } => {
+  if (mode === "ties") {
+    return { tree: growTies(dice), stop: dice.chance(0.3) ? nearTick(dice, 1) : Infinity, expected: [] }
+  }
   const tree = mode === "outage" ? growRaces(dice) : growTree(dice)
   const stop = mode !== "outage" && dice.chance(0.5) ? dice.below(12) + 0.5 : Infinity
   const expected = mode === "faults" ? [] : predict(tree, stop)
@@ -42,10 +46,19 @@ const differences = (seen: ReadonlyArray<string>, expected: ReadonlyArray<string
     return is === should ? [] : `"${line}" ${is} times, not ${should}`
   })
 
+/** In an execution that has failed, a compensation has run once if an activity of its step has ended, and otherwise never. */
+const wrongCompensations = (tree: Tree, notes: Notes): ReadonlyArray<string> =>
+  flatten(tree).flatMap(([part]) => {
+    if (part.kind !== "undoable") return []
+    const [step, { name }] = part.parts
+    const hasEnded = flatten(step).some(([one]) => notes.count(ENDED + one.name) > 0)
+    return differences(notes.lines.filter((line) => line === name), hasEnded ? [name] : [])
+  })
+
 /** Returns what is wrong, and then the tree. */
 export const simulate = async (seed: number): Promise<ReadonlyArray<string>> => {
   const dice = new Simulation.Dice(seededRandom(seed))
-  const mode = seed % 10 === 0 ? "outage" : seed % 10 > 6 ? "faults" : "calm"
+  const mode = seed % 10 === 0 ? "outage" : seed % 10 > 6 ? "faults" : seed % 5 === 1 ? "ties" : "calm"
   const { expected, stop, tree } = planOf(dice, mode)
   const notes = new Notes()
   const nodes = mode !== "outage" && dice.chance(0.12) ? ["a", "b"] : ["a"]
@@ -60,13 +73,17 @@ export const simulate = async (seed: number): Promise<ReadonlyArray<string>> => 
   }
   const faults: Readonly<Record<Mode, ReadonlyArray<Event>>> = {
     calm: [],
+    ties: [],
     outage: [[1, () => world.crash("a")], [OUTAGE_TICKS, () => cluster.form("a")]],
     // right after a tick, when the writes are
     faults: Array.from({ length: 1 + dice.below(3) }, () => [dice.below(14) + dice.below(40) / TICK_MS, replace])
   }
   const id = await cluster.get("a", Flow.execute({ key: ROOT }, { discard: true }))
   const events = [...faults[mode]]
-  if (stop < Infinity) events.push([stop, () => cluster.get("a", Flow.interrupt(id))])
+  const interrupt = mode === "ties" && dice.chance(0.7)
+    ? WorkflowEngine.WorkflowEngine.use((engine) => engine.interruptUnsafe(Flow, id))
+    : Flow.interrupt(id)
+  if (stop < Infinity) events.push([stop, () => cluster.get("a", interrupt)])
   for (const [part, key] of flatten(tree)) {
     if (part.kind === "signal") events.push([part.ticks, () => cluster.get("a", signal(key, part.name))])
   }
@@ -85,9 +102,10 @@ export const simulate = async (seed: number): Promise<ReadonlyArray<string>> => 
   const found = [
     ...open,
     ...results[0]?.startsWith(ROOT) ? [] : ["the root has no result"],
-    ...mode === "faults"
+    ...mode === "ties" ? wrongCompensations(tree, notes) : [],
+    ...mode === "faults" || mode === "ties"
       ? results.filter((line) => line.includes("Died"))
-      : differences([...notes.lines, ...results], expected)
+      : differences([...notes.lines.filter((line) => !line.startsWith(ENDED)), ...results], expected)
   ]
   return found.length === 0 ? [] : [...found, `${mode} on ${backend} ${nodes}, interrupt at ${stop}: ${show(tree)}`]
 }

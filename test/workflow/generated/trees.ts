@@ -70,3 +70,32 @@ export const growRaces = (dice: Simulation.Dice, depth = 2, path = ""): Tree => 
     ? { kind: "signal", name: `signal${path}`, ticks: OUTAGE_TICKS }
     : { kind: "clock", name: `clock${path}`, ticks: 2 + dice.below(OUTAGE_TICKS - 2) }
 }
+
+/** A time within a few writes after a tick. */
+export const nearTick = (dice: Simulation.Dice, tick: number): number => tick + dice.below(15) / 1000
+
+/** Branches whose activities end while the results of others are stored. The execution fails, in half of them after a replay. */
+export const growTies = (dice: Simulation.Dice): Tree => {
+  let count = 0
+  const leaf = (kind: "activity" | "failure" | "clock"): Tree => ({
+    kind,
+    name: kind + count++,
+    ticks: nearTick(dice, 1)
+  })
+  const grow = (depth: number): Tree => {
+    if (depth === 2 || (depth === 1 && dice.chance(0.5))) {
+      const kind = dice.pick(["all", "all", "plainRace", depth === 2 ? "all" : "sequence"] as const)
+      return { kind, name: kind + count++, parts: Array.from({ length: 2 + dice.below(3) }, () => grow(depth - 1)) }
+    }
+    if (dice.chance(0.35)) return leaf(dice.pick(["failure", "failure", "clock"] as const))
+    const kind = dice.pick(["activity", "activity", "race", "plainRace"] as const)
+    const step = kind === "activity"
+      ? leaf(kind)
+      : { kind, name: kind + count++, parts: [leaf("activity"), leaf("activity")] }
+    return { kind: "undoable", name: `undoable${count++}`, parts: [step, leaf("activity")] }
+  }
+  const first: ReadonlyArray<Tree> = dice.chance(0.5)
+    ? [grow(2)]
+    : [{ kind: "caught", name: "caught", parts: [grow(2)] }, leaf("clock")]
+  return { kind: "sequence", name: "sequence", parts: [...first, leaf("failure")] }
+}
