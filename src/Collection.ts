@@ -32,12 +32,13 @@
  * @module
  */
 import { Effect, Option, type Schema } from "effect"
-import { type CallError, InvalidInput } from "./SwormError.ts"
+import { InvalidInput } from "./SwormError.ts"
 import {
   type CollectingInternals,
   collectionsOf,
   type DeclaredCollection,
-  type EntryAccess
+  type EntryAccess,
+  type EntryScan
 } from "./model/hosted/collections.ts"
 import { internalsOf } from "./model/hosted/ownCode.ts"
 import type { EntryKey } from "./protocol/rules/collections.ts"
@@ -126,11 +127,12 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   const declared: DeclaredCollection = { codec: versionedCodec(schema, options.versions), keys: options.keys ?? "text" }
   collectionsOf(type).set(name, declared)
   const coder = new EntryCoder(declared)
+  const scans = new WeakMap<ListOptions, EntryScan>()
 
   /** Runs an operation whose encoding or decoding may throw. Its errors are not the handler's: they undo its turn. */
-  const checked = <A>(self: object, use: (entries: EntryAccess) => Effect.Effect<A, CallError>): Effect.Effect<A> => {
+  const checked = <A>(self: object, use: (entries: EntryAccess) => Effect.Effect<A>): Effect.Effect<A> => {
     const { entries } = internalsOf(self) as CollectingInternals
-    const used = Effect.catchDefect(
+    return Effect.catchDefect(
       Effect.suspend(() =>
         entries.declared.get(name) === declared
           ? use(entries)
@@ -138,7 +140,6 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
       ),
       (error) => error instanceof UnfitEntry ? entries.refuse(`in "${name}", ${error.message}`) : Effect.die(error)
     )
-    return used as Effect.Effect<A>
   }
   const getAll = (self: object, keys: ReadonlyArray<EntryKey>) =>
     checked(
@@ -158,10 +159,13 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     list: (self, given = {}) =>
       checked(self, (access) => {
         const { limit, ...range } = coder.range(reportOptions("list", Known.list, given))
-        return Effect.map(access.list(name, { ...range, limit: limit + 1 }), (found) => {
+        const scan = { ...scans.get(given) }
+        return Effect.map(access.list(name, { ...range, limit: limit + 1 }, scan), (found) => {
           const entries = found.slice(0, limit).map((entry) => coder.entry(entry))
           const bound = given.reverse === true ? "before" : "after"
-          return { entries, next: found.length > limit ? { ...given, [bound]: entries.at(-1)!.key } : undefined }
+          const next = found.length > limit ? { ...given, [bound]: entries.at(-1)!.key } : undefined
+          if (next !== undefined) scans.set(next, scan)
+          return { entries, next }
         })
       }),
     set: (self, key, value) =>

@@ -26,7 +26,14 @@ import type { HostedType } from "./model/hosted/hosted.ts"
 import { collectionsOf, typesOfSworms } from "./model/hosted/collections.ts"
 import { decodeKey } from "./protocol/rules/collections.ts"
 import { EntryCoder } from "./model/schemas/entryCoder.ts"
-import { collectionsIn, findRow, scanEntries, scanRows, stateIn } from "./storage/snapshots/storeScan.ts"
+import {
+  collectionsIn,
+  findRow,
+  scanEntries,
+  type ScannedRow,
+  scanRows,
+  stateIn
+} from "./storage/snapshots/storeScan.ts"
 import { reportOptions } from "./util/mistakes.ts"
 
 /** The class of a sworm. */
@@ -99,7 +106,7 @@ export const stream = <T extends Process.Any>(
       ))
   )
 
-/** The stored entries of one process, in the order of their keys; none if nobody has the name. */
+/** The stored entries of one process, in the order of their keys; none if nobody has the name. Fails if they are cleared meanwhile. */
 export const entries = <State, Key, Value>(
   sworm: SwormClass,
   collection: Collection<State, Key, Value>,
@@ -109,13 +116,10 @@ export const entries = <State, Key, Value>(
     const store = yield* storeFor(sworm, collection.type)
     const found = yield* findRow(store, sworm.key, name)
     if (found !== undefined && found.row === undefined) return yield* unreadable(sworm, name, "its snapshot is damaged")
-    const generation = found?.row?.type === collection.type.name
-      ? found.row.head.collections.get(collection.name)
-      : undefined
     const coder = new EntryCoder(collectionsOf(collection.type).get(collection.name)!)
-    return generation === undefined
+    return found?.row?.type !== collection.type.name
       ? Stream.empty
-      : Stream.mapEffect(scanEntries(store, generation), (entry) =>
+      : Stream.mapEffect(scanEntries(store, sworm.key, found, collection.name), (entry) =>
         Effect.try({
           try: () => coder.entry(entry) as CollectionEntry<Key, Value>,
           catch: (error) => unreadable(sworm, name, (error as Error).message)
@@ -133,13 +137,13 @@ export const check = (
     const fail = (failure: UnreadableData): void =>
       void (++result.failures <= MAX_LISTED && result.unreadable.push(failure))
 
-    const checkEntries = (name: string, type: HostedType, [collection, generation]: readonly [string, string]) => {
+    const checkEntries = ({ name, row }: ScannedRow, type: HostedType, collection: string) => {
       const declared = collectionsOf(type.declared).get(collection)
       if (declared === undefined) {
         return Effect.sync(() => fail({ name, collection, detail: "this program doesn't declare it" }))
       }
       const coder = new EntryCoder(declared)
-      return Stream.runForEach(scanEntries(store, generation), (entry) => {
+      return Stream.runForEach(scanEntries(store, sworm.key, { name, row }, collection), (entry) => {
         result.entries++
         return Effect.ignore(Effect.try({
           try: () => coder.entry(entry),
@@ -156,7 +160,7 @@ export const check = (
       if (Result.isFailure(state)) fail({ name, detail: state.failure })
       return type === undefined
         ? Effect.void
-        : Effect.forEach(collectionsIn(row!), (one) => checkEntries(name, type, one))
+        : Effect.forEach(collectionsIn(row!), (one) => checkEntries({ name, row }, type, one))
     })
     return result
   })

@@ -257,6 +257,10 @@ export class ProcessHandlers {
     if (nested.size >= process.options.mailboxCapacity) {
       return envelope.answer(callError(process, "MailboxFull", `${nested.size} calls of its own are under way`))
     }
+    // its commit would include the changes of the waiting handler
+    if (this.turns.some((turn) => turn.isOverloaded)) {
+      return envelope.answer(callError(process, "Reentrant", "the handler that waits for this call will be undone"))
+    }
     if (isStackDeep()) {
       return queueMicrotask(() =>
         !process.code.isResident ? envelope.answer(callError(process, "Stopped", "")) : this.beginNested(envelope)

@@ -1,14 +1,16 @@
 /** Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order. */
 import { Context, Effect, Exit, Scope, type Stream } from "effect"
 import type { Self } from "../Process.ts"
+import { hasCollections } from "../model/hosted/collections.ts"
 import type { Message } from "../model/hosted/hosted.ts"
 import { checkRead } from "./codeMistakes.ts"
-import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
+import { callError, type Envelope, isRead, NO_CHAIN } from "./envelope.ts"
 import { handleOnce, type Remembering } from "./keyedCalls.ts"
 import { protect } from "./middleware.ts"
 import type { OwnerOf } from "./owner.ts"
 import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
+import { asReader } from "./readers.ts"
 import { type StreamingProcess, StreamTurn } from "./streamTurn.ts"
 import { handling } from "./tracing.ts"
 import { beginTurn, type TurningProcess } from "./turnBounds.ts"
@@ -48,7 +50,8 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
     const refusal = beginTurn(process, envelope)
     if (refusal !== undefined) return refusal
   }
-  const result = inMiddleware(process, envelope)
+  const isReader = isRead(envelope) && !message.isStream && hasCollections(process.type)
+  const result = isReader ? asReader(() => inMiddleware(process, envelope)) : inMiddleware(process, envelope)
   if (!message.isStream) {
     return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
   }

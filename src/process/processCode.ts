@@ -234,7 +234,7 @@ export class ProcessCode {
 
   /** Ties a reply stream to the resources: it fails when they are closed. */
   openStream(stream: Stream.Stream<unknown, unknown>, turn?: StreamTurn): Stream.Stream<unknown, unknown> {
-    return this.#opened!.open(this.#process.name, stream, turn)
+    return this.#opened!.open(this.#process, stream, turn)
   }
 
   /** Number of the process's reply streams that are being read. */

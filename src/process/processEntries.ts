@@ -1,10 +1,13 @@
 /**
  * The collections of one process (`protocol/rules/collections.ts`). A turn reads the store and its pending writes; other code
  * reads the store alone. Each read also returns the id of the row, so a copy never mixes its state with the entries of another.
+ *
+ * An operation that fails interrupts its code, so that no fallback runs, and gives the error to its turn or reader (`readers.ts`).
+ * Other code, such as `run`, has no caller to tell: it waits for the store, and dies of any other error.
  */
-import { Effect, Exit } from "effect"
+import { Deferred, Effect, Exit } from "effect"
 import { CallError, StoreUnavailable } from "../SwormError.ts"
-import { collectionsOf, type EntryAccess } from "../model/hosted/collections.ts"
+import { collectionsOf, type EntryAccess, type EntryScan } from "../model/hosted/collections.ts"
 import { lastWriteOf, setLastWrite } from "./image/image.ts"
 import {
   entryPrefix,
@@ -22,6 +25,7 @@ import type { ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { ItemAccess } from "./storage.ts"
 import type { ProcessSnapshots } from "./processSnapshots.ts"
+import { CurrentReader, type EntryReader } from "./readers.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
 import type { HostedType } from "../model/hosted/hosted.ts"
 
@@ -30,6 +34,7 @@ export interface CollectingProcess {
   readonly name: string
   readonly snapshots: ProcessSnapshots | undefined
   readonly type: HostedType
+  readonly code: { readonly isResident: boolean }
   readonly handlers: { isInTurn(turn: Turn): boolean }
   warn(text: string, kind: string): void
 }
@@ -38,10 +43,19 @@ export interface CollectingProcess {
 interface EntryView {
   readonly access: ItemAccess
   readonly turn: Turn | undefined
+  readonly reader: EntryReader | undefined
   readonly lastWrite: PendingWrite | undefined
   readonly generations: Generations
 }
 
+/** `"overtaken"`: the answer is from another commit than the view. */
+type Attempted<A> = Effect.Effect<A, CallError | "overtaken">
+
+const OVERTAKEN = Exit.fail("overtaken" as const)
+const isOvertaken = (error: unknown): error is "overtaken" => error === "overtaken"
+
+const RETRY_MS = 1000
+const UNCHANGED = ". This message has changed nothing"
 const NOT_CONFIRMED = "the snapshot store has not confirmed that this is the latest copy of its process"
 const NOT_SHARED =
   "its collections can't be changed while a host of its sworm has another store, or has not reached this one"
@@ -56,16 +70,16 @@ export class ProcessEntries implements EntryAccess {
   get(
     collection: string,
     keys: ReadonlyArray<string>
-  ): Effect.Effect<ReadonlyArray<Uint8Array | undefined>, CallError> {
+  ): Effect.Effect<ReadonlyArray<Uint8Array | undefined>> {
     return this.#withView((view) => {
       const generation = view.generations.get(collection)
       if (generation === undefined) return Exit.succeed(keys.map(() => undefined))
-      return this.#get(view, keys.map((key) => entryPrefix(generation) + key))
+      return this.#get(view, keys.map((key) => entryPrefix(generation) + key), collection)
     })
   }
 
   /** Returns the values of each key in all collections that expire, by one read. */
-  getExpiring(keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<ReadonlyArray<Uint8Array>>, CallError> {
+  getExpiring(keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<ReadonlyArray<Uint8Array>>> {
     return this.#withView((view) => {
       const prefixes = [...view.generations].flatMap(([name, generation]) =>
         isExpiring(name) ? entryPrefix(generation) : []
@@ -79,29 +93,44 @@ export class ProcessEntries implements EntryAccess {
     })
   }
 
-  #get({ access, lastWrite }: EntryView, keys: ReadonlyArray<string>): ReturnType<EntryAccess["get"]> {
+  #get(view: EntryView, keys: ReadonlyArray<string>, collection?: string): Attempted<Array<Uint8Array | undefined>> {
     const wanted = new Set(keys)
-    const values = pendingItems(lastWrite, (key) => wanted.has(key))
+    const values = pendingItems(view.lastWrite, (key) => wanted.has(key))
     const missing = [...wanted].filter((key) => !values.has(key))
-    return Effect.map(missing.length === 0 ? Exit.succeed([]) : this.#read(access, { keys: missing }), (items) => {
-      for (const [key, value] of items) values.set(key, value)
-      return keys.map((key) => values.get(key))
-    })
+    return Effect.map(
+      missing.length === 0 ? Exit.succeed([]) : this.#read(view, { keys: missing }, collection),
+      (items) => {
+        for (const [key, value] of items) values.set(key, value)
+        return keys.map((key) => values.get(key))
+      }
+    )
   }
 
-  list(collection: string, range: Parameters<EntryAccess["list"]>[1]): ReturnType<EntryAccess["list"]> {
-    return this.#withView(({ access, generations, lastWrite }) => {
-      const generation = generations.get(collection)
+  list(
+    collection: string,
+    range: Parameters<EntryAccess["list"]>[1],
+    scan: EntryScan
+  ): ReturnType<EntryAccess["list"]> {
+    const { last } = scan
+    return this.#withView((view) => {
+      const generation = view.generations.get(collection)
+      const reader = view.turn ?? view.reader
+      const isBesideTurns = view.turn === undefined || view.turn.isOfStream
+      if (isBesideTurns && last !== undefined && last.reader === reader && last.generation !== generation) {
+        const detail = `"${collection}" was cleared between two of its pages: read it again`
+        return Exit.fail(new CallError({ name: this.#process.name, reason: "Stopped", detail }))
+      }
       if (generation === undefined) return Exit.succeed([])
+      scan.last = { reader, generation }
       const { isReversed, limit } = range
       const prefix = entryPrefix(generation)
       const [from, to] = [prefix + range.from, prefix + range.to]
-      const pending = pendingItems(lastWrite, (key) => compareUtf8(from, key) <= 0 && compareUtf8(key, to) < 0)
+      const pending = pendingItems(view.lastWrite, (key) => compareUtf8(from, key) <= 0 && compareUtf8(key, to) < 0)
       const written = [...pending].flatMap(([key, value]): ReadonlyArray<RangeEntry> =>
         value === undefined ? [] : [[key, value]]
       )
       return Effect.map(
-        this.#read(access, { from, to, isReversed, limit: limit + pending.size - written.length }),
+        this.#read(view, { from, to, isReversed, limit: limit + pending.size - written.length }, collection),
         (stored) => {
           const all = pending.size === 0 ? stored : [...stored.filter(([key]) => !pending.has(key)), ...written]
             .sort(([a], [b]) => isReversed === true ? compareUtf8(b, a) : compareUtf8(a, b))
@@ -111,7 +140,7 @@ export class ProcessEntries implements EntryAccess {
     })
   }
 
-  write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void, CallError> {
+  write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void> {
     return this.#withView(({ access, turn }) => {
       if (turn === undefined) {
         return this.refuse(`only a handler that may change the state, or Process.commit, can write to "${collection}"`)
@@ -149,33 +178,56 @@ export class ProcessEntries implements EntryAccess {
     return collectionsOf(this.#process.type.declared)
   }
 
-  refuse(detail: string): Effect.Effect<never, CallError> {
+  refuse(detail: string): Effect.Effect<never> {
     const { name, sworm } = this.#process
     // a cast or a timer has no caller that would get the error
     this.#process.warn(`"${name}" of "${sworm}" can't use a collection: ${detail}`, `collection ${sworm}`)
-    return this.#fail(
-      new CallError({ name, reason: "Encoding", detail: `${detail}. This message has changed nothing` })
-    )
+    return this.#fail(new CallError({ name, reason: "Encoding", detail: detail + UNCHANGED }))
   }
 
-  #unavailable(why: string): Effect.Effect<never, CallError> {
-    return this.#fail(
-      new StoreUnavailable({
-        name: this.#process.name,
-        reason: "Timeout",
-        detail: `${why}. This message has changed nothing`
-      })
-    )
+  #unavailable(detail: string): Effect.Effect<never, CallError> {
+    return Exit.fail(new StoreUnavailable({ name: this.#process.name, reason: "Timeout", detail: detail + UNCHANGED }))
   }
 
-  #fail(error: CallError): Effect.Effect<never, CallError> {
-    return Effect.flatMap(CurrentTurn, (turn) => {
-      if (turn?.isOpen === true) turn.overload(error)
-      return Exit.fail(error)
+  #ownTurn(turn: Turn | undefined): Turn | undefined {
+    return turn !== undefined && this.#process.handlers.isInTurn(turn) ? turn : undefined
+  }
+
+  /** Fails the message of the running code. Without one it returns `otherwise`. */
+  #fail<A = never>(error: CallError, otherwise: Effect.Effect<A> = Effect.die(error)): Effect.Effect<A> {
+    return Effect.withFiber((fiber) => {
+      const [turn, reader] = [this.#ownTurn(fiber.getRef(CurrentTurn)), fiber.getRef(CurrentReader)]
+      turn?.overload(error)
+      if (turn?.isOfStream === false) return Effect.interrupt
+      if (reader === undefined) return otherwise
+      Deferred.doneUnsafe(reader, Exit.fail(error))
+      return Effect.flatMap(Effect.isFailure(Deferred.await(reader)), (isTold) => isTold ? Effect.interrupt : otherwise)
     })
   }
 
-  #withView<A>(use: (view: EntryView) => Effect.Effect<A, CallError>): Effect.Effect<A, CallError> {
+  /** Runs an operation. If a commit overtakes it, it is repeated while commits wait; if that was another copy's, after a `confirm`. */
+  #withView<A>(use: (view: EntryView) => Attempted<A>): Effect.Effect<A> {
+    const { code, snapshots } = this.#process
+    const attempt = this.#attempt(use)
+    const locked = () => snapshots!.lock.read(attempt)
+    const unconfirmed = () => this.#unavailable(NOT_CONFIRMED)
+    return attempt.pipe(
+      Effect.catchIf(isOvertaken, locked),
+      // the commit reads the row of a process that has moved, and begins the reload of an outdated one
+      Effect.catchIf(
+        isOvertaken,
+        () => Effect.flatMap(snapshots!.confirm, (isLatest) => isLatest ? locked() : unconfirmed())
+      ),
+      Effect.catchIf(isOvertaken, unconfirmed),
+      Effect.catch((error) =>
+        error instanceof StoreUnavailable && code.isResident
+          ? this.#fail(error, Effect.delay(this.#withView(use), RETRY_MS))
+          : this.#fail(error)
+      )
+    )
+  }
+
+  #attempt<A>(use: (view: EntryView) => Attempted<A>): Attempted<A> {
     return Effect.withFiber((fiber) => {
       const { snapshots } = this.#process
       const access = snapshots?.items
@@ -184,32 +236,29 @@ export class ProcessEntries implements EntryAccess {
       }
       const current = fiber.getRef(CurrentTurn)
       if (current?.isVoid === true) return Effect.interrupt
-      const turn = current !== undefined && this.#process.handlers.isInTurn(current) ? current : undefined
+      const [turn, reader] = [this.#ownTurn(current), fiber.getRef(CurrentReader)]
       const seesPending = turn?.seesPendingWrites === true
       const generations = seesPending ? this.generations : snapshots!.row.collections
-      if (generations === undefined) return this.#confirmed(() => this.#withView(use))
-      return use({ access, turn, generations, lastWrite: seesPending ? lastWriteOf(this.#process) : undefined })
+      if (generations === undefined) return OVERTAKEN
+      return use({ access, turn, reader, generations, lastWrite: seesPending ? lastWriteOf(this.#process) : undefined })
     })
   }
 
-  /** Commits the last image, which reads the row of a process that has moved, and begins the reload of an outdated one. */
-  #confirmed<A>(goOn: () => Effect.Effect<A, CallError>): Effect.Effect<A, CallError> {
-    return Effect.flatMap(
-      this.#process.snapshots!.confirm,
-      (isLatest) => isLatest ? goOn() : this.#unavailable(NOT_CONFIRMED)
-    )
-  }
-
-  #read(access: ItemAccess, query: ItemQuery, isRepeated = false): Effect.Effect<ReadonlyArray<RangeEntry>, CallError> {
+  #read({ access, generations }: EntryView, query: ItemQuery, collection = ""): Attempted<ReadonlyArray<RangeEntry>> {
     const cursor = this.#process.snapshots!.row
     // before its first commit a process has only the entries that are pending
     if (cursor.isAnew) return Exit.succeed([])
-    const { included } = cursor
+    const head = cursor.base?.head
+    // the sweeper may have deleted entries of a generation that a commit has dropped, even before the answer to that is here
+    const isKeptIn = (others: Generations | undefined): boolean =>
+      others?.get(collection) === generations.get(collection)
     return Effect.matchEffect(access.read(query), {
       onFailure: ({ detail }) => this.#unavailable(detail),
-      onSuccess: ({ id = "", items }) => {
-        if (isAmong(included, { id }) || isAmong(cursor.included, { id })) return Exit.succeed(items)
-        return isRepeated ? this.#unavailable(NOT_CONFIRMED) : this.#confirmed(() => this.#read(access, query, true))
+      onSuccess: ({ id, items }) => {
+        if (id === undefined) return OVERTAKEN
+        const isWhole = (id === head?.id && isKeptIn(head.collections)) ||
+          (isAmong(cursor.included, { id }) && isKeptIn(this.generations))
+        return isWhole ? Exit.succeed(items) : OVERTAKEN
       }
     })
   }

@@ -13,13 +13,14 @@
  * - The state doesn't match its schema: with `eachCall` that crashes the process, otherwise it is logged.
  * - The process crashes: it restarts from `last`.
  */
-import { Cause, Effect, Exit, Fiber, Semaphore } from "effect"
+import { Cause, Effect, Exit, Fiber } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import type { SnapshotPlan } from "../model/hosted/hosted.ts"
 import { decodeImage, unpackImage } from "./image/formats.ts"
 import { type Agenda, agendaOf, capture, type Image, install, setAgenda } from "./image/image.ts"
+import { CommitLock } from "./commitLock.ts"
 import { Ancestry } from "./ancestry.ts"
 import { TurnCommits } from "./commits.ts"
 import { momentOf } from "./keyedCalls.ts"
@@ -104,7 +105,7 @@ export class ProcessSnapshots {
   /** Callbacks of `onceStored`. */
   #awaitingStored: Array<(isStored: boolean) => void> | undefined
   /** Serializes replication: a later snapshot must not overtake an earlier one. */
-  readonly #turn = Semaphore.makeUnsafe(1)
+  readonly lock: CommitLock = new CommitLock()
   #storeMs = 0
 
   constructor(plan: SnapshotPlan, process: KeptProcess, storage: StorageOwner<KeptProcess>) {
@@ -355,7 +356,7 @@ export class ProcessSnapshots {
   /** `answered`: the replies that wait for the image. */
   commitSaved(saved: Savepoint, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
     const [taken, takenMs] = [++this.#taken, this.#process.wallMs()]
-    return this.#turn.withPermit(
+    return this.lock.write(
       Effect.suspend(() => this.#commit({ image: saved.image, state: packSavepoint(saved) }, taken, takenMs, answered))
     )
   }
@@ -392,7 +393,7 @@ export class ProcessSnapshots {
 
   /** Replicates the last snapshot again. */
   readonly #commitLast: Effect.Effect<CommitOutcome> = Effect.suspend(() =>
-    this.#turn.withPermits(1)(
+    this.lock.write(
       Effect.suspend(() => {
         if (this.#last === undefined || this.#isCurrent) return Effect.succeed(STORED)
         const answered = this.#commits?.storedAnswers ?? []

@@ -1,15 +1,20 @@
 /** Resources of a resident process: its scope, the fiber of `run`, and the reply streams that are being read. */
 import { Context, Deferred, Effect, Exit, Fiber, Scope, Stream } from "effect"
 import type { StopReason } from "../Process.ts"
+import { hasCollections } from "../model/hosted/collections.ts"
+import type { HostedType } from "../model/hosted/hosted.ts"
 import { textOf } from "../protocol/wire/failures.ts"
 import { CallError } from "../SwormError.ts"
 import { openStream } from "../util/openStream.ts"
 import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
+import { streamAsReader } from "./readers.ts"
 import type { StreamTurn } from "./streamTurn.ts"
 import { CurrentTurn } from "./turn.ts"
 
 /** How long a stream that has stopped its own process may go on, for its last elements. */
 const AFTER_STOP_MS = 1000
+
+type StreamOwner = { readonly name: string; readonly type: HostedType }
 
 /** Created when the process's code first needs a fiber: for most processes it never does. */
 export class Resources {
@@ -62,8 +67,8 @@ export class Resources {
     })
   }
 
-  open(name: string, stream: Stream.Stream<unknown, unknown>, turn?: StreamTurn): Stream.Stream<unknown, unknown> {
-    return (this.#streams ??= new OpenStreams()).open(name, Context.add(this.context, CurrentTurn, turn), stream, turn)
+  open(of: StreamOwner, stream: Stream.Stream<unknown, unknown>, turn?: StreamTurn): Stream.Stream<unknown, unknown> {
+    return (this.#streams ??= new OpenStreams()).open(of, Context.add(this.context, CurrentTurn, turn), stream, turn)
   }
 
   endStreams(name: string, reason: StopReason): void {
@@ -102,7 +107,7 @@ class OpenStreams {
   count = 0
 
   open(
-    name: string,
+    { name, type }: StreamOwner,
     context: Context.Context<never>,
     stream: Stream.Stream<unknown, unknown>,
     turn: StreamTurn | undefined
@@ -114,6 +119,7 @@ class OpenStreams {
         turn?.end()
       })
       const grace = () => turn?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
+      const ended = Effect.tapError(Deferred.await(this.#ended), grace)
       const elements = (turn?.run(stream) ?? stream).pipe(
         Stream.catchCause((cause) => {
           const reason = cause.reasons[0]
@@ -122,7 +128,7 @@ class OpenStreams {
           return Stream.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
         }),
         Stream.provideContext(context),
-        Stream.interruptWhen(Effect.tapError(Deferred.await(this.#ended), grace))
+        hasCollections(type) ? streamAsReader(ended) : Stream.interruptWhen(ended)
       )
       return turn === undefined ? elements : Stream.mapError(elements, (error) => turn.errorOf(error))
     })

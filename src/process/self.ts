@@ -19,7 +19,7 @@ interface OwnProcess extends TurnTaker, CollectingProcess, Omit<Self<unknown, ne
   readonly spec: Spec
   readonly snapshots: ProcessSnapshots | undefined
   readonly self: { readonly args: unknown }
-  readonly code: { readonly held: unknown }
+  readonly code: { readonly held: unknown; readonly isResident: boolean }
   readonly handlers: Pick<ProcessHandlers, "beginNested" | "changeFor" | "isInTurn">
   readonly ending: { stopSoon(): void }
 }

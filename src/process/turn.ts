@@ -7,6 +7,7 @@
  * | reaches its end, by success or an error | commits, even if its caller has left; `processSnapshots.ts` stores the image |
  * | is interrupted, also by a middleware | is undone, and the process goes on |
  * | has no room for a send | is undone, and its caller gets `Overloaded` |
+ * | can't use a collection | is undone even if it dies of that, and its caller gets the error |
  * | dies | commits nothing: the process restarts from its last snapshot |
  * | outlives a restart of its process | is void: its changes are ignored, and its caller gets `OutcomeUnknown` |
  * | ends, and the store refuses the image | is undone, and its caller gets `OutcomeUnknown` |
@@ -89,8 +90,9 @@ export class Turn {
 
   /** Whether the turn is to be undone, given the exit of its fiber. */
   isCut(exit: Exit.Exit<unknown, unknown>): boolean {
+    if (this.#overload !== undefined) return true
     if (exit._tag === "Failure" && Cause.hasDies(exit.cause)) return false
-    return this.#overload !== undefined || this.#handler === "interrupted" ||
+    return this.#handler === "interrupted" ||
       (this.#handler === "not begun" && isInterrupted(exit))
   }
 

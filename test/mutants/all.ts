@@ -16,6 +16,7 @@ import { moveMutants } from "./moves.ts"
 import type { Mutant } from "./mutant.ts"
 import { originMutants } from "./origins.ts"
 import { pacingMutants } from "./pacing.ts"
+import { readMutants } from "./reads.ts"
 import { registrationMutants } from "./registration.ts"
 import { replicationMutants } from "./replication.ts"
 import { reportMutants } from "./reports.ts"
@@ -46,6 +47,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...rivalMutants,
   ...storedMutants,
   ...commitMutants,
+  ...readMutants,
   ...lifeMutants,
   ...extraMutants,
   ...pacingMutants,

@@ -9,9 +9,10 @@ import {
   OVERLOADED,
   refusal,
   REPLY,
+  STORE_UNAVAILABLE,
   SUCCESS
 } from "../../protocol/wire/callFrames.ts"
-import { CallError, type CallFailure, Forbidden, KeyReused, Overloaded } from "../../SwormError.ts"
+import { CallError, type CallFailure, Forbidden, KeyReused, Overloaded, StoreUnavailable } from "../../SwormError.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { errorOf } from "../../util/done.ts"
@@ -42,7 +43,7 @@ export const encodeExit = (name: string, message: Message, exit: Exit.Exit<unkno
   if (error instanceof Overloaded && error.name === name) return refusal(error.detail)
   if (error instanceof KeyReused && error.name === name) return [CALL_ERROR, [error.reason, error.detail, KEY_REUSED]]
   if (error instanceof CallError && (error.name === name || error.name === "")) {
-    return [CALL_ERROR, [error.reason, error.detail]]
+    return [CALL_ERROR, [error.reason, error.detail, ...error instanceof StoreUnavailable ? [STORE_UNAVAILABLE] : []]]
   }
   const encoded = message.error.encode(error)
   return encoded._tag === "Success" ? [FAILURE, encoded.value] : [CALL_ERROR, ["Encoding", describe(encoded)]]
@@ -58,6 +59,7 @@ export const readAnswer = (
     const [reason, detail, kind] = answer.value as [CallFailure, string, string?]
     if (kind === OVERLOADED) return Exit.fail(new Overloaded({ name, reason, detail }))
     if (kind === KEY_REUSED) return Exit.fail(new KeyReused({ name, reason, detail }))
+    if (kind === STORE_UNAVAILABLE) return Exit.fail(new StoreUnavailable({ name, reason, detail }))
     if (kind === FORBIDDEN) return Exit.fail(new Forbidden({ name, reason, detail }))
     return Exit.fail(new CallError({ name, reason, detail }))
   }

@@ -1,22 +1,27 @@
 /** The collections that process types declare, and the access to them that `Collection` finds in a `self`. */
 import type { Effect } from "effect"
 import type { RangeEntry, RowRange } from "../rows/transactions.ts"
-import type { CallError } from "../../SwormError.ts"
 import type { HostedType, PlainCodec } from "./hosted.ts"
 import type { SelfInternals } from "./ownCode.ts"
 
-/** The collections of one process, with encoded keys and values. An error undoes the turn, whether or not it is caught. */
+/** Shared by the pages that follow each other by `next`: who has read the last one, and from which generation. */
+export interface EntryScan {
+  last?: { readonly reader: object | undefined; readonly generation: string }
+}
+
+/** The collections of one process, with encoded keys and values. An error goes to the message's caller, not to its code. */
 export interface EntryAccess {
-  get(collection: string, keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Uint8Array | undefined>, CallError>
+  get(collection: string, keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Uint8Array | undefined>>
   list(
     collection: string,
-    range: Omit<RowRange, "sworm"> & { readonly to: string }
-  ): Effect.Effect<ReadonlyArray<RangeEntry>, CallError>
+    range: Omit<RowRange, "sworm"> & { readonly to: string },
+    scan: EntryScan
+  ): Effect.Effect<ReadonlyArray<RangeEntry>>
   /** Removes the entry without a value, and all without a key. */
-  write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void, CallError>
+  write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void>
   /** The collections of the process's type. */
   readonly declared: ReadonlyMap<string, DeclaredCollection>
-  refuse(detail: string): Effect.Effect<never, CallError>
+  refuse(detail: string): Effect.Effect<never>
 }
 
 export type CollectingInternals = SelfInternals & { readonly entries: EntryAccess }
@@ -33,6 +38,8 @@ export const collectionsOf = ({ views }: { readonly views: object }): Map<string
   if (!collections.has(views)) collections.set(views, new Map())
   return collections.get(views)!
 }
+
+export const hasCollections = ({ declared }: HostedType): boolean => collectionsOf(declared).size > 0
 
 /** The process types of each class that `Sworm.Service` has made, by its `receiver`, which subclasses inherit. */
 export const typesOfSworms: WeakMap<object, ReadonlyArray<HostedType>> = new WeakMap()

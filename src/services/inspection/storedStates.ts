@@ -60,15 +60,16 @@ export const NO_STATE = "the store has no state of this name in this sworm"
 
 const entryLines = (
   store: SnapshotStore,
-  name: string,
+  sworm: string,
+  { name, row }: ScannedRow,
   type: HostedType,
-  [collection, generation]: readonly [string, string]
+  collection: string
 ) => {
   const codec = collectionsOf(type.declared).get(collection)?.codec
   if (codec === undefined) {
     return Stream.succeed<ExportLine>({ name, collection, unreadable: "this program doesn't declare it" })
   }
-  return Stream.map(scanEntries(store, generation), ([key, bytes]): ExportLine => {
+  return Stream.map(scanEntries(store, sworm, { name, row }, collection), ([key, bytes]): ExportLine => {
     const { shown, unreadable } = Option.getOrElse(
       Option.liftThrowable(() => mask(codec, msgpack.decode(bytes)))(),
       () => ({ shown: undefined, unreadable: "it is damaged" })
@@ -92,6 +93,7 @@ const logLines = (store: SnapshotStore, name: string, type: HostedType, [field, 
 
 const linesOf = (
   store: SnapshotStore,
+  sworm: string,
   hosted: Hosted,
   { name, row }: ScannedRow
 ): Stream.Stream<ExportLine, SnapshotStoreError> =>
@@ -101,7 +103,7 @@ const linesOf = (
       const { logs, shown, unreadable } = mask(type.state, data)
       return Stream.flatten(Stream.fromIterable<Stream.Stream<ExportLine, SnapshotStoreError>>([
         Stream.succeed({ name, type: type.name, state: shown, unreadable }),
-        ...collectionsIn(row).map((collection) => entryLines(store, name, type, collection)),
+        ...collectionsIn(row).map((collection) => entryLines(store, sworm, { name, row }, type, collection)),
         ...Object.entries(logs).map((log) => logLines(store, name, type, log))
       ]))
     }
@@ -136,7 +138,7 @@ export const makeStateReading = ({ core: { parts }, rows }: InspectedParts): Sta
     export: (sworm, prefix) =>
       Stream.unwrap(Effect.map(sourceOf(sworm), ({ hosted, store }) =>
         scanRows(store, sworm, prefix).pipe(
-          Stream.flatMap((found) => linesOf(store, hosted, found)),
+          Stream.flatMap((found) => linesOf(store, sworm, hosted, found)),
           Stream.mapError(({ message }) => message)
         )))
   }

@@ -13,6 +13,7 @@ import { directoryKey, withDirectory } from "./housekeeping.ts"
 
 const ROWS = 100
 const ENTRIES = 500
+const MAX_RESTARTS = 5
 const NO_LISTING =
   "this store can't list its states. Use a store of @sworm/sworm/sql or the one in memory, and don't wrap it"
 
@@ -22,18 +23,16 @@ export interface ScannedRow {
   readonly row: ProcessRow | undefined
 }
 
-const scan = (
-  store: SnapshotStore,
-  sworm: string,
-  prefix: string,
-  limit: number
-): Stream.Stream<RangeEntry, SnapshotStoreError> => {
+const nextFrom = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
+  page.length < limit ? Option.none() : Option.some(justAfter(page.at(-1)![0]))
+
+const scan = (store: SnapshotStore, sworm: string, prefix: string): Stream.Stream<RangeEntry, SnapshotStoreError> => {
   const transactions = transactionsOf(store)
   if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
   return Stream.paginate(prefix, (from) =>
     Effect.map(
-      transactions.range({ sworm, from, to: endOfPrefix(prefix), limit }),
-      (page) => [page, page.length < limit ? Option.none() : Option.some(justAfter(page.at(-1)![0]))] as const
+      transactions.range({ sworm, from, to: endOfPrefix(prefix), limit: ROWS }),
+      (page) => [page, nextFrom(page, ROWS)] as const
     ))
 }
 
@@ -57,7 +56,7 @@ export const scanRows = (
   sworm: string,
   prefix = ""
 ): Stream.Stream<ScannedRow, SnapshotStoreError> =>
-  scan(store, sworm, prefix, ROWS).pipe(
+  scan(store, sworm, prefix).pipe(
     Stream.map(scanned),
     Stream.filter(isLiving),
     Stream.mapArrayEffect((page) => Effect.forEach(page, completed(store, sworm), { concurrency: ROWS }))
@@ -73,18 +72,44 @@ export const findRow = (
     return found !== undefined && isLiving(found) ? completed(store, sworm)(found) : Effect.undefined
   })
 
-/** The entries of a generation, with their encoded keys. */
+/**
+ * The entries of a collection, with their encoded keys. If it is cleared before the first page, they are the new ones; later the
+ * stream fails, since the sweeper deletes the rest.
+ */
 export const scanEntries = (
   store: SnapshotStore,
-  generation: string
+  sworm: string,
+  { name, row }: ScannedRow,
+  collection: string
 ): Stream.Stream<RangeEntry, SnapshotStoreError> => {
-  const prefix = entryPrefix(generation)
-  return Stream.map(scan(store, ITEMS, prefix, ENTRIES), ([key, value]) => [key.slice(prefix.length), value] as const)
+  const transactions = transactionsOf(store)
+  if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
+  return Stream.paginate(
+    { head: row?.head, from: "", restarts: 0 },
+    Effect.fnUntraced(function* ({ from, head, restarts }) {
+      const generation = head?.collections.get(collection)
+      if (generation === undefined) return [[], Option.none()]
+      const prefix = entryPrefix(generation)
+      const { id, items } = yield* transactions.items(sworm, name, {
+        from: prefix + from,
+        to: endOfPrefix(prefix),
+        limit: ENTRIES
+      })
+      if (id !== head!.id) head = (yield* findRow(store, sworm, name))?.row?.head
+      if (head?.collections.get(collection) !== generation) {
+        if (from === "" && restarts < MAX_RESTARTS) return [[], Option.some({ head, from, restarts: restarts + 1 })]
+        const detail = `"${collection}" of "${name}" in "${sworm}" was cleared while it was read: read it again`
+        return yield* new SnapshotStoreError({ detail })
+      }
+      const page = items.map(([key, value]): RangeEntry => [key.slice(prefix.length), value])
+      return [page, Option.map(nextFrom(page, ENTRIES), (from) => ({ head, from, restarts }))]
+    })
+  )
 }
 
-/** The collections that programs have declared, with their generations. */
-export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<readonly [name: string, generation: string]> =>
-  [...head.collections].filter(([name]) => !isExpiring(name))
+/** The collections that programs have declared. */
+export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<string> =>
+  [...head.collections.keys()].filter((name) => !isExpiring(name))
 
 /** Decodes the state of a row, or says why that fails. */
 export const stateIn = (row: ProcessRow | undefined, type: HostedType | undefined): Result.Result<unknown, string> => {

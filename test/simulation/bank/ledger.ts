@@ -67,7 +67,7 @@ export class AccountRecord {
 }
 
 export class Ledger {
-  /** Statements that a turn has found to differ from its state. */
+  /** Statements that a handler has found to differ from its state. */
   readonly mismatches: Array<string> = []
   readonly accounts = new Map<string, AccountRecord>()
   /** When the store first had each entry. */

@@ -175,7 +175,7 @@ export const nodesOf = (
           }
           yield* endCredit(self, entry, payment)
         }),
-        Read: (_, { state }) => Ref.get(state),
+        Read: (_, self) => Effect.andThen(statement?.look(self, ledger.mismatches) ?? Effect.void, Ref.get(self.state)),
         Audit: (_, self) => Effect.andThen(compare(self), Ref.get(self.state)),
         Close: (_, { stop }) => stop
       },

@@ -34,5 +34,17 @@ export const statementOf = (type: Process.Any) => {
     if (found !== expected) mismatches.push(`statement: that of ${self.name} is ${found}, and not ${expected}`)
   })
 
-  return { record, compare }
+  /** Reads outside a turn, with a fallback. Later turns may have added entries, but none of the state may be missing. */
+  const look = Effect.fnUntraced(function* (self: Owner, mismatches: Array<string>) {
+    const books = yield* Ref.get(self.state)
+    const { entries } = yield* Effect.orElseSucceed(
+      statement.list(self, { after: -1, limit: 1000 }),
+      () => ({ entries: [] })
+    )
+    if (entries.length < books.length) {
+      mismatches.push(`statement: a reader of ${self.name} has found ${entries.length} of ${books.length} entries`)
+    }
+  })
+
+  return { record, compare, look }
 }

@@ -1,0 +1,197 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
+import { Rpc, RpcMiddleware } from "effect/rpc"
+import { Collection, Process, Sends, States, Sworm, SwormError } from "@sworm/sworm"
+import { steer } from "../../support.ts"
+import { ONE, openDepot, upTo } from "./shelves.ts"
+
+const same = assert.deepStrictEqual
+
+class Admission extends RpcMiddleware.Service<Admission>()("Admission") {}
+
+const coded = { payload: { code: Schema.Int }, success: Schema.Unknown }
+const protocol = [
+  Rpc.make("Run", coded),
+  Rpc.make("Keyed", { ...coded, primaryKey: ({ code }) => `${code}` }),
+  Rpc.make("Look", coded).annotate(Process.Reads, true),
+  Rpc.make("Flow", { ...coded, stream: true }),
+  Rpc.make("Watch", { ...coded, stream: true }).annotate(Process.Reads, true).middleware(Admission),
+  Rpc.make("Decline", { payload: coded.payload, error: Schema.String }),
+  Rpc.make("Later", { payload: { code: Schema.Int, by: Schema.String } })
+] as const
+const Shelf = Process.make("Shelf", { state: Schema.Int, protocol, reentrant: true })
+const numbers = Collection.of(Shelf, "numbers", Schema.Int, { keys: "integer" })
+const Shelves = Sworm.Service<"Shelves">()("Shelves", { processes: [Shelf], durable: true, placement: steer })
+
+type Self = Collection.CollectionOwner<number>
+type Code = (self: Self) => Effect.Effect<unknown>
+const CALLS = ["Run", "Keyed", "Look", "Flow", "Watch"] as const
+
+const replaceBy = (keys: ReadonlyArray<number>): Code => (self) =>
+  Effect.andThen(numbers.clear(self), Effect.forEach(keys, (key) => numbers.set(self, key, key), { discard: true }))
+const readOne = (self: Self) => Effect.map(numbers.get(self, 1), Option.getOrNull)
+
+/** A process with the entries 0, 1 and 2, whose handlers run the code that they are given. */
+const open = async (ids = ["a"], run?: Code) => {
+  const codes: Array<Code> = []
+  const codeOf = (code: Code) => ({ code: codes.includes(code) ? codes.indexOf(code) : codes.push(code) - 1 })
+  const handle = ({ code }: { readonly code: number }, self: Self) => codes[code]!(self)
+  const flow = (payload: { readonly code: number }, self: Self) => Stream.fromEffect(handle(payload, self))
+  const life = { starts: 0 }
+  const hosted = Shelves.toLayer(Sends.from(Shelf, [Shelf]), {
+    init: () => Effect.sync(() => (life.starts++, 0)),
+    handlers: {
+      Run: handle,
+      Keyed: handle,
+      Look: handle,
+      Flow: flow,
+      Watch: flow,
+      Decline: () => Effect.fail("no"),
+      Later: ({ by, code }, self) =>
+        by === "a timer"
+          ? Effect.asVoid(self.timers.after("Run", 100, { code }))
+          : self.send(Shelf, ONE, by === "a send" ? "Run" : "Decline", { code })
+    },
+    returned: ({ payload }, self) => Effect.asVoid(handle(payload, self)),
+    run
+  })
+  const layer = Shelves.layer.pipe(Layer.provide(hosted), Layer.provide(Layer.succeed(Admission)((handler) => handler)))
+  const depot = await openDepot({ Shelves, layer }, ids)
+  const client = Effect.map(Shelves, (shelves) => shelves.ensure(Shelf, ONE, {}))
+  const shown: Array<unknown> = []
+  const call = (tag: typeof CALLS[number], code: Code) =>
+    Effect.flatMap(
+      client,
+      (shelf): Effect.Effect<unknown, unknown> =>
+        tag === "Flow" || tag === "Watch"
+          ? Effect.map(Stream.runForEach(shelf[tag](codeOf(code)), (one) => Effect.succeed(shown.push(one))), () =>
+            shown.at(-1))
+          : shelf[tag](codeOf(code))
+    )
+  const away = () => depot.world.stores.change({ away: "refusing" }, { store: "snapshots" })
+  await depot.run(call("Run", replaceBy(upTo(3))))
+  return { away, call, client, codeOf, depot, life, shown }
+}
+
+describe("a read while the store is away", () => {
+  const fallbacks: ReadonlyArray<(read: Effect.Effect<unknown>) => Effect.Effect<unknown>> = [
+    Effect.orElseSucceed(() => "missing"),
+    Effect.orDie,
+    Effect.catchCause(() => Effect.succeed("missing")),
+    Effect.catchCause(() => Effect.die("missing")),
+    Effect.race(Effect.delay(Effect.succeed("missing"), 100))
+  ]
+
+  for (const tag of CALLS) {
+    it(`fails ${tag}, whatever its code does about it`, async () => {
+      const { away, call, depot, life, shown } = await open(["a", "b"])
+      const calls = fallbacks.map((fallback) => call(tag, (self) => fallback(readOne(self))))
+      await depot.pass(1000)
+      away()
+      for (const one of calls) {
+        for (const id of "ab") assert.instanceOf(await depot.run(Effect.flip(one), id), SwormError.StoreUnavailable)
+      }
+      same(shown, [])
+      depot.world.stores.heal()
+      same([await depot.run(Effect.all(calls)), life.starts], [calls.map(() => 1), 1])
+    })
+  }
+
+  it("fails a stream that waits for the fiber which reads", async () => {
+    const { away, call, depot } = await open()
+    away()
+    const flow = call("Flow", (self) => Effect.andThen(Effect.forkChild(readOne(self)), Effect.never))
+    assert.include(await depot.failure(flow), "a store is unavailable")
+  })
+
+  it("fails a reentrant call, and lets none commit a fallback", async () => {
+    const { away, call, client, codeOf, depot, life } = await open()
+    const shelf = await depot.run(client)
+    const heal = Effect.sync(() => depot.world.stores.heal())
+    const inner = Effect.orDie(Effect.flip(shelf.Run(codeOf((self) => Effect.orDie(readOne(self))))))
+    away()
+    assert.instanceOf(await depot.run(call("Run", () => Effect.tap(inner, heal))), SwormError.StoreUnavailable)
+    away()
+    await depot.failure(
+      call(
+        "Run",
+        (self) =>
+          Effect.catchCause(
+            readOne(self),
+            () => Effect.all([Ref.set(self.state, -1), heal, Effect.ignore(shelf.Run(codeOf(readOne)))])
+          )
+      )
+    )
+    same([await depot.run(call("Run", (self) => Ref.get(self.state))), life.starts], [0, 1])
+  })
+
+  for (const by of ["a timer", "a send", "returned", "run", "a forked fiber"]) {
+    it(`is made again for ${by}`, async () => {
+      const seen: Array<unknown> = []
+      let tries = 0
+      const code: Code = (self) =>
+        Effect.suspend(() => {
+          if (tries++ === 0) away()
+          return Effect.map(Effect.orElseSucceed(readOne(self), () => "missing"), (value) => seen.push(value))
+        })
+      const delayed: Code = (self) => Effect.delay(code(self), 1000)
+      const { away, call, client, codeOf, depot, life } = await open(["a"], by === "run" ? delayed : undefined)
+      if (by === "a forked fiber") {
+        await depot.run(call("Look", (self) => Effect.asVoid(Effect.forkDetach(delayed(self)))))
+      } else if (by !== "run") await depot.run(Effect.flatMap(client, (shelf) => shelf.Later({ ...codeOf(code), by })))
+      await depot.until("it has begun", () => tries > 0)
+      await depot.pass(20_000)
+      depot.world.stores.heal()
+      await depot.until("it has read", () => seen.length > 0)
+      same([seen, life.starts], [[1], 1])
+    })
+  }
+})
+
+describe("a collection that is replaced", () => {
+  it("is whole for each read, however often that happens", async () => {
+    const { call, depot } = await open()
+    depot.world.stores.change({ delay: { minMs: 0.1, maxMs: 40 } })
+    for (const _ of upTo(2)) depot.fork(Effect.forever(call("Run", replaceBy(upTo(3)))))
+    const count: Code = (self) => Effect.map(numbers.list(self), ({ entries }) => entries.length)
+    for (const _ of upTo(15)) same(await depot.run(Effect.all([call("Look", count), call("Watch", readOne)])), [3, 1])
+  })
+
+  it("between two pages repeats a handler, and fails a stream", async () => {
+    const { call, depot } = await open()
+    const twoPages: Code = Effect.fnUntraced(function* (self) {
+      const first = yield* numbers.list(self, { limit: 2 })
+      const second = yield* Effect.delay(numbers.list(self, first.next), 500)
+      return [...first.entries, ...second.entries].map(({ key }) => key)
+    })
+    const [handler, ...streams] = (["Look", "Flow", "Watch"] as const).map((tag) => depot.fork(call(tag, twoPages)))
+    await depot.run(Effect.delay(call("Run", replaceBy([-3, -2, -1])), 100))
+    same(await depot.ended(handler!), Exit.succeed([-3, -2, -1]))
+    for (const stream of streams) assert.include(String(await depot.ended(stream)), "cleared between two of its pages")
+  })
+
+  it("fails States.entries, which other writes don't", async () => {
+    const { call, depot } = await open()
+    await depot.run(call("Run", replaceBy(upTo(600))))
+    const scanDuring = (code: Code) =>
+      States.entries(Shelves, numbers, ONE).pipe(
+        Stream.tap(({ key }) => key === 0 ? Effect.andThen(call("Run", code), Effect.sleep(1000)) : Effect.void),
+        Stream.runCount
+      )
+    same(await depot.run(scanDuring((self) => numbers.set(self, 1, 5))), 600)
+    assert.include(await depot.failure(scanDuring(replaceBy(upTo(600)))), "was cleared while it was read")
+  })
+
+  it("before its first page is checked as it is now", async () => {
+    const { call, depot } = await open()
+    const stop = depot.world.stores.observe(({ method }) => {
+      if (method === "range") depot.world.stores.change({ delay: { minMs: 500, maxMs: 500 } })
+    })
+    const checked = depot.fork(States.check(Shelves))
+    await depot.pass(100)
+    stop()
+    depot.world.stores.heal()
+    await depot.run(call("Run", replaceBy(upTo(5))))
+    same(Exit.map(await depot.ended(checked), ({ entries }) => entries), Exit.succeed(5))
+  })
+})

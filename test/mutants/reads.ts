@@ -1,0 +1,47 @@
+/** Mutants of the reading of collections. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const TESTS = "test/engine/storage/data/reads.test.ts"
+const rule = "collections"
+
+export const readMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "fallback-answers-read",
+    what: "a handler with Reads answers with its fallback while the store is away",
+    rule,
+    edits: edit("src/process/readers.ts", "Effect.tap(Deferred.await(reader)),", ""),
+    test: [TESTS, "whatever its code does"]
+  },
+  {
+    id: "outage-crashes-turn",
+    what: "a handler that dies of a failed read crashes its process",
+    rule,
+    edits: edit(
+      "src/process/turn.ts",
+      "if (this.#overload !== undefined) return true",
+      'if (this.#overload !== undefined) return exit._tag === "Success" || !Cause.hasDies(exit.cause)'
+    ),
+    test: [TESTS, "whatever its code does"]
+  },
+  {
+    id: "reads-swept-generation",
+    what: "a read accepts the answer of a commit that has cleared its collection",
+    rule,
+    edits: edit("src/process/processEntries.ts", " && isKeptIn(this.generations)", ""),
+    test: [TESTS, "is whole"]
+  },
+  {
+    id: "commits-starve-read",
+    what: "commits overtake a repeated read again",
+    rule,
+    edits: edit("src/process/commitLock.ts", "this.#gate!.whenOpen(alone)", "alone"),
+    test: [TESTS, "is whole"]
+  },
+  {
+    id: "scan-ignores-clear",
+    what: "a scan ends early when its collection is cleared",
+    rule,
+    edits: edit("src/storage/snapshots/storeScan.ts", "id !== head!.id", "false"),
+    test: [TESTS, "fails States.entries"]
+  }
+]
