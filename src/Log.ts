@@ -45,6 +45,7 @@ import {
 } from "./protocol/rules/logs.ts"
 import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.ts"
 import { readPart } from "./model/rows/logParts.ts"
+import { inGroups } from "./util/slices.ts"
 
 /** A log in a state. Its fields are Sworm's own: use the functions that `of` returns. */
 export interface Log {
@@ -90,12 +91,20 @@ export interface LogOf<State> {
 type LogFields<State> = { [Key in keyof State]: State[Key] extends Log ? Key : never }[keyof State] & string
 
 const CONCURRENCY = { concurrency: 16 }
+/** About 512 KiB, unless single entries are larger than a part. */
+const PARTS_PER_REQUEST = 64
 
 /** Drops the entries from the state that are stored in parts. */
 const sealed = (log: Log, stored: ReadonlyArray<string>): Log =>
   stored.length === 0
     ? log
     : withParts(log, fullParts(log).filter((_, at) => stored.includes(partKey(log, log.parts + at))))
+
+const readParts = Effect.fnUntraced(function* (store: LogParts, name: string, keys: ReadonlyArray<string>) {
+  const found = yield* store.getMany(keys)
+  const get: LogParts["get"] = (key) => found.has(key) ? Effect.succeed(found.get(key)) : store.get(key)
+  return yield* Effect.forEach(keys, (key) => readPart({ get }, name, key), CONCURRENCY)
+})
 
 /** Reads parts from the last one backwards, until it has the entries from an index on. */
 const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log: Log, from: number) {
@@ -104,7 +113,8 @@ const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log
     const count = Math.ceil((first - from) / first * unread)
     unread -= count
     const keys = Array.from({ length: count }, (_, at) => partKey(log, unread + at))
-    const found = (yield* Effect.forEach(keys, (key) => readPart(store, name, key), CONCURRENCY)).flat()
+    const groups = inGroups(keys, PARTS_PER_REQUEST)
+    const found = (yield* Effect.forEach(groups, (group) => readParts(store, name, group))).flat(2)
     entries = found.concat(entries)
     first -= found.length
   }
