@@ -147,7 +147,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
       (entries) =>
         Effect.map(entries.get(name, coder.keys(keys)), (values) =>
           values.map((bytes, at) =>
-            bytes === undefined ? Option.none() : Option.some(coder.decode(keys[at]!, bytes))
+            bytes === undefined ? Option.none() : Option.some(coder.decode(keys[at]!, bytes, entries.owner))
           ))
     )
 
@@ -161,7 +161,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
         const { limit, ...range } = coder.range(reportOptions("list", Known.list, given))
         const scan = { ...scans.get(given) }
         return Effect.map(access.list(name, { ...range, limit: limit + 1 }, scan), (found) => {
-          const entries = found.slice(0, limit).map((entry) => coder.entry(entry))
+          const entries = found.slice(0, limit).map((entry) => coder.entry(entry, access.owner))
           const bound = given.reverse === true ? "before" : "after"
           const next = found.length > limit ? { ...given, [bound]: entries.at(-1)!.key } : undefined
           if (next !== undefined) scans.set(next, scan)
@@ -169,7 +169,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
         })
       }),
     set: (self, key, value) =>
-      checked(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value))),
+      checked(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value, entries.owner))),
     remove: (self, key) => checked(self, (entries) => entries.write(name, coder.key(key))),
     clear: (self) => checked(self, (entries) => entries.write(name))
   }

@@ -23,7 +23,7 @@ import { SnapshotStore } from "./SnapshotStore.ts"
 import type { Collection, CollectionEntry } from "./Collection.ts"
 import { InvalidInput, SnapshotStoreError } from "./SwormError.ts"
 import type { HostedType } from "./model/hosted/hosted.ts"
-import { collectionsOf, typesOfSworms } from "./model/hosted/collections.ts"
+import { collectionsOf, declaredSworms } from "./model/hosted/collections.ts"
 import { decodeKey } from "./protocol/rules/collections.ts"
 import { EntryCoder } from "./model/schemas/entryCoder.ts"
 import {
@@ -34,6 +34,7 @@ import {
   scanRows,
   stateIn
 } from "./storage/snapshots/storeScan.ts"
+import { unreadableInRecords, unreadableInRow } from "./services/inspection/unreadableParts.ts"
 import { reportOptions } from "./util/mistakes.ts"
 
 /** The class of a sworm. */
@@ -52,7 +53,7 @@ export interface NamedState<State> {
   readonly state: State
 }
 
-/** A state, an entry or a whole collection that a program can't read. */
+/** Something of a name that a program can't read: `detail` says what. */
 export interface UnreadableData {
   readonly name: string
   readonly collection?: string | undefined
@@ -72,7 +73,7 @@ export interface CheckResult {
 const MAX_LISTED = 1000
 
 const typeOf = ({ receiver }: SwormClass, name: string | undefined): HostedType | undefined =>
-  typesOfSworms.get(receiver)?.find((type) => type.name === name)
+  declaredSworms.get(receiver)?.types.find((type) => type.name === name)
 
 const unreadable = ({ key }: SwormClass, name: string, why: string): SnapshotStoreError =>
   new SnapshotStoreError({
@@ -126,7 +127,10 @@ export const entries = <State, Key, Value>(
         }))
   }))
 
-/** Reads all states and entries of a sworm by this program's schemas and versions, and lists those that it can't read. */
+/**
+ * Reads all that is stored of a sworm by this program's schemas and versions, and lists what it can't read: states, entries, names,
+ * args, metadata, timers, pending sends and remembered answers.
+ */
 export const check = (
   sworm: SwormClass,
   options: StatesOptions = {}
@@ -153,14 +157,18 @@ export const check = (
     }
 
     const { prefix } = reportOptions("States.check", Known.states, options)
-    yield* Stream.runForEach(scanRows(store, sworm.key, prefix), ({ name, row }) => {
-      const type = typeOf(sworm, row?.type)
-      const state = stateIn(row, type)
-      result.states++
-      if (Result.isFailure(state)) fail({ name, detail: state.failure })
-      return type === undefined
-        ? Effect.void
-        : Effect.forEach(collectionsIn(row!), (one) => checkEntries({ name, row }, type, one))
-    })
+    const checked = { ...declaredSworms.get(sworm.receiver)!, id: sworm.key, store }
+    yield* Stream.runForEach(
+      scanRows(store, sworm.key, prefix),
+      Effect.fnUntraced(function* ({ name, row }) {
+        result.states++
+        for (const detail of yield* unreadableInRow(checked, { name, row })) fail({ name, detail })
+        const type = typeOf(sworm, row?.type)
+        if (type !== undefined) {
+          yield* Effect.forEach(collectionsIn(row!), (one) => checkEntries({ name, row }, type, one))
+        }
+      })
+    )
+    yield* Stream.runForEach(unreadableInRecords(checked, prefix), (failure) => Effect.sync(() => fail(failure)))
     return result
   })

@@ -330,6 +330,7 @@ export const Service = <Self>() =>
     yield* supervisor.host(hosted)
     return made
   })
+  const sendsTo = new Set<HostedReceiver>()
   const toLayer = (
     type: Process.Any,
     ...rest: readonly [ErasedImplementation] | readonly [ErasedImplementation["acquire"], ErasedImplementation]
@@ -337,12 +338,18 @@ export const Service = <Self>() =>
     report(mistakesOfImplementation(type, rest.length === 1 ? rest[0] : rest[1]))
     const given = rest.length === 1 ? rest[0] : { ...rest[1], acquire: rest[0] }
     const { sends } = type as Partial<Sends.Sending<ReadonlyArray<Sends.Declared>>>
+    for (const one of sends ?? []) if (receivers.has(one)) sendsTo.add(receivers.get(one)!)
     const implementation = sends === undefined ? given : { ...given, sends }
     return Layer.effect(boundKey(id, type.name))(
       Effect.map(Effect.context<never>(), (context) => ({ implementation, context }))
     ) as unknown as Layer.Layer<never>
   }
-  typesOfSworms.set(receiver, clientTypes)
+  declaredSworms.set(receiver, {
+    types: clientTypes,
+    keyOf: keys.keyOf,
+    metadata: metadata && plainCodec(metadata),
+    receivers: sendsTo
+  })
   return Object.assign(tag, {
     layer: Layer.effect(tag)(host),
     layerClient: Layer.effect(tag)(client),
@@ -372,4 +379,5 @@ import { explainingTestClock } from "./messaging/calls/testClock.ts"
 import * as Known from "./util/knownOptions.ts"
 import { refusalOf, reportMistake, warnOfMistake } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
-import { typesOfSworms } from "./model/hosted/collections.ts"
+import { plainCodec } from "./model/schemas/plainCodec.ts"
+import { declaredSworms } from "./model/hosted/collections.ts"

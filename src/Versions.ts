@@ -33,7 +33,7 @@ export interface VersionList<A> {
   readonly steps: ReadonlyArray<VersionStep>
   /**
    * Adds a version. `up` must be pure: it runs whenever an earlier value is read. As long as `down` is given, values are still
-   * written in the version before, which the previous deployment can read.
+   * written in the version before, which the previous deployment can read. A state that was read in this version stays in it.
    */
   to<S extends Schema.Top>(
     schema: S,

@@ -14,7 +14,7 @@ import { type Context, Deferred, Duration, Effect, Exit, Fiber, Scope, type Stre
 import type { StopReason, Timers } from "../Process.ts"
 import { StartFailed } from "../SwormError.ts"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
-import { type Carrier, type GivenState, installAttachments, installUnknownFields } from "./image/image.ts"
+import { type Carrier, type GivenState, installAttachments, installForm } from "./image/image.ts"
 import { describe } from "../util/describe.ts"
 import { reportMistake } from "../util/mistakes.ts"
 import { UNMEASURED } from "../util/pacer.ts"
@@ -116,7 +116,7 @@ export class ProcessCode {
     const args = process.type.args.decode(process.spec.args)
     if (args._tag === "Failure") return Exit.fail(this.#startFailed(`the args do not decode: ${describe(args)}`))
     process.beginWith(handoff?.state)
-    installUnknownFields(process, handoff)
+    installForm(process, handoff)
     if (handoff !== undefined) installAttachments(process, handoff)
     return Exit.void
   }
@@ -133,7 +133,7 @@ export class ProcessCode {
       )
     }
     process.beginWith(handoff === undefined ? exit.value : handoff.state)
-    installUnknownFields(process, handoff)
+    installForm(process, handoff)
     return Exit.void
   }
 

@@ -174,6 +174,10 @@ export class ProcessEntries implements EntryAccess {
     setLastWrite(this.#process, withWrite(lastWriteOf(this.#process), generations, item, value))
   }
 
+  get owner(): object {
+    return this.#process
+  }
+
   get declared(): EntryAccess["declared"] {
     return collectionsOf(this.#process.type.declared)
   }

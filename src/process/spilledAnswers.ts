@@ -3,7 +3,7 @@
  * expire: one for each period of `rememberKeys`. While there are any, a new key costs a read, which the queued messages share.
  */
 import { Effect } from "effect"
-import { expiringAt, isExpiring } from "../protocol/rules/collections.ts"
+import { expiringAt, isExpiring, MAX_PAGE_ENTRIES } from "../protocol/rules/collections.ts"
 import { scopedId } from "../protocol/rules/keyedAnswers.ts"
 import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
 import type { Envelope } from "./envelope.ts"
@@ -43,11 +43,12 @@ export const spilledAnswersOf = (process: SpillingProcess): SpilledAnswers | und
     find: (id, caller) => {
       const { epoch } = process
       const { generations } = entries
-      if (generations === undefined || ![...generations.keys()].some(isExpiring)) return undefined
+      const periods = [...generations?.keys() ?? []].filter(isExpiring).length
+      if (periods === 0) return undefined
       const [own, known] = [entryKeysOf(id, caller), absences.get(process)]
       if (known?.epoch === epoch && own.every((key) => known.keys.has(key))) return undefined
       const next = process.queued.slice(0, READ_AHEAD).flatMap((envelope) => idOfKeyed(envelope) ?? [])
-      const keys = [...own, ...next.flatMap((one) => entryKeysOf(one, caller))]
+      const keys = [...own, ...next.flatMap((one) => entryKeysOf(one, caller))].slice(0, MAX_PAGE_ENTRIES / periods)
       return Effect.map(entries.getExpiring(keys), (found) => {
         absences.set(process, { epoch, keys: new Set(keys.filter((_, at) => found[at]!.length === 0)) })
         return decodeSpilled(found.slice(0, own.length).flat(), momentOf(process), rememberKeysMs)

@@ -33,5 +33,12 @@ export const keyMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit("src/process/image/formats.ts", "type?.options.rememberKeysMs", "undefined"),
     test: [tests, "keeps answers for its time"]
+  },
+  {
+    id: "spilled-keys-expire-early",
+    what: "spilled answers are dropped by the rememberKeys of the program that wrote them",
+    rule: "H21",
+    edits: edit("src/storage/commit/rowItems.ts", " - process.type.options.rememberKeysMs", ""),
+    test: ["test/engine/storage/data/deploys.test.ts", "also counts for spilled answers"]
   }
 ]

@@ -10,6 +10,13 @@ const tests = "test/engine/storage/snapshots/snapshots.test.ts"
 
 export const snapshotMutants: ReadonlyArray<Mutant> = [
   {
+    id: "later-version-lowered",
+    what: "a state that was read in a later version is written through `down`",
+    rule: "commits",
+    edits: edit("src/process/image/formats.ts", "type.state, form?.version", "type.state"),
+    test: ["test/engine/storage/data/deploys.test.ts", "keeps the later version"]
+  },
+  {
     id: "snapshot-no-promise",
     what: "a replica accepts snapshots of a copy after another has taken over",
     rule: "H23",

@@ -1,7 +1,7 @@
 /** The collections that process types declare, and the access to them that `Collection` finds in a `self`. */
 import type { Effect } from "effect"
 import type { RangeEntry, RowRange } from "../rows/transactions.ts"
-import type { HostedType, PlainCodec } from "./hosted.ts"
+import type { HostedReceiver, HostedType, PlainCodec } from "./hosted.ts"
 import type { SelfInternals } from "./ownCode.ts"
 
 /** Shared by the pages that follow each other by `next`: who has read the last one, and from which generation. */
@@ -21,6 +21,8 @@ export interface EntryAccess {
   write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void>
   /** The collections of the process's type. */
   readonly declared: ReadonlyMap<string, DeclaredCollection>
+  /** Identifies the process. */
+  readonly owner: object
   refuse(detail: string): Effect.Effect<never>
 }
 
@@ -41,5 +43,15 @@ export const collectionsOf = ({ views }: { readonly views: object }): Map<string
 
 export const hasCollections = ({ declared }: HostedType): boolean => collectionsOf(declared).size > 0
 
-/** The process types of each class that `Sworm.Service` has made, by its `receiver`, which subclasses inherit. */
-export const typesOfSworms: WeakMap<object, ReadonlyArray<HostedType>> = new WeakMap()
+/** The schemas of a sworm, for code that reads its store without a node. */
+export interface DeclaredSworm {
+  readonly types: ReadonlyArray<HostedType>
+  /** Throws if a name encodes no key. */
+  readonly keyOf: (name: string) => unknown
+  readonly metadata: PlainCodec | undefined
+  /** The process types of other sworms that its `toLayer` has named as receivers of sends. */
+  readonly receivers: Set<HostedReceiver>
+}
+
+/** Each class that `Sworm.Service` has made, by its `receiver`, which subclasses inherit. */
+export const declaredSworms: WeakMap<object, DeclaredSworm> = new WeakMap()

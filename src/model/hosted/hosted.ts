@@ -15,7 +15,11 @@ export interface PlainConversion {
 
 export interface PlainCodec extends PlainConversion {
   /** Set if values have had earlier shapes: the codec of each, and the number of the one that is written. */
-  readonly versions?: { readonly all: ReadonlyArray<PlainCodec>; readonly written: number } | undefined
+  readonly versions?: {
+    readonly all: ReadonlyArray<PlainCodec>
+    readonly written: number
+    readonly writing: (version: number) => PlainCodec
+  } | undefined
   /** Schema of the values and of their encoding. */
   readonly schema: SchemaAST.AST
 }

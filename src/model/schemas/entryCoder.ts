@@ -15,6 +15,9 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import type { RangeEntry } from "../rows/transactions.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { describe } from "../../util/describe.ts"
+import type { PlainCodec } from "../hosted/hosted.ts"
+import { untagVersion } from "../../protocol/wire/versionTag.ts"
+import { codecAfterReading } from "./versionedCodec.ts"
 
 /** A key, a value or a range that doesn't fit its collection. */
 export class UnfitEntry extends Error {}
@@ -34,6 +37,8 @@ const shown = (key: unknown): string => typeof key === "string" ? JSON.stringify
 /** Its methods throw `UnfitEntry`. */
 export class EntryCoder {
   readonly #declared: DeclaredCollection
+  /** Each process writes the latest version that it has read, under all keys: it may copy a value to another. */
+  readonly #writers = new WeakMap<object, PlainCodec>()
 
   constructor(declared: DeclaredCollection) {
     this.#declared = declared
@@ -67,8 +72,12 @@ export class EntryCoder {
     return { from, to, limit, isReversed: reverse }
   }
 
-  encode(key: EntryKey, value: unknown): Uint8Array {
-    const encoded = this.#declared.codec.encode(value)
+  #codecOf(owner: object): PlainCodec {
+    return this.#writers.get(owner) ?? this.#declared.codec
+  }
+
+  encode(key: EntryKey, value: unknown, owner: object): Uint8Array {
+    const encoded = this.#codecOf(owner).encode(value)
     if (encoded._tag === "Failure") {
       throw new UnfitEntry(`the value of ${shown(key)} does not encode: ${describe(encoded)}`)
     }
@@ -79,11 +88,15 @@ export class EntryCoder {
     return new Uint8Array(bytes)
   }
 
-  decode(key: EntryKey, bytes: Uint8Array): unknown {
+  decode(key: EntryKey, bytes: Uint8Array, owner?: object): unknown {
     let decoded: Exit.Exit<unknown, unknown>
     try {
       // copied, since binary fields are views of these bytes, which later reads may share
-      decoded = this.#declared.codec.decode(msgpack.decode(new Uint8Array(bytes)))
+      const data = msgpack.decode(new Uint8Array(bytes))
+      decoded = this.#declared.codec.decode(data)
+      if (owner !== undefined && this.#declared.codec.versions !== undefined) {
+        this.#writers.set(owner, codecAfterReading(this.#codecOf(owner), untagVersion(data)[0]))
+      }
     } catch (error) {
       decoded = Exit.fail(error)
     }
@@ -91,11 +104,11 @@ export class EntryCoder {
     throw new UnfitEntry(`the stored value of ${shown(key)} can't be read by this program: ${describe(decoded)}`)
   }
 
-  entry([encoded, bytes]: RangeEntry): { readonly key: EntryKey; readonly value: unknown } {
+  entry([encoded, bytes]: RangeEntry, owner?: object): { readonly key: EntryKey; readonly value: unknown } {
     const key = decodeKey(encoded)
     if ((typeof key === "number") !== (this.#declared.keys === "integer")) {
       throw new UnfitEntry(`the stored key ${shown(key)} is no ${this.#declared.keys}`)
     }
-    return { key, value: this.decode(key, bytes) }
+    return { key, value: this.decode(key, bytes, owner) }
   }
 }

@@ -9,6 +9,7 @@ import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { describe } from "../../util/describe.ts"
 import { showPath } from "./misfits.ts"
 import { collectUnknownFields, withUnknownFields } from "./unknownFields.ts"
+import { codecAfterReading } from "./versionedCodec.ts"
 import {
   escapeKey,
   isObject,
@@ -210,7 +211,9 @@ export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Re
   const decoded = latest.decode(isStruct(filled) ? { ...filled, ...logs } : filled)
   const unfit = (exit: Exit.Exit<unknown, unknown>) => Result.fail(`it doesn't fit the schema: ${describe(exit)}`)
   if (decoded._tag === "Failure") return unfit(decoded)
-  const encoded = codec.encode(decoded.value)
+  const [storedVersion, stored] = untagVersion(data)
+  const writer = codecAfterReading(codec, storedVersion)
+  const encoded = writer.encode(decoded.value)
   if (encoded._tag === "Failure") return unfit(encoded)
   const after = mask(codec, encoded.value)
   const isHidden = (path: JsonPath): boolean =>
@@ -218,14 +221,14 @@ export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Re
   // another member of a union may have a plain field in the same place
   const bared = unreadable === undefined ? used.find(([now]) => !isHidden(now)) : undefined
   if (bared !== undefined) return moved(bared[0])
-  const [[version, value], [storedVersion, stored]] = [untagVersion(encoded.value), untagVersion(data)]
+  const [version, value] = untagVersion(encoded.value)
   const inLatest = latest.encode(decoded.value)
   const kept = inLatest._tag === "Success" ? toTaggedJson(inLatest.value) : corrected
   const dropped = droppedField(corrected, kept, [])
   if (dropped !== undefined) return Result.fail(`the schema has no such field${showPath(dropped)}`)
   const rewritten = rewrittenValue(corrected, kept, after.shown)
   if (rewritten !== undefined) return Result.fail(rewritten)
-  const schema = SchemaAST.toEncoded(codec.schema)
+  const schema = SchemaAST.toEncoded(writer.schema)
   const unknown = version === storedVersion ? collectUnknownFields(schema, stored) : undefined
   return Result.succeed(tagVersion(version, unknown === undefined ? value : withUnknownFields(schema, value, unknown)))
 }

@@ -39,11 +39,26 @@ export const versionedCodec = (
   if (versions === undefined) return { ...latest, decode: (data) => decodeOnly(latest, data) }
   const { steps } = versions
   const all = [...steps.slice(0, -1).map((step) => plainCodec(step.schema)), latest]
-  const written = steps.findLastIndex(({ down }) => down === undefined) + 1
+  return codecWriting(steps, all, steps.findLastIndex(({ down }) => down === undefined) + 1)
+}
+
+/** The codec for a value that was read in this version. Writing it in an earlier one would erase what `down` leaves out. */
+export const codecAfterReading = (codec: PlainCodec, version = 1): PlainCodec => {
+  const { versions } = codec
+  return versions !== undefined && version > versions.written && version <= versions.all.length
+    ? versions.writing(version)
+    : codec
+}
+
+const codecWriting = (
+  steps: ReadonlyArray<VersionStep>,
+  all: ReadonlyArray<PlainCodec>,
+  written: number
+): PlainCodec => {
   const downs = steps.slice(written).map(({ down }) => down).reverse()
   return {
     schema: all[written - 1]!.schema,
-    versions: { all, written },
+    versions: { all, written, writing: (version) => codecWriting(steps, all, version) },
     encode: (value) => {
       const lowered = applied(downs, value, `down to version ${written}`)
       const encoded = lowered._tag === "Success" ? all[written - 1]!.encode(lowered.value) : lowered
@@ -56,7 +71,7 @@ export const versionedCodec = (
       if (decoded._tag === "Failure" || version === all.length) return decoded
       const raised = applied(steps.slice(version).map(({ up }) => up), decoded.value, `up from version ${version}`)
       // the types of the steps don't cover the checks of a schema
-      const checked = raised._tag === "Success" ? latest.encode(raised.value) : undefined
+      const checked = raised._tag === "Success" ? all.at(-1)!.encode(raised.value) : undefined
       return checked?._tag === "Failure"
         ? Exit.fail(`the steps from version ${version} give an invalid value: ${describe(checked)}`)
         : raised

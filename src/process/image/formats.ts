@@ -14,6 +14,7 @@ import type { Spec } from "../../protocol/rules/claims.ts"
 import { asArray, asFlag, asTexts } from "../../protocol/wire/reading.ts"
 import { decodeLedger, encodeLedger } from "../../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
+import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
 import { type AttachedBytes, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
 import { ownTimers } from "../../protocol/wire/suspicion.ts"
@@ -23,15 +24,13 @@ import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 
 const encodedType = ({ schema }: PlainCodec): SchemaAST.AST => SchemaAST.toEncoded(schema)
 
-/** Encodes the state of an image, with the fields that this version of the program doesn't declare. */
-export const encodeState = (
-  { state: codec }: HostedType,
-  { state, unknownFields }: Image
-): Exit.Exit<unknown, unknown> => {
+/** Encodes the state of an image in the form in which it was read. */
+export const encodeState = (type: HostedType, { form, state }: Image): Exit.Exit<unknown, unknown> => {
+  const codec = codecAfterReading(type.state, form?.version)
   const encoded = codec.encode(state)
-  if (unknownFields === undefined || encoded._tag === "Failure") return encoded
+  if (form?.unknownFields === undefined || encoded._tag === "Failure") return encoded
   const [version, value] = untagVersion(encoded.value)
-  return Exit.succeed(tagVersion(version, withUnknownFields(encodedType(codec), value, unknownFields)))
+  return Exit.succeed(tagVersion(version, withUnknownFields(encodedType(codec), value, form.unknownFields)))
 }
 
 /** Decodes an image from its state, and its attachments if there are any. */
@@ -43,11 +42,13 @@ export const decodeImage = (
   const decoded = codec.decode(data)
   if (decoded._tag === "Failure") return Exit.failCause(decoded.cause)
   const [version, value] = untagVersion(data)
+  const writer = codecAfterReading(codec, version)
   // a step decides all fields of the next version
-  const unknownFields = version === (codec.versions?.written ?? 1)
-    ? collectUnknownFields(encodedType(codec), value)
+  const unknownFields = version === (writer.versions?.written ?? 1)
+    ? collectUnknownFields(encodedType(writer), value)
     : undefined
-  return Exit.succeed({ ...attachments, state: decoded.value, unknownFields })
+  const form = writer === codec && unknownFields === undefined ? undefined : { version, unknownFields }
+  return Exit.succeed({ ...attachments, state: decoded.value, form })
 }
 
 // ---- the attachments

@@ -35,10 +35,18 @@ export interface Attachments {
   readonly streamed?: ReadonlyMap<object, number> | undefined
 }
 
+/** What decoding a state drops, and encoding it restores. */
+export interface StateForm {
+  /** The version in which it was read. */
+  readonly version: number
+  /** Fields that only another version of the program declares. */
+  readonly unknownFields: UnknownFields | undefined
+}
+
 export interface Image extends Attachments {
   readonly state: unknown
-  /** Fields of the state that only another version of the program declares. */
-  readonly unknownFields?: UnknownFields | undefined
+  /** `undefined` if the state is written as a new one is. */
+  readonly form?: StateForm | undefined
 }
 
 /** An image with which a process starts: its state replaces the one that `init` returns. */
@@ -56,7 +64,7 @@ export interface Carrier {
 }
 
 // The parts are kept outside the processes, since few processes have any.
-const unknownFields = new WeakMap<object, UnknownFields>()
+const forms = new WeakMap<object, StateForm>()
 const answers = new WeakMap<object, KeyedAnswers>()
 const agendas = new WeakMap<object, Agenda>()
 const ledgers = new WeakMap<object, Ledger>()
@@ -107,7 +115,7 @@ export const attachmentsOf = (process: object): Attachments => ({
 /** Returns the image of a process, without copying: a turn replaces the other parts, but adds to `answers` in place. */
 export const capture = (process: Carrier): Image => ({
   state: Ref.getUnsafe(process.state),
-  unknownFields: unknownFields.get(process),
+  form: forms.get(process),
   lastWrite: lastWrites.get(process),
   streamed: streamed.get(process),
   answers: answers.get(process),
@@ -125,13 +133,12 @@ export const installAttachments = (process: Carrier, given: Attachments): void =
   if (known !== undefined) process.remembers()
 }
 
-/** Installs the unknown fields of a state with which a process starts, or none. */
-export const installUnknownFields = (process: object, image: Image | undefined): void =>
-  put(unknownFields, process, image?.unknownFields)
+/** Installs the form of a state with which a process starts, or none. */
+export const installForm = (process: object, image: Image | undefined): void => put(forms, process, image?.form)
 
 /** Replaces all that a process carries. */
 export const install = (process: Carrier, image: Image): void => {
   Effect.runSync(Ref.set(process.state, image.state))
-  installUnknownFields(process, image)
+  installForm(process, image)
   installAttachments(process, image)
 }

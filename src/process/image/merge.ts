@@ -7,7 +7,7 @@ import type { ConflictSide } from "../../Process.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
 import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
-import type { Agenda, Attachments, Image } from "./image.ts"
+import type { Agenda, Attachments, Image, StateForm } from "./image.ts"
 
 /** The image of one copy. */
 export interface Side extends Image {
@@ -43,6 +43,12 @@ const joinedAgendas = (mine: Agenda | undefined, theirs: Agenda | undefined): Ag
     ? mine ?? theirs
     : { ...mergedTimers(mine, theirs), isStopping: mine.isStopping }
 
+const joinedForms = (mine: StateForm | undefined, theirs: StateForm | undefined): StateForm | undefined => {
+  if (mine === undefined || theirs === undefined) return mine ?? theirs
+  if (mine.version !== theirs.version) return mine.version > theirs.version ? mine : theirs
+  return { ...mine, unknownFields: mergeUnknownFields(mine.unknownFields, theirs.unknownFields) }
+}
+
 const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments => ({
   answers: KeyedAnswers.merge(mine.answers, theirs.answers),
   agenda: joinedAgendas(mine.agenda, theirs.agenda),
@@ -67,18 +73,13 @@ export const mergeImages = (
   if (resolve !== undefined) {
     try {
       const state = resolve(mine.state, theirs.state, { sworm, name, mine: sideOf(mine), theirs: sideOf(theirs) })
-      const unknownFields = state === theirs.state
-        ? theirs.unknownFields
-        : state === mine.state
-        ? mine.unknownFields
-        : mergeUnknownFields(mine.unknownFields, theirs.unknownFields)
       const isMerged = (state === mine.state) === (state === theirs.state)
-      const { agenda, answers, ledger } = isMerged
-        ? joinedAttachments(mine, theirs)
+      const { agenda, answers, form, ledger } = isMerged
+        ? { ...joinedAttachments(mine, theirs), form: joinedForms(mine.form, theirs.form) }
         : state === mine.state
         ? mine
         : theirs
-      return { ...mine, state, unknownFields, answers, agenda, ledger }
+      return { ...mine, state, form, answers, agenda, ledger }
     } catch (error) {
       warn(`resolveConflict of "${name}" threw, so the state that has existed for longer stays: ${textOf(error)}`)
     }

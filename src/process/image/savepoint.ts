@@ -36,6 +36,6 @@ export const packSavepoint = ({ answers, image, state }: Savepoint): PackedState
 export const restore = (process: Carrier, savepoint: Savepoint, now: Moment): void => {
   const saved = unpackImage(process.type, bytesOf(packSavepoint(savepoint)), now)
   if (saved._tag === "Failure") return
-  const { answers, state, unknownFields } = saved.value
-  install(process, { ...capture(process), state, unknownFields, answers, streamed: savepoint.image.streamed })
+  const { answers, state, form } = saved.value
+  install(process, { ...capture(process), state, form, answers, streamed: savepoint.image.streamed })
 }

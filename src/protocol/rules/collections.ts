@@ -95,13 +95,13 @@ export const pendingItems = (
 
 const EXPIRING = "\n"
 
-/** The name of a collection of Sworm's own, which is dropped at this time. */
+/** The name of a collection of Sworm's own, whose entries are all written before this time. Release 0.1.3 drops it then. */
 export const expiringAt = (wallMs: number): string => `${EXPIRING}${wallMs}`
 
 export const isExpiring = (collection: string): boolean => collection.startsWith(EXPIRING)
 
-/** Returns the same map if none has expired. */
-export const withoutExpired = (generations: Generations, wallMs: number): Generations => {
-  const left = [...generations].filter(([name]) => !isExpiring(name) || Number(name.slice(1)) > wallMs)
+/** Drops the collections whose entries were all written before a time. Returns the same map if there is none. */
+export const withoutExpired = (generations: Generations, beforeMs: number): Generations => {
+  const left = [...generations].filter(([name]) => !isExpiring(name) || Number(name.slice(1)) > beforeMs)
   return left.length === generations.size ? generations : new Map(left)
 }

@@ -62,6 +62,11 @@ interface Remembered {
 
 const scopedIdOf = ({ id, origin }: Remembered): string => scopedId(id, origin?.caller)
 
+const answerIn = ({ encoded }: Remembered): PlainAnswer => {
+  const [, , kind, value] = asArray(msgpack.decodePart(encoded, 0)[0], 4)
+  return [asCount(kind), value]
+}
+
 /** Encoded answers, which never change. */
 export interface AnswerBlock {
   readonly bytes: Uint8Array
@@ -118,9 +123,12 @@ export class KeyedAnswers {
 
   get(id: string, nowMs: number, caller?: string): PlainAnswer | undefined {
     const known = this.#find(id, nowMs, caller)
-    if (known === undefined) return undefined
-    const [, , kind, value] = asArray(msgpack.decodePart(known.encoded, 0)[0], 4)
-    return [asCount(kind), value]
+    return known && answerIn(known)
+  }
+
+  /** All answers, with the tags of their messages. */
+  get all(): ReadonlyArray<readonly [tag: string, answer: PlainAnswer]> {
+    return Array.from(this.#answers.values(), (one) => [one.id.split("\n", 1)[0]!, answerIn(one)])
   }
 
   /** Whether the answer that `get` returns is known to belong to another payload. */

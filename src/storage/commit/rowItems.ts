@@ -71,7 +71,8 @@ const logsOf = (base: RowBase, { state }: Image) => {
 const entriesOf = (process: LocalProcess, { lastWrite }: Image) => {
   const all = isPending(lastWrite) ? lastWrite!.generations : process.snapshots!.row.collections!
   if (all.size === 0) return NO_ENTRIES
-  const collections = withoutExpired(all, process.wallMs())
+  // `rememberKeys` may have been shorter when answers were spilled
+  const collections = withoutExpired(all, process.wallMs() - process.type.options.rememberKeysMs)
   const prefixes = [...collections.values()].map(entryPrefix)
   return {
     collections,

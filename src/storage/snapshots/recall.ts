@@ -387,7 +387,7 @@ export class Recall {
     if (merged === undefined) return undefined
     return {
       state: merged.state,
-      unknownFields: merged.unknownFields,
+      form: merged.form,
       answers: merged.answers,
       agenda: merged.agenda,
       ledger: merged.ledger,

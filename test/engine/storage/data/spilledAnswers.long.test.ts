@@ -81,7 +81,7 @@ describe("answers that have no room in memory", () => {
     same(await depot.run(count(["new", 599])), [601, answers[599]])
     await depot.pass(2000)
     same(await depot.run(count([599])), [602])
-    await depot.pass(20_000)
+    await depot.pass(30_000)
     await depot.run(count(["later"]))
     await depot.eventually(itemKeys("entry"), ({ length }) => length === 0)
     same((await depot.requests(() => depot.run(count(["last"])))).map(({ method }) => method), ["commit"])

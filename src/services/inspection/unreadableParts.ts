@@ -1,0 +1,127 @@
+/** Decodes the row and the record of a name as a node would, and says which parts fail: for `States.check`. */
+import { Clock, Effect, type Exit, Option, Result, Stream } from "effect"
+import { NameStore, type StoredName } from "../../NameStore.ts"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
+import type { SnapshotStoreError } from "../../SwormError.ts"
+import type { DeclaredSworm } from "../../model/hosted/collections.ts"
+import type { HostedType } from "../../model/hosted/hosted.ts"
+import { ITEMS, transactionsOf } from "../../model/rows/transactions.ts"
+import { decodeAttachments } from "../../process/image/formats.ts"
+import { unpack } from "../../process/image/packedState.ts"
+import type { Timer } from "../../protocol/rules/claims.ts"
+import { isExpiring, withoutExpired } from "../../protocol/rules/collections.ts"
+import { decodeDurableName } from "../../protocol/rules/durableNames.ts"
+import type { StoredSend } from "../../protocol/rules/sends.ts"
+import { ownId } from "../../protocol/rules/timers.ts"
+import { CALL_ERROR, SUCCESS } from "../../protocol/wire/callFrames.ts"
+import { textOf } from "../../protocol/wire/failures.ts"
+import { fromBytes } from "../../storage/sends/payloads.ts"
+import { blockKey, blockRefsIn, decodeBlock } from "../../storage/snapshots/storedAnswers.ts"
+import { findRow, scanEntries, type ScannedRow, stateIn } from "../../storage/snapshots/storeScan.ts"
+import { describe } from "../../util/describe.ts"
+
+const RECORDS = 100
+/** Limit of the failures of one row, which may have millions of answers. */
+const MAX_FAILURES = 100
+
+type CheckedSworm = DeclaredSworm & { readonly id: string; readonly store: SnapshotStore }
+type Failures = ReadonlyArray<string>
+
+/** `decoded` is `undefined` if the program has no such message. */
+const failureOf = (what: string, decoded: Exit.Exit<unknown, unknown> | undefined): Failures =>
+  decoded?._tag === "Success" ? [] : [`${what}: ${decoded ? describe(decoded) : "this program has no such message"}`]
+
+// Sworm's own marks among the timers have no tag
+const inTimer = ({ messages }: HostedType, { id, payload, tag }: Timer): Failures =>
+  tag === "" ? [] : failureOf(`its timer "${ownId({ id })}"`, messages.get(tag)?.payload.decode(payload))
+
+const inSend = ({ id, receivers, types }: CheckedSworm, { payload, start, sworm, tag, type }: StoredSend): Failures => {
+  const what = `its send of "${tag}" to "${type}"`
+  const known = sworm === id ? types : [...receivers].flatMap((one) => one.sworm === sworm ? one.type : [])
+  const receiver = known.find(({ name }) => name === type)
+  if (receiver === undefined) return [`${what}: no toLayer that this program has imported declares that receiver`]
+  const message = receiver.messages.get(tag)
+  const inArgs = start === undefined ? [] : failureOf(`the args of ${what}`, fromBytes(receiver.args, start.args))
+  return [...failureOf(what, message && fromBytes(message.payload, payload)), ...inArgs]
+}
+
+const inAttachments = (sworm: CheckedSworm, type: HostedType, wallMs: number, bytes?: Uint8Array): Failures => {
+  const { agenda, answers, ledger } = decodeAttachments(type, bytes, { nowMs: 0, wallMs })
+  return [
+    ...agenda?.timers.flatMap((timer) => inTimer(type, timer)) ?? [],
+    ...ledger?.pending.flatMap((send) => inSend(sworm, send)) ?? [],
+    ...answers?.all.flatMap(([tag, [kind, value]]) => {
+      const message = type.messages.get(tag)
+      if (message?.hasKey !== true || kind === CALL_ERROR) return []
+      return failureOf("a remembered answer", (kind === SUCCESS ? message.success : message.error).decode(value))
+    }) ?? []
+  ]
+}
+
+/** Checks the state, timers, sends and answers of a row. Equal failures are listed once. */
+export const unreadableInRow = (
+  sworm: CheckedSworm,
+  { name, row }: ScannedRow
+): Effect.Effect<Failures, SnapshotStoreError> =>
+  Effect.gen(function* () {
+    const { id, store, types } = sworm
+    const type = types.find((one) => one.name === row?.type)
+    const state = stateIn(row, type)
+    const failures = new Set(Result.isFailure(state) ? [state.failure] : [])
+    if (row === undefined || type === undefined) return [...failures]
+    const wallMs = yield* Clock.currentTimeMillis
+    const check = (bytes: Uint8Array | undefined): void => {
+      for (const one of inAttachments(sworm, type, wallMs, bytes)) if (failures.size < MAX_FAILURES) failures.add(one)
+    }
+    check(unpack(row.state).answers)
+    for (const ref of blockRefsIn(row.state)) {
+      check(decodeBlock(ref, yield* store.get(ITEMS, blockKey({ sworm: id, name }, ref))))
+    }
+    for (const collection of withoutExpired(row.head.collections, wallMs - type.options.rememberKeysMs).keys()) {
+      if (!isExpiring(collection)) continue
+      yield* Stream.runForEach(scanEntries(store, id, { name, row }, collection), ([, bytes]) =>
+        Effect.sync(() => check(bytes)))
+    }
+    return [...failures]
+  }).pipe(Effect.catchDefect(() =>
+    Effect.succeed(["its snapshot is damaged"])
+  ))
+
+const inRecord = ({ keyOf, metadata, types }: CheckedSworm, { data, name }: StoredName): Failures => {
+  try {
+    keyOf(name)
+    const { claim } = decodeDurableName(data)
+    if (claim?.spec === undefined) return []
+    const type = types.find((one) => one.name === claim.spec!.type)
+    if (type === undefined) return [`it is a "${claim.spec.type}", which this program doesn't declare`]
+    return [
+      ...failureOf("its args", type.args.decode(claim.spec.args)),
+      ...metadata && claim.metadata !== undefined ? failureOf("its metadata", metadata.decode(claim.metadata)) : [],
+      ...claim.extras?.timers.flatMap((timer) => inTimer(type, timer)) ?? []
+    ]
+  } catch (error) {
+    return [`its record: ${textOf(error)}`]
+  }
+}
+
+/** Checks the names, args, metadata and timers in the store of names. Leaves out the failures that their rows have, too. */
+export const unreadableInRecords = (
+  sworm: CheckedSworm,
+  prefix: string | undefined
+): Stream.Stream<{ readonly name: string; readonly detail: string }, SnapshotStoreError> =>
+  Stream.paginate(
+    undefined,
+    Effect.fnUntraced(function* (after: string | undefined) {
+      const { id, store } = sworm
+      const names = Option.getOrElse(yield* Effect.serviceOption(NameStore), () => transactionsOf(store)?.names)
+      const page = names === undefined ? [] : yield* names.list(id, { after, prefix, limit: RECORDS })
+      const found = []
+      for (const record of page) {
+        const failures = inRecord(sworm, record)
+        const row = failures.length === 0 ? undefined : yield* findRow(store, id, record.name)
+        const listed = row === undefined ? [] : yield* unreadableInRow(sworm, row)
+        for (const detail of failures) if (!listed.includes(detail)) found.push({ name: record.name, detail })
+      }
+      return [found, Option.fromNullishOr(page.at(-1)?.name)] as const
+    })
+  )
