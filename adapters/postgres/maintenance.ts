@@ -20,7 +20,6 @@ const LOOK_MS_MAX = 500
 /** A watch may be this far behind; then it reads all keys anew. */
 const KEPT_MS = 60_000
 const PRUNE_EVERY_MS = 10_000
-const PRUNE_MS_MAX = 30_000
 
 /** How long a node's own notification may take to arrive. */
 const ECHO_MS_MAX = 3000
@@ -112,12 +111,7 @@ class Attendant {
       const old = this.#past.filter(({ atMs }) => now - atMs >= KEPT_MS)
       this.#past = this.#past.slice(old.length)
       const upTo = old.at(-1)
-      return upTo === undefined ? Effect.void : Effect.asVoid(this.#connections.reads.run({
-        operation: "delete old changes",
-        sql: `select ${this.#settings.tables.prune}($1::text::bigint)`,
-        params: [String(upTo.revision)],
-        limitMs: PRUNE_MS_MAX
-      }))
+      return upTo === undefined ? Effect.void : this.#store.prune(upTo.revision)
     })
 
   /** Reports a jump of the server's clock, unless it is this machine that has slept. */

@@ -24,6 +24,7 @@ export interface StoreSettings {
 
 /** All keys may take long to read. The limit doubles after each failure, up to this. */
 const READ_MS_MAX = 60_000
+const PRUNE_MS_MAX = 30_000
 const LOST =
   "PostgreSQL has lost changes that it had confirmed, as after a failover to a standby that lagged behind. This " +
   "node takes its names anew; until then, some may run twice. Advice: use a synchronous standby"
@@ -42,6 +43,7 @@ export class PostgresStore implements SharedStore {
   readonly #preparing = Semaphore.makeUnsafe(1)
   #isPrepared = false
   #readMs: number
+  #pruned = 0
 
   constructor(connections: ServerConnections, settings: StoreSettings) {
     this.#connections = connections
@@ -207,6 +209,7 @@ export class PostgresStore implements SharedStore {
       const isNew = this.#granted.size > 0
       for (const id of this.#granted) this.#void.add(id)
       this.#granted.clear()
+      this.#pruned = 0
       const sql = `select ${this.#settings.tables.restore}($1::text::bigint)`
       const restored = this.#run(this.#connections.changes, "restore the revision", sql, [String(seen)])
       return Effect.asVoid(isNew ? Effect.andThen(warn(LOST), restored) : restored)
@@ -214,6 +217,23 @@ export class PostgresStore implements SharedStore {
   }
 
   // ---- changes
+
+  /**
+   * Deletes the changes up to a revision, unless another node was first. It begins where this node has last ended: beside a long
+   * transaction, deleted rows stay in the index. `pruned` can't tell that, since `restore` raises it without deleting.
+   */
+  prune(upTo: number): Effect.Effect<void, PostgresError> {
+    const { changes, state } = this.#settings.tables
+    const sql =
+      `with raised as (update ${state} set pruned = $2::text::bigint where pruned < $2::text::bigint returning 1),
+      gone as (delete from ${changes}
+        where revision > $1::text::bigint and revision <= $2::text::bigint and exists (table raised))
+      table raised`
+    const params = [String(this.#pruned), String(upTo)]
+    return Effect.map(this.#run(this.#connections.reads, "delete old changes", sql, params, PRUNE_MS_MAX), (raised) => {
+      if (raised.length > 0) this.#pruned = upTo
+    })
+  }
 
   watch(keys: Keys, { from }: { readonly from: number }): Stream.Stream<WatchBatch, PostgresError> {
     return Stream.paginate(from - 1, (after) =>
@@ -225,8 +245,9 @@ export class PostgresStore implements SharedStore {
 
   /** Reads the next changes, all of each revision. */
   #changes(keys: Keys, after: number, limit: number): Effect.Effect<WatchBatch, PostgresError> {
-    const sql = `select * from ${this.#settings.tables.read}(
-      $1::text::bigint, $2::text::bytea, $3::text::bytea, $4::text::int)`
+    // without statistics, PostgreSQL would read and sort all later changes. It evaluates arguments before it plans a function
+    const sql = `select * from ${this.#settings.tables.read}($1::text::bigint, $2::text::bytea, $3::text::bytea,
+      case when set_config('enable_sort', 'off', true) <> '' then $4::text::int end)`
     const params = [String(after), keyParam(keys.from), keyParam(keys.to), String(limit)]
     return Effect.flatMap(this.#run(this.#connections.reads, "read changes", sql, params), (rows) => {
       const [first, ...found] = rows

@@ -6,6 +6,7 @@ import {
   BYTES,
   type Database,
   type Dialect,
+  filledUp,
   partsOf,
   SHARED_LOCK_MS,
   type Statement,
@@ -79,22 +80,48 @@ const updateRow = (
   params: [data, version, id, sworm, name, toBytes(over!), id]
 })
 
-const writeItems = (tables: Tables, dialect: Dialect, rows: ReadonlyArray<EncodedCommit>): ReadonlyArray<Statement> => {
+interface EncodedItem {
+  readonly row: EncodedCommit
+  /** The key, and the value unless the item is removed. */
+  readonly cells: ReadonlyArray<Uint8Array>
+}
+
+/**
+ * Selects the items whose commits have written their rows. Each row is looked up once: beside a long transaction, PostgreSQL visits
+ * all its versions. The sworm of items is a subquery for the reason that `OPAQUE` gives.
+ */
+const ofWinners = (tables: Tables, dialect: Dialect, items: ReadonlyArray<EncodedItem>): Statement => {
   const bytes = BYTES[dialect]
-  const items = rows.flatMap(({ commit, id, name, sworm }) =>
-    commit.items.map(([key, value]) => [sworm, name, id, toBytes(key), ...value === undefined ? [] : [value]])
+  const distinct = [...new Set(items.map(({ row }) => row))]
+  const rows = dialect === "pg" ? distinct : filledUp(distinct)
+  const winners = `SELECT v.column4 FROM ${valuesOf([bytes, bytes, bytes, "BIGINT"], rows.length)}
+    WHERE ${idOfRow(tables)} = v.column3`
+  const types = items[0]!.cells.map(() => bytes)
+  return {
+    sql: `SELECT (SELECT CAST('' AS ${bytes})), ${types.map((_, at) => `v.column${at + 2}`).join(", ")}
+      FROM ${valuesOf(["BIGINT", ...types], items.length)}
+      WHERE v.column1 ${dialect === "pg" ? `= ANY(ARRAY(${winners}))` : `IN (${winners})`}`,
+    params: [
+      ...items.flatMap(({ cells, row }) => [rows.indexOf(row), ...cells]),
+      ...rows.flatMap(({ id, name, sworm }, at) => [sworm, name, id, at])
+    ]
+  }
+}
+
+const writeItems = (tables: Tables, dialect: Dialect, rows: ReadonlyArray<EncodedCommit>): ReadonlyArray<Statement> => {
+  const items = rows.flatMap((row) =>
+    row.commit.items.map(([key, value]) => ({ row, cells: [toBytes(key), ...value === undefined ? [] : [value]] }))
   )
-  const ofWinners = (columns: string, part: ReadonlyArray<ReadonlyArray<Value>>): string =>
-    `SELECT CAST('' AS ${bytes}), ${columns} FROM ${valuesOf(part[0]!.map(() => bytes), part.length)}
-      WHERE ${idOfRow(tables)} = v.column3`
-  const puts = partsOf(items.filter(({ length }) => length === 5)).map((part) => ({
-    sql: `INSERT INTO ${tables.snapshots} (sworm, name, data) ${ofWinners("v.column4, v.column5", part)}
+  const withCells = (count: number): ReadonlyArray<Statement> =>
+    partsOf(items.filter(({ cells }) => cells.length === count)).map((part) => ofWinners(tables, dialect, part))
+  const puts = withCells(2).map(({ params, sql }) => ({
+    sql: `INSERT INTO ${tables.snapshots} (sworm, name, data) ${sql}
       ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data`,
-    params: part.flat()
+    params
   }))
-  const removals = partsOf(items.filter(({ length }) => length === 4)).map((part) => ({
-    sql: `DELETE FROM ${tables.snapshots} WHERE (sworm, name) IN (${ofWinners("v.column4", part)})`,
-    params: part.flat()
+  const removals = withCells(1).map(({ params, sql }) => ({
+    sql: `DELETE FROM ${tables.snapshots} WHERE (sworm, name) IN (${sql})`,
+    params
   }))
   return [...puts, ...removals]
 }

@@ -43,6 +43,12 @@ export interface Database {
 /** The column type for bytes. Names are bytes, too: PostgreSQL's `text` can't hold NUL, and bytes sort as UTF-8 does. */
 export const BYTES: Readonly<Record<Dialect, string>> = { sqlite: "BLOB", pg: "BYTEA" }
 
+/**
+ * A parameter of bytes whose value the planner doesn't see. PostgreSQL expects one row for a sworm that is newer than its
+ * statistics, so it would search by the sworm alone.
+ */
+export const OPAQUE: Readonly<Record<Dialect, string>> = { sqlite: "CAST(? AS BLOB)", pg: "(SELECT CAST(? AS BYTEA))" }
+
 const ROWS_MAX = 256
 
 /**

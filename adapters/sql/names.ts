@@ -7,6 +7,7 @@ import {
   type Database,
   type Dialect,
   filledUp,
+  OPAQUE,
   partsOf,
   type SqlRow,
   type Statement,
@@ -42,7 +43,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
   }
   const bytes = BYTES[database.dialect]
   const byName = (pairs: number): string => `SELECT * FROM ${valuesOf([bytes, bytes], pairs)}`
-  const ofKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ? AND key = ?`
+  const ofKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ${OPAQUE[database.dialect]} AND key = ?`
   // not a join: PostgreSQL would expect as many names for an alias as the average group has
   const byAlias = (pairs: number): string => `SELECT * FROM (${ofKey}${` UNION ALL ${ofKey}`.repeat(pairs - 1)}) v`
   const withAliases = (sworm: string, aliases: ReadonlyArray<string>) =>
@@ -96,17 +97,22 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       ),
     forget: (beforeMs) => {
       const oldest = (row: string): string =>
-        `SELECT ${row} FROM ${names} WHERE ended < ? AND ended IS NOT NULL LIMIT ${FORGOTTEN_AT_ONCE}`
+        `SELECT ${row} FROM ${names} WHERE ended >= ? AND ended < ? ORDER BY ended LIMIT ${FORGOTTEN_AT_ONCE}`
       // PostgreSQL would read the whole table for a subquery; rows that others change stay until the next time
       const those = database.dialect === "sqlite"
         ? `rowid IN (${oldest("rowid")})`
         : `ctid = ANY(ARRAY(${oldest("ctid")} FOR UPDATE SKIP LOCKED))`
-      const sql = `DELETE FROM ${names} WHERE ${those} RETURNING revision`
-      const forgetSome: Effect.Effect<void, Effect.Error<ReturnType<Database["write"]>>> = Effect.flatMap(
-        database.write([{ sql, params: [integer(beforeMs)] }]),
-        ([deleted]) => deleted!.length < FORGOTTEN_AT_ONCE ? Effect.void : forgetSome
-      )
-      return forgetSome
+      const sql = `DELETE FROM ${names} WHERE ${those} RETURNING ended`
+      // each part begins where the last one has ended: beside a long transaction, deleted rows stay in the index
+      const forgetFrom = (fromMs: number): ReturnType<NameStore["forget"]> =>
+        Effect.flatMap(
+          database.write([{ sql, params: [fromMs, integer(beforeMs)] }]),
+          ([deleted]) =>
+            deleted!.length < FORGOTTEN_AT_ONCE
+              ? Effect.void
+              : forgetFrom(Math.max(...deleted!.map(({ ended }) => Number(ended))))
+        )
+      return forgetFrom(Number.MIN_SAFE_INTEGER)
     }
   }
 }

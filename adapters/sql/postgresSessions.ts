@@ -15,6 +15,7 @@ const ROLLBACK_MS_MAX = 2_000
 
 /** The conditions of all writes are checked again after a wait for a row, so a stricter level would only add conflicts. */
 const BEGIN: Statement = { sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: [] }
+const COMMIT: Statement = { sql: "COMMIT", params: [] }
 
 /** A database may be set to answer before a change is durable. */
 const WAIT_FOR_DISK = `CASE WHEN current_setting('synchronous_commit') IN ('off', 'local', 'remote_write')
@@ -44,10 +45,26 @@ export const settingsOf = ({ idleMs, lockMs, statementMs }: TransactionLimits): 
   return { sql: `SELECT ${[WAIT_FOR_DISK, ...settings, whole].join(", ")}`, params: [] }
 }
 
+/**
+ * Makes PostgreSQL read a page in the order of an index. Without statistics it expects few rows, so it would read and sort the
+ * whole range. A sort that it can't avoid then looks so expensive that it would compile the statement (JIT).
+ */
+const BY_INDEX: Statement = {
+  sql: "SELECT set_config('enable_sort', 'off', true), set_config('jit', 'off', true)",
+  params: []
+}
+
+const hasPage = ({ sql }: Statement): boolean => sql.includes("LIMIT ")
+
 export const readInPostgres = (
   reserve: SqlConnection.Acquirer,
   statement: Statement
-): Effect.Effect<SqlRows, SqlError.SqlError> => onLiveConnection(reserve, (connection) => run(connection, statement))
+): Effect.Effect<SqlRows, SqlError.SqlError> =>
+  onLiveConnection(reserve, (connection) => {
+    if (!hasPage(statement)) return run(connection, statement)
+    const read = runAll(connection, [BEGIN, BY_INDEX, statement, COMMIT])
+    return Effect.map(Effect.onError(read, () => rollBack(connection)), (returned) => returned[2]!)
+  })
 
 /** Runs a statement that ends with `RETURNING`, and commits by itself. It is never repeated. */
 export const sendToPostgres = (
@@ -70,17 +87,19 @@ export const writeInPostgres = (
   isConditional = false
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
   onLiveConnection(reserve, (connection, committing) => {
-    const control = (sql: string) => connection.executeUnprepared(sql, [], undefined)
-    const rollback = Effect.ignore(Effect.timeout(Effect.interruptible(control("ROLLBACK")), ROLLBACK_MS_MAX))
+    const opening = [BEGIN, settingsOf(limits), ...statements.some(hasPage) ? [BY_INDEX] : []]
     return Effect.gen(function* () {
-      const all = [BEGIN, settingsOf(limits), ...statements]
-      if (isConditional) return (yield* runAll(connection, [...all, { sql: "COMMIT", params: [] }])).slice(2, -1)
+      const all = [...opening, ...statements]
+      if (isConditional) return (yield* runAll(connection, [...all, COMMIT])).slice(opening.length, -1)
       const returned = yield* runAll(connection, all)
       committing()
-      yield* control("COMMIT")
-      return returned.slice(2)
-    }).pipe(Effect.onError(() => rollback))
+      yield* run(connection, COMMIT)
+      return returned.slice(opening.length)
+    }).pipe(Effect.onError(() => rollBack(connection)))
   })
+
+const rollBack = (connection: SqlConnection.Connection): Effect.Effect<void> =>
+  Effect.ignore(Effect.timeout(Effect.interruptible(run(connection, { sql: "ROLLBACK", params: [] })), ROLLBACK_MS_MAX))
 
 /**
  * Repeats `use` on another connection if its own turns out to be lost. That ends with `committing`: afterwards the outcome is

@@ -8,6 +8,7 @@ import {
   type Database,
   type Dialect,
   filledUp,
+  OPAQUE,
   partsOf,
   rowsOf,
   type SqlRow,
@@ -16,7 +17,7 @@ import {
 } from "./database.ts"
 import { type DataQuery, selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { areWritten, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./text.ts"
+import { areWritten, compareBytes, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 import type { NameStore } from "../../src/NameStore.ts"
@@ -98,14 +99,7 @@ export const makeSnapshots = (
         (rows) => rows.map((row) => [toText(row["name"]), row["data"] as Uint8Array] as const)
       ),
     items: (sworm, name, query) => readItems(database, snapshots, at(sworm, name), query),
-    removeRange: (range) => {
-      const { from, params } = within(snapshots, dialect, range)
-      // PostgreSQL would read the whole table for a subquery
-      const those = dialect === "sqlite" ? `IN (SELECT name FROM ${from})` : `= ANY(ARRAY(SELECT name FROM ${from}))`
-      const sql = `DELETE FROM ${snapshots} WHERE sworm = CAST(? AS ${BYTES[dialect]}) AND name ${those} RETURNING 1`
-      const removed = database.write([{ sql, params: [toBytes(range.sworm), ...params] }])
-      return Effect.map(removed, ([rows]) => rows!.length)
-    },
+    removeRange: (range) => removeRange(database, snapshots, range),
     removeRow: (sworm, name, id) => Effect.asVoid(queue.write(removing, [{ ...at(sworm, name), id }]))
   })
 }
@@ -123,6 +117,24 @@ const within = (
       AND data IS NOT NULL ORDER BY name${isReversed === true ? " DESC" : ""} LIMIT ?`,
     params: [toBytes(sworm), toBytes(from), ...to === undefined ? [] : [toBytes(to)], limit]
   }
+}
+
+const removeRange = (
+  { dialect, write }: Database,
+  snapshots: string,
+  range: RowRange
+): Effect.Effect<string | undefined, SnapshotStoreError> => {
+  const { from, params } = within(snapshots, dialect, range)
+  const page = `WITH page AS (SELECT name FROM ${from})`
+  const remove = `DELETE FROM ${snapshots} WHERE sworm = ${OPAQUE[dialect]} AND name`
+  // PostgreSQL would read the whole table for `IN`, and `RETURNING` would lack the rows that another node deletes meanwhile
+  const sql = dialect === "sqlite"
+    ? `${page} ${remove} IN page RETURNING name`
+    : `${page}, gone AS (${remove} = ANY(ARRAY(TABLE page))) TABLE page ORDER BY name DESC LIMIT 1`
+  return Effect.map(write([{ sql, params: [...params, toBytes(range.sworm)] }]), ([rows]) => {
+    const last = rows!.map(({ name }) => name as Uint8Array).sort(compareBytes).at(-1)
+    return last && toText(last)
+  })
 }
 
 /** The id of the row comes as an item without a name. */

@@ -10,6 +10,17 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     test: ["test/postgres/address.test.ts", "which shows no password"]
   },
   {
+    id: "sweep-from-start",
+    what: "each deletion of entries begins at the first key",
+    rule: "stores",
+    edits: edit(
+      "src/storage/snapshots/sweeper.ts",
+      "from, to: endOfPrefix(",
+      "from: entryPrefix(id), to: endOfPrefix("
+    ),
+    test: ["test/engine/storage/data/sweeper.test.ts", "each part from the end of the last"]
+  },
+  {
     id: "logical-reader-standby",
     what: "a reader of logical changes counts as a standby",
     rule: "stores",

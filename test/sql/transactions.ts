@@ -169,9 +169,9 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
         }
       }
       assert.deepStrictEqual(yield* Effect.replicateEffect(removeRange({ ...ALL, from: "a", to: "b", limit: 2 }), 3), [
-        2,
-        1,
-        0
+        "a\0",
+        "a%",
+        undefined
       ])
       assert.deepStrictEqual((yield* range(ALL)).map(([key]) => key), keys.toSpliced(1, 3))
       assert.lengthOf(yield* range({ ...ALL, sworm: "S" }), 1)

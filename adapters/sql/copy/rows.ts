@@ -93,6 +93,14 @@ export class StoreTable {
     })
   }
 
+  /** Returns the primary key of the row that is `distance` rows behind `after`, if there is one. */
+  keyBehind(after: CopiedRow | undefined, distance: number): Effect.Effect<CopiedRow | undefined, SnapshotStoreError> {
+    const { params, sql } = this.behind(after)
+    const key = Object.keys(this.layout.columns).slice(0, this.layout.keyLength)
+    const read = this.#database.read({ sql: `SELECT ${key.join(", ")} ${sql} LIMIT 1 OFFSET ${distance - 1}`, params })
+    return Effect.map(read, ([row]) => row && key.map((column) => cellOf(row[column], "bytes")))
+  }
+
   count(condition = "true"): Effect.Effect<number, SnapshotStoreError> {
     const sql = `SELECT count(*) AS count FROM ${this.name} WHERE ${condition}`
     return Effect.map(this.#database.read({ sql, params: [] }), ([row]) => Number(row!["count"]))

@@ -96,11 +96,11 @@ export class CopyTarget {
 
   append({ layout, name }: StoreTable, rows: ReadonlyArray<CopiedRow>): Effect.Effect<void, SnapshotStoreError> {
     const values = Object.values(layout.columns).map(valueOf)
-    return Effect.asVoid(this.#write({
+    return this.#write({
       sql: `INSERT INTO ${name} (${Object.keys(layout.columns).join(", ")})
         SELECT ${values.join(", ")} FROM jsonb_array_elements(CAST(? AS JSONB)) r WHERE EXISTS (TABLE own)`,
       params: [JSON.stringify(rows)]
-    }))
+    })
   }
 
   /** Deletes what an earlier run has written behind a row. */
@@ -111,32 +111,35 @@ export class CopyTarget {
         WHERE ctid = ANY(ARRAY(SELECT ctid ${sql} LIMIT ${DELETED_AT_ONCE})) AND EXISTS (TABLE own)`,
       params
     })
-    return Effect.asVoid(Effect.repeat(deleteSome, { until: (rows) => rows < DELETED_AT_ONCE }))
+    // each part begins where the last one has ended: beside a long transaction, deleted rows stay in the index
+    return Effect.flatMap(
+      Effect.tap(table.keyBehind(after, DELETED_AT_ONCE), deleteSome),
+      (last) => last === undefined ? Effect.void : this.deleteBehind(table, last)
+    )
   }
 
   #setAbout(rows: ReadonlyArray<AboutRow>): Effect.Effect<void, SnapshotStoreError> {
-    return Effect.asVoid(this.#write({
+    return this.#write({
       sql: `INSERT INTO ${this.#about} (key, value)
         SELECT r->>0, r->>1 FROM jsonb_array_elements(CAST(? AS JSONB)) r WHERE EXISTS (TABLE own)
         ON CONFLICT (key) DO UPDATE SET value = excluded.value`,
       params: [JSON.stringify(rows)]
-    }))
+    })
   }
 
-  /** Runs a statement that has the condition `EXISTS (TABLE own)`; returns the number of its rows. */
-  #write({ params, sql }: Statement): Effect.Effect<number, SnapshotStoreError> {
+  /** Runs a statement that has the condition `EXISTS (TABLE own)`. */
+  #write({ params, sql }: Statement): Effect.Effect<void, SnapshotStoreError> {
     const written = Effect.suspend(() =>
       this.#database.write([{
-        sql:
-          `WITH own AS (SELECT 1 FROM ${this.#about} WHERE key = ? AND value = ? FOR UPDATE), done AS (${sql} RETURNING 1)
-          SELECT (SELECT count(*) FROM own) AS own, (SELECT count(*) FROM done) AS done`,
+        sql: `WITH own AS (SELECT 1 FROM ${this.#about} WHERE key = ? AND value = ? FOR UPDATE), done AS (${sql})
+          SELECT count(*) AS own FROM own`,
         params: [...this.#guard, ...params]
       }])
     )
     return Effect.flatMap(written, ([rows]) => {
-      const { done, own } = rows![0]!
+      const { own } = rows![0]!
       const detail = "another copy has begun to write into these tables: let that one finish"
-      return Number(own) === 1 ? Effect.succeed(Number(done)) : Effect.fail(new SnapshotStoreError({ detail }))
+      return Number(own) === 1 ? Effect.void : Effect.fail(new SnapshotStoreError({ detail }))
     })
   }
 }

@@ -65,7 +65,7 @@ export class MemoryRows {
       Effect.sync(() => {
         const found = this.#range(range)
         for (const [name] of found) this.set(range.sworm, name, undefined)
-        return found.length
+        return found.at(-1)?.[0]
       }),
     removeRow: (sworm, name, id) =>
       Effect.sync(() => this.get(sworm, name)?.copy === id ? this.set(sworm, name, undefined) : undefined)

@@ -53,8 +53,8 @@ export interface Transactions {
   readonly commit: (commit: RowCommit) => Effect.Effect<boolean, SnapshotStoreError>
   readonly range: (range: RowRange) => Effect.Effect<ReadonlyArray<RangeEntry>, SnapshotStoreError>
   readonly items: (sworm: string, name: string, query: ItemQuery) => Effect.Effect<FoundItems, SnapshotStoreError>
-  /** Returns how many it has removed. */
-  readonly removeRange: (range: RowRange) => Effect.Effect<number, SnapshotStoreError>
+  /** Returns the greatest name that it has removed, if any. */
+  readonly removeRange: (range: RowRange) => Effect.Effect<string | undefined, SnapshotStoreError>
   /** Removes a row if it is still that of this commit. */
   readonly removeRow: (sworm: string, name: string, id: string) => Effect.Effect<void, SnapshotStoreError>
 }

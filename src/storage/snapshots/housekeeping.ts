@@ -6,7 +6,7 @@ import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { asArray } from "../../protocol/wire/reading.ts"
 import { decodeGenerations } from "../../protocol/wire/rows.ts"
-import type { ItemWrite } from "../../model/rows/transactions.ts"
+import type { ItemWrite, RangeEntry } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
@@ -21,7 +21,7 @@ export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: numb
   encoded(["row", id, sworm, name])
 ]
 
-const sweepEntries = (generation: string): ItemWrite => [sweepKey(0, generation), encoded(["entries", generation])]
+const sweepEntries = (generation: string): RangeEntry => [sweepKey(0, generation), encoded(["entries", generation])]
 
 /** The directory is a copy of the generations in a head, with the lineage of the state. */
 export const directoryKey = ({ name, sworm }: NamedProcess): string => `collections ${keyOf(sworm, name)}`
@@ -40,7 +40,7 @@ export const collectionItems = (
   process: NamedProcess,
   base: RowBase,
   { head: { collections }, snapshot: { continuity } }: { readonly head: RowHead; readonly snapshot: Snapshot }
-): { readonly directory: ReadonlyArray<ItemWrite>; readonly trash: ReadonlyArray<ItemWrite> } => {
+): { readonly directory: ReadonlyArray<ItemWrite>; readonly trash: ReadonlyArray<RangeEntry> } => {
   if (collections === base.head.collections && continuity === base.continuity) return { directory: [], trash: [] }
   const kept = new Set(collections.values())
   return {

@@ -7,7 +7,7 @@
  * | conditional writes | new items, then the row, then the removal of unused items, which the row lists until then |
  * | neither | the same, with a read in place of the condition. Another copy can write in between |
  */
-import { Effect, Exit, Latch } from "effect"
+import { Effect, Exit, Latch, Queue } from "effect"
 import type { WrittenName } from "../../NameStore.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { completed, unpackState } from "../../process/image/packedState.ts"
@@ -27,7 +27,13 @@ import {
 } from "../../protocol/rules/rows.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { decodeRow, encodeRow } from "../../protocol/wire/rows.ts"
-import { ITEMS, type ItemWrite, type Transactions, transactionsOf } from "../../model/rows/transactions.ts"
+import {
+  ITEMS,
+  type ItemWrite,
+  type RangeEntry,
+  type Transactions,
+  transactionsOf
+} from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
 import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
@@ -75,9 +81,13 @@ const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => {
   }
 }
 
+const TRASH_MAX = 10_000
+
 export class RowStore {
   readonly requests: StoreRequests
-  /** Opens when a commit has left entries to the sweeper. */
+  /** The tasks that commits of this node have stored for the sweeper, which so needn't search for them. */
+  readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(TRASH_MAX))
+  /** Opens when the store may have tasks for the sweeper that are not in `trash`. */
   readonly hasTrash: Latch.Latch = Latch.makeUnsafe(false)
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
@@ -200,7 +210,10 @@ export class RowStore {
     if (base.head.collections.size + change.head.collections.size === 0) return this.#commit(process, base, change)
     const { directory, trash } = collectionItems(process, base, change)
     const committed = this.#commit(process, base, { ...change, parts: [...change.parts, ...directory, ...trash] })
-    return trash.length === 0 ? committed : Effect.ensuring(committed, this.hasTrash.open)
+    return trash.length === 0 ? committed : Effect.onExit(committed, (exit) => {
+      const isStored = Exit.isSuccess(exit) && exit.value !== undefined
+      return isStored && Queue.offerAllUnsafe(this.trash, trash).length === 0 ? Effect.void : this.hasTrash.open
+    })
   }
 
   #commit(process: NamedProcess, base: RowBase, change: RowChange): Effect.Effect<Committed | undefined, Unstored> {

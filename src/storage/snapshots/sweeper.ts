@@ -1,13 +1,15 @@
 /**
  * Deletes from a store with transactions the entries of collections that are cleared, and ended rows once no late commit can
  * revive their names. Commits queue that work as items (`housekeeping.ts`), so any node can do it, also after a crash.
+ *
+ * Each request begins where the last one has ended: beside a long transaction, PostgreSQL keeps deleted rows in its index.
  */
-import { Effect, Semaphore } from "effect"
+import { Effect, Queue, Semaphore } from "effect"
 import type { Core } from "../../node/core.ts"
 import { endOfPrefix, entryPrefix } from "../../protocol/rules/collections.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { asTexts } from "../../protocol/wire/reading.ts"
-import { ITEMS, type RangeEntry, type Transactions } from "../../model/rows/transactions.ts"
+import { ITEMS, type RangeEntry, type RowRange, type Transactions } from "../../model/rows/transactions.ts"
 import { sweepKey, sweepRow } from "./housekeeping.ts"
 import type { RowStore } from "./rowStore.ts"
 import { orMissing, type Unstored } from "./storeRequests.ts"
@@ -31,7 +33,7 @@ export class Sweeper {
   }
 
   begin(): void {
-    const { hasTrash, transactions } = this.#rows
+    const { hasTrash, transactions, trash } = this.#rows
     if (this.#isBegun || transactions === undefined) return
     this.#isBegun = true
     // the store's errors are logged where they occur
@@ -39,24 +41,23 @@ export class Sweeper {
       onFailure: () => Effect.sleep(RETRY_MS),
       onSuccess: () => Effect.timeoutOption(hasTrash.await, LOOK_MS)
     })))
+    const own = Effect.flatMap(Queue.takeBetween(trash, 1, TASKS), (tasks) => this.#doAll(transactions, tasks))
+    this.#core.parts.fork(Effect.forever(Effect.catch(own, () => hasTrash.open)))
   }
 
-  #sweep(transactions: Transactions): Effect.Effect<unknown, Unstored> {
+  #sweep(transactions: Transactions, from = sweepKey(0)): Effect.Effect<void, Unstored> {
     const due = this.#rows.requests.run(
       "look for ended rows",
-      () =>
-        transactions.range({
-          sworm: ITEMS,
-          from: sweepKey(0),
-          to: sweepKey(this.#core.parts.wallMs() + 1),
-          limit: TASKS
-        })
+      () => transactions.range({ sworm: ITEMS, from, to: sweepKey(this.#core.parts.wallMs() + 1), limit: TASKS })
     )
-    const done = Effect.flatMap(
-      due,
-      (tasks) => Effect.forEach(tasks, (task) => this.#do(transactions, task), { concurrency: "unbounded" })
+    return Effect.flatMap(
+      Effect.tap(due, (tasks) => this.#doAll(transactions, tasks)),
+      (tasks) => tasks.length < TASKS ? Effect.void : this.#sweep(transactions, tasks.at(-1)![0])
     )
-    return Effect.repeat(done, { while: ({ length }) => length === TASKS })
+  }
+
+  #doAll(transactions: Transactions, tasks: ReadonlyArray<RangeEntry>): Effect.Effect<unknown, Unstored> {
+    return Effect.forEach(tasks, (task) => this.#do(transactions, task), { concurrency: "unbounded" })
   }
 
   /** A kill may have kept the end out of the name's record. The row then stays until the name wakes, and ends by it. */
@@ -81,12 +82,10 @@ export class Sweeper {
       const [kind, id = "", sworm = "", name = ""] = fields ?? []
       if (kind === "row") yield* this.#removeRow(transactions, { sworm, name }, id)
       if (kind === "entries") {
-        const from = entryPrefix(id)
-        const some = requests.run(
-          "delete entries",
-          () => transactions.removeRange({ sworm: ITEMS, from, to: endOfPrefix(from), limit: ENTRIES })
-        )
-        yield* Effect.repeat(this.#oneRange.withPermit(some), { while: (count) => count > 0 })
+        for (let from: string | undefined = entryPrefix(id); from !== undefined;) {
+          const range: RowRange = { sworm: ITEMS, from, to: endOfPrefix(entryPrefix(id)), limit: ENTRIES }
+          from = yield* this.#oneRange.withPermit(requests.run("delete entries", () => transactions.removeRange(range)))
+        }
       }
       yield* this.#rows.writeItems([[key, undefined]])
     })
