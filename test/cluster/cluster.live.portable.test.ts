@@ -30,7 +30,8 @@ const race = Effect.fnUntraced(function* (nodes: Three, names: ReadonlyArray<str
   }
 })
 
-layer(Layer.effect(Cluster)(startThree("cluster")), { excludeTestServices: true, timeout: timeout_ms })(
+// "wan", since the races can stall a node of a busy machine for so long that "lan" fails its processes over
+layer(Layer.effect(Cluster)(startThree("cluster", "wan")), { excludeTestServices: true, timeout: timeout_ms })(
   "a cluster on Deno, Bun and Node",
   (it) => {
     it.effect(

@@ -358,15 +358,16 @@ const parse = (line: string): Said | undefined => {
 
 /** A node on each of the three runtimes, in one cluster that all of them see complete. */
 export const startThree = (
-  prefix: string
+  prefix: string,
+  preset: "lan" | "wan" = "lan"
 ): Effect.Effect<readonly [TestNode, TestNode, TestNode], NodeGone | NeverCame | CommandFailed, Scope.Scope> =>
   Effect.gen(function* () {
     const [deno, bun, node] = three
     const idOf = (index: number): string => `${prefix}-${index + 1}-${three[index]!.name}`
-    const first = yield* start(node, { id: idOf(2) })
+    const first = yield* start(node, { id: idOf(2), preset })
     const [a, b] = yield* Effect.all([
-      start(deno, { id: idOf(0), join: [first.address()] }),
-      start(bun, { id: idOf(1), join: [first.address()] })
+      start(deno, { id: idOf(0), preset, join: [first.address()] }),
+      start(bun, { id: idOf(1), preset, join: [first.address()] })
     ], { concurrency: "unbounded" })
     const nodes = [a, b, first] as const
     yield* seeEachOther(nodes)
