@@ -142,6 +142,17 @@ export class Clients {
             : patiently
           return void this.#show(name, "answer", node, books)
         }
+        case "Stream": {
+          const { arms, forMs, id, pauseMs, payments } = operation
+          const timer = { id, afterMs: 1000, turns: 1, slowMs: 0, diesOnce: false }
+          if (arms) record.timers.set(id, { ...timer, isAcknowledged: false })
+          const elements = account.Stream({ ...timer, arms, pauseMs, payments: this.#setup.sends ? payments : [] })
+          const reading = Stream.runForEach(
+            elements,
+            (books) => Effect.sync(() => this.#show(name, "stream", node, books))
+          )
+          return yield* Effect.asVoid(Effect.timeoutOption(reading, forMs))
+        }
         case "Read":
           return void this.#show(name, "read", node, yield* account.Read())
         case "Follow": {

@@ -12,6 +12,7 @@ export const subjects = {
   armed: (id: number): string => `armed${id}`,
   /** The turn of a timer, counted from 1 by the state that it finds. */
   fired: (id: number, turn: number): string => `fired${id}.${turn}`,
+  streamed: (id: number, step: number): string => `streamed${id}.${step}`,
   spoiled: (id: number): string => `spoiled${id}`,
   /** The debit of a transfer. The run in this entry is the transfer's number: a repeated handler makes another transfer. */
   sent: (id: number): string => `sent${id}`,

@@ -11,7 +11,7 @@ export interface Deposit {
 
 /** Books that a client got. */
 export interface Showing {
-  readonly by: "answer" | "read" | "view" | "audit"
+  readonly by: "answer" | "stream" | "read" | "view" | "audit"
   readonly node: string
   readonly atMs: number
   readonly books: Books

@@ -4,7 +4,7 @@ import { Rpc } from "effect/rpc"
 import { Memory, Node, Process, Sends, Supervisor, Sworm, View } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { type Books, entryOf, runOf, subjectOf, subjects, turnsOf } from "./entries.ts"
+import { type Books, entryOf, runOf, subjectOf, subjects, turnsOf, withSubject } from "./entries.ts"
 import type { Ledger } from "./ledger.ts"
 import { Credit, type Manner, manner, type Payment, Till, TILLS, transferOrder } from "./payments.ts"
 import type { Setup } from "./plan.ts"
@@ -25,6 +25,11 @@ export const Account = Process.make("Account", {
     Rpc.make("Spoil", { payload: { id: Schema.Int, arms: Schema.Boolean } }),
     Rpc.make("Transfer", { payload: transferOrder, success: Entries, primaryKey: ({ id }) => `${id}` }),
     Credit,
+    Rpc.make("Stream", {
+      payload: { ...timer, ...transferOrder, arms: Schema.Boolean, pauseMs: Schema.Int },
+      success: Entries,
+      stream: true
+    }),
     Rpc.make("Read", { success: Entries }).annotate(Process.Reads, true),
     Rpc.make("Audit", { success: Entries }),
     Rpc.make("Close")
@@ -81,6 +86,9 @@ export const nodesOf = (
         append(self, subject),
         Effect.andThen(statement.record(self), runs % 3 === 0 ? compare(self) : Effect.void)
       )
+    /** Like `write`, for a stream: other turns may change the statement while that is read. */
+    const writeUnchecked = (self: Self, subject: string): Effect.Effect<string> =>
+      Effect.tap(append(self, subject), statement?.record(self) ?? Effect.void)
     const append = ({ epoch, name, state }: Self, subject: string): Effect.Effect<string> =>
       Ref.modify(state, (books) => {
         const entry = entryOf(subject, ++runs, machine.nowMs)
@@ -101,8 +109,8 @@ export const nodesOf = (
       yield* die(self, entry)
     })
 
-    const pay = Effect.fnUntraced(function* (self: SendingSelf, payment: Payment) {
-      const entry = yield* write(self, subjects.sent(payment.id))
+    const pay = Effect.fnUntraced(function* (self: SendingSelf, payment: Payment, debit: typeof write = write) {
+      const entry = yield* debit(self, subjects.sent(payment.id))
       const payload = { transfer: runOf(entry), payment }
       ledger.transfers.set(payload.transfer, { ...payment, entry, from: self.name, deliveredMs: undefined })
       note(self.name, self.epoch, `sends ${entry} to ${payment.to}, where it ${payment.ending}`)
@@ -176,6 +184,22 @@ export const nodesOf = (
           yield* endCredit(self, entry, payment)
         }),
         Read: (_, self) => Effect.andThen(statement?.look(self, ledger.mismatches) ?? Effect.void, Ref.get(self.state)),
+        Stream: ({ arms, pauseMs, payments, ...timer }, self) =>
+          Stream.mapEffect(
+            Stream.make(1, 2, 3),
+            Effect.fnUntraced(function* (step) {
+              yield* Effect.sleep(pauseMs)
+              yield* writeUnchecked(self, subjects.streamed(timer.id, step))
+              // a stream has no key, and may run again after a failover
+              if (arms && withSubject(yield* Ref.get(self.state), subjects.armed(timer.id)).length === 0) {
+                yield* writeUnchecked(self, subjects.armed(timer.id))
+                yield* self.timers.after("Fire", timer.afterMs, timer, { id: `${timer.id}` })
+              }
+              if (step === 2) yield* Effect.forEach(payments, (payment) => pay(self, payment, writeUnchecked))
+              // the books may have half of a turn: if that is undone, they must not be shown
+              return yield* Effect.tap(Ref.get(self.state), Effect.sleep(pauseMs))
+            })
+          ),
         Audit: (_, self) => Effect.andThen(compare(self), Ref.get(self.state)),
         Close: (_, { stop }) => stop
       },

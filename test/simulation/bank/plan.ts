@@ -28,6 +28,15 @@ export type Operation =
       readonly impatient: boolean
       readonly payments: ReadonlyArray<Payment>
     } & Manner
+    /** A stream makes entries before its elements, sets a timer if `arms`, and makes `payments`. Its reader leaves after `forMs`. */
+    | {
+      readonly _tag: "Stream"
+      readonly id: number
+      readonly pauseMs: number
+      readonly arms: boolean
+      readonly payments: ReadonlyArray<Payment>
+      readonly forMs: number
+    }
     | { readonly _tag: "Read" }
     | { readonly _tag: "Follow"; readonly forMs: number }
     | { readonly _tag: "Close"; readonly by: "stop" | "unregister" }
@@ -51,6 +60,7 @@ export const features = [
   "transactions",
   "groupCommit",
   "statements",
+  "streams",
   ...safeFeatures
 ] as const
 export type Feature = typeof features[number]
@@ -128,6 +138,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
   if (laterDice.chance(0.25)) chosen.add("rivals")
   if (laterDice.chance(0.5)) chosen.add("transactions")
   if (laterDice.chance(0.5)) chosen.add("groupCommit")
+  if (laterDice.chance(0.85)) chosen.add("streams")
   const isAllowed: Has = (feature) => !without.includes(feature)
   const has: Has = (feature) => chosen.has(feature) && isAllowed(feature)
   const isStrict = (dice.chance(STRICT_SHARE) && isAllowed("strict")) || !isAllowed("gossip")
@@ -171,7 +182,8 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     ...hasFaults ? faultsOf(diceOf(seed, 2), nodes, isAllowed) : [],
     ...setup.sends ? transfersOf(diceOf(seed, 4), nodes, requests, has) : [],
     ...hasFaults && has("rivals") && isAllowed("part") ? rivalsOf(diceOf(seed, 5), nodes) : [],
-    ...safes?.script ?? []
+    ...safes?.script ?? [],
+    ...has("streams") ? streamsOf(diceOf(seed, 7), nodes, requests, has) : []
   ])
   return { seed, nodes, setup, script }
 }
@@ -236,6 +248,20 @@ const transfersOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, steps:
     const impatient = dice.chance(0.5) && has("impatience") && manner.slowMs > 0
     const payments = paymentsOf(dice, accounts, () => ++lastId, has)
     return { atMs, node, operation: { _tag: "Transfer", account, id: ++lastId, impatient, payments, ...manner } }
+  })
+}
+
+/** The ids of streams begin here. */
+const FIRST_STREAM = 300_000
+
+const streamsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, steps: number, has: Has): Array<Step> => {
+  let lastId = FIRST_STREAM
+  return Array.from({ length: Math.ceil(steps / 5) }, (): Step => {
+    const [atMs, node, account] = [BOOT_MS + dice.below(STORM_MS), dice.pick(nodes), dice.pick(ACCOUNTS)]
+    const [pauseMs, forMs] = [dice.pick([0, 100, 500]), dice.chance(0.2) ? dice.below(1500) : STORM_MS]
+    const arms = dice.chance(0.3) && has("timers")
+    const payments = dice.chance(0.3) ? paymentsOf(dice, ACCOUNTS, () => ++lastId, has) : []
+    return { atMs, node, operation: { _tag: "Stream", account, id: ++lastId, pauseMs, arms, payments, forMs } }
   })
 }
 

@@ -1,4 +1,4 @@
-/** Seeds of the bank that have shown a fault with all its features. */
+/** Seeds of the bank that have shown a fault with safes. */
 import { assert, describe, it } from "@effect/vitest"
 import { planOf } from "./plan.ts"
 import { simulate } from "./simulate.ts"
@@ -24,6 +24,6 @@ describe("a seed of the bank with safes", () => {
     ["keeps the timer of a copy that a paused one would overtake", 43501, 2],
     ["erases a state by its tombstone in a strict backend, after the loss of all nodes", 45490, 2]
   ])("%s", async (_, seed, nodes) => {
-    assert.deepStrictEqual((await simulate(planOf(seed, { nodes }))).violations, [])
+    assert.deepStrictEqual((await simulate(planOf(seed, { nodes, without: ["streams"] }))).violations, [])
   }, TIMEOUT_MS)
 })

@@ -8,7 +8,7 @@ const faults: ReadonlyArray<Feature> = ["crash", "leave", "roll", "hold", "cut",
 
 /** The plan of a seed that has shown its fault without transfers and safes. */
 const earlierPlanOf = (seed: number, nodes: number): Plan =>
-  planOf(seed, { nodes, without: ["transfers", "rivals", "safes", "transactions", "groupCommit"] })
+  planOf(seed, { nodes, without: ["transfers", "rivals", "safes", "transactions", "groupCommit", "streams"] })
 
 describe("a seed of the bank", () => {
   it.each(["gossip", "strict"] as const)(
@@ -66,7 +66,7 @@ describe("a seed of the bank", () => {
     assert.deepStrictEqual((await simulate(earlierPlanOf(seed, nodes))).violations, [])
   }, TIMEOUT_MS)
 
-  it.each([["reads", "Read"], ["transfers", "Transfer"]] as const)(
+  it.each([["reads", "Read"], ["transfers", "Transfer"], ["streams", "Stream"]] as const)(
     "keeps the rest of its script without %s",
     (feature, tag) => {
       const rest = planOf(1).script.filter((step) => !("operation" in step) || step.operation._tag !== tag)

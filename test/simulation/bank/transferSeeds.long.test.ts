@@ -21,14 +21,16 @@ describe("a seed of the bank with transfers", () => {
     ["wakes a name whose record has reached the store long after its due time", 2911025, 2]
   ])("%s", async (_, seed, nodes) => {
     assert.deepStrictEqual(
-      (await simulate(planOf(seed, { nodes, without: ["rivals", "safes", "transactions", "groupCommit"] }))).violations,
+      (await simulate(planOf(seed, { nodes, without: ["rivals", "safes", "transactions", "groupCommit", "streams"] })))
+        .violations,
       []
     )
   }, TIMEOUT_MS)
 
   it("goes on with a receiver whose stop a merge has replaced", async () => {
     assert.deepStrictEqual(
-      (await simulate(planOf(5910777, { nodes: 5, without: ["safes", "transactions", "groupCommit"] }))).violations,
+      (await simulate(planOf(5910777, { nodes: 5, without: ["safes", "transactions", "groupCommit", "streams"] })))
+        .violations,
       []
     )
   }, TIMEOUT_MS)
