@@ -85,7 +85,7 @@ export interface CollectionPage<Key, Value> {
 }
 
 /**
- * The operations on one collection of a process type. Writes belong to the turn: make them in a handler, or in `Process.commit`.
+ * The operations on one collection of a process type. Writes belong to the turn: make them in a handler, its stream, or `Process.commit`.
  * If the store is away or a limit is exceeded, the turn is undone and its caller gets a `CallError`.
  */
 export interface Collection<State, Key, Value> {

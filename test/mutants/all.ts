@@ -24,6 +24,7 @@ import { rivalMutants } from "./rivals.ts"
 import { sendMutants } from "./sends.ts"
 import { snapshotMutants } from "./snapshots.ts"
 import { storedMutants } from "./stored.ts"
+import { streamMutants } from "./streams.ts"
 import { strictNameMutants } from "./strictNames.ts"
 import { turnMutants } from "./turns.ts"
 import { unmetMutants } from "./unmet.ts"
@@ -42,6 +43,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...castMutants,
   ...snapshotMutants,
   ...turnMutants,
+  ...streamMutants,
   ...sendMutants,
   ...auditMutants,
   ...rivalMutants,

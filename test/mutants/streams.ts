@@ -1,0 +1,36 @@
+/** Faults in storing the changes of streams. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const streamTurn = "src/process/streamTurn.ts"
+const streams = "test/engine/process/turns/streams.test.ts"
+
+export const streamMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "stream-shows-unstored",
+    what: "a stream shows an element before its change is stored",
+    rule: "changes of a stream",
+    edits: edit(streamTurn, "Effect.andThen(this.#commit(Effect.void), outcome)", "outcome"),
+    test: [streams, "are stored before each element"]
+  },
+  {
+    id: "stream-misses-undo",
+    what: "a stream goes on after its change was undone with a turn",
+    rule: "changes of a stream",
+    edits: edit(streamTurn, "streamedOf(process)?.get(this) !== this.#pending", "false"),
+    test: [streams, "discards its changes"]
+  },
+  {
+    id: "stream-denies-change",
+    what: "the error of a stream says that it has changed nothing, after a stored change",
+    rule: "changes of a stream",
+    edits: edit(streamTurn, "!this.#hasCommitted && this.#pending === undefined", "true"),
+    test: [streams, "without saying that it has changed nothing"]
+  },
+  {
+    id: "undo-drops-earlier-stream",
+    what: "an undo discards what a stream has changed before the turn",
+    rule: "changes of a stream",
+    edits: edit("src/process/turn.ts", "turn.isOfStream || streamedOf(process) === undefined", "true"),
+    test: [streams, "outlast the undoing of a later turn"]
+  }
+]
