@@ -4,6 +4,7 @@
  */
 import { Context, Deferred, Effect, Exit, Stream } from "effect"
 import type { CallError } from "../SwormError.ts"
+import { wrapSteps } from "../util/wrapSteps.ts"
 
 /** How often a handler is repeated whose collection was cleared between two pages. */
 const MAX_REPETITIONS = 10
@@ -37,13 +38,11 @@ type ReadStream = Stream.Stream<unknown, unknown>
 export const streamAsReader = (ended: Effect.Effect<never, CallError>) => (stream: ReadStream): ReadStream =>
   Stream.suspend(() => {
     const reader: EntryReader = Deferred.makeUnsafe()
-    return stream.pipe(
-      Stream.provideService(CurrentReader, reader),
-      // a fallback can be faster than `interruptWhen`
-      Stream.filter(() => !Deferred.isDoneUnsafe(reader)),
-      Stream.catchCause((cause) => Deferred.isDoneUnsafe(reader) ? Stream.empty : Stream.failCause(cause)),
-      Stream.concat(Stream.suspend(() => Deferred.isDoneUnsafe(reader) ? Stream.never : Stream.empty)),
+    // a fallback can be faster than `interruptWhen`
+    const unlessFailed = <A>(exit: Exit.Exit<A, unknown>) => Deferred.isDoneUnsafe(reader) ? Effect.never : exit
+    return wrapSteps(stream, (step) => Effect.flatMap(Effect.exit(step), unlessFailed)).pipe(
       Stream.interruptWhen(Effect.raceFirst(ended, Deferred.await(reader))),
+      Stream.provideService(CurrentReader, reader),
       Stream.ensuring(Deferred.succeed(reader, undefined))
     )
   })

@@ -6,6 +6,7 @@ import type { HostedType } from "../model/hosted/hosted.ts"
 import { textOf } from "../protocol/wire/failures.ts"
 import { CallError } from "../SwormError.ts"
 import { openStream } from "../util/openStream.ts"
+import { wrapSteps } from "../util/wrapSteps.ts"
 import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
 import { streamAsReader } from "./readers.ts"
 import type { StreamTurn } from "./streamTurn.ts"
@@ -130,7 +131,7 @@ class OpenStreams {
         Stream.provideContext(context),
         hasCollections(type) ? streamAsReader(ended) : Stream.interruptWhen(ended)
       )
-      return turn === undefined ? elements : Stream.mapError(elements, (error) => turn.errorOf(error))
+      return turn === undefined ? elements : wrapSteps(elements, Effect.mapError((error) => turn.errorOf(error)))
     })
   }
 

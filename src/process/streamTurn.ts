@@ -8,6 +8,7 @@
 import { Channel, Effect, Exit, Fiber, type Ref, Stream } from "effect"
 import { CallError } from "../SwormError.ts"
 import { interceptWrites } from "../util/effectInternals.ts"
+import { wrapSteps } from "../util/wrapSteps.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -138,21 +139,16 @@ export class StreamTurn extends Turn {
   }
 
   /** Holds back the outcome of a step of the stream until its changes are stored. */
-  #stored<A, E>(step: Effect.Effect<A, E>): Effect.Effect<A, E | CallError> {
-    return Effect.flatMap(Effect.exit(step), (exit) => {
-      const outcome: Effect.Effect<A, E | CallError> = this.isOverloaded ? Exit.fail(this.takeOverload()!) : exit
-      return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(Effect.void), outcome)
-    })
+  #stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
+    const outcome: Effect.Effect<A, unknown> = this.isOverloaded ? Exit.fail(this.takeOverload()) : exit
+    return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(Effect.void), outcome)
   }
 
-  /** Runs a stream in this turn. Its finalizers run before its end, so that their changes are committed with that. */
+  /** Runs a stream in this turn. Its finalizers must run before its end, so that their changes are committed with that. */
   run(stream: Stream.Stream<unknown, unknown>): Stream.Stream<unknown, unknown> {
     const open = Channel.toTransform(stream.channel)
-    const scoped = Channel.toTransform(Channel.fromTransformBracket((upstream, _, scope) => open(upstream, scope)))
-    const stored = Channel.fromTransform((upstream, scope) =>
-      Effect.map(this.#stored(scoped(upstream, scope)), (pull) => this.#stored(pull))
-    )
-    return Stream.fromChannel(stored)
+    const scoped = Stream.fromChannel(Channel.fromTransformBracket((upstream, _, scope) => open(upstream, scope)))
+    return wrapSteps(scoped, (step) => Effect.flatMap(Effect.exit(step), (exit) => this.#stored(exit)))
   }
 
   /** Commits what a stream has changed whose reader has left, without holding that up. */
