@@ -142,32 +142,30 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     )
   }
   const getAll = (self: object, keys: ReadonlyArray<EntryKey>) =>
-    checked(
-      self,
-      (entries) =>
-        Effect.map(entries.get(name, coder.keys(keys)), (values) =>
-          values.map((bytes, at) =>
-            bytes === undefined ? Option.none() : Option.some(coder.decode(keys[at]!, bytes, entries.owner))
-          ))
-    )
+    checked(self, (entries) => {
+      const decode = (bytes: Uint8Array | undefined, at: number) =>
+        bytes === undefined ? Option.none() : Option.some(coder.decode(keys[at]!, bytes, entries.owner))
+      const read = entries.get(name, coder.keys(keys))
+      return Effect.flatMap(read, (values) => entries.decode(values, (bytes) => bytes?.length ?? 0, decode))
+    })
+  const list = Effect.fnUntraced(function* (access: EntryAccess, given: ListOptions) {
+    const { limit, ...range } = coder.range(reportOptions("list", Known.list, given))
+    const scan = { ...scans.get(given) }
+    const found = yield* access.list(name, { ...range, limit: limit + 1 }, scan)
+    const page = found.slice(0, limit)
+    const entries = yield* access.decode(page, ([, bytes]) => bytes.length, (one) => coder.entry(one, access.owner))
+    const bound = given.reverse === true ? "before" : "after"
+    const next = found.length > limit ? { ...given, [bound]: entries.at(-1)!.key } : undefined
+    if (next !== undefined) scans.set(next, scan)
+    return { entries, next }
+  })
 
   const collection: Collection<unknown, EntryKey, unknown> = {
     type,
     name,
     getAll,
     get: (self, key) => Effect.map(getAll(self, [key]), ([found]) => found!),
-    list: (self, given = {}) =>
-      checked(self, (access) => {
-        const { limit, ...range } = coder.range(reportOptions("list", Known.list, given))
-        const scan = { ...scans.get(given) }
-        return Effect.map(access.list(name, { ...range, limit: limit + 1 }, scan), (found) => {
-          const entries = found.slice(0, limit).map((entry) => coder.entry(entry, access.owner))
-          const bound = given.reverse === true ? "before" : "after"
-          const next = found.length > limit ? { ...given, [bound]: entries.at(-1)!.key } : undefined
-          if (next !== undefined) scans.set(next, scan)
-          return { entries, next }
-        })
-      }),
+    list: (self, given = {}) => checked(self, (access) => list(access, given)),
     set: (self, key, value) =>
       checked(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value, entries.owner))),
     remove: (self, key) => checked(self, (entries) => entries.write(name, coder.key(key))),

@@ -42,6 +42,8 @@ export interface NameQuery {
   readonly prefix?: string | undefined
   readonly group?: string | undefined
   readonly limit: number
+  /** Lets the store end the page early for its size, after at least one record. @internal */
+  readonly isBounded?: boolean | undefined
 }
 
 /** Selects records that are due, ordered by `dueMs` and then by name. Times are in ms since 1970. */

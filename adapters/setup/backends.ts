@@ -7,13 +7,16 @@ import { ttlSeconds } from "../../src/membership/strict/options.ts"
 import { InvalidInput, type SnapshotStoreError, type TransportError } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import * as Known from "../../src/util/knownOptions.ts"
+import { ProgramMemory } from "../../src/util/memory.ts"
 import { knownOf } from "../../src/util/optionMistakes.ts"
+import { isInRealTime } from "../../src/util/scheduler.ts"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import * as Etcd from "../etcd/mod.ts"
 import * as Gossip from "../gossip/mod.ts"
 import * as Memory from "../memory/mod.ts"
 import * as Postgres from "../postgres/mod.ts"
 import * as Sql from "../sql/mod.ts"
+import { makeReadMemory } from "../websocket/memory.ts"
 import * as WebSocketTransport from "../websocket/mod.ts"
 import type { Choice } from "./choice.ts"
 import type { SetupOptions } from "./options.ts"
@@ -52,9 +55,18 @@ const withDefaults = (choice: Choice, options: SetupOptions): SetupOptions => ({
 const transportOf = (options: SetupOptions, discovery?: WebSocketTransport.WebSocketOptions["discovery"]) =>
   WebSocketTransport.layer({ ...knownOf(Known.webSockets, options), discovery })
 
+/** Measures the memory of a node without sockets. A test in virtual time must not depend on that. */
+const layerMemoryUse: Layer.Layer<never> = Layer.effect(
+  ProgramMemory,
+  Effect.flatMap(
+    Effect.context<never>(),
+    (context) => isInRealTime(context) ? Effect.sync(makeReadMemory) : ProgramMemory
+  )
+)
+
 const alone = (options: SetupOptions, localMessages: "checked" | "encoded"): NodeLayer =>
   Memory.layerNode({ ...knownOf(Known.memory, options), expect: undefined, localMessages }).pipe(
-    Layer.provide(VirtualNetwork.layer())
+    Layer.provide([VirtualNetwork.layer(), layerMemoryUse])
   )
 
 const onGossip = (options: SetupOptions): NodeLayer =>

@@ -13,12 +13,14 @@ import {
   type Statement,
   valuesOf
 } from "./database.ts"
+import { boundedPage } from "./boundedPage.ts"
 import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
 import { afterPrefix, areWritten, PLACE, sortedByPlace, toAsciiJson, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 
+const COLUMNS = ["n.name", "n.revision", "n.keys", "n.due", "n.ended"]
 const READ_AT_ONCE = 256
 
 /** Names that end are deleted in parts of this size, so that others don't wait for long. */
@@ -29,7 +31,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
   const writing = writeNames(tables, database.dialect)
   const select = (sworm: string, rest: string, ...params: Statement["params"]) =>
     Effect.map(
-      selectWithData(database, { columns: ["n.name", "n.revision", "n.keys", "n.due", "n.ended"], from: rest, params }),
+      selectWithData(database, { columns: COLUMNS, from: rest, params }),
       (rows) => rows.map((row) => recordOf(sworm, row))
     )
   /**
@@ -70,7 +72,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       return aliasReads.get(sworm)!.get(alias)
     },
     write: (records) => Effect.suspend(() => queue.write(writing, records.map(encoded))),
-    list: (sworm, { after, group, limit, prefix = "" }) => {
+    list: (sworm, { after, group, isBounded, limit, prefix = "" }) => {
       const start = toBytes(prefix)
       const end = afterPrefix(start)
       const conditions: ReadonlyArray<readonly [string, Uint8Array]> = [
@@ -81,7 +83,9 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       const page = `${conditions.map(([compared]) => `AND name ${compared} ? `).join("")}ORDER BY name LIMIT ?`
       const bounds = [...conditions.map(([, name]) => name), limit]
       if (group === undefined) {
-        return select(sworm, `${names} n WHERE sworm = ? AND ended IS NULL ${page}`, toBytes(sworm), ...bounds)
+        const from = `${names} n WHERE sworm = ? AND ended IS NULL ${page}`
+        const all = { columns: COLUMNS, from, params: [toBytes(sworm), ...bounds] }
+        return select(sworm, isBounded === true ? boundedPage(names, database.dialect, all).from : from, ...all.params)
       }
       // the page is taken before the join, or PostgreSQL would read all names before it
       const members = `(${ofKey} ${page}) v

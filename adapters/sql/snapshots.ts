@@ -28,6 +28,7 @@ import {
   type RowRange,
   withTransactions
 } from "../../src/model/rows/transactions.ts"
+import { boundedPage } from "./boundedPage.ts"
 import { commits, IS_LATER } from "./commits.ts"
 
 interface Place {
@@ -95,7 +96,7 @@ export const makeSnapshots = (
     },
     range: (range) =>
       Effect.map(
-        selectWithData(database, { columns: ["name"], ...within(snapshots, dialect, range) }),
+        selectWithData(database, boundedPage(snapshots, dialect, within(snapshots, dialect, range), range.isReversed)),
         (rows) => rows.map((row) => [toText(row["name"]), row["data"] as Uint8Array] as const)
       ),
     items: (sworm, name, query) => readItems(database, snapshots, at(sworm, name), query),
@@ -110,9 +111,10 @@ const within = (
   snapshots: string,
   dialect: Dialect,
   { from, isReversed, limit, sworm, to }: RowRange
-): Omit<DataQuery, "columns"> => {
+): DataQuery => {
   const bytes = `CAST(? AS ${BYTES[dialect]})`
   return {
+    columns: ["name"],
     from: `${snapshots} WHERE sworm = ${bytes} AND name >= ${bytes}${to === undefined ? "" : ` AND name < ${bytes}`}
       AND data IS NOT NULL ORDER BY name${isReversed === true ? " DESC" : ""} LIMIT ?`,
     params: [toBytes(sworm), toBytes(from), ...to === undefined ? [] : [toBytes(to)], limit]
@@ -144,18 +146,23 @@ const readItems = (
   row: Place,
   query: ItemQuery
 ): Effect.Effect<FoundItems, SnapshotStoreError> => {
-  const byKeys = (places: ReadonlyArray<Place>) => ({
+  const byKeys = (places: ReadonlyArray<Place>): DataQuery => ({
+    columns: ["name"],
     from: `${snapshots} WHERE ${among(database.dialect, places.length)}`,
     params: placesIn(places)
   })
-  const { from, params } = "keys" in query
+  const isReversed = "from" in query && query.isReversed === true
+  const all = "keys" in query
     ? byKeys(filledUp(query.keys.map((key) => at(ITEMS, key))))
     : within(snapshots, database.dialect, { ...query, sworm: ITEMS })
+  const { from, params } = "keys" in query && query.keys.length === 1
+    ? all
+    : boundedPage(snapshots, database.dialect, all, isReversed)
   const read = selectWithData(database, {
     columns: ["name"],
     from:
       `(SELECT * FROM (SELECT name, data FROM ${from}) i UNION ALL SELECT NULL, copy FROM ${snapshots} WHERE sworm = ? AND name = ?) v
-      ORDER BY name${"from" in query && query.isReversed === true ? " DESC" : ""}`,
+      ORDER BY name${isReversed ? " DESC" : ""}`,
     params: [...params, row.sworm, row.name]
   })
   return Effect.map(read, (rows) => {

@@ -119,6 +119,10 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ],
   ["entries that one `list` or `getAll` returns", count(COLLECTIONS, "MAX_PAGE_ENTRIES")],
   [
+    "one request to the store for a page, a `getAll` or a scan",
+    `${bytes("src/model/rows/pages.ts", "MAX_REQUEST_BYTES")}, and one more value`
+  ],
+  [
     "writes of one turn to collections",
     `${count(COLLECTIONS, "MAX_TURN_WRITES")}, of ${bytes(COLLECTIONS, "MAX_TURN_BYTES")} together`
   ],

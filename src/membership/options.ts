@@ -100,7 +100,7 @@ export interface EngineOptions {
    * machine or container allows.
    *
    * Set it where the runtime sets no limit, as on Bun. The node also stops at 85 % of the heap that Node or Deno allow
-   * (`--max-old-space-size`); `Infinity`: at neither. Needs a transport over sockets.
+   * (`--max-old-space-size`); `Infinity`: at neither. Needs `Setup`, or a transport over sockets.
    */
   readonly maxMemoryBytes?: number | undefined
   /** For how long after a change of members a new registrar checks with its predecessor. Default 2 seconds. */

@@ -18,7 +18,7 @@ const FRESH_MS = 10
 const LOOK_EVERY_MS = 1000
 
 export const UNWATCHED: string =
-  "Option maxMemoryBytes has no effect: only a transport over sockets measures memory. " +
+  "Option maxMemoryBytes has no effect: only Setup and transports over sockets measure memory. " +
   "Use WebSocketTransport.layer, or limit the processes by maxChildren"
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`

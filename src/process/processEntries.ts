@@ -21,7 +21,8 @@ import {
   withWrite
 } from "../protocol/rules/collections.ts"
 import { isAmong } from "../protocol/rules/rows.ts"
-import type { ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
+import { bytesIn, queryAfter } from "../model/rows/pages.ts"
+import type { FoundItems, ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { ItemAccess } from "./storage.ts"
 import type { ProcessSnapshots } from "./processSnapshots.ts"
@@ -55,6 +56,9 @@ const OVERTAKEN = Exit.fail("overtaken" as const)
 const isOvertaken = (error: unknown): error is "overtaken" => error === "overtaken"
 
 const RETRY_MS = 1000
+/** A smaller result is returned even by a node that is short of memory. */
+const LARGE_BYTES = 1024 * 1024
+const NO_MEMORY = "this node has too little memory for the result of a read: ask for fewer entries at once"
 const UNCHANGED = ". This message has changed nothing"
 const NOT_CONFIRMED = "the snapshot store has not confirmed that this is the latest copy of its process"
 const NOT_SHARED =
@@ -182,6 +186,22 @@ export class ProcessEntries implements EntryAccess {
     return collectionsOf(this.#process.type.declared)
   }
 
+  decode<A, B>(
+    found: ReadonlyArray<A>,
+    sizeOf: (one: A) => number,
+    decode: (one: A, at: number) => B
+  ): Effect.Effect<Array<B>> {
+    let left = found.reduce((sum, one) => sum + sizeOf(one), 0)
+    if (left < LARGE_BYTES) return Exit.succeed(found.map(decode))
+    const { memory } = this.#process.snapshots!.items!
+    // a decoded value can take many times its bytes, so the memory is measured along the way
+    return Effect.forEach(found, (one, at) => {
+      if (memory.isFull(left)) return this.refuse(NO_MEMORY)
+      left -= sizeOf(one)
+      return Exit.succeed(decode(one, at))
+    })
+  }
+
   refuse(detail: string): Effect.Effect<never> {
     const { name, sworm } = this.#process
     // a cast or a timer has no caller that would get the error
@@ -256,13 +276,25 @@ export class ProcessEntries implements EntryAccess {
     // the sweeper may have deleted entries of a generation that a commit has dropped, even before the answer to that is here
     const isKeptIn = (others: Generations | undefined): boolean =>
       others?.get(collection) === generations.get(collection)
+    return Effect.flatMap(this.#readPages(access, query), ({ id, items }) => {
+      if (id === undefined) return OVERTAKEN
+      const isWhole = (id === head?.id && isKeptIn(head.collections)) ||
+        (isAmong(cursor.included, { id }) && isKeptIn(this.generations))
+      return isWhole ? Exit.succeed(items) : OVERTAKEN
+    })
+  }
+
+  /** Makes all requests of a query, which must find the same commit. */
+  #readPages(access: ItemAccess, query: ItemQuery, before?: FoundItems): Attempted<FoundItems> {
     return Effect.matchEffect(access.read(query), {
       onFailure: ({ detail }) => this.#unavailable(detail),
       onSuccess: ({ id, items }) => {
-        if (id === undefined) return OVERTAKEN
-        const isWhole = (id === head?.id && isKeptIn(head.collections)) ||
-          (isAmong(cursor.included, { id }) && isKeptIn(this.generations))
-        return isWhole ? Exit.succeed(items) : OVERTAKEN
+        if (before !== undefined && before.id !== id) return OVERTAKEN
+        const [found, rest] = [{ id, items: before?.items.concat(items) ?? items }, queryAfter(query, items)]
+        if (rest === undefined) return Exit.succeed(found)
+        return access.memory.isFull(bytesIn(found.items))
+          ? this.refuse(NO_MEMORY)
+          : this.#readPages(access, rest, found)
       }
     })
   }

@@ -52,6 +52,7 @@ export interface ItemAccess {
   /** Whether all hosts of the sworm commit to this store. */
   readonly isShared: boolean
   readonly newId: () => string
+  readonly memory: { isFull(moreBytes: number): boolean }
   readonly read: (query: ItemQuery) => Effect.Effect<FoundItems, { readonly detail: string }>
 }
 

@@ -2,6 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const TESTS = "test/engine/storage/data/reads.test.ts"
+const LARGE = "test/engine/storage/data/largeValues.test.ts"
 const rule = "collections"
 
 export const readMutants: ReadonlyArray<Mutant> = [
@@ -43,5 +44,19 @@ export const readMutants: ReadonlyArray<Mutant> = [
     rule,
     edits: edit("src/storage/snapshots/storeScan.ts", "id !== head!.id", "false"),
     test: [TESTS, "fails States.entries"]
+  },
+  {
+    id: "scan-ends-at-full-page",
+    what: "a scan takes a page that was cut for its size for the last one",
+    rule,
+    edits: edit("src/storage/snapshots/storeScan.ts", " && !isFullPage(page)", ""),
+    test: [LARGE, "misses nothing"]
+  },
+  {
+    id: "page-mixes-commits",
+    what: "the requests of one page read different commits",
+    rule,
+    edits: edit("src/process/processEntries.ts", "before.id !== id", "false"),
+    test: [LARGE, "shows one commit"]
   }
 ]

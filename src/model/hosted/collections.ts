@@ -23,6 +23,12 @@ export interface EntryAccess {
   readonly declared: ReadonlyMap<string, DeclaredCollection>
   /** Identifies the process. */
   readonly owner: object
+  /** Decodes the result of a read. It fails as soon as the node has no memory for the rest. */
+  decode<A, B>(
+    found: ReadonlyArray<A>,
+    sizeOf: (one: A) => number,
+    decode: (one: A, at: number) => B
+  ): Effect.Effect<Array<B>>
   refuse(detail: string): Effect.Effect<never>
 }
 

@@ -1,5 +1,7 @@
 /** The table of a snapshot store in memory. */
 import { Effect } from "effect"
+import { compareUtf8 } from "../../util/compareUtf8.ts"
+import { MAX_REQUEST_BYTES } from "./pages.ts"
 import { SortedKeys } from "./sortedKeys.ts"
 import { ITEMS, type RangeEntry, type RowCommit, type RowRange, type Transactions } from "./transactions.ts"
 
@@ -40,10 +42,17 @@ export class MemoryRows {
   }
 
   #range({ from, isReversed, limit, sworm, to }: RowRange): ReadonlyArray<RangeEntry> {
+    return this.#page(sworm, this.#sworms.get(sworm)?.names.between(from, to, isReversed) ?? [], limit)
+  }
+
+  #page(sworm: string, names: Iterable<string>, limit = Infinity): ReadonlyArray<RangeEntry> {
     const found: Array<RangeEntry> = []
-    for (const name of this.#sworms.get(sworm)?.names.between(from, to, isReversed) ?? []) {
-      const { data } = this.get(sworm, name)!
-      if (data !== undefined && found.push([name, data]) === limit) break
+    let bytes = 0
+    for (const name of names) {
+      const data = this.get(sworm, name)?.data
+      if (data === undefined) continue
+      bytes += data.length
+      if (found.push([name, data]) === limit || bytes >= MAX_REQUEST_BYTES) break
     }
     return found
   }
@@ -54,11 +63,9 @@ export class MemoryRows {
     range: (range) => Effect.sync(() => this.#range(range)),
     items: (sworm, name, query) =>
       Effect.sync(() => {
-        const found = (key: string): ReadonlyArray<RangeEntry> => {
-          const data = this.get(ITEMS, key)?.data
-          return data === undefined ? [] : [[key, data]]
-        }
-        const items = "keys" in query ? query.keys.flatMap(found) : this.#range({ ...query, sworm: ITEMS })
+        const items = "keys" in query
+          ? this.#page(ITEMS, query.keys.toSorted(compareUtf8))
+          : this.#range({ ...query, sworm: ITEMS })
         return { id: this.get(sworm, name)?.copy, items }
       }),
     removeRange: (range) =>

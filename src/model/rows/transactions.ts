@@ -51,6 +51,7 @@ export interface Transactions {
   readonly names: NameStore | undefined
   /** Writes all of a commit, or returns `false` and writes nothing. Repeating it does no harm, however late. */
   readonly commit: (commit: RowCommit) => Effect.Effect<boolean, SnapshotStoreError>
+  /** Like `items`, it answers in the order of the names, and ends early at a limit in bytes (`pages.ts`). */
   readonly range: (range: RowRange) => Effect.Effect<ReadonlyArray<RangeEntry>, SnapshotStoreError>
   readonly items: (sworm: string, name: string, query: ItemQuery) => Effect.Effect<FoundItems, SnapshotStoreError>
   /** Returns the greatest name that it has removed, if any. */

@@ -114,7 +114,7 @@ export const unreadableInRecords = (
     Effect.fnUntraced(function* (after: string | undefined) {
       const { id, store } = sworm
       const names = Option.getOrElse(yield* Effect.serviceOption(NameStore), () => transactionsOf(store)?.names)
-      const page = names === undefined ? [] : yield* names.list(id, { after, prefix, limit: RECORDS })
+      const page = names === undefined ? [] : yield* names.list(id, { after, prefix, limit: RECORDS, isBounded: true })
       const found = []
       for (const record of page) {
         const failures = inRecord(sworm, record)

@@ -132,6 +132,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     return {
       isShared: sharing.takesEntries(process),
       newId: () => rows.newId(),
+      memory: this.#parts.core.parts.memory,
       read: (query) => {
         const page = this.#pages.get(process.snapshots!.row.base?.head.id, query)
         if (page !== undefined) return Effect.succeed(page)

@@ -7,6 +7,7 @@ import { unpackState } from "../../process/image/packedState.ts"
 import { endOfPrefix, entryPrefix, isExpiring, justAfter } from "../../protocol/rules/collections.ts"
 import { isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { decodeRow } from "../../protocol/wire/rows.ts"
+import { isFullPage } from "../../model/rows/pages.ts"
 import { ITEMS, type RangeEntry, transactionsOf } from "../../model/rows/transactions.ts"
 import { describe } from "../../util/describe.ts"
 import { directoryKey, withDirectory } from "./housekeeping.ts"
@@ -24,7 +25,7 @@ export interface ScannedRow {
 }
 
 const nextFrom = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
-  page.length < limit ? Option.none() : Option.some(justAfter(page.at(-1)![0]))
+  page.length < limit && !isFullPage(page) ? Option.none() : Option.some(justAfter(page.at(-1)![0]))
 
 const scan = (store: SnapshotStore, sworm: string, prefix: string): Stream.Stream<RangeEntry, SnapshotStoreError> => {
   const transactions = transactionsOf(store)
