@@ -14,6 +14,7 @@ const recall = "src/storage/snapshots/recall.ts"
 const orders = "test/engine/process/turns/orders.test.ts"
 const atomic = "test/engine/process/turns/atomic.test.ts"
 const outdated = "test/engine/process/turns/outdated.test.ts"
+const failingTimers = "test/engine/process/turns/failingTimers.test.ts"
 const timers = "test/engine/process/turns/timers.test.ts"
 
 const withoutUndo = edit(commits, "isUndone: storage.hasStore", "isUndone: false")
@@ -141,12 +142,33 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: [timers, "fires again if its node is lost"]
   },
   {
+    id: "timer-stops-for-good",
+    what: "a durable timer rests after its quick tries",
+    rule: "rule 4",
+    edits: edit(timed, 'process.hosted.names === "durable"', "false"),
+    test: [failingTimers, "handler dies"]
+  },
+  {
+    id: "timer-spins",
+    what: "a timer's turn that exceeds a limit counts as no failure",
+    rule: "rule 4",
+    edits: edit(timed, 'error.reason === "Encoding" || ', ""),
+    test: [failingTimers, "too large"]
+  },
+  {
+    id: "timer-fails-by-outage",
+    what: "an outage of the store uses up a timer's tries",
+    rule: "rule 4",
+    edits: edit(timed, " && !(error instanceof StoreUnavailable)", ""),
+    test: [failingTimers, "store is away"]
+  },
+  {
     id: "timer-deaths-count",
     what: "the deaths of a timer's handler count towards the restart limit, and it has no pauses",
     rule: "rule 4",
     edits: edit(
       timed,
-      "if (Retries.countDeath(process, firing, process.wallMs())) return false",
+      'this.#failed(firing, "has crashed its process", detail, process.hosted.names === "durable")',
       "if (firing !== null) return true"
     ),
     test: [timers, "is tried again after growing pauses"]

@@ -1,17 +1,23 @@
-/** Pauses of timers whose messages were not handled: a timer stays due until it is consumed. */
+/**
+ * Pauses of timers whose messages were not handled. They are not stored: a timer stays due until it is consumed, which keeps its
+ * process in memory, and the next node tries it at once, since its program may be corrected.
+ */
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { ownId } from "../../protocol/rules/timers.ts"
 
-/** How often a timer whose handler dies is tried again. The pauses double from `FIRST_RETRY_MS`, to a minute in all. */
-export const MAX_RETRIES = 6
+/** How often a timer whose turn fails is tried before it is reported. The pauses double from `FIRST_RETRY_MS`, to a minute in all. */
+export const QUICK_TRIES = 7
 const FIRST_RETRY_MS = 1000
-/** Pauses of a timer whose turn was refused or undone. */
+/** The later pauses of a single timer double from a minute to a day. */
+const MINUTE_MS = 60_000
+const DAY_MS = 86_400_000
+/** Pauses of a timer whose turn has to wait, for the store or for room. */
 const MIN_PAUSE_MS = 100
 const MAX_PAUSE_MS = 10_000
 
 interface TimerAttempts {
   readonly timer: Timer
-  deaths: number
+  failures: number
   refusals: number
   /** In ms since 1970. */
   untilMs: number
@@ -29,7 +35,7 @@ const find = (process: object, timer: Timer): TimerAttempts | undefined =>
 const open = (process: object, timer: Timer): TimerAttempts => {
   const known = find(process, timer)
   if (known !== undefined) return known
-  const first = { timer, deaths: 0, refusals: 0, untilMs: 0 }
+  const first = { timer, failures: 0, refusals: 0, untilMs: 0 }
   attempts.set(process, [...attempts.get(process) ?? [], first])
   return first
 }
@@ -46,25 +52,33 @@ export const pause = (process: object, timer: Timer, wallMs: number): void => {
 export const suspend = (process: object, timer: Timer, wallMs: number): void =>
   void (open(process, timer).untilMs = wallMs + (timer.everyMs ?? Infinity))
 
-/** A single timer that doesn't fire until an operator acts. */
+/** A single timer that needs an operator. */
 export interface KeptTimer {
   readonly id: string
-  /** Whether its handler has died too often. Otherwise its message can't be read. */
-  readonly hasCrashed: boolean
+  /** Whether its turn has failed too often. Otherwise its message can't be read. */
+  readonly hasFailed: boolean
 }
 
 const NONE_KEPT: ReadonlyArray<KeptTimer> = []
 
 export const keptTimersOf = (process: object): ReadonlyArray<KeptTimer> =>
-  attempts.get(process)?.filter(({ untilMs }) => untilMs === Infinity)
-    .map(({ deaths, timer }) => ({ id: ownId(timer), hasCrashed: deaths === MAX_RETRIES })) ?? NONE_KEPT
+  attempts.get(process)?.flatMap(({ failures, timer, untilMs }) => {
+    const hasFailed = failures >= QUICK_TRIES && timer.everyMs === undefined
+    return hasFailed || untilMs === Infinity ? [{ id: ownId(timer), hasFailed }] : []
+  }) ?? NONE_KEPT
 
-/** Counts a death of the timer's handler; returns whether the timer is tried again soon. */
-export const countDeath = (process: object, timer: Timer, wallMs: number): boolean => {
+/** Counts a failed turn, and pauses its timer. `persists`: whether a single timer goes on after its quick tries. */
+export const countFailure = (
+  process: object,
+  timer: Timer,
+  wallMs: number,
+  persists: boolean
+): Readonly<TimerAttempts> => {
   const one = open(process, timer)
-  if (one.deaths === MAX_RETRIES) return false
-  one.untilMs = wallMs + FIRST_RETRY_MS * 2 ** one.deaths++
-  return true
+  const failures = ++one.failures
+  const slowMs = persists ? Math.min(MINUTE_MS * 2 ** (failures - QUICK_TRIES), DAY_MS) : Infinity
+  one.untilMs = wallMs + (failures < QUICK_TRIES ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowMs)
+  return one
 }
 
 /** Forgets the attempts of a timer; returns whether there were any. */

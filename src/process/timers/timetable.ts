@@ -7,8 +7,8 @@
  * A timer that fires stays in the list until its handler has ended, or with `"eachCall"` until its turn commits. So its
  * message is not forwarded by a move, and not kept over a restart: the timer fires again.
  */
-import { Cause, type Exit } from "effect"
-import { CallError } from "../../SwormError.ts"
+import { Cause, Duration, type Exit } from "effect"
+import { CallError, StoreUnavailable } from "../../SwormError.ts"
 import { agendaOf, setAgenda } from "../image/image.ts"
 import type { Change } from "../../protocol/rules/claimExtras.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
@@ -28,6 +28,13 @@ const LONG_PERIOD_MS = 30_000
 /** Whether a handler or a middleware has failed with an error of the program, which no caller gets. */
 const isRefusal = (exit: Exit.Exit<unknown, unknown>): exit is Exit.Failure<unknown, unknown> =>
   exit._tag === "Failure" && !(Cause.squash(exit.cause) instanceof CallError) && Cause.hasFails(exit.cause)
+
+/** Whether a turn was undone by its own fault, which no waiting mends: it has exceeded a limit, or was interrupted. */
+const isOwnFault = (exit: Exit.Failure<unknown, unknown>): boolean => {
+  const error = Cause.squash(exit.cause)
+  if (!(error instanceof CallError)) return true
+  return error.reason === "Encoding" || (error.reason === "Timeout" && !(error instanceof StoreUnavailable))
+}
 
 interface TimedProcess<P> extends ProcessBasics {
   readonly owner: Pick<OwnerOf<P>, "armTimers" | "listTimers" | "timerFailed" | "timerFired" | "timersOf">
@@ -249,7 +256,9 @@ export class Timetable<P extends TimedProcess<P>> {
       from: undefined,
       chain: NO_CHAIN,
       answer: (exit) => {
-        if (isRefusal(exit)) {
+        if (exit._tag === "Failure" && firing !== undefined && this.#isListed(firing)) {
+          if (isOwnFault(exit)) this.#failed(firing, "has had its turn undone", describe(exit), true)
+        } else if (isRefusal(exit)) {
           this.#report(timer, `was answered with an error, and is not tried again: ${describe(exit)}`)
         }
         if (firing !== undefined) this.#answered(firing)
@@ -268,15 +277,18 @@ export class Timetable<P extends TimedProcess<P>> {
     })
   }
 
+  #isListed(firing: Timer): boolean {
+    return this.listedTimers?.some((timer) => List.isSameFiring(timer, firing)) === true
+  }
+
   /** Arms a timer again whose message was refused, interrupted or not stored. */
   #answered(firing: Timer): void {
-    if (this.listedTimers?.some((timer) => List.isSameFiring(timer, firing))) {
-      Retries.pause(this.#process, firing, this.#process.wallMs())
-    } else if (!Retries.forget(this.#process, firing)) return
+    if (this.#isListed(firing)) Retries.pause(this.#process, firing, this.#process.wallMs())
+    else if (!Retries.forget(this.#process, firing)) return
     this.#arm()
   }
 
-  /** Ends the pauses of timers whose handlers have died, when an operator has removed the cause. */
+  /** Ends the pauses of timers whose turns have failed, when an operator has removed the cause. */
   retryTimers(): void {
     if (Retries.forgetAll(this.#process)) this.#arm()
     this.#process.probation?.release()
@@ -313,14 +325,18 @@ export class Timetable<P extends TimedProcess<P>> {
       this.#report(firing, `${what} ${detail}`)
       return true
     }
-    if (Retries.countDeath(process, firing, process.wallMs())) return false
-    Retries.suspend(process, firing, process.wallMs())
-    const next = firing.everyMs === undefined
-      ? "after a reset of its name, a move, or a restart of its node"
-      : "after its period"
-    const times = Retries.MAX_RETRIES + 1
-    this.#report(firing, `has crashed its process ${times} times. It is kept, and fires again ${next}. ${detail}`)
+    this.#failed(firing, "has crashed its process", detail, process.hosted.names === "durable")
     return false
+  }
+
+  #failed(firing: Timer, what: string, detail: string, persists: boolean): void {
+    const nowMs = this.#process.wallMs()
+    const { failures, untilMs } = Retries.countFailure(this.#process, firing, nowMs, persists)
+    if (failures < Retries.QUICK_TRIES) return
+    const next = untilMs === Infinity
+      ? "a move, or a restart of its node"
+      : Duration.format(Duration.millis(untilMs - nowMs))
+    this.#report(firing, `${what} ${failures} times. It is kept, and fires again after ${next}. ${detail}`)
   }
 
   #report(timer: Timer, detail: string): void {

@@ -71,10 +71,10 @@ const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): ReadonlyAr
       add("quarantine", `"${name}" of "${sworm}" is in quarantine: ${process.probation?.quarantine}`)
     }
     if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
-    for (const { hasCrashed, id } of keptTimersOf(process)) {
-      const timer = `Timer "${id}" of "${name}" of "${sworm}" is kept, and does not fire`
-      if (hasCrashed) add("crashed timer", `${timer}: it has crashed its process too often`)
-      else add("unreadable timer", `${timer}: its message can't be read`)
+    for (const { hasFailed, id } of keptTimersOf(process)) {
+      const timer = `Timer "${id}" of "${name}" of "${sworm}" is kept`
+      if (hasFailed) add("crashed timer", `${timer}: it has failed or crashed its process too often`)
+      else add("unreadable timer", `${timer}, and does not fire: its message can't be read`)
     }
   }
   if (whyFailing !== undefined) add("failing starts", whyFailing)

@@ -12,6 +12,9 @@ export interface Timer extends Manner {
   readonly turns: number
 }
 
+/** Whether a timer's handler dies in all of its quick tries, and not just once. */
+export const isStubborn = ({ diesOnce, id, turns }: Timer): boolean => diesOnce && turns === 1 && id % 2 === 0
+
 export type Operation =
   & { readonly account: string }
   & (

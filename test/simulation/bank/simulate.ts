@@ -12,7 +12,7 @@ import { AUDIT_MS, Clients } from "./client.ts"
 import { entriesIn, subjectOf, subjects } from "./entries.ts"
 import { Ledger } from "./ledger.ts"
 import { type Bank, nodesOf, type World } from "./nodes.ts"
-import type { Plan, Setup } from "./plan.ts"
+import { isStubborn, type Plan, type Setup } from "./plan.ts"
 import { safeCheckers } from "./safes/checkers.ts"
 import { Safes } from "./safes/safes.ts"
 import { SETTLE_MS, StoredSends } from "./storedSends.ts"
@@ -29,6 +29,8 @@ const QUARANTINE_MS = 300_000
 const BOOT_MS = 3000
 /** The time by which a timer may be late after the calm: as long as the longest pause of a process, and more. */
 const LATE_MS = 75_000
+/** The quick tries of a timer, and its first long pause. */
+const RETRIES_MS = 125_000
 
 export const simulate = async (plan: Plan, verbose = false): Promise<Result> => {
   const history = new History(plan, verbose)
@@ -120,7 +122,7 @@ class History {
       const waitsMs = [...this.ledger.accounts.values()]
         .flatMap(({ closedMs, timers }) => closedMs === undefined ? [...timers.values()] : [])
         .filter(({ id, turns }) => stored.has(subjects.armed(id)) && !stored.has(subjects.fired(id, turns)))
-        .map(({ afterMs, turns }) => afterMs * turns + LATE_MS)
+        .map((timer) => timer.afterMs * timer.turns + LATE_MS + (isStubborn(timer) ? RETRIES_MS : 0))
       if (this.#nowMs >= calmMs + Math.max(0, ...waitsMs)) break
       await this.#pass(1000)
     }

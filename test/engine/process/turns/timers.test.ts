@@ -52,7 +52,7 @@ describe("a timer whose handler dies", () => {
   it.each(["a restart of its node", "a reset"])("seven times is reported and kept, and fires after %s", async (how) => {
     const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "after 100 +rang;flaky")
-    await books.cluster.pass(200_000)
+    await books.cluster.pass(100_000)
     assert.strictEqual(books.count("flaky"), 7)
     assert.match(books.told("TimerFailed").join("|"), /^has crashed its process 7 times. It is kept[^|]*$/)
     books.isFlaky = false
@@ -61,6 +61,14 @@ describe("a timer whose handler dies", () => {
     // a read doesn't wait for the turn, but the next message does
     await books.done("a", "sleep 0")
     assert.deepStrictEqual(await books.lines("a"), ["rang"])
+  })
+
+  it("seven times rests, unless its name is durable", async () => {
+    const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
+    await books.done("a", "after 100 die")
+    await books.cluster.pass(200_000)
+    assert.strictEqual(books.count("die"), 7)
+    assert.match(books.told("TimerFailed").join(), /fires again after a move/)
   })
 
   it('is dropped and reported, without "eachCall"', async () => {
