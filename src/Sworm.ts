@@ -14,7 +14,7 @@ import { makeClient } from "./messaging/calls/client.ts"
 import { warn } from "./util/log.ts"
 import { atLeast, check, type Rules } from "./util/numericOptions.ts"
 import type { ErasedImplementation, Hosted, HostedReceiver, HostedType, Message } from "./model/hosted/hosted.ts"
-import { compileType, withOwnCounters } from "./process/compile.ts"
+import { compileType, copyForNode } from "./process/compile.ts"
 import { withoutEffect } from "./process/annotations.ts"
 import { viewMessage } from "./process/views/viewMessages.ts"
 import { missingMiddleware } from "./process/middleware.ts"
@@ -292,7 +292,7 @@ export const Service = <Self>() =>
     const made = makeClient({
       sworm: id,
       isDurable: names === "durable",
-      types: new Map(clientTypes.map((type) => [type.name, withOwnCounters(type)])),
+      types: new Map(clientTypes.map((type) => [type.name, copyForNode(type)])),
       keys,
       metadata: codec,
       registry,

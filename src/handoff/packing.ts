@@ -6,6 +6,7 @@ import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { encodeState } from "../process/image/formats.ts"
 import { capture } from "../process/image/image.ts"
+import { inContext } from "../util/asyncContext.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { HandoffError, type HandoffFailure } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
@@ -40,7 +41,7 @@ export class Packer {
       this.#core.refusedWithRun.add(process)
       return this.#encode(process, target, first)
     })
-    return packing.pipe(
+    return inContext(process.type.inLayer, packing).pipe(
       Effect.timeoutOrElse({
         duration: handoffTimeoutMs,
         orElse: () => Effect.fail(failed(process, target, "Busy", "its current message took too long"))

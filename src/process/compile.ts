@@ -5,6 +5,7 @@ import type { ErasedImplementation, HostedType, Message, PlainCodec } from "../m
 import type * as Process from "../Process.ts"
 import { compiled, plainCodec } from "../model/schemas/plainCodec.ts"
 import { orderedSchema } from "../model/schemas/plainSchema.ts"
+import { captureContext } from "../util/asyncContext.ts"
 import { withScheduler } from "../util/scheduler.ts"
 import { isKeyed, isRead, isUninterruptible, keyCallerOf, needsSamePayload } from "./annotations.ts"
 import { resolveOptions } from "./options.ts"
@@ -42,9 +43,10 @@ const compileMessage = (type: string, rpc: Rpc.Any): Message => {
   }
 }
 
-/** Copies a compiled type for one node: its messages count that node's calls. */
-export const withOwnCounters = (type: HostedType): HostedType => ({
+/** Copies a compiled type for the layer of one node: its messages count that node's calls. */
+export const copyForNode = (type: HostedType): HostedType => ({
   ...type,
+  inLayer: captureContext(),
   messages: new Map(Array.from(type.messages, ([tag, message]) => [tag, { ...message }]))
 })
 
@@ -83,6 +85,7 @@ export const compileType = (
     options: resolveOptions(type.options, defaults, ofDurable),
     implementation,
     context: withScheduler(context),
+    inLayer: captureContext(),
     declared: type
   }
 }

@@ -64,6 +64,8 @@ export interface Envelope {
   readonly isAdmitted?: boolean | undefined
   /** Set while its reply waits for a commit, and later messages may be handled. */
   isHeld?: boolean | undefined
+  /** Set for a local call or cast until it waits: its handler begins in its sender's `AsyncLocalStorage` context. */
+  isDirect?: boolean | undefined
   /** Set if the call is timed. */
   timing?: Timing | undefined
 }

@@ -270,11 +270,13 @@ export class ProcessHandlers {
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     try {
       const { span } = envelope
-      const effect = span === undefined ? Effect.suspend(() => invoke(process, envelope)) : invoke(process, envelope)
-      const fiber = this.#fork(Effect.withFiber((own) => {
-        nested.set(envelope, { envelope, run: ++lastRun, fiber: own })
-        return effect
-      }))
+      const fiber = process.type.inLayer(() => {
+        const effect = span === undefined ? Effect.suspend(() => invoke(process, envelope)) : invoke(process, envelope)
+        return this.#fork(Effect.withFiber((own) => {
+          nested.set(envelope, { envelope, run: ++lastRun, fiber: own })
+          return effect
+        }))
+      })
       const exit = fiber.pollUnsafe()
       if (exit !== undefined) return this.#handledNested(envelope, exit)
       this.#await(envelope, fiber, this.#handledNested)
@@ -322,6 +324,12 @@ export class ProcessHandlers {
 
   /** Runs the current handler, or one of the `reads`, and calls `ended` with its exit. */
   #launch(envelope: Envelope, ended: AfterHandler, reads?: Map<Envelope, HandlerFiber>): void {
+    // entering a context would slow a direct call, which is in its caller's already
+    if (envelope.isDirect === true) this.#launchHere(envelope, ended, reads)
+    else this.#process.type.inLayer(this.#launchHere.bind(this, envelope, ended, reads))
+  }
+
+  #launchHere(envelope: Envelope, ended: AfterHandler, reads: Map<Envelope, HandlerFiber> | undefined): void {
     const process = this.#process
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     process.touch()

@@ -44,6 +44,7 @@ export class Mailbox {
     if (!(this.#shedding ??= new Shedding(process)).admits(envelope)) {
       return process.owner.timings.refused(process.sworm, envelope.message, envelope.timing)
     }
+    envelope.isDirect &&= false
     queue.push(envelope)
     envelope.from?.waits.waitFor(process)
   }

@@ -15,6 +15,7 @@ import type { StopReason, Timers } from "../Process.ts"
 import { StartFailed } from "../SwormError.ts"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import { type Carrier, type GivenState, installAttachments, installForm } from "./image/image.ts"
+import { inContext } from "../util/asyncContext.ts"
 import { describe } from "../util/describe.ts"
 import { reportMistake } from "../util/mistakes.ts"
 import { UNMEASURED } from "../util/pacer.ts"
@@ -69,7 +70,7 @@ export class ProcessCode {
   }
 
   get #opened(): Resources | undefined {
-    return this.#isResident ? this.#resources ??= new Resources(this.#process.type.context, this.#process) : undefined
+    return this.#isResident ? this.#resources ??= new Resources(this.#process.type, this.#process) : undefined
   }
 
   /** Services for the process's code; `undefined` unless it is resident. */
@@ -151,7 +152,9 @@ export class ProcessCode {
     const beganMs = process.workload.pacer.begin()
     let started: Started
     try {
-      started = acquire === undefined ? init(context) : this.#initWith(acquire(context), init, context)
+      started = process.type.inLayer(() =>
+        acquire === undefined ? init(context) : this.#initWith(acquire(context), init, context)
+      )
     } catch (defect) {
       started = Exit.die(defect)
     }
@@ -170,7 +173,7 @@ export class ProcessCode {
 
   #initInTime(started: Started): Effect.Effect<Exit.Exit<unknown, unknown>> {
     const process = this.#process
-    const inTime = Effect.provideContext(started, this.context!).pipe(
+    const inTime = Effect.provideContext(inContext(process.type.inLayer, started), this.context!).pipe(
       Effect.timeoutOrElse({
         duration: process.options.startTimeoutMs,
         orElse: () => Effect.fail(`init took longer than ${process.options.startTimeoutMs} ms`)

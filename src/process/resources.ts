@@ -22,11 +22,13 @@ export class Resources {
   readonly scope: Scope.Closeable = Scope.makeUnsafe()
   /** Services for the process's code: those of its layer, its scope, and `CurrentProcess`. */
   readonly context: Context.Context<never>
+  readonly inLayer: HostedType["inLayer"]
   /** Fiber of `run`. */
   #run: Fiber.Fiber<unknown, unknown> | undefined
   #streams: OpenStreams | undefined
 
-  constructor(services: Context.Context<never>, process: CallingProcess) {
+  constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
+    this.inLayer = inLayer
     this.context = Context.add(Context.add(services, Scope.Scope, this.scope), CurrentProcess, process)
   }
 
@@ -52,7 +54,7 @@ export class Resources {
   /** Starts `run`, unless it is active. `failed` is called if it ends with a failure by itself. */
   run(run: Effect.Effect<unknown, unknown>, failed: (exit: Exit.Failure<unknown, unknown>) => void): void {
     if (this.#run !== undefined) return
-    const fiber = this.#run = Effect.runForkWith(this.context)(run)
+    const fiber = this.#run = this.inLayer(() => Effect.runForkWith(this.context)(run))
     fiber.addObserver((exit) => {
       if (this.#run !== fiber) return
       this.#run = undefined
@@ -83,14 +85,14 @@ export class Resources {
  * the work, so that slow finalizers can continue after the timeout; it completes `closed` at the end.
  */
 export const closeInTime = (
-  { context, scope }: Resources,
+  { context, inLayer, scope }: Resources,
   hook: Effect.Effect<unknown, unknown>,
   timeoutMs: number,
   closed: Deferred.Deferred<void>,
   exit: Exit.Exit<unknown, unknown> = Exit.void
 ): Effect.Effect<void> => {
   const closing = Effect.andThen(Effect.ignoreCause(hook), Effect.ignoreCause(Scope.close(scope, exit)))
-  Effect.runForkWith(context)(Effect.ensuring(closing, Deferred.succeed(closed, undefined)))
+  inLayer(() => Effect.runForkWith(context)(Effect.ensuring(closing, Deferred.succeed(closed, undefined))))
   return closedInTime(closed, timeoutMs)
 }
 

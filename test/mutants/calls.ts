@@ -133,6 +133,20 @@ export const callMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/fairness.test.ts", "take turns"]
   },
   {
+    id: "context-of-last-caller",
+    what: "a handler begins in the async context of whoever ran before it",
+    rule: "no context of another request",
+    edits: edit("src/process/handlers.ts", "envelope.isDirect === true", "envelope !== null"),
+    test: ["test/engine/process/asyncContext.portable.test.ts", "used from a"]
+  },
+  {
+    id: "send-in-callers-context",
+    what: "a send is handled in the async context of its delivery",
+    rule: "no context of another request",
+    edits: edit("src/messaging/calls/localCall.ts", "isDirect = this.message.isOfSends !== true", "isDirect = true"),
+    test: ["test/engine/process/asyncContext.portable.test.ts", "used from a"]
+  },
+  {
     id: "open-call-settled",
     what: "the watermark of a name settles calls that are still open",
     rule: "H21",

@@ -126,6 +126,7 @@ export class Caster {
       span,
       headers,
       isAnswered: false,
+      isDirect: true,
       answer: (exit: Exit.Exit<unknown, unknown>) => receiver.answered(process, message.tag, exit, forward),
       forward
     })

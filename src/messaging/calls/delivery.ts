@@ -247,7 +247,8 @@ export class CallDelivery {
       this.calls.answer(caller, seq, [STREAM, null])
       this.reply(caller, seq, STREAM, null)
       const encodeEnd = (end: Exit.Exit<unknown, unknown>) => this.#encode(process, message, caller, end)
-      return this.streams.start(caller, seq, message, exit.value as Stream.Stream<unknown, unknown>, encodeEnd)
+      const stream = exit.value as Stream.Stream<unknown, unknown>
+      return process.type.inLayer(() => this.streams.start(caller, seq, message, stream, encodeEnd))
     }
     if (wasUntaken(exit)) {
       // the caller looks for the process elsewhere

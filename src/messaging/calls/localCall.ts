@@ -65,6 +65,7 @@ export class LocalCall implements Envelope {
   readonly process: LocalProcess
   timing: Timing | undefined
   waitedMs = 0
+  isDirect = false
   readonly #detours: Detours
   readonly timeoutMs: number
   #exit: Exit.Exit<unknown, unknown> | undefined
@@ -99,7 +100,9 @@ export class LocalCall implements Envelope {
   begin(): Effect.Effect<unknown, unknown> {
     const { pacer } = this.#detours
     const lane = this.from === undefined && this.message.isOfSends !== true ? pacer.messages : pacer.admitted
-    return pacer.holdsBack(lane) && mayWait() ? this.#beginInTurn(lane) : this.#hand()
+    if (pacer.holdsBack(lane) && mayWait()) return this.#beginInTurn(lane)
+    this.isDirect = this.message.isOfSends !== true
+    return this.#hand()
   }
 
   #hand(): Effect.Effect<unknown, unknown> {

@@ -3,6 +3,7 @@ import type { Context, Effect, Exit, Schema, SchemaAST, Stream } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { HandoffAnswer } from "../../Handoff.ts"
 import type { Placement } from "../../Placement.ts"
+import type { EnterContext } from "../../util/asyncContext.ts"
 import type * as Process from "../../Process.ts"
 import type { RestartLimit } from "../../protocol/rules/restarts.ts"
 import type { Declared } from "../../Sends.ts"
@@ -76,6 +77,8 @@ export interface HostedType {
   readonly implementation: ErasedImplementation | undefined
   /** The services that its code was built with. */
   readonly context: Context.Context<never>
+  /** Enters the `AsyncLocalStorage` context in which its layer was built. */
+  readonly inLayer: EnterContext
   readonly declared: Process.Any
   /** The process types to which it sends. */
   readonly receivers?: ReadonlyArray<HostedReceiver> | undefined

@@ -72,7 +72,8 @@ export const mergeImages = (
   const resolve = type.implementation?.resolveConflict
   if (resolve !== undefined) {
     try {
-      const state = resolve(mine.state, theirs.state, { sworm, name, mine: sideOf(mine), theirs: sideOf(theirs) })
+      const sides = { sworm, name, mine: sideOf(mine), theirs: sideOf(theirs) }
+      const state = type.inLayer(() => resolve(mine.state, theirs.state, sides))
       const isMerged = (state === mine.state) === (state === theirs.state)
       const { agenda, answers, form, ledger } = isMerged
         ? { ...joinedAttachments(mine, theirs), form: joinedForms(mine.form, theirs.form) }
