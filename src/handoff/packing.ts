@@ -5,7 +5,7 @@ import type { HandoffAnswer } from "../Handoff.ts"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { encodeState } from "../process/image/formats.ts"
-import { capture } from "../process/image/image.ts"
+import { capture, hasStreamedWrites } from "../process/image/image.ts"
 import { inContext } from "../util/asyncContext.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { HandoffError, type HandoffFailure } from "../SwormError.ts"
@@ -124,6 +124,7 @@ export class Packer {
       return Exit.fail(failed(process, target, "Ignored", "its process type answered ignore"))
     }
     if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined })
+    if (hasStreamedWrites(process)) return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
     const encoded = encodeState(process.type, { ...capture(process), state: answer.state })
     if (encoded._tag === "Failure") {
       const detail = `its state does not encode: ${describe(encoded)}`
@@ -147,7 +148,7 @@ const isStoreUnread = ({ snapshots }: LocalProcess): boolean =>
  * earlier release would take their row for that of another copy.
  */
 const storesBeforeMove = ({ parts }: Core, process: LocalProcess): boolean =>
-  isStoreUnread(process) ||
+  isStoreUnread(process) || hasStreamedWrites(process) ||
   (parts.hasSnapshotStore && process.snapshots?.isEachCall === true && process.snapshots.isFirstDue)
 
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */

@@ -88,8 +88,10 @@ export class StreamTurn extends Turn {
   override change<A>(change: () => A): A | undefined {
     if (this.#isOver) return change()
     if (this.isOverloaded) return undefined
-    if (this.#isDiscarded) return void (this.#pending = ++lastChange)
     const process = this.#process
+    // a move may have taken a part of the image
+    const isTooLate = process.status === "frozen" && process.isFree
+    if (isTooLate || this.#isDiscarded) return void (this.#pending = ++lastChange)
     const before = capture(process)
     const isAlone = isSame(before, this.#pending === undefined ? process.snapshots!.lastImage : this.#ownImage)
     if (this.#pending === undefined) this.advance()
@@ -126,7 +128,7 @@ export class StreamTurn extends Turn {
     const turn = Effect.suspend(() => {
       const isDiscarded = this.#isDiscarded
       this.#clearPending()
-      return isDiscarded ? callError(process, "OutcomeUnknown", "its last changes were undone with a turn") : last
+      return isDiscarded ? callError(process, "OutcomeUnknown", "its last changes were discarded") : last
     })
     return commitOwnTurn(process, turn, process.owner.deadlines, COMMIT_MS, this.#reader)
   }

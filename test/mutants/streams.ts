@@ -32,5 +32,12 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     rule: "changes of a stream",
     edits: edit("src/process/turn.ts", "turn.isOfStream || streamedOf(process) === undefined", "true"),
     test: [streams, "outlast the undoing of a later turn"]
+  },
+  {
+    id: "move-drops-streamed-entries",
+    what: "a move takes a stream's change of the state along, without its entries",
+    rule: "changes of a stream",
+    edits: edit("src/process/image/image.ts", "streamed.has(process) && isPending(lastWriteOf(process))", "false"),
+    test: [streams, "move with its entries"]
   }
 ]

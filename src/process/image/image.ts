@@ -9,7 +9,7 @@ import { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
 import { EMPTY_LEDGER, type Ledger } from "../../protocol/rules/sends.ts"
 import type { TimerList } from "../../protocol/rules/timers.ts"
 import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
-import type { PendingWrite } from "../../protocol/rules/collections.ts"
+import { isPending, type PendingWrite } from "../../protocol/rules/collections.ts"
 
 /** The future of an `"eachCall"` process, as its turns have decided it. */
 export interface Agenda {
@@ -99,6 +99,9 @@ export const lastWriteOf = (process: object): PendingWrite | undefined => lastWr
 export const setLastWrite = (process: object, write: PendingWrite): void => void lastWrites.set(process, write)
 
 export const streamedOf = (process: object): Image["streamed"] => streamed.get(process)
+
+/** Whether a stream has written entries that are not stored. The image must not travel then: it would leave them behind. */
+export const hasStreamedWrites = (process: object): boolean => streamed.has(process) && isPending(lastWriteOf(process))
 
 export const setStreamed = (process: object, stream: object, change: number | undefined): void => {
   const changes = new Map(streamed.get(process))

@@ -66,6 +66,14 @@ describe("the changes of a stream", () => {
     same(await burst("b", to(OTHER)), ["sent"])
   })
 
+  it("move with its entries, and end when the move begins", async () => {
+    const { cluster, contents, flow, note } = await open()
+    cluster.begin("a", flow(all(add("s"), note("n"), sleep(550), add("late"), note("late"), sleep(9000))))
+    await cluster.pass(500)
+    same((await cluster.ended(cluster.moving(NAME, "b", "a")))._tag, "Success")
+    same(await contents(), ["s", "n"])
+  })
+
   it("can be read by it at once", async () => {
     const { burst, flow, note, notes } = await open()
     const copy: Step = (self, sworm) =>
