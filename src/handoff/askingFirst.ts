@@ -22,7 +22,7 @@ export const askFirst = (
 ): Effect.Effect<HandoffAnswer<unknown> | undefined> =>
   Effect.suspend(() => {
     const before = Ref.getUnsafe(process.state)
-    const self = process.readingSelf(before)
+    const self = process.readingSelf(Ref.makeUnsafe(before))
     const { state } = self
     // an answer from another source, such as `held`, may equal the state by chance
     let hasRead = false

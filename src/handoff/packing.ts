@@ -123,6 +123,7 @@ export class Packer {
       this.#core.staying.add(process)
       return Exit.fail(failed(process, target, "Ignored", "its process type answered ignore"))
     }
+    process.snapshots?.cadence.packed()
     if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined })
     if (hasStreamedWrites(process)) return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
     const encoded = encodeState(process.type, { ...capture(process), state: answer.state })

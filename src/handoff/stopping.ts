@@ -4,6 +4,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
+import { commitLast } from "./lastCommit.ts"
 
 /** Retry delay. */
 export const SETTLE_MS = 50
@@ -75,7 +76,7 @@ export const closeInOrder = (core: Core, processes: ReadonlyArray<LocalProcess>)
     })
   const closeLine = (line: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
     Effect.onInterrupt(
-      Effect.forEach(line, (process) => closeHere(core, process), { discard: true }),
+      Effect.forEach(line, (process) => closeHere(core, process, true), { discard: true }),
       () => abandon(line)
     )
   return Effect.forEach(lines.values(), closeLine, { concurrency: "unbounded", discard: true })
@@ -90,18 +91,19 @@ const release = (core: Core, { epoch, name, sworm }: LocalProcess): void => {
 }
 
 /** Stops a process and releases its name, which stays registered. Waits for a running operation on the name. */
-const closeHere = (core: Core, process: LocalProcess): Effect.Effect<void> =>
+const closeHere = (core: Core, process: LocalProcess, isLeaving = false): Effect.Effect<void> =>
   Effect.suspend((): Effect.Effect<void> => {
     const { name, sworm } = process
     const { processes } = core.parts
     if (processes.get(sworm, name) !== process) return Effect.void
+    const commits = isLeaving && process.isAtomic && (process.status === "running" || process.status === "passive")
     const closing = Effect.andThen(
-      process.close("Shutdown"),
+      commits ? Effect.andThen(commitLast(process), process.close("Shutdown")) : process.close("Shutdown"),
       Effect.sync(() => {
         processes.remove(process)
         release(core, process)
       })
     )
     return core.operations.run(sworm, name, () => closing) ??
-      Effect.andThen(Effect.sleep(SETTLE_MS), closeHere(core, process))
+      Effect.andThen(Effect.sleep(SETTLE_MS), closeHere(core, process, isLeaving))
   })

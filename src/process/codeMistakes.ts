@@ -1,7 +1,8 @@
 /** Notices mistakes in the code of a process that would lose changes without a sign. */
-import { Effect, Exit, Ref } from "effect"
+import { Ref } from "effect"
 import type { HostedType, Message } from "../model/hosted/hosted.ts"
 import { reportMistake } from "../util/mistakes.ts"
+import { watchedRef } from "../util/watchedRef.ts"
 
 /** Warns of a field of the state that its schema lacks, and so drops. */
 export const checkFields = ({ name, state: codec }: HostedType, state: unknown): void => {
@@ -13,19 +14,14 @@ export const checkFields = ({ name, state: codec }: HostedType, state: unknown):
   }
 }
 
-/** Warns if the handler of a message that only reads has changed its copy of the state. */
-export const checkRead = (
-  { tag, type }: Message,
-  state: Ref.Ref<unknown>,
-  handle: () => Effect.Effect<unknown, unknown>
-): Effect.Effect<unknown, unknown> => {
-  const before = Ref.getUnsafe(state)
-  return Effect.flatMapEager(handle(), (answer) => {
-    if (!Object.is(Ref.getUnsafe(state), before)) {
-      reportMistake(
-        `"${tag}" of "${type}" changes the state, which is lost, since it only reads: remove Process.Reads from it`
-      )
-    }
-    return Exit.succeed(answer)
+/** Returns the copy of the state for a message that only reads. It warns when it is changed. */
+export const stateToRead = ({ tag, type }: Message, value: unknown): Ref.Ref<unknown> => {
+  const state: Ref.Ref<unknown> = watchedRef(value, (write) => {
+    write()
+    if (Object.is(Ref.getUnsafe(state), value)) return
+    reportMistake(
+      `"${tag}" of "${type}" changes the state, which is lost, since it only reads: remove Process.Reads from it`
+    )
   })
+  return state
 }

@@ -16,6 +16,7 @@ import { callStack, isStackDeep } from "./callStack.ts"
 import { callError, type Envelope, type Failed, type WaitingProcess } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import { invoke, type InvokedProcess } from "./invocation.ts"
+import { noteChange } from "./looseChanges.ts"
 import type { OwnerOf } from "./owner.ts"
 import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
 import { isInterrupted, type Turn } from "./turn.ts"
@@ -138,6 +139,7 @@ export class ProcessHandlers {
     const turns = this.#process.isFree ? [] : this.turns
     if (own === undefined || !turns.includes(own)) { for (const turn of turns) turn.keep(what, change) }
     if (own === undefined) this.#process.snapshots?.keep(what, change)
+    if (this.#process.isAtomic && own?.isOpen !== true) noteChange(this.#process)
     change()
   }
 

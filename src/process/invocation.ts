@@ -1,9 +1,9 @@
 /** Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order. */
-import { Context, Effect, Exit, Scope, type Stream } from "effect"
+import { Context, Effect, Exit, type Ref, Scope, type Stream } from "effect"
 import type { Self } from "../Process.ts"
 import { hasCollections } from "../model/hosted/collections.ts"
 import type { Message } from "../model/hosted/hosted.ts"
-import { checkRead } from "./codeMistakes.ts"
+import { stateToRead } from "./codeMistakes.ts"
 import { callError, type Envelope, isRead, NO_CHAIN } from "./envelope.ts"
 import { handleOnce, type Remembering } from "./keyedCalls.ts"
 import { protect } from "./middleware.ts"
@@ -25,7 +25,7 @@ export interface InvokedProcess
   readonly handlers: TurningProcess["handlers"] & StreamingProcess["handlers"] & {
     stateFor(envelope: Envelope): unknown
   }
-  readingSelf(state: unknown): Self<unknown, never>
+  readingSelf(state: Ref.Ref<unknown>): Self<unknown, never>
 }
 
 /** Returns an exit if the handler is synchronous, otherwise the effect to run. */
@@ -88,10 +88,9 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): Invoked => {
   if (message.hasKey === true && timer === undefined) {
     return handleOnce(process, envelope, () => handler(payload, process.self) as Invoked)
   }
-  const self = message.isRead === true ? process.readingSelf(process.handlers.stateFor(envelope)) : process.self
-  if (message.isRead === true && !message.isStream) {
-    return checkRead(message, self.state, () => handler(payload, self) as Invoked)
-  }
+  const self = message.isRead === true
+    ? process.readingSelf(stateToRead(message, process.handlers.stateFor(envelope)))
+    : process.self
   const result = handler(payload, self)
   return message.isStream ? Exit.succeed(result) : result as Invoked
 }

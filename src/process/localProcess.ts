@@ -6,7 +6,7 @@
  * ends it. After `idleTimeout`, `passivate` releases its resources and keeps its state; the next message wakes it. For a
  * move, `freeze` stops it here, and a copy at the target continues with its state.
  */
-import { Effect, Exit, type Fiber, Ref } from "effect"
+import { Effect, Exit, type Fiber, type Ref } from "effect"
 import type { FencingToken, StopReason } from "../Process.ts"
 import type { ProcessRef } from "../SwormError.ts"
 import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
@@ -23,6 +23,7 @@ import { callError, type Envelope, type Failed } from "./envelope.ts"
 import { Followers } from "./followers.ts"
 import { ProcessHandlers } from "./handlers.ts"
 import type { SpilledAnswers } from "./keyedCalls.ts"
+import { noteClosed, watchedState } from "./looseChanges.ts"
 import { Mailbox } from "./mailbox.ts"
 import { optionsFor } from "./options.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -138,7 +139,7 @@ export class LocalProcess {
     return this.#self ??= new ProcessSelf(this)
   }
 
-  readingSelf(state: unknown): ReadingSelf {
+  readingSelf(state: Ref.Ref<unknown>): ReadingSelf {
     return new ReadingSelf(this, state)
   }
 
@@ -211,7 +212,7 @@ export class LocalProcess {
 
   get state(): Ref.Ref<unknown> {
     if (this.#state === undefined) {
-      this.#state = Ref.makeUnsafe(this.#firstState)
+      this.#state = watchedState(this, this.#firstState)
       this.#firstState = undefined
     }
     return this.#state
@@ -485,6 +486,7 @@ export class LocalProcess {
   closeNow(reason: StopReason, limitMs = Infinity): Effect.Effect<void> {
     if (this.status === "closed") return Effect.void
     this.become("closed")
+    if (this.isAtomic) noteClosed(this, reason)
     this.snapshots?.giveUpAnswers()
     this.#existing.followers?.end(reason)
     this.cease()

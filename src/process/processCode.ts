@@ -43,6 +43,7 @@ interface StartingProcess extends CallingProcess, Carrier, RunningProcess {
   readonly handlerFibers: ReadonlyArray<Fiber.Fiber<unknown, unknown>>
   beginWith(state: unknown): void
   crash(exit: Failed): void
+  warn(text: string, kind: string): void
 }
 
 export class ProcessCode {
@@ -294,14 +295,14 @@ export class ProcessCode {
       return Effect.void
     }
     const { held } = this
-    const clearHeld = Effect.sync(() => {
+    const stopped = Effect.suspend(() => stop?.(reason, process.self) ?? Effect.void)
+    const hook = Effect.map(Effect.exit(Effect.provideContext(stopped, resources.context)), (exit) => {
       // the process may have restarted meanwhile, and hold something new
       if (this.#held === held) this.#held = undefined
+      if (exit._tag === "Success") return
+      const { name, sworm } = process
+      process.warn(`The stop hook of "${name}" of "${sworm}" has failed: ${describe(exit)}`, `stop hook ${sworm}`)
     })
-    const hook = stop === undefined ? clearHeld : Effect.ensuring(
-      Effect.provideContext(Effect.suspend(() => stop(reason, process.self)), resources.context),
-      clearHeld
-    )
     const closed = this.#closing = Deferred.makeUnsafe<void>()
     const inTurn = Effect.andThen(process.workload.pacer.lifecycleTurn, hook)
     return closeInTime(resources, Effect.andThen(resources.stopRun(), inTurn), waitMs, closed)

@@ -9,7 +9,7 @@ import { exitForCaller } from "./untaken.ts"
 const FENCED =
   "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
 const DRAINING =
-  "it is ending, and stays only until its sends are settled and its end is stored. The call was not executed"
+  "it is ending, and stays only to settle its sends or to store its last changes. The call was not executed"
 
 type ReplyExit = Exit.Exit<unknown, unknown>
 
@@ -48,7 +48,7 @@ export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: Repl
   const isTimed = envelope.isAnswered !== false || isOfTimer
   if (isTimed) process.owner.timings.failed(process.sworm, envelope.message, isOfTimer)
   if (hasDied) return callError(process, "Crashed", describe(exit))
-  const isRunning = process.status === "running" || process.status === "frozen"
+  const isRunning = process.status === "running" || (process.status === "frozen" && !process.isDraining)
   return callError(process, isRunning ? "Timeout" : "OutcomeUnknown", "it was interrupted")
 }
 

@@ -214,15 +214,15 @@ export class Restarts<P extends RestartingProcess<P>> {
     const process = this.#process
     if (process.status !== "waking") process.become("waking")
     const { late } = process
-    const state = late !== undefined ? late.state : process.type.hasState ? capture(process) : undefined
     const before = this.endStart()
     const wake = Effect.gen({ self: this }, function* () {
       yield* before
       const closed = process.code.awaitClosed()
       // the old resources are released before `init` acquires them again
       if (closed !== undefined) yield* closed
-      // a finalizer may have called `stop`
+      // a finalizer may have called `stop`, or changed the state
       if (process.isStopDue) return process.ending.stop()
+      const state = late !== undefined ? late.state : process.type.hasState ? capture(process) : undefined
       const exit = yield* Effect.exit(process.code.start(state))
       if (process.status !== "waking") return yield* process.code.close("Superseded")
       if (exit._tag === "Success") {

@@ -1,5 +1,5 @@
 /** The `self` of a process: all that its code may use. The process itself is out of that code's reach. */
-import { Effect, Exit, Ref } from "effect"
+import { Effect, Exit, type Ref } from "effect"
 import type { FencingToken, Self, Timers } from "../Process.ts"
 import { InvalidInput } from "../SwormError.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
@@ -107,9 +107,9 @@ export class ProcessSelf implements Self<unknown, never> {
 export class ReadingSelf extends ProcessSelf {
   readonly #state: Ref.Ref<unknown>
 
-  constructor(process: OwnProcess, state: unknown) {
+  constructor(process: OwnProcess, state: Ref.Ref<unknown>) {
     super(process)
-    this.#state = Ref.makeUnsafe(state)
+    this.#state = state
   }
 
   override get state(): Ref.Ref<unknown> {

@@ -1,7 +1,7 @@
-/** Decides when a process takes the snapshots for which no reply waits: periodic ones, those of `run`, and retries. */
-import { Effect } from "effect"
+/** Decides when a process takes the snapshots for which no reply waits: periodic ones, those of loose changes, and retries. */
+import { Effect, Ref } from "effect"
 import type { SnapshotPlan } from "../model/hosted/hosted.ts"
-import { agendaOf } from "./image/image.ts"
+import { agendaOf, type Image } from "./image/image.ts"
 import type { PackedState } from "./image/packedState.ts"
 import type { RowCursor } from "../model/rows/rowCursor.ts"
 import { warn } from "../util/log.ts"
@@ -10,13 +10,15 @@ import type { CommittingProcess } from "./commits.ts"
 
 /** Delay after the snapshot store has refused a snapshot; longer, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
-/** Interval of snapshots for changes that `run` makes, which no message follows. For `eachCall`. */
+/** Interval of snapshots for changes outside turns, which no message follows. For `eachCall`. */
 const RUN_LOOK_MS = 1000
 
 export interface ScheduledProcess extends CommittingProcess {
   readonly sworm: string
   readonly isFree: boolean
   readonly isYetToStart: boolean
+  readonly isServing: boolean
+  readonly isEnding: boolean
   readonly hasRun: boolean
 }
 
@@ -24,6 +26,7 @@ interface ScheduledSnapshots {
   readonly plan: SnapshotPlan
   readonly isEachCall: boolean
   readonly packed: PackedState | undefined
+  readonly lastImage: Image | undefined
   readonly row: RowCursor
   readonly storage: StorageOwner<ScheduledProcess>
   readonly commit: Effect.Effect<CommitOutcome>
@@ -38,6 +41,7 @@ export class SnapshotCadence {
   #isDue = false
   /** Whether a warning was logged that the state can't be encoded. */
   #isUnfit = false
+  #isChanged = false
 
   constructor(process: ScheduledProcess, snapshots: ScheduledSnapshots) {
     this.#process = process
@@ -47,6 +51,24 @@ export class SnapshotCadence {
   /** Called when the present image is taken. */
   taken(): void {
     this.#isDue = false
+  }
+
+  /** Called for a loose change (`looseChanges.ts`). */
+  changed(): void {
+    this.#isChanged = true
+    if (this.#process.isServing) this.#snapshots.schedule(RUN_LOOK_MS)
+  }
+
+  /** Called when a move takes the present image along. */
+  packed(): void {
+    this.#isChanged = false
+  }
+
+  /** Whether a loose change may have yet to be stored. */
+  get hasLooseChange(): boolean {
+    const [process, last] = [this.#process, this.#snapshots.lastImage]
+    return this.#isChanged &&= process.isEnding || last?.agenda !== agendaOf(process) ||
+      !Object.is(last?.state, Ref.getUnsafe(process.state))
   }
 
   /** Called after each message of a process with periodic snapshots. */
@@ -99,7 +121,7 @@ export class SnapshotCadence {
       this.#isUnfit = unfit !== undefined
       if (outcome === FAILED) this.#snapshots.schedule(RETRY_MS)
       else if (outcome._tag === "Refused") this.#snapshots.schedule(REFUSED_RETRY_MS)
-      else if (this.#process.hasRun) this.#snapshots.schedule(this.#lookMs)
+      else if (this.hasLooseChange || this.#process.hasRun) this.#snapshots.schedule(this.#lookMs)
       return isNew ? warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`) : Effect.void
     })
   }

@@ -5,16 +5,15 @@
  * The image has the number of each stream's last change (`Image.streamed`). Whatever takes the image back also takes that number
  * back, so the stream finds that its changes are discarded. It ignores further ones, and fails instead of its next element.
  */
-import { Channel, Effect, Exit, Fiber, type Ref, Stream } from "effect"
+import { Channel, Effect, Exit, type Ref, Stream } from "effect"
 import { CallError } from "../SwormError.ts"
-import { interceptWrites } from "../util/effectInternals.ts"
 import { wrapSteps } from "../util/wrapSteps.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
 import type { ProcessSnapshots } from "./processSnapshots.ts"
-import { CurrentTurn, Turn, type TurnOwner } from "./turn.ts"
+import { Turn, type TurnOwner } from "./turn.ts"
 
 /** How long a stream waits for the commit of its changes. */
 const COMMIT_MS = 30_000
@@ -28,11 +27,6 @@ export interface StreamingProcess extends TurnOwner, TurnTaker {
 
 const isSame = (a: Image, b: Image | undefined): boolean =>
   a.state === b?.state && a.agenda === b?.agenda && a.ledger === b?.ledger && a.lastWrite === b?.lastWrite
-
-const writeState = (state: Ref.Ref<unknown>, write: () => void): void => {
-  const turn = Fiber.getCurrent()?.getRef(CurrentTurn)
-  return turn instanceof StreamTurn && turn.state === state ? turn.change(write) : write()
-}
 
 let lastChange = 0
 
@@ -56,7 +50,6 @@ export class StreamTurn extends Turn {
     this.#process = process
     this.#reader = process.atHand === envelope ? undefined : process.atHand
     this.state = process.state
-    interceptWrites(this.state, writeState)
   }
 
   override get isOfStream(): boolean {

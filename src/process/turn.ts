@@ -29,14 +29,14 @@ export interface TurnOwner extends Carrier {
   /** Whether its code has called `stop`. */
   readonly isEnding: boolean
   readonly isAtomic: boolean
-  readonly snapshots: { save(): Savepoint | string } | undefined
+  readonly snapshots: { readonly cadence: { readonly hasLooseChange: boolean }; save(): Savepoint | string } | undefined
   readonly ending: { setDue(isDue: boolean): void }
   readonly timetable: { readonly listedTimers: TimerList | undefined; listTimers(timers: TimerList): void }
 }
 
 interface Checkpoint {
   readonly image: Image
-  /** The image, encoded, if it has changes of streams that no snapshot may have. */
+  /** The image, encoded, if it has loose changes, or those of streams, that no snapshot may have. */
   readonly saved: Savepoint | string | undefined
   readonly isEnding: boolean
   /** The timers, if they are not in the image. */
@@ -45,9 +45,12 @@ interface Checkpoint {
   readonly others: Map<string, () => void>
 }
 
+const hasUnstored = (process: TurnOwner): boolean =>
+  streamedOf(process) !== undefined || process.snapshots?.cadence.hasLooseChange === true
+
 const checkpointOf = (process: TurnOwner, turn: Turn): Checkpoint => ({
   image: capture(process),
-  saved: turn.isOfStream || streamedOf(process) === undefined ? undefined : process.snapshots!.save(),
+  saved: !turn.isOfStream && hasUnstored(process) ? process.snapshots!.save() : undefined,
   isEnding: process.isEnding,
   looseTimers: process.isAtomic ? undefined : process.timetable.listedTimers,
   others: new Map()

@@ -11,7 +11,7 @@
  * | `countProcess`  | a loop of starts yields after a few dozen       | it yields after about a thousand           |
  * | `onExitOfBegun` | the finalizer always runs before the outer ones | it may run only when its fiber has ended   |
  */
-import { Context, Effect, Effectable, Exit, Fiber, type Ref, Scheduler } from "effect"
+import { Context, Effect, Effectable, Exit, Fiber, Scheduler } from "effect"
 import type { Rpc, RpcMessage } from "effect/rpc"
 
 type AnyFiber = Fiber.Fiber<unknown, unknown>
@@ -195,16 +195,6 @@ const onExitOrEnd = <A, E>(
     return isFinalized ? Effect.interrupt : rest
   })
   return Effect.onExit(unlessDropped, (exit) => Effect.sync(() => finalize(exit)))
-}
-
-// ---- refs
-
-/** Lets `intercept` make all later writes to a `Ref`. Effect's functions write by assigning to `ref.current`. */
-export const interceptWrites = <A>(ref: Ref.Ref<A>, intercept: (ref: Ref.Ref<A>, write: () => void) => void): void => {
-  const cell = ref.ref
-  if ("isIntercepted" in cell) return
-  const current = { get: () => cell.current, set: (next: A) => intercept(ref, () => void (cell.current = next)) }
-  Object.assign(ref, { ref: Object.create(cell, { current, isIntercepted: {} }) })
 }
 
 // ---- client middleware

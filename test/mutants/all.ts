@@ -11,6 +11,7 @@ import { extraMutants } from "./extras.ts"
 import { keyMutants } from "./keys.ts"
 import { listingMutants } from "./listing.ts"
 import { lifeMutants } from "./lives.ts"
+import { looseChangeMutants } from "./looseChanges.ts"
 import { membershipMutants } from "./membership.ts"
 import { moveMutants } from "./moves.ts"
 import type { Mutant } from "./mutant.ts"
@@ -51,6 +52,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...commitMutants,
   ...readMutants,
   ...lifeMutants,
+  ...looseChangeMutants,
   ...extraMutants,
   ...pacingMutants,
   ...listingMutants,

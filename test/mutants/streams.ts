@@ -30,7 +30,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "undo-drops-earlier-stream",
     what: "an undo discards what a stream has changed before the turn",
     rule: "changes of a stream",
-    edits: edit("src/process/turn.ts", "turn.isOfStream || streamedOf(process) === undefined", "true"),
+    edits: edit("src/process/turn.ts", "streamedOf(process) !== undefined", "false"),
     test: [streams, "outlast the undoing of a later turn"]
   },
   {

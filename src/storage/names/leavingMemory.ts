@@ -11,6 +11,7 @@
  * - while a member can't live with that (`sleepAbility.ts`);
  * - if it has a link or a lease, or a timer that is due soon;
  * - while its state is followed, since its followers would wake it again;
+ * - while its `stop` hook and its finalizers run, which may change the state;
  * - if its state is in no store.
  */
 import { Effect } from "effect"
@@ -85,7 +86,8 @@ export class LeavingMemory {
     for (const [process, sinceMs] of this.#passive) {
       if (leaving.length === MAX_LEAVING) break
       const isSafe = away.length === 0 || this.#sharing.isCached(process)
-      if (sinceMs <= latestMs && isSafe && this.#mayLeave(process)) leaving.push(process)
+      const hasClosed = process.code.endsAtOnce || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
+      if (sinceMs <= latestMs && isSafe && hasClosed && this.#mayLeave(process)) leaving.push(process)
     }
     if (leaving.length === 0) return Effect.void
     const leave = Effect.forEach(leaving, (process) => this.#leave(process), {
@@ -133,6 +135,7 @@ export class LeavingMemory {
       const outcome = yield* Effect.orElseSucceed(this.#durable.settled(sworm, name, "store"), () => "outdated")
       if (outcome !== "written" || this.#onlyClaim(process) !== claim) return
       if (process.status !== "passive" || process.waiting > 0 || process.isFollowed) return
+      if (process.snapshots?.cadence.hasLooseChange === true || process.isEnding) return
       this.#passive.delete(process)
       this.#core.parts.processes.remove(process)
       this.#core.names.apply(sworm, name, { _tag: "Erase" })

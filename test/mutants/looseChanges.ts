@@ -1,0 +1,36 @@
+/** Faults in the storing of changes outside turns. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const rule = "what is stored when"
+const tests = "test/engine/process/places/looseChanges.test.ts"
+
+export const looseChangeMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "loose-change-waits",
+    what: "a change of a forked fiber waits for the next turn",
+    rule,
+    edits: edit("src/process/snapshotCadence.ts", "if (this.#process.isServing)", "if (false)"),
+    test: [tests, "is stored within a second"]
+  },
+  {
+    id: "no-last-commit",
+    what: "a leaving node closes its processes without a commit",
+    rule,
+    edits: edit("src/handoff/stopping.ts", "closeHere(core, process, true)", "closeHere(core, process)"),
+    test: [tests, "is stored at a clean stop"]
+  },
+  {
+    id: "sleeps-during-hook",
+    what: "a process leaves memory while its stop hook runs",
+    rule,
+    edits: edit("src/storage/names/leavingMemory.ts", " && hasClosed", ""),
+    test: [tests, "is stored before a sleep"]
+  },
+  {
+    id: "loose-change-unreported",
+    what: "a process is closed with an unstored change, and nothing is logged",
+    rule,
+    edits: edit("src/process/looseChanges.ts", "process.snapshots!.cadence.hasLooseChange", "false"),
+    test: [tests, "during an outage"]
+  }
+]
