@@ -1,21 +1,23 @@
 /**
- * A node's connections to the server. With `@effect/sql-pg` there are four of its own: one each for changes, for reading,
- * for renewals of the lease, which must not wait for the others, and for notifications. With any other `SqlClient` all
- * share its pool, and there are no notifications.
+ * The backend's connections to the server. With `@effect/sql-pg` there are three of its own: one each for changes, for reading,
+ * and for renewals of the lease, which must not wait for the others. The last also gets the notifications. With any other
+ * `SqlClient` all share its pool, and there are no notifications.
  *
- * A statement that isn't answered in time isn't cancelled: a cancelled commit that waits for a synchronous standby becomes
- * visible without being there. Its connection is replaced instead.
+ * A statement that isn't answered in time isn't cancelled (`TaggedSession.ts`). Its connection is replaced instead (`SessionSlot.ts`).
  */
-import { Clock, Context, Effect, Exit, Fiber, type Queue, Scope } from "effect"
+import { Clock, Context, Effect, Fiber, type Scope } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
-import { loadPg, openReadCommitted, type PgConfig, type PgServer, type PgSession, serversAt } from "./dialling.ts"
+import { type PgConfig, serversAt } from "./dialling.ts"
+import { Logins } from "./Logins.ts"
 import type { PostgresAddress, PostgresSsl } from "./Options.ts"
 import { isOfIsolation, PostgresError, toError } from "./PostgresError.ts"
-import { serversOfClients } from "./sqlClient.ts"
+import type { Notifications, PgRow, TaggedSession } from "./TaggedSession.ts"
+import { SessionSlot } from "./SessionSlot.ts"
+import { loginsOfClients } from "./sqlClient.ts"
 
-export type PgRow = Readonly<Record<string, unknown>>
+export type { Notifications, PgRow }
 
 export interface PgStatement {
   /** For errors, like `renew a lease`. */
@@ -32,9 +34,6 @@ export interface ServerConnection {
   readonly run: (statement: PgStatement) => Effect.Effect<ReadonlyArray<PgRow>, PostgresError>
 }
 
-/** Notifications of a channel. It fails when the connection is lost. */
-export type Notifications = Queue.Dequeue<{ readonly payload: string }, SqlError.SqlError>
-
 export interface ServerConnections {
   readonly changes: ServerConnection
   readonly reads: ServerConnection
@@ -43,9 +42,8 @@ export interface ServerConnections {
   readonly listen: ((channel: string) => Effect.Effect<Notifications, PostgresError, Scope.Scope>) | undefined
 }
 
-const CONNECT_MS_MAX = 5000
-/** The server's own limit of a message. The driver's default of 16 MiB applies only to reading, not to writing. */
-const MESSAGE_BYTES_MAX = 2 ** 30
+/** `LISTEN` may wait behind a renewal, which must not fail because of it. */
+const LISTEN_MS_MAX = 60_000
 /** After this long a statement on a shared pool is cancelled after all, since its connection may be dead. */
 const ABANDONED_MS_MAX = 60_000
 /** After this long without an answer a connection is tested, before a statement that can't be repeated. */
@@ -63,49 +61,20 @@ const repeating = (runOnce: ServerConnection["run"]): ServerConnection["run"] =>
 // ---- connections of its own
 
 class OwnConnection implements ServerConnection {
-  readonly #open: Effect.Effect<PgSession, PostgresError, Scope.Scope>
-  readonly #parent: Scope.Scope
+  readonly #slot: SessionSlot
   readonly #nowMs: () => number
   #answeredMs = -Infinity
-  #current: { readonly session: PgSession; readonly scope: Scope.Closeable } | undefined
-  #opening: Fiber.Fiber<PgSession, PostgresError> | undefined
 
-  constructor(open: Effect.Effect<PgSession, PostgresError, Scope.Scope>, parent: Scope.Scope, nowMs: () => number) {
+  constructor(slot: SessionSlot, nowMs: () => number) {
+    this.#slot = slot
     this.#nowMs = nowMs
-    this.#open = open
-    this.#parent = parent
-  }
-
-  /** Opening continues when a request that waits for it gives up, or a busy server would never be reached. */
-  readonly #session: Effect.Effect<PgSession, PostgresError> = Effect.suspend(() => {
-    if (this.#current !== undefined) return Effect.succeed(this.#current.session)
-    if (this.#opening !== undefined) return Fiber.join(this.#opening)
-    const opening = Effect.flatMap(Scope.fork(this.#parent), (scope) =>
-      Scope.provide(this.#open, scope).pipe(
-        Effect.tap((session) => Effect.sync(() => void (this.#current = { session, scope }))),
-        Effect.onError((cause) => Scope.close(scope, Exit.failCause(cause))),
-        Effect.ensuring(Effect.sync(() => void (this.#opening = undefined)))
-      ))
-    return Effect.flatMap(Effect.forkIn(opening, this.#parent), (fiber) => {
-      if (fiber.pollUnsafe() === undefined) this.#opening = fiber
-      return Fiber.join(fiber)
-    })
-  })
-
-  #replace(session: PgSession | undefined): Effect.Effect<void> {
-    return Effect.suspend(() => {
-      const current = this.#current
-      if (current === undefined || current.session !== session) return Effect.void
-      this.#current = undefined
-      return Scope.close(current.scope, Exit.void)
-    })
   }
 
   run(statement: PgStatement): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> {
     // the server's default isolation may have changed, which a new session overrides
     const run = repeating((one) => Effect.catchIf(this.#runOnce(one), isOfIsolation, () => this.#runOnce(one)))
     return Effect.suspend(() => {
-      const isIdle = this.#current !== undefined && this.#nowMs() - this.#answeredMs >= IDLE_MS
+      const isIdle = this.#slot.current !== undefined && this.#nowMs() - this.#answeredMs >= IDLE_MS
       if (statement.isRepeatable === true || !isIdle) return run(statement)
       // servers and poolers end idle sessions, and the driver reports that like a statement whose answer is lost
       return Effect.andThen(run({ ...statement, sql: "select 1", params: [], isRepeatable: true }), run(statement))
@@ -113,52 +82,40 @@ class OwnConnection implements ServerConnection {
   }
 
   #runOnce(statement: PgStatement): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> {
-    const { limitMs, operation, params, sql } = statement
-    let used: PgSession | undefined
-    return this.#session.pipe(
+    return this.use(statement, (session) => session.query(statement.sql, statement.params))
+  }
+
+  use<A, R>(
+    request: Pick<PgStatement, "limitMs" | "operation">,
+    send: (session: TaggedSession) => Effect.Effect<A, SqlError.SqlError, R>
+  ): Effect.Effect<A, PostgresError, R> {
+    let used: TaggedSession | undefined
+    return this.#slot.session.pipe(
       Effect.flatMap((session) => {
         used = session
-        return Effect.mapError(session.unsafe<PgRow>(sql, params).unprepared, (error) => toError(operation, error))
+        return Effect.mapError(send(session), (error) => toError(request.operation, error))
       }),
-      Effect.timeoutOrElse({ duration: limitMs, orElse: () => Effect.fail(timedOut(statement)) }),
+      Effect.timeoutOrElse({ duration: request.limitMs, orElse: () => Effect.fail(timedOut(request)) }),
       Effect.tap(() => Effect.sync(() => void (this.#answeredMs = this.#nowMs()))),
       Effect.tapError((error) =>
         ["Timeout", "Unreachable", "ReadOnly"].includes(error.reason) || isOfIsolation(error)
-          ? this.#replace(used)
+          ? this.#slot.giveUp(used)
           : Effect.void
       )
     )
   }
 }
 
-const settled = (config: PgConfig): PgConfig => ({
-  applicationName: "sworm",
-  connectTimeout: CONNECT_MS_MAX,
-  keepAlive: "5 seconds",
-  ...config,
-  // an interrupted statement is then left alone, and poolers know no prepared ones
-  multiplex: true,
-  prepare: false,
-  maxMessageSize: MESSAGE_BYTES_MAX,
-  transformResultNames: undefined,
-  types: undefined
-})
-
-const own = (servers: ReadonlyArray<PgServer>): Effect.Effect<ServerConnections, PostgresError, Scope.Scope> =>
+const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.gen(function* () {
-    const pg = yield* loadPg
-    const scope = yield* Effect.scope
     const nowMs = steadyMs(yield* Clock.Clock)
-    const open = openReadCommitted(pg, servers, settled)
+    const renewals = new OwnConnection(yield* SessionSlot.make(logins, { mayListen: true }), nowMs)
+    const listening = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
     return {
-      changes: new OwnConnection(open, scope, nowMs),
-      reads: new OwnConnection(open, scope, nowMs),
-      renewals: new OwnConnection(open, scope, nowMs),
-      listen: (channel) =>
-        Effect.flatMap(
-          open,
-          (session) => Effect.mapError(session.listen(channel), (error) => toError("listen to notifications", error))
-        )
+      changes: new OwnConnection(yield* SessionSlot.make(logins), nowMs),
+      reads: new OwnConnection(yield* SessionSlot.make(logins), nowMs),
+      renewals,
+      listen: (channel) => renewals.use(listening, (session) => session.listen(channel))
     }
   })
 
@@ -167,19 +124,22 @@ export const connectionsTo = (
   addresses: ReadonlyArray<PostgresAddress>,
   ssl?: PostgresSsl | boolean
 ): Effect.Effect<ServerConnections, InvalidInput | PostgresError, Scope.Scope> =>
-  Effect.flatMap(serversAt(addresses, ssl), own)
+  serversAt(addresses, ssl).pipe(Effect.flatMap(Logins.make), Effect.flatMap(own))
 
 // ---- a client of the user
 
-const isOfSqlPg = (client: SqlClient.SqlClient): client is PgSession => "listen" in client && "config" in client
+const isOfSqlPg = (client: SqlClient.SqlClient): client is SqlClient.SqlClient & { readonly config: PgConfig } =>
+  "listen" in client && "config" in client
 
 /** Uses a client of the user: its configuration if it is of `@effect/sql-pg` or `layerSqlClient`, otherwise its pool. */
 export const connectionsOf = (
   client: SqlClient.SqlClient
 ): Effect.Effect<ServerConnections, PostgresError, Scope.Scope> => {
-  if (isOfSqlPg(client)) return own([{ label: "", configs: [Effect.succeed(client.config)] }])
-  const servers = serversOfClients.get(client)
-  return servers === undefined ? shared(client) : own(servers)
+  if (isOfSqlPg(client)) {
+    return Effect.flatMap(Logins.make([{ label: "", configs: [Effect.succeed(client.config)] }]), own)
+  }
+  const logins = loginsOfClients.get(client)
+  return logins === undefined ? shared(client) : own(logins)
 }
 
 const shared = (client: SqlClient.SqlClient): Effect.Effect<ServerConnections, never, Scope.Scope> =>

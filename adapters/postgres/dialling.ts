@@ -1,8 +1,8 @@
 /** Opens a session on the primary among the servers of some addresses, with or without TLS. */
 import { Effect, Exit, Redacted, Scope } from "effect"
-import { Reactivity } from "effect/reactivity"
-import type { SqlClient, SqlError } from "effect/sql"
+import type { SqlError } from "effect/sql"
 import type * as PgClient from "@effect/sql-pg/PgClient"
+import type * as PgConnection from "@effect/sql-pg/PgConnection"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { noticeWhile, warn } from "../../src/util/log.ts"
 import { parseAddress, type PgAddress } from "./address.ts"
@@ -10,8 +10,8 @@ import type { PostgresAddress, PostgresSsl } from "./Options.ts"
 import { codeOf, isWithoutTls, PostgresError, toError } from "./PostgresError.ts"
 import { revealed, tlsChoices } from "./tls.ts"
 
-export type PgModule = typeof PgClient
-export type PgSession = PgClient.PgClient & SqlClient.SqlClient
+export type PgModule = typeof PgClient & { readonly connect: typeof PgConnection.make }
+export type DriverSession = PgConnection.PgConnection
 export type PgConfig = PgClient.PgClientConfig
 
 export interface PgServer {
@@ -22,7 +22,7 @@ export interface PgServer {
 }
 
 export interface PrimarySession {
-  readonly session: PgSession
+  readonly session: DriverSession
   /** The configuration that has worked. */
   readonly config: PgConfig
   readonly isolation: string
@@ -36,7 +36,7 @@ export const loadPg: Effect.Effect<PgModule, PostgresError> = Effect.tryPromise(
   try: async () => {
     // bundlers leave a missing package to the runtime only if its import is within `try`
     try {
-      return await import("@effect/sql-pg/PgClient")
+      return { ...await import("@effect/sql-pg/PgClient"), connect: (await import("@effect/sql-pg/PgConnection")).make }
     } catch (error) {
       return Promise.reject(error)
     }
@@ -111,17 +111,15 @@ export const closingOnError = <A, E>(attempt: Effect.Effect<A, E, Scope.Scope>):
     (scope) => Effect.onError(Scope.provide(attempt, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
   )
 
-const openSession = (pg: PgModule, config: PgConfig): Effect.Effect<PgSession, SqlError.SqlError, Scope.Scope> =>
-  Effect.flatMap(
-    Reactivity.make,
-    (reactivity) => Effect.provideService(pg.makeClient(config), Reactivity.Reactivity, reactivity)
-  )
-
-/** Opens a session on the first of these servers that isn't a standby. `settle` completes their configurations. */
+/**
+ * Opens a session on the first of these servers that isn't a standby. `settle` completes their configurations, and `tag` begins
+ * the statement that asks for their role.
+ */
 export const openPrimary = (
   pg: PgModule,
   servers: ReadonlyArray<PgServer>,
-  settle: (config: PgConfig) => PgConfig
+  settle: (config: PgConfig) => PgConfig,
+  tag = ""
 ): Effect.Effect<PrimarySession, PostgresError, Scope.Scope> =>
   Effect.gen(function* () {
     const failures: Array<PostgresError> = []
@@ -129,7 +127,7 @@ export const openPrimary = (
       const before = failures.length
       for (const choice of configs) {
         const config = settle(yield* choice)
-        const opened = yield* Effect.result(closingOnError(openIfPrimary(pg, config, servers.length > 1)))
+        const opened = yield* Effect.result(closingOnError(openIfPrimary(pg, config, servers.length > 1, tag)))
         if (opened._tag === "Success") return opened.success
         const { failure } = opened
         const { detail, reason } = failure._tag === "SqlError" ? toError(operation, failure) : failure
@@ -151,12 +149,13 @@ const PROBE_MS_MAX = 5000
 const openIfPrimary = (
   pg: PgModule,
   config: PgConfig,
-  hasOthers: boolean
+  hasOthers: boolean,
+  tag: string
 ): Effect.Effect<PrimarySession, PostgresError | SqlError.SqlError, Scope.Scope> =>
   Effect.gen(function* () {
-    const session = yield* openSession(pg, config)
+    const session = yield* pg.connect(config)
     const isolation = yield* requirePrimary(
-      (sql) => session.unsafe<Record<string, string>>(sql, []).unprepared,
+      (sql) => Effect.map(session.query(tag + sql), ({ rows }) => rows),
       hasOthers
     )
     return { session, config, isolation }
@@ -167,7 +166,7 @@ const openIfPrimary = (
  * its name may soon lead to the primary.
  */
 export const requirePrimary = (
-  query: (sql: string) => Effect.Effect<ReadonlyArray<Record<string, string>>, SqlError.SqlError>,
+  query: (sql: string) => Effect.Effect<ReadonlyArray<Record<string, unknown>>, SqlError.SqlError>,
   hasOthers: boolean
 ): Effect.Effect<string, PostgresError | SqlError.SqlError> =>
   Effect.gen(function* () {
@@ -183,7 +182,7 @@ export const requirePrimary = (
       const detail = standby === "true" ? "the server is a standby" : "the server is read-only"
       return yield* new PostgresError({ reason: "ReadOnly", operation, detail })
     }
-    return isolation!
+    return String(isolation)
   })
 
 /** Whether the server was reached, and the handshake or the login failed. pgbouncer refuses logins with 08P01. */
@@ -202,16 +201,21 @@ const mayDependOnTls = (error: SqlError.SqlError): boolean => {
 export const openReadCommitted = (
   pg: PgModule,
   servers: ReadonlyArray<PgServer>,
-  settle: (config: PgConfig) => PgConfig
-): Effect.Effect<PgSession, PostgresError, Scope.Scope> =>
+  settle: (config: PgConfig) => PgConfig,
+  tag: string
+): Effect.Effect<DriverSession, PostgresError, Scope.Scope> =>
   Effect.gen(function* () {
     const scope = yield* Scope.fork(yield* Effect.scope)
-    const { config, isolation, session } = yield* Scope.provide(openPrimary(pg, servers, settle), scope)
+    const { config, isolation, session } = yield* Scope.provide(openPrimary(pg, servers, settle, tag), scope)
     if (isolation === "read committed") return session
+    yield* Scope.close(scope, Exit.void)
     const startupParameters = { ...config.startupParameters, default_transaction_isolation: "read committed" }
-    const opened = yield* Effect.result(closingOnError(openIfPrimary(pg, { ...config, startupParameters }, false)))
-    if (opened._tag === "Success") return yield* Effect.as(Scope.close(scope, Exit.void), opened.success.session)
-    const { failure } = opened
-    if (failure._tag !== "SqlError") return yield* failure
-    return ["08P01", "0A000"].includes(codeOf(failure) ?? "") ? session : yield* toError(operation, failure)
+    const opened = yield* closingOnError(openIfPrimary(pg, { ...config, startupParameters }, false, tag)).pipe(
+      Effect.catchIf(
+        (error) => error._tag === "SqlError" && ["08P01", "0A000"].includes(codeOf(error) ?? ""),
+        () => openIfPrimary(pg, config, false, tag)
+      ),
+      Effect.catchTag("SqlError", (error) => toError(operation, error))
+    )
+    return opened.session
   })

@@ -148,7 +148,7 @@ class Attendant {
       }
     }))
     const again = (times: number): Effect.Effect<never> =>
-      Effect.matchEffect(session, {
+      Effect.matchCauseEffect(session, {
         onSuccess: () => Effect.andThen(Effect.sleep(LISTEN_AGAIN_MS), again(0)),
         onFailure: () => {
           const next = this.#hasNotifications ? 0 : times + 1
@@ -166,7 +166,9 @@ class Attendant {
       const operation = "send a notification"
       const sql = "select pg_notify($1::text, '0')"
       yield* this.#connections.reads.run({ operation, sql, params: [channel], limitMs: this.#settings.requestMs })
-      const echo = yield* Effect.timeoutOption(Queue.take(notifications), ECHO_MS_MAX)
+      // a pooler passes on those of changes that happen to arrive during a renewal
+      const own = Effect.repeat(Queue.take(notifications), { until: ({ payload }) => payload === "0" })
+      const echo = yield* Effect.timeoutOption(own, ECHO_MS_MAX)
       if (Option.isSome(echo)) return true
       if (this.#isWarned) return false
       this.#isWarned = true

@@ -1,6 +1,6 @@
 /**
- * A pool of connections to the primary. A pool of `@effect/sql-pg` has one server and one way to connect, so it is replaced when
- * its server can't be reached, is silent, or is no longer the primary.
+ * The program's pool of connections to the primary. A pool of `@effect/sql-pg` has one server and one way to connect, so it is
+ * replaced when its server can't be reached, is silent, or is no longer the primary.
  */
 import { Effect, RcRef, type Scope, Semaphore, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
@@ -8,19 +8,13 @@ import { type SqlConnection, SqlError } from "effect/sql"
 import { closingOnError, openPrimary, type PgConfig, type PgModule, type PgServer, requirePrimary } from "./dialling.ts"
 import { codeOf, type PostgresError } from "./PostgresError.ts"
 
-const READ_ONLY = "25006"
+export const READ_ONLY = "25006"
 
 /** After this long without any answer, the primary is looked for again. Statements that are only slow go on. */
-const SILENT_MS = 10_000
+export const SILENT_MS = 10_000
 
 /** Poolers know no prepared statements. */
 const settled = (config: PgConfig): PgConfig => ({ keepAlive: "5 seconds", ...config, prepare: false })
-
-export interface PrimaryPool {
-  readonly reserve: SqlConnection.Acquirer
-  /** Closes the connections, once they are free. */
-  readonly release: Effect.Effect<void>
-}
 
 interface ServerPool {
   readonly reserve: SqlConnection.Acquirer
@@ -28,7 +22,7 @@ interface ServerPool {
   askedMs: number | undefined
 }
 
-const asSqlError = (cause: PostgresError | SqlError.SqlError): SqlError.SqlError =>
+export const asSqlError = (cause: PostgresError | SqlError.SqlError): SqlError.SqlError =>
   cause._tag === "SqlError" ? cause : new SqlError.SqlError({
     reason: new SqlError.ConnectionError({ cause, message: cause.message, operation: "connect" })
   })
@@ -45,7 +39,7 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
   pg: PgModule,
   servers: ReadonlyArray<PgServer>,
   maxConnections: number
-): Effect.fn.Return<PrimaryPool, never, Scope.Scope> {
+): Effect.fn.Return<SqlConnection.Acquirer, never, Scope.Scope> {
   const reactivity = yield* Reactivity.make
   /** Limits for each server, since the statements of a replaced pool may still run there. */
   const limits = new Map<string, Semaphore.Semaphore>()
@@ -93,7 +87,7 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
     const connection = yield* Effect.tapError(Effect.tap(pool.reserve, check), () => drop(pool))
     return observed(connection, pool, (error) => codeOf(error) === READ_ONLY ? drop(pool) : Effect.void)
   })
-  return { reserve: closingOnError(reserve), release: Effect.suspend(() => drop(latest)) }
+  return closingOnError(reserve)
 })
 
 const observed = (

@@ -4,16 +4,16 @@ import { Reactivity } from "effect/reactivity"
 import { SqlClient, type SqlConnection, SqlError } from "effect/sql"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { ownConnections } from "../sql/reserving.ts"
-import { loadPg, type PgServer, serversAt } from "./dialling.ts"
+import { loadPg, serversAt } from "./dialling.ts"
+import { Logins } from "./Logins.ts"
 import type { SqlClientOptions } from "./Options.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import { isCrowded, makePrimaryPool } from "./primaryPool.ts"
+import { StorePool } from "./StorePool.ts"
 
-/** The servers of each client, to which the backend opens connections of its own. */
-export const serversOfClients: WeakMap<SqlClient.SqlClient, ReadonlyArray<PgServer>> = new WeakMap()
+/** The logins of each client, by which the backend opens connections of its own. */
+export const loginsOfClients: WeakMap<SqlClient.SqlClient, Logins> = new WeakMap()
 
-/** The size of the stores' pool: for writes of snapshots and of names, and for reads of both. */
-const STORE_CONNECTIONS = 4
 /** How long the stores share the program's pool after the server has refused a connection. */
 const CROWDED_MS = 10 * 60_000
 
@@ -28,7 +28,10 @@ export const makeSqlClient = (
     const pg = yield* loadPg
     const reactive = Effect.provideService(Reactivity.Reactivity, yield* Reactivity.make)
     const ofProgram = yield* makePrimaryPool(pg, servers, maxConnections)
-    const ofStores = yield* makePrimaryPool(pg, servers, STORE_CONNECTIONS)
+    const logins = yield* Logins.make(servers)
+    const ofStores = yield* StorePool.make(logins)
+    // an unused pool, like that of `Setup`, has no connections to share
+    let isUsed = false
     let sharesUntilMs = 0
     const share = Effect.suspend(() => {
       sharesUntilMs = performance.now() + CROWDED_MS
@@ -36,7 +39,8 @@ export const makeSqlClient = (
     })
     const client = yield* reactive(SqlClient.make({
       driver: "pg",
-      acquirer: ofProgram.reserve.pipe(
+      acquirer: Effect.sync(() => isUsed = true).pipe(
+        Effect.andThen(ofProgram),
         Effect.tapError((error) => isCrowded(error) ? share : Effect.void),
         Effect.retry({ times: 1 }),
         // the server takes a moment to notice the connections that were closed
@@ -47,13 +51,14 @@ export const makeSqlClient = (
       commit,
       releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`
     }))
-    serversOfClients.set(client, servers)
+    loginsOfClients.set(client, logins)
     ownConnections.set(client, (shared) => {
-      const own = Effect.catchIf(Effect.retry(ofStores.reserve, { times: 1 }), isCrowded, () =>
-        Effect.andThen(share, shared))
-      return Effect.suspend(() =>
-        performance.now() < sharesUntilMs ? shared : own
+      const own = Effect.catchIf(
+        Effect.retry(ofStores.reserve, { times: 1 }),
+        (error: SqlError.SqlError) => isUsed && isCrowded(error),
+        () => Effect.andThen(share, shared)
       )
+      return Effect.suspend(() => performance.now() < sharesUntilMs ? shared : own)
     })
     return client
   })

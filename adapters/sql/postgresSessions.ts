@@ -5,9 +5,10 @@
  * session, which lacks the prepared statements of the last one.
  */
 import { Effect } from "effect"
-import type { SqlConnection, SqlError } from "effect/sql"
+import type { SqlError } from "effect/sql"
 import type { SqlRows, Statement } from "./database.ts"
 import { failureOf, isConnectionLost } from "./errors.ts"
+import type { Reserve, StoreConnection } from "./reserving.ts"
 
 /** Every connection of a pool may have been ended while it was idle. `@effect/sql-pg` has 10 by default. */
 const LOST_CONNECTIONS_MAX = 32
@@ -57,7 +58,7 @@ const BY_INDEX: Statement = {
 const hasPage = ({ sql }: Statement): boolean => sql.includes("LIMIT ")
 
 export const readInPostgres = (
-  reserve: SqlConnection.Acquirer,
+  reserve: Reserve,
   statement: Statement
 ): Effect.Effect<SqlRows, SqlError.SqlError> =>
   onLiveConnection(reserve, (connection) => {
@@ -68,7 +69,7 @@ export const readInPostgres = (
 
 /** Runs a statement that ends with `RETURNING`, and commits by itself. It is never repeated. */
 export const sendToPostgres = (
-  reserve: SqlConnection.Acquirer,
+  reserve: Reserve,
   { params, sql }: Statement
 ): Effect.Effect<SqlRows, SqlError.SqlError> =>
   Effect.scoped(
@@ -81,7 +82,7 @@ export const sendToPostgres = (
  * connection is lost. The write of a record can then be refused because of itself, which its writer finds by reading it.
  */
 export const writeInPostgres = (
-  reserve: SqlConnection.Acquirer,
+  reserve: Reserve,
   statements: ReadonlyArray<Statement>,
   limits: TransactionLimits,
   isConditional = false
@@ -98,7 +99,7 @@ export const writeInPostgres = (
     }).pipe(Effect.onError(() => rollBack(connection)))
   })
 
-const rollBack = (connection: SqlConnection.Connection): Effect.Effect<void> =>
+const rollBack = (connection: StoreConnection): Effect.Effect<void> =>
   Effect.ignore(Effect.timeout(Effect.interruptible(run(connection, { sql: "ROLLBACK", params: [] })), ROLLBACK_MS_MAX))
 
 /**
@@ -106,8 +107,8 @@ const rollBack = (connection: SqlConnection.Connection): Effect.Effect<void> =>
  * unknown.
  */
 const onLiveConnection = <A>(
-  reserve: SqlConnection.Acquirer,
-  use: (connection: SqlConnection.Connection, committing: () => void) => Effect.Effect<A, SqlError.SqlError>
+  reserve: Reserve,
+  use: (connection: StoreConnection, committing: () => void) => Effect.Effect<A, SqlError.SqlError>
 ): Effect.Effect<A, SqlError.SqlError> =>
   Effect.suspend(() => {
     let isRepeatable = false
@@ -126,13 +127,13 @@ const onLiveConnection = <A>(
   })
 
 const run = (
-  connection: SqlConnection.Connection,
+  connection: StoreConnection,
   { params, sql }: Statement
 ): Effect.Effect<SqlRows, SqlError.SqlError> => connection.executeUnprepared(numbered(sql), params, undefined)
 
 /** A batch takes one round trip, and is not prepared. Drivers before effect 4.2 have none. */
 const runAll = (
-  connection: SqlConnection.Connection,
+  connection: StoreConnection,
   statements: ReadonlyArray<Statement>
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
   "executeBatch" in connection && typeof connection.executeBatch === "function"

@@ -21,6 +21,20 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/data/sweeper.test.ts", "each part from the end of the last"]
   },
   {
+    id: "orphan-not-counted",
+    what: "a session that was given up is replaced while the server still has it",
+    rule: "stores",
+    edits: edit("adapters/postgres/SessionSlot.ts", "this.#wasUsed = true", "this.#wasUsed = false"),
+    test: ["test/postgres/slots.test.ts", "a slot cancels no statement"]
+  },
+  {
+    id: "renewal-cancelled",
+    what: "a renewal that waits for a standby is cancelled",
+    rule: "stores",
+    edits: edit("adapters/postgres/TaggedSession.ts", "? detached(rows)", "? rows"),
+    test: ["test/postgres/slots.test.ts", "a slot cancels no statement"]
+  },
+  {
     id: "logical-reader-standby",
     what: "a reader of logical changes counts as a standby",
     rule: "stores",

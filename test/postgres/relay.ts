@@ -4,23 +4,34 @@ import { connect, type Socket } from "node:net"
 import { serve } from "../cluster/proxy.ts"
 
 export const startRelay = Effect.fnUntraced(function* (url: string) {
-  const target = new URL(url).port
+  let target = new URL(url).port
   const sockets: Array<Socket> = []
   let last: string | undefined
   let isSilent = false
+  let losses = 0
   const cut = Effect.sync(() => sockets.forEach((socket) => socket.destroy()))
   yield* Effect.addFinalizer(() => cut)
   const port = yield* serve((near) => {
     const far = connect(Number(target), "127.0.0.1").on("error", () => {})
     sockets.push(near, far)
-    far.on("data", (data) => isSilent || near.write(data)).on("end", () => isSilent || near.end())
-    near.on("data", (data) => (isSilent ||= last !== undefined && data.includes(last)) || far.write(data))
+    const before = losses
+    const isLost = () => isSilent || losses > before
+    far.on("data", (data) => isLost() || near.write(data)).on("end", () => isLost() || near.end())
+    near.on("end", () => isLost() || far.end()).on("data", (data) => {
+      isSilent ||= last !== undefined && data.includes(last)
+      if (!isLost()) far.write(data)
+    })
   })
   return {
     port,
     url: url.replace(target, `${port}`),
     cut,
     isSilent: () => isSilent,
+    /** Silences the open connections for good. New ones lead to this port. */
+    lose: (next: number) => {
+      losses++
+      target = `${next}`
+    },
     /** Nothing passes from the first request on that has this text. */
     silenceAt: (text: string) => void (last = text)
   }

@@ -42,6 +42,19 @@ export const startBalancer = (
   balancer: Balancer,
   servers: ReadonlyArray<number>
 ): Effect.Effect<number, unknown, Scope.Scope> =>
+  startConfigured(
+    balancer,
+    (port) =>
+      balancer === "haproxy"
+        ? documented("haproxy.cfg", port, servers)
+        : aroundNginx(documented("conf.d/sworm.conf", port, servers))
+  )
+
+/** Starts a balancer with any configuration. */
+export const startConfigured = (
+  balancer: Balancer,
+  configurationAt: (port: number) => string
+): Effect.Effect<number, unknown, Scope.Scope> =>
   Effect.gen(function* () {
     const port = yield* freePort
     const folder = yield* Effect.acquireRelease(
@@ -49,10 +62,8 @@ export const startBalancer = (
       (folder) => Effect.sync(() => rmSync(folder, { recursive: true }))
     )
     const file = join(folder, "configuration")
-    const [configuration, args] = balancer === "haproxy"
-      ? [documented("haproxy.cfg", port, servers), ["-db", "-f", file]]
-      : [aroundNginx(documented("conf.d/sworm.conf", port, servers)), ["-p", folder, "-c", file, "-e", "stderr"]]
-    writeFileSync(file, configuration)
+    const args = balancer === "haproxy" ? ["-db", "-f", file] : ["-p", folder, "-c", file, "-e", "stderr"]
+    writeFileSync(file, configurationAt(port))
     yield* Effect.acquireRelease(
       Effect.sync(() => {
         const child = spawn(balancer, args, { stdio: "ignore" })

@@ -1,0 +1,133 @@
+/**
+ * Logs the slots of a node in. PostgreSQL doesn't notice a closed connection while its session waits for a standby or a lock, nor
+ * one that the network has lost. So before a slot gets another session, one spare connection looks for that *orphan*. A server that
+ * has replaced a vanished one has none.
+ */
+import { Deferred, Effect, Exit, Latch, Scope } from "effect"
+import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
+import { findOrphans, retag } from "./orphans.ts"
+import { PostgresError } from "./PostgresError.ts"
+import { type Login, newTag } from "./TaggedSession.ts"
+
+const CONNECT_MS_MAX = 5000
+/** The server's own limit of a message. The driver's default of 16 MiB applies only to reading, not to writing. */
+const MESSAGE_BYTES_MAX = 2 ** 30
+const LOOK_MS = 100
+/** After this many looks a slot's login fails. The spare connection is replaced as often, since the primary may have changed. */
+const LOOKS_MAX = 10
+
+const settled = (config: PgConfig): PgConfig => ({
+  applicationName: "sworm",
+  connectTimeout: CONNECT_MS_MAX,
+  keepAlive: "5 seconds",
+  ...config,
+  // an interrupted statement is then left alone, and poolers know no prepared ones
+  multiplex: true,
+  prepare: false,
+  maxMessageSize: MESSAGE_BYTES_MAX,
+  types: undefined
+})
+
+type PendingLogin = Effect.Effect<Login, PostgresError>
+
+interface WaitingSlot {
+  readonly login: Deferred.Deferred<PendingLogin>
+  looks: number
+}
+
+const orphaned = (wait: string): PostgresError =>
+  new PostgresError({
+    reason: "Timeout",
+    operation: "connect",
+    detail: `the server is still busy with a statement that this node has given up (${wait})`
+  })
+
+export class Logins {
+  readonly #pg: PgModule
+  readonly #servers: ReadonlyArray<PgServer>
+  readonly #scope: Scope.Scope
+  readonly #spareTag = newTag()
+  /** By their tags. */
+  readonly #waiting = new Map<string, WaitingSlot>()
+  readonly #hasWaiting = Latch.makeUnsafe(false)
+
+  private constructor(pg: PgModule, servers: ReadonlyArray<PgServer>, scope: Scope.Scope) {
+    this.#pg = pg
+    this.#servers = servers
+    this.#scope = scope
+  }
+
+  static make(servers: ReadonlyArray<PgServer>): Effect.Effect<Logins, PostgresError, Scope.Scope> {
+    return Effect.gen(function* () {
+      const logins = new Logins(yield* loadPg, servers, yield* Effect.scope)
+      yield* Effect.forkScoped(Effect.forever(logins.#hasWaiting.whenOpen(logins.#serve())))
+      return logins
+    })
+  }
+
+  first(tag: string): PendingLogin {
+    return this.#open(this.#servers, tag)
+  }
+
+  /** Logs in once the primary has no session with this tag. The orphans of other slots don't delay that. */
+  next(tag: string): PendingLogin {
+    return Effect.suspend(() => {
+      const login = Deferred.makeUnsafe<PendingLogin>()
+      this.#waiting.set(tag, { login, looks: 0 })
+      this.#hasWaiting.openUnsafe()
+      return Effect.flatten(Effect.onInterrupt(Deferred.await(login), () => this.#answer(tag, Effect.interrupt)))
+    })
+  }
+
+  #open(servers: ReadonlyArray<PgServer>, tag: string): PendingLogin {
+    return Effect.flatMap(Scope.fork(this.#scope), (scope) => {
+      const close = Scope.close(scope, Exit.void)
+      const opened = Scope.provide(openReadCommitted(this.#pg, servers, settled, tag), scope)
+      return Effect.map(Effect.onError(opened, () => close), (driver) => ({ driver, close }))
+    })
+  }
+
+  #answer(tag: string, login: PendingLogin): Effect.Effect<unknown> {
+    const slot = this.#waiting.get(tag)
+    this.#waiting.delete(tag)
+    if (this.#waiting.size === 0) this.#hasWaiting.closeUnsafe()
+    return slot === undefined ? Effect.void : Deferred.succeed(slot.login, login)
+  }
+
+  /** Serves the waiting slots with one spare connection. */
+  #serve(): Effect.Effect<unknown> {
+    const served = Effect.gen({ self: this }, function* () {
+      const spare = yield* this.#open(this.#servers, this.#spareTag)
+      for (let looks = 0; looks < LOOKS_MAX && this.#waiting.size > 0; looks++) {
+        if (yield* Effect.onError(this.#look(spare), () => spare.close)) return
+        yield* Effect.sleep(LOOK_MS)
+      }
+      // the server takes a moment to end the session
+      yield* Effect.andThen(spare.close, Effect.sleep(LOOK_MS))
+    })
+    return Effect.catchCause(
+      served,
+      (cause) => Effect.forEach([...this.#waiting.keys()], (tag) => this.#answer(tag, Effect.failCause(cause)))
+    )
+  }
+
+  /** Admits the slots that have no orphan. The last one takes the spare connection, and the result tells whether it has. */
+  #look(spare: Login): Effect.Effect<boolean, PostgresError> {
+    return Effect.gen({ self: this }, function* () {
+      const slots = [...this.#waiting]
+      const orphans = yield* findOrphans(spare.driver, this.#spareTag, slots.map(([tag]) => tag))
+      const primary = { label: "", configs: [Effect.succeed(spare.driver.config)] }
+      for (const [tag, slot] of slots) {
+        const wait = orphans.get(tag)
+        if (wait !== undefined) {
+          if (++slot.looks >= LOOKS_MAX) yield* this.#answer(tag, Effect.fail(orphaned(wait)))
+        } else if (this.#waiting.size === 1 && this.#waiting.has(tag)) {
+          // with the spare's tag, the next look would end it as an orphan
+          yield* retag(spare.driver, tag)
+          return yield* Effect.as(this.#answer(tag, Effect.succeed(spare)), true)
+        } else yield* this.#answer(tag, this.#open([primary], tag))
+      }
+      return false
+    })
+  }
+}

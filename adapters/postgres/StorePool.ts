@@ -1,0 +1,128 @@
+/** The stores' own connections: a pool of slots, so that a session counts until the server has ended it. */
+import { Effect, Latch, type Scope, Semaphore } from "effect"
+import type { SqlError } from "effect/sql"
+import { failureOf, isConnectionLost } from "../sql/errors.ts"
+import type { Reserve, StoreConnection } from "../sql/reserving.ts"
+import type { Logins } from "./Logins.ts"
+import { codeOf } from "./PostgresError.ts"
+import { asSqlError, READ_ONLY, SILENT_MS } from "./primaryPool.ts"
+import type { TaggedSession } from "./TaggedSession.ts"
+import { SessionSlot } from "./SessionSlot.ts"
+
+/** For writes of snapshots and of names, and for reads of both. */
+const SLOTS = 4
+/** After a login has failed, requests share the open sessions for this long. */
+const LOGIN_PAUSE_MS = 1000
+
+const endsSession = (error: SqlError.SqlError): boolean =>
+  [undefined, READ_ONLY].includes(codeOf(error)) || isConnectionLost(failureOf(error)) ||
+  Object(error.reason.cause).severityUnlocalized === "FATAL"
+
+/** One use of a session, for one statement or batch at a time. */
+class Loan implements StoreConnection {
+  readonly slot: SessionSlot
+  readonly session: TaggedSession
+  /** When the first statement after the last answer was sent. */
+  askedMs: number | undefined
+  isBroken = false
+
+  constructor(slot: SessionSlot, session: TaggedSession) {
+    this.slot = slot
+    this.session = session
+  }
+
+  executeUnprepared(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
+    return this.#observed(this.session.query(sql, params))
+  }
+
+  executeBatch(statements: Parameters<TaggedSession["batch"]>[0]): ReturnType<TaggedSession["batch"]> {
+    return this.#observed(this.session.batch(statements))
+  }
+
+  #observed<A>(run: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SqlError.SqlError> {
+    return Effect.suspend(() => {
+      this.askedMs ??= performance.now()
+      return Effect.flatMap(Effect.result(run), (result) => {
+        this.askedMs = undefined
+        this.isBroken ||= result._tag === "Failure" && endsSession(result.failure)
+        return Effect.fromResult(result)
+      })
+    })
+  }
+}
+
+export class StorePool {
+  readonly #slots: ReadonlyArray<SessionSlot>
+  readonly #scope: Scope.Scope
+  readonly #free: Set<SessionSlot>
+  readonly #returned = Latch.makeUnsafe(false)
+  /** Only the first of the waiting requests looks for a session. */
+  readonly #line = Semaphore.makeUnsafe(1)
+  /** Counts the calls of `release`, which also close the sessions that were in use. */
+  #releases = 0
+
+  private constructor(slots: ReadonlyArray<SessionSlot>, scope: Scope.Scope) {
+    this.#slots = slots
+    this.#scope = scope
+    this.#free = new Set(slots)
+  }
+
+  static make(logins: Logins): Effect.Effect<StorePool, never, Scope.Scope> {
+    const slots = Effect.replicateEffect(SessionSlot.make(logins), SLOTS)
+    return Effect.zipWith(slots, Effect.scope, (all, scope) => new StorePool(all, scope))
+  }
+
+  readonly reserve: Reserve = this.#line.withPermit(Effect.suspend(() => this.#take()))
+
+  /** Closes the connections, once they are free. */
+  readonly release: Effect.Effect<void> = Effect.suspend(() => {
+    this.#releases++
+    return Effect.all([...this.#free].map((slot) => slot.giveUp(slot.current)), { discard: true })
+  })
+
+  #take(): Reserve {
+    return Effect.uninterruptibleMask((restore) => {
+      const slot = [...this.#free].find(({ current }) => current !== undefined)
+      if (slot === undefined) {
+        this.#returned.closeUnsafe()
+        return restore(Effect.andThen(Effect.raceFirst(this.#returned.await, this.#openOne()), () => this.#take()))
+      }
+      this.#free.delete(slot)
+      const [loan, releases] = [new Loan(slot, slot.current!), this.#releases]
+      return Effect.as(Effect.addFinalizer(() => this.#end(loan, releases)), loan)
+    })
+  }
+
+  /** Fails only if there is no open session to wait for. */
+  #openOne(): Effect.Effect<unknown, SqlError.SqlError> {
+    const [slot] = this.#free
+    if (slot === undefined) return Effect.never
+    const hasOpen = (): boolean => this.#slots.some(({ current }) => current !== undefined)
+    const pauseMs = Math.max(...this.#slots.map(({ failedMs }) => failedMs)) + LOGIN_PAUSE_MS - performance.now()
+    if (pauseMs > 0 && hasOpen()) return Effect.sleep(pauseMs)
+    // slots take turns, since some may have orphans
+    this.#free.delete(slot)
+    this.#free.add(slot)
+    return Effect.catch(slot.session, (error) => hasOpen() ? Effect.void : Effect.fail(asSqlError(error)))
+  }
+
+  #end(loan: Loan, releases: number): Effect.Effect<unknown> {
+    if (loan.askedMs === undefined) return this.#putBack(loan, releases)
+    // the caller has left, and the session is free once it has answered
+    const answered = Effect.timeout(
+      loan.executeUnprepared("SELECT 1", []),
+      loan.askedMs + SILENT_MS - performance.now()
+    )
+    return Effect.forkIn(Effect.andThen(Effect.ignore(answered), () => this.#putBack(loan, releases)), this.#scope)
+  }
+
+  #putBack({ askedMs, isBroken, session, slot }: Loan, releases: number): Effect.Effect<unknown> {
+    const free = Effect.sync(() => {
+      this.#free.add(slot)
+      this.#returned.openUnsafe()
+    })
+    if (releases !== this.#releases) return Effect.andThen(slot.giveUp(session), free)
+    // the other sessions lead to the same server
+    return isBroken || askedMs !== undefined ? Effect.all([this.release, slot.giveUp(session), free]) : free
+  }
+}
