@@ -25,8 +25,11 @@ export const statementOf = (type: Process.Any) => {
   })
 
   const compare = Effect.fnUntraced(function* (self: Owner, mismatches: Array<string>) {
-    const books = yield* Ref.get(self.state)
+    const before = yield* Ref.get(self.state)
     const { entries } = yield* statement.list(self, { limit: 1000 })
+    // a stream may add to both during the read, so the statement must agree with the state at some moment of that
+    const added = (yield* Ref.get(self.state)).slice(before.length, Math.max(0, entries.length - 1))
+    const books = [...before, ...added]
     const [found, expected] = [
       entries.map(({ value }) => value).join(""),
       books.length === 0 ? "" : `bookmark${books.join("")}`
