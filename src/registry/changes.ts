@@ -82,6 +82,8 @@ export class Changes {
         const version = yield* this.#change(sworm, at.name, change)
         return version === AGAIN ? AGAIN : { section: node.section, version }
       }
+      // the request has no alias, so the holder can't tell that it was one of an earlier life
+      if (at.name !== name && (yield* this.#lookups.epochAt(sworm, at)) !== at.epoch) return AGAIN
       const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, { sworm, name: at.name, change })
       return version === undefined ? AGAIN : { section: at.section, version }
     })

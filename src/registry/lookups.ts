@@ -76,7 +76,13 @@ export class Lookups {
     const registrar = registrarOf(members, name, active)
     if (registrar === undefined || registrar === node.id) return Effect.undefined
     const body = { sworm, name, canWake: !isVisitor && directory.isStored(sworm) }
-    return Effect.orElseSucceed(requests.ask(registrar, Method.locate, body, ASK_TIMEOUT_MS), () => "moving" as const)
+    // an alias of an earlier epoch may have ended with its life, and must not lead to the next
+    const isOutdated = (at: Location): boolean =>
+      at.name !== name && at.epoch < directory.view(sworm, at.name).highestEpoch
+    return Effect.match(requests.ask(registrar, Method.locate, body, ASK_TIMEOUT_MS), {
+      onFailure: () => "moving",
+      onSuccess: (at) => typeof at === "object" && isOutdated(at) ? "moving" : at
+    })
   }
 
   /** Wakes a durable name for an asker that can't do so itself. */
@@ -90,16 +96,14 @@ export class Lookups {
 
   /** Finds the process with a name, and confirms with its node that it runs there. */
   lookup(sworm: string, name: string): Effect.Effect<Lookup, Unavailable> {
-    const { directory, node } = this.#core.parts
+    const { directory } = this.#core.parts
     const attempt = Effect.gen({ self: this }, function* () {
       const at = directory.find(sworm, name) ?? (yield* this.locate(sworm, name))
       if (at === "moving") return AGAIN
       if (at === undefined) return Option.none<ProcessRef>()
-      const epoch = at.section === node.section
-        ? this.#confirmed(sworm, at.name)
-        : yield* tryAsk(this.#core, nodeOf(at.section), Method.confirm, { sworm, name: at.name })
-      // the process has just left that node: the registry is about to change
-      if (epoch === undefined) return AGAIN
+      const epoch = yield* this.epochAt(sworm, at)
+      // the process has just left that node, or may lack the alias by now: the registry is about to change
+      if (epoch === undefined || (at.name !== name && epoch !== at.epoch)) return AGAIN
       return Option.some({ sworm, name: at.name, node: nodeOf(at.section), epoch })
     })
     const why = () => this.#waking.trouble(sworm, name) ?? whyNameHasNoHost(this.#core.hosts, directory, sworm, name)
@@ -112,9 +116,16 @@ export class Lookups {
     return Effect.suspend(() => {
       const { directory, processes } = this.#core.parts
       const known = directory.find(sworm, name)?.name ?? processes.get(sworm, name)?.name
-      if (known !== undefined || !directory.isStored(sworm)) return Effect.succeed(known ?? name)
+      if (known === name || !directory.isStored(sworm)) return Effect.succeed(known ?? name)
       return Effect.map(this.lookup(sworm, name), ({ ref }) => Option.getOrUndefined(ref)?.name ?? name)
     })
+  }
+
+  /** Asks the node of a location at which epoch it holds the name now. */
+  epochAt(sworm: string, { name, section }: Location): Effect.Effect<number | undefined> {
+    return section === this.#core.parts.node.section
+      ? Effect.succeed(this.#confirmed(sworm, name))
+      : tryAsk(this.#core, nodeOf(section), Method.confirm, { sworm, name })
   }
 
   /** The epoch at which this node holds a name. */

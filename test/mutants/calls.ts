@@ -59,7 +59,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "move-is-no-attempt",
     what: "a call that has moved with its process is repeated as if it had never been sent",
     rule: "H21",
-    edits: edit("src/messaging/calls/caller.ts", "{ name, sentTo })", "{ name, sentTo: undefined })"),
+    edits: edit("src/messaging/calls/caller.ts", "Ms, { name, sentTo })", "Ms, { name, sentTo: undefined })"),
     test: ["test/engine/messaging/deadlyCalls.test.ts", "kills two nodes at most"]
   },
   {

@@ -149,6 +149,13 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/waitingAnswers.test.ts", "while a join was stored"]
   },
   {
+    id: "old-alias-followed",
+    what: "a call follows the alias of an ended life, which its registrar still has",
+    rule: "lives",
+    edits: edit("src/registry/lookups.ts", " && isOutdated(at)", " && false"),
+    test: ["test/engine/storage/lives/aliases.test.ts", "while its registrar is behind"]
+  },
+  {
     id: "old-look-up-shared",
     what: "a caller takes the answer of a look-up that began before its call",
     rule: "lives",

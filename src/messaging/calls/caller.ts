@@ -161,10 +161,9 @@ export class Caller {
     const { message, name, payload, sworm } = call
     // the target's prepared claim already stands first
     const sentTo = directory.find(sworm, name) ?? { section: node.section, continuity: UNKNOWN_LINEAGE }
-    const seq = this.#pending.next()
+    const seq = this.#number(call)
     const encoding = message.payload.encode(payload)
     const encoded = encoding._tag === "Success" ? encoding.value : undefined
-    if (message.isStream) this.streams.open(seq, name, message)
     const resume = (reply: Reply): void => {
       if (reply._tag !== "Answer") return
       const exit = this.#readAnswer(seq, name, message, reply)
@@ -197,10 +196,14 @@ export class Caller {
       const isElsewhere = at !== undefined && !at.isAdopted && at.section !== node.section &&
         processes.answering(sworm, at.name) === undefined
       if (isElsewhere && !message.isStream) return this.#sendOnce(call, encoded.value, deadlineMs, at)
-      const seq = this.#pending.next()
-      if (message.isStream) this.streams.open(seq, name, message)
-      return this.#lookAndSend(seq, call, encoded.value, deadlineMs)
+      return this.#lookAndSend(this.#number(call), call, encoded.value, deadlineMs)
     })
+  }
+
+  #number({ message, name }: OutgoingCall): number {
+    const seq = this.#pending.next()
+    if (message.isStream) this.streams.open(seq, name, message)
+    return seq
   }
 
   /** Sends a call to the known holder, which is enough for nearly all. */
@@ -359,7 +362,7 @@ export class Caller {
         // an alias: the watermark of its process may have passed this number
         if (message.isStream) this.#closeStream(seq)
         this.#pending.delete(seq)
-        return yield* this.#remote({ ...call, name })
+        return yield* this.#lookAndSend(this.#number(call), call, encoded, deadline, { name, sentTo })
       }
       tried = true
       const transmit = (): boolean => {
