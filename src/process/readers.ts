@@ -2,9 +2,8 @@
  * A reader is a message that uses collections beside the turns: one with `Reads`, or a stream. If an operation fails, the message
  * fails with that error, whatever its code makes of the interruption.
  */
-import { Context, Deferred, Effect, Exit, Stream } from "effect"
+import { Context, Deferred, Effect, Exit } from "effect"
 import type { CallError } from "../SwormError.ts"
-import { wrapSteps } from "../util/wrapSteps.ts"
 
 /** How often a handler is repeated whose collection was cleared between two pages. */
 const MAX_REPETITIONS = 10
@@ -31,18 +30,3 @@ export const asReader = (handle: () => ReadHandler, repetitions = 0): ReadHandle
     Effect.flatten
   )
 }
-
-type ReadStream = Stream.Stream<unknown, unknown>
-
-/** The stream also fails with `ended`: a second `interruptWhen` would run it one more element ahead. */
-export const streamAsReader = (ended: Effect.Effect<never, CallError>) => (stream: ReadStream): ReadStream =>
-  Stream.suspend(() => {
-    const reader: EntryReader = Deferred.makeUnsafe()
-    // a fallback can be faster than `interruptWhen`
-    const unlessFailed = <A>(exit: Exit.Exit<A, unknown>) => Deferred.isDoneUnsafe(reader) ? Effect.never : exit
-    return wrapSteps(stream, (step) => Effect.flatMap(Effect.exit(step), unlessFailed)).pipe(
-      Stream.interruptWhen(Effect.raceFirst(ended, Deferred.await(reader))),
-      Stream.provideService(CurrentReader, reader),
-      Stream.ensuring(Deferred.succeed(reader, undefined))
-    )
-  })

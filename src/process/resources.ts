@@ -1,14 +1,14 @@
 /** Resources of a resident process: its scope, the fiber of `run`, and the reply streams that are being read. */
-import { Context, Deferred, Effect, Exit, Fiber, Scope, Stream } from "effect"
+import { Cause, Context, Deferred, Effect, Exit, Fiber, Scope, Stream } from "effect"
 import type { StopReason } from "../Process.ts"
 import { hasCollections } from "../model/hosted/collections.ts"
 import type { HostedType } from "../model/hosted/hosted.ts"
 import { textOf } from "../protocol/wire/failures.ts"
 import { CallError } from "../SwormError.ts"
 import { openStream } from "../util/openStream.ts"
-import { wrapSteps } from "../util/wrapSteps.ts"
+import { afterSteps } from "../util/afterSteps.ts"
 import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
-import { streamAsReader } from "./readers.ts"
+import { CurrentReader, type EntryReader } from "./readers.ts"
 import type { StreamTurn } from "./streamTurn.ts"
 import { CurrentTurn } from "./turn.ts"
 
@@ -116,24 +116,33 @@ class OpenStreams {
     turn: StreamTurn | undefined
   ): Stream.Stream<unknown, unknown> {
     return openStream((onEnd) => {
+      const reader: EntryReader | undefined = hasCollections(type) ? Deferred.makeUnsafe() : undefined
       this.count++
       onEnd(() => {
         this.count--
+        if (reader !== undefined) Deferred.doneUnsafe(reader, Exit.void)
         turn?.end()
+      })
+      const fail = (cause: Cause.Cause<unknown>): Effect.Effect<never, unknown> => {
+        const reason = cause.reasons[0]
+        // a stream that dies fails for its reader; the process continues
+        return reason?._tag === "Die"
+          ? Exit.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
+          : Exit.failCause(turn === undefined ? cause : Cause.map(cause, (error) => turn.errorOf(error)))
+      }
+      const elements = afterSteps(stream, (exit) => {
+        // a fallback after a failed read can be faster than `interruptWhen`
+        if (reader !== undefined && Deferred.isDoneUnsafe(reader)) return Effect.never
+        const outcome = turn?.stored(exit) ?? exit
+        return outcome === exit && exit._tag === "Success" ? exit : Effect.catchCause(outcome, fail)
       })
       const grace = () => turn?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
       const ended = Effect.tapError(Deferred.await(this.#ended), grace)
-      const elements = (turn?.run(stream) ?? stream).pipe(
-        Stream.catchCause((cause) => {
-          const reason = cause.reasons[0]
-          // a stream that dies fails for its reader; the process continues
-          if (reason?._tag !== "Die") return Stream.failCause(cause)
-          return Stream.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
-        }),
-        Stream.provideContext(context),
-        hasCollections(type) ? streamAsReader(ended) : Stream.interruptWhen(ended)
+      const cut = reader === undefined ? ended : Effect.raceFirst(ended, Deferred.await(reader))
+      return elements.pipe(
+        Stream.provideContext(reader === undefined ? context : Context.add(context, CurrentReader, reader)),
+        Stream.interruptWhen(Effect.catchCause(cut, fail))
       )
-      return turn === undefined ? elements : wrapSteps(elements, Effect.mapError((error) => turn.errorOf(error)))
     })
   }
 

@@ -5,9 +5,8 @@
  * The image has the number of each stream's last change (`Image.streamed`). Whatever takes the image back also takes that number
  * back, so the stream finds that its changes are discarded. It ignores further ones, and fails instead of its next element.
  */
-import { Channel, Effect, Exit, type Ref, Stream } from "effect"
+import { Effect, Exit, type Ref } from "effect"
 import { CallError } from "../SwormError.ts"
-import { wrapSteps } from "../util/wrapSteps.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -134,16 +133,9 @@ export class StreamTurn extends Turn {
   }
 
   /** Holds back the outcome of a step of the stream until its changes are stored. */
-  #stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
+  stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
     const outcome: Effect.Effect<A, unknown> = this.isOverloaded ? Exit.fail(this.takeOverload()) : exit
     return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(Effect.void), outcome)
-  }
-
-  /** Runs a stream in this turn. Its finalizers must run before its end, so that their changes are committed with that. */
-  run(stream: Stream.Stream<unknown, unknown>): Stream.Stream<unknown, unknown> {
-    const open = Channel.toTransform(stream.channel)
-    const scoped = Stream.fromChannel(Channel.fromTransformBracket((upstream, _, scope) => open(upstream, scope)))
-    return wrapSteps(scoped, (step) => Effect.flatMap(Effect.exit(step), (exit) => this.#stored(exit)))
   }
 
   /** Commits what a stream has changed whose reader has left, without holding that up. */
