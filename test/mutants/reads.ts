@@ -29,7 +29,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "a read accepts the answer of a commit that has cleared its collection",
     rule,
     edits: edit("src/process/processEntries.ts", " && isKeptIn(this.generations)", ""),
-    test: [TESTS, "is whole"]
+    test: [TESTS, "before a slow read"]
   },
   {
     id: "commits-starve-read",

@@ -29,6 +29,7 @@ const CALLS = ["Run", "Keyed", "Look", "Flow", "Watch"] as const
 
 const replaceBy = (keys: ReadonlyArray<number>): Code => (self) =>
   Effect.andThen(numbers.clear(self), Effect.forEach(keys, (key) => numbers.set(self, key, key), { discard: true }))
+const count: Code = (self) => Effect.map(numbers.list(self), ({ entries }) => entries.length)
 const readOne = (self: Self) => Effect.map(numbers.get(self, 1), Option.getOrNull)
 
 /** A process with the entries 0, 1 and 2, whose handlers run the code that they are given. */
@@ -149,11 +150,20 @@ describe("a read while the store is away", () => {
 })
 
 describe("a collection that is replaced", () => {
+  it("and swept before a slow read arrives is read again", async () => {
+    const { call, depot } = await open()
+    depot.world.stores.change({ delay: { minMs: 500, maxMs: 500 } })
+    const reads = depot.fork(Effect.all([call("Look", count), call("Flow", readOne)], { concurrency: 2 }))
+    await depot.pass(100)
+    depot.world.stores.heal()
+    await depot.run(call("Run", replaceBy(upTo(5))))
+    same(await depot.ended(reads), Exit.succeed<[number, number]>([5, 1]))
+  })
+
   it("is whole for each read, however often that happens", async () => {
     const { call, depot } = await open()
     depot.world.stores.change({ delay: { minMs: 0.1, maxMs: 40 } })
     for (const _ of upTo(2)) depot.fork(Effect.forever(call("Run", replaceBy(upTo(3)))))
-    const count: Code = (self) => Effect.map(numbers.list(self), ({ entries }) => entries.length)
     for (const _ of upTo(15)) same(await depot.run(Effect.all([call("Look", count), call("Watch", readOne)])), [3, 1])
   })
 
