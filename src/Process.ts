@@ -509,6 +509,10 @@ export interface Quarantine<State, OfSelf> {
   readonly attempt: (state: State) => string | undefined
   /** Runs before `run` in place of the pause, and must keep `run` from making the attempt again. */
   readonly instead?: ((reason: string, self: OfSelf) => Effect.Effect<void>) | undefined
+  /** Runs during the pause, and is interrupted when `run` begins. If it returns before, the pause ends. */
+  readonly during?: ((reason: string, self: OfSelf) => Effect.Effect<void>) | undefined
+  /** Whether a pause of 5 seconds comes before the first one of 5 minutes. */
+  readonly retriesEarly?: boolean | undefined
 }
 
 /** The typed client of one process, with a method for each message of its protocol. */

@@ -113,9 +113,10 @@ const makeRegister = (
         Effect.as(context.handoff === undefined ? Process.markBusy(context, true) : Effect.void, NOT_STARTED),
       run: (self) => new RunningExecution({ ...parts, registered }, self).run,
       quarantine: {
-        attempt: ({ journal, marks = 0, status }) =>
-          status === "Running" ? `its step ${Log.length(journal) - marks}` : undefined,
-        instead: (reason, self) => new RunningExecution({ ...parts, registered }, self).getStuck(reason)
+        attempt: ({ journal, marks = 0, received = 0, status }) =>
+          status === "Running" ? `its step ${Log.length(journal) - marks - received}` : undefined,
+        retriesEarly: true,
+        during: (reason, self) => new RunningExecution({ ...parts, registered }, self).awaitResume(reason)
       },
       stop: (reason, { state }) => {
         const { parents } = Ref.getUnsafe(state)

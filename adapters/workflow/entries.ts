@@ -45,6 +45,8 @@ export const signalledKey = (target: string): string => `m/${target}`
 /** Whether an entry is no step. */
 export const isMark = (key: string): boolean => key.startsWith("b/") || key.startsWith("m/")
 
+export const isReceived = (key: string): boolean => key.startsWith("d/") || key.startsWith("c/")
+
 export const deferredOf = (key: string): string | undefined => key.startsWith("d/") ? key.slice(2) : undefined
 
 export const encodeEntry = ({ atMs, key, text }: JournalEntry): string => `${JSON.stringify([key, atMs])}\n${text}`

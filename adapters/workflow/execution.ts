@@ -12,7 +12,7 @@ export const statuses = ["NotStarted", "Running", "Suspended", "Stuck", "Succeed
 
 /**
  * `NotStarted`: a deferred was completed before `execute`. `Suspended`: waits for a clock, a deferred or a child. `Stuck`: waits
- * for `resume` or `interrupt`. The last three are final.
+ * for `resume` or `interrupt`, or for the end of a quarantine. The last three are final.
  */
 export type ExecutionStatus = typeof statuses[number]
 
@@ -44,6 +44,8 @@ const ExecutionState = Schema.Struct({
   size: Schema.Int,
   /** Number of entries that only mark the beginning of a step. */
   marks: Schema.optionalKey(Schema.Int),
+  /** Number of results of deferreds and children. They can come during a step, so they don't show that it has passed. */
+  received: Schema.optionalKey(Schema.Int),
   /** The durable clocks that ring next, which share one timer. The journal has all. */
   clocks: Schema.Array(Schema.Struct({ key: Schema.String, atMs: Schema.Number })),
   /** The first keys for which a suspended execution waits. */

@@ -4,7 +4,17 @@ import type { Process } from "../../mod.ts"
 import { clocksIn } from "./clocks.ts"
 import { begunOf, decodeEntry, hasFailed, isMark, markedChildren, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
-import { append, change, hasRoom, keysInTurn, MAX_MISSED, mayExpire, type ResidentExecution, RUNNING } from "./turns.ts"
+import {
+  append,
+  change,
+  hasRoom,
+  keysInTurn,
+  MAX_MISSED,
+  mayExpire,
+  type ResidentExecution,
+  RUNNING,
+  shownState
+} from "./turns.ts"
 
 /** How long `Await` waits before it answers that the execution still runs. */
 export const AWAIT_MS = 30_000
@@ -34,7 +44,7 @@ export const handlers: ExecutionHandlers = {
       yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload]], { ...RUNNING, ...joined, span }))
       yield* self.held.changed.open
     } else if (!isKnown && !hasEnded(status) && !isExpired) yield* change(self, joined)
-    return outcomeOf(Ref.getUnsafe(self.state))
+    return outcomeOf(shownState(self))
   }),
 
   Signal: Effect.fnUntraced(function* ({ key, text }, self) {
@@ -49,7 +59,7 @@ export const handlers: ExecutionHandlers = {
   }),
 
   Poke: Effect.fnUntraced(function* ({ interrupt, isCheck = false }, self) {
-    const state = Ref.getUnsafe(self.state)
+    const state = shownState(self)
     if (state.status === "NotStarted" || hasEnded(state.status) || (isCheck && state.status === "Stuck")) return
     const review = interrupt !== "no" ? state.review ?? "no" : isCheck ? "check" : "retry"
     const stronger = interrupt === "no" || state.interrupt === "unsafe" ? state.interrupt : interrupt
@@ -69,12 +79,13 @@ export const handlers: ExecutionHandlers = {
     yield* self.held.changed.open
   }),
 
-  Poll: (_, { state }) => Effect.succeed(outcomeOf(Ref.getUnsafe(state))),
+  Poll: (_, self) => Effect.succeed(outcomeOf(shownState(self))),
 
-  Await: (_, { held, state }) => {
-    const now = Effect.succeed(outcomeOf(Ref.getUnsafe(state)))
-    if (Ref.getUnsafe(state).status !== "Running") return now
-    return Effect.timeoutOrElse(Deferred.await(held.settled), { duration: AWAIT_MS, orElse: () => now })
+  Await: (_, self) => {
+    const state = shownState(self)
+    const now = Effect.succeed(outcomeOf(state))
+    if (state.status !== "Running") return now
+    return Effect.timeoutOrElse(Deferred.await(self.held.settled), { duration: AWAIT_MS, orElse: () => now })
   },
 
   Orphans: Effect.fnUntraced(function* (_, self) {
@@ -90,7 +101,7 @@ export const handlers: ExecutionHandlers = {
   }),
 
   Describe: Effect.fnUntraced(function* ({ from }, self) {
-    const { clocks, missed, reason, status } = Ref.getUnsafe(self.state)
+    const { clocks, missed, reason, status } = shownState(self)
     const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
     const texts = new Map(entries.map(({ key, text }) => [key, text]))
     const all = entries.filter(({ key }) => key !== PAYLOAD_KEY && !isMark(key))

@@ -47,11 +47,15 @@ export class RunningExecution {
     yield* this.#commit(this.#self.stop)
   }).pipe(Effect.ensuring(Effect.suspend(() => this.#abandon())))
 
-  /** Keeps `run` from making another pass, until the execution is resumed. */
-  getStuck(reason: string): Effect.Effect<void> {
-    const outcome = stuckBy(reason)
-    const stored = this.#commit(this.#once(this.#finish(outcome, [])))
-    return Effect.all([this.#list(outcome), this.#warn(outcome), stored], { discard: true })
+  /** Shows a quarantine as `Stuck`. Returns when a resume or an interrupt is stored. */
+  awaitResume(reason: string): Effect.Effect<void> {
+    const { held, state } = this.#self
+    return Effect.gen({ self: this }, function* () {
+      const { pokes } = Ref.getUnsafe(state)
+      held.quarantine = { ...stuckBy(`${reason}. It resumes by itself after its quarantine`), pokes }
+      yield* this.#list(held.quarantine)
+      while ((yield* this.#commit()).pokes === pokes) yield* held.changed.await
+    }).pipe(Effect.ensuring(Effect.sync(() => held.quarantine = undefined)))
   }
 
   #warn({ reason }: PassOutcome): Effect.Effect<void> {

@@ -1,7 +1,7 @@
 /** Changes of an execution's state. Each runs in a turn, and sets the busy mark and the timers that the new state needs. */
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"
-import { begunKey, decodeEntry, encodeEntry, isMark, MAX_ENTRIES, MAX_SIZE } from "./entries.ts"
+import { begunKey, decodeEntry, encodeEntry, isMark, isReceived, MAX_ENTRIES, MAX_SIZE } from "./entries.ts"
 import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
 import { type Clocks, clocksIn, inOrder, markOf, NEXT_CLOCKS } from "./clocks.ts"
 import { VOID_EXIT } from "./values.ts"
@@ -32,6 +32,8 @@ export class ResidentExecution {
   settled: Deferred.Deferred<ExecutionOutcome> = Deferred.makeUnsafe()
   /** The latest change that this copy has made, stored or not. */
   written: { readonly revision: number; readonly atMs: number } | undefined
+  /** What it shows during a quarantine, until the next poke. */
+  quarantine: Pick<ExecutionState, "pokes" | "reason" | "result" | "status"> | undefined
 
   constructor(keepMs: number) {
     this.keepMs = keepMs
@@ -39,6 +41,12 @@ export class ResidentExecution {
 }
 
 export type ExecutionSelf = Process.Self<ExecutionState, typeof Execution.protocol[number], unknown, ResidentExecution>
+
+/** The state as callers see it. In quarantine it is `Stuck`, but stored as `Running`, so that it goes on after any loss. */
+export const shownState = ({ held: { quarantine }, state }: ExecutionSelf): ExecutionState => {
+  const stored = Ref.getUnsafe(state)
+  return quarantine?.pokes === stored.pokes ? { ...stored, ...quarantine } : stored
+}
 
 export type Texts = ReadonlyArray<readonly [key: string, text: string]>
 
@@ -102,7 +110,7 @@ export const append = Effect.fnUntraced(function* (
   added: Texts,
   changes: Partial<ExecutionState> = {}
 ) {
-  const { clocks: before, marks = 0, missed, size, status } = Ref.getUnsafe(self.state)
+  const { clocks: before, marks = 0, missed, received = 0, size, status } = Ref.getUnsafe(self.state)
   const atMs = yield* Clock.currentTimeMillis
   const hasClocks = before.length > 0 || added.length === 0 || added.some(([key]) => isMark(key))
   const { clocks, first } = hasClocks ? yield* advanceClocks(self, added, atMs) : { clocks: before, first: [] }
@@ -113,6 +121,7 @@ export const append = Effect.fnUntraced(function* (
   yield* change(self, {
     clocks,
     ...hasClocks ? { marks: marks + texts.filter(([key]) => isMark(key)).length } : {},
+    received: received + texts.filter(([key]) => isReceived(key)).length,
     size: entries.reduce((sum, { length }) => sum + length, size),
     ...isWoken ? RUNNING : {},
     ...changes

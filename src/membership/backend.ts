@@ -162,6 +162,8 @@ export interface Authority {
   readonly letsSleep: boolean
   /** Whether this node has its lease, and may run processes. Checked before each message. */
   readonly holds: () => boolean
+  /** When this node has last failed to get or to renew its lease, by the steady clock. */
+  readonly failedMs?: number
   /** Acquires a name for this node, before its process starts. */
   readonly acquire: (sworm: string, name: string, epoch: number) => Effect.Effect<Acquired, Refused | Unavailable>
   /**

@@ -70,20 +70,30 @@ export interface RunningProcess {
 export const runOnProbation = (
   process: RunningProcess,
   probation: Probation,
-  { quarantine, run }: ErasedImplementation
+  implementation: ErasedImplementation
 ): Effect.Effect<unknown, unknown> =>
-  Effect.callback<unknown, unknown>((resume) => {
+  Effect.flatten(Effect.suspend(() => {
+    const [why, during] = [probation.quarantine, implementation.quarantine?.during]
+    const admitted = admitRun(process, probation, implementation)
+    if (why === undefined || during === undefined) return admitted
+    const released = Effect.map(Effect.suspend(() => during(why, process.self)), () => probation.release())
+    return Effect.raceFirst(admitted, Effect.andThen(released, Effect.never))
+  }))
+
+/** Waits until `run` may begin, and returns it. */
+const admitRun = (process: RunningProcess, probation: Probation, { quarantine, run }: ErasedImplementation) =>
+  Effect.callback<Effect.Effect<unknown, unknown>>((resume) => {
     const own = Effect.suspend(() => run!(process.self))
     const wasBusy = process.timetable.isBusy
     const labelNow = (): string | undefined =>
       quarantine !== undefined ? quarantine.attempt(Ref.getUnsafe(process.self.state)) : "its run"
     const label = labelNow()
-    if (label === undefined) return resume(own)
+    if (label === undefined) return resume(Effect.succeed(own))
     let onBegun: (() => void) | undefined
     let isWaiting = true
     const goOn = (next: Effect.Effect<unknown, unknown>): void => {
       isWaiting = false
-      resume(next)
+      resume(Effect.succeed(next))
       onBegun?.()
     }
     const instead = quarantine?.instead

@@ -20,12 +20,22 @@ const STORED_MS = 5000
 /** A `run` without an end is under way at every death of its node, so only an early death counts against it. */
 const ENDLESS_TRIAL_MS = 15_000
 
+/** Whether this node has lost the store since the last takeover or mark, and not by a stall of its own. */
+const followsOutage = ({ parts }: Core, { atMs }: Rules.Suspicion): boolean => {
+  const isSince = (steadyMs = -Infinity): boolean => parts.nowMs() - steadyMs <= parts.wallMs() - atMs
+  return isSince(parts.authority?.failedMs) && !isSince(parts.workload.lastStall?.endedMs)
+}
+
 /** Counts a takeover in its claim, if the process may have work that is repeated. */
-export const countTakeover = (process: LocalProcess, claim: Claim): Claim => {
+export const countTakeover = (core: Core, process: LocalProcess, claim: Claim): Claim => {
   const { suspicion, timers } = extrasOf(claim)
+  if (suspicion !== undefined && followsOutage(core, suspicion)) {
+    return withExtras(claim, { suspicion: { ...suspicion, atMs: process.wallMs(), mark: undefined } })
+  }
+  const { quarantine, run } = process.type.implementation ?? {}
   const takesSends = process.hosted.names === "durable" && process.snapshots?.isEachCall === true
-  return suspicion !== undefined || timers.length > 0 || takesSends || process.type.implementation?.run !== undefined
-    ? withExtras(claim, { suspicion: Rules.afterTakeover(suspicion, process.wallMs()) })
+  return suspicion !== undefined || timers.length > 0 || takesSends || run !== undefined
+    ? withExtras(claim, { suspicion: Rules.afterTakeover(suspicion, process.wallMs(), quarantine?.retriesEarly) })
     : claim
 }
 
@@ -76,16 +86,17 @@ class ProcessProbation implements Probation {
     this.#watchedUntilMs = suspicion.atMs + Math.min(WATCH_MS, suspicion.trialMs)
     if (this.quarantine === undefined) return
     const { name, sworm, type } = process
-    const minutes = Math.ceil((suspicion.untilMs - process.wallMs()) / 60_000)
+    const seconds = Math.ceil((suspicion.untilMs - process.wallMs()) / 1000)
+    const pause = seconds <= 60 ? `${seconds} seconds` : `${Math.ceil(seconds / 60)} minutes`
     const next = type.implementation?.quarantine?.instead !== undefined
       ? ""
-      : `. It keeps its data and answers calls; its timers, its run and sends to it wait for ${minutes} minutes. ` +
-        "Correct the cause; then sworm restart resumes it, or sworm end ends it"
+      : `. It keeps its data and answers calls; its timers, its run and sends to it wait for ${pause}, and then go on. ` +
+        "If it is the cause, correct that; sworm restart resumes it sooner, and sworm end ends it"
     parts.core.parts.fork(logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
   }
 
   get quarantine(): string | undefined {
-    return this.#suspicion.untilMs > this.#process.wallMs() ? Rules.whyQuarantined(this.#suspicion) : undefined
+    return this.#suspicion.untilMs > this.#process.wallMs() ? Rules.whySuspected(this.#suspicion) : undefined
   }
 
   get isOver(): boolean {
@@ -165,8 +176,11 @@ class ProcessProbation implements Probation {
       core.parts.fork(Effect.map(Effect.yieldNow, () => this.#mark(trial, isApart)))
     const trial: MarkedTime = this.#trial = { first, begin, markedMs: undefined, limit: undefined }
     const deaths = Rules.deathsFor(this.#suspicion, first.label)
-    if (deaths === 0) begin(false)
-    else line.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)
+    if (deaths === 0) return begin(false)
+    if (line.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)) return
+    const { name, sworm } = this.#process
+    const why = Rules.whySuspected(this.#suspicion)
+    core.reports.warn(`"${name}" of "${sworm}": ${why}. That work waits while other suspects are tried`, "suspects")
   }
 
   #mark(trial: MarkedTime, isApart: boolean): void {

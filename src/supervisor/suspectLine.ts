@@ -22,12 +22,13 @@ export class SuspectLine {
   /** The rank of those that run; `undefined` for one that runs apart. */
   #runningRank: number | undefined
 
-  /** `rank`: its number of deaths, or `Infinity` if it has to run apart. */
-  join(suspect: Suspect, rank: number): void {
+  /** `rank`: its number of deaths, or `Infinity` if it has to run apart. Returns whether it begins at once. */
+  join(suspect: Suspect, rank: number): boolean {
     const peers = this.#ranks.get(rank) ?? { waiting: new Set(), peak: 0 }
     this.#ranks.set(rank, peers)
     peers.peak = Math.max(peers.peak, peers.waiting.add(suspect).size)
     this.#advance()
+    return this.#running.has(suspect)
   }
 
   leave(suspect: Suspect): void {

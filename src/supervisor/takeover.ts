@@ -407,7 +407,7 @@ export class Takeovers {
     }
     if (recalled?.isComplete === true) applyRecalled(core, process, recalled)
     const first = core.names.withEarly(process, extras === undefined ? claim : startedAnew(core, process, claim))
-    core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(process, first) })
+    core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(core, process, first) })
     const ref = { sworm, name, node: node.id, epoch }
     core.reports.emit({ _tag: "Started", ref })
     if (recalled?.skipped !== undefined) {

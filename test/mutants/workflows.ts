@@ -4,6 +4,7 @@ import { edit, type Mutant } from "./mutant.ts"
 const ownTurns = "test/engine/process/turns/ownTurns.test.ts"
 const cluster = "test/workflow/cluster.test.ts"
 const compensations = "test/workflow/compensations.test.ts"
+const innocents = "test/workflow/innocents.test.ts"
 const engine = "test/workflow/engine.test.ts"
 
 export const workflowMutants: ReadonlyArray<Mutant> = [
@@ -101,6 +102,20 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     rule: "workflows",
     edits: edit("adapters/workflow/branches.ts", "waits.length === 0", "true"),
     test: [compensations, "a timeout within"]
+  },
+  {
+    id: "outage-makes-suspects",
+    what: "a takeover after an outage of the store counts as a death",
+    rule: "workflows",
+    edits: edit("src/supervisor/probations.ts", "followsOutage(core, suspicion)", "false"),
+    test: [innocents, "outages make no suspect"]
+  },
+  {
+    id: "no-early-retry",
+    what: "the first quarantine of an execution lasts for minutes",
+    rule: "workflows",
+    edits: edit("adapters/workflow/engine.ts", "retriesEarly: true", "retriesEarly: false"),
+    test: [innocents, "a healthy execution goes on"]
   },
   {
     id: "child-result-unkept",

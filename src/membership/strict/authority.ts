@@ -62,6 +62,10 @@ export class StoreAuthority implements Authority {
     return this.#parts.letsSleep
   }
 
+  get failedMs(): number {
+    return this.#parts.leaseClock.failedMs
+  }
+
   holds(): boolean {
     return this.#parts.leaseClock.holds()
   }

@@ -17,6 +17,8 @@ export class LeaseClock {
   readonly #wallMs: () => number
   /** Number of times that the lease has become valid or was renewed. */
   renewals = 0
+  /** When a session has last ended or a renewal has failed, by the steady clock. */
+  failedMs = -Infinity
   #hasBegun = false
   #until: { readonly steadyMs: number; readonly wallMs: number } | undefined
 
@@ -45,6 +47,7 @@ export class LeaseClock {
   }
 
   end(): void {
+    this.failedMs = this.#nowMs()
     this.#hasBegun = false
     this.#until = undefined
   }

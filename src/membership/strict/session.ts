@@ -186,6 +186,7 @@ export class StoreSession {
         },
         onFailure: (error) => {
           if (error.reason === "LeaseNotFound") return Effect.fail(error)
+          leaseClock.failedMs = leaseClock.now().steadyMs
           onTrouble(error)
           return backOff(1)
         }

@@ -17,6 +17,7 @@ const MIN_TRIAL_MS = 5000
 const SHORT_TRIAL_MS = 15_000
 const SHORT_TRIALS = 5
 const MAX_TRIAL_MS = 10 * 60_000
+const EARLY_RETRY_MS = 5000
 const FIRST_PAUSE_MS = 5 * 60_000
 const MAX_PAUSE_MS = 24 * 60 * 60_000
 
@@ -45,7 +46,7 @@ export interface Suspicion {
 
 const NO_DEATHS = { attempt: "", deaths: 0, deathsApart: 0, untilMs: 0 }
 
-export const afterTakeover = (before: Suspicion | undefined, nowMs: number): Suspicion => {
+export const afterTakeover = (before: Suspicion | undefined, nowMs: number, retriesEarly = false): Suspicion => {
   const isSuccessive = before !== undefined &&
     (before.mark !== undefined || nowMs - Math.max(before.atMs, before.untilMs) < SUCCESSION_MS)
   if (!isSuccessive) return { ...NO_DEATHS, takeovers: 1, atMs: nowMs, trialMs: 0, mark: undefined }
@@ -58,7 +59,8 @@ export const afterTakeover = (before: Suspicion | undefined, nowMs: number): Sus
   if (mark === undefined) return counted
   const earlier = mark.attempt === before.attempt ? before : NO_DEATHS
   const deathsApart = earlier.deathsApart + (mark.isApart ? 1 : 0)
-  const pauseMs = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (deathsApart - DEATHS_OF_CULPRIT))
+  const doublings = deathsApart - DEATHS_OF_CULPRIT - (retriesEarly ? 1 : 0)
+  const pauseMs = doublings < 0 ? EARLY_RETRY_MS : Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** doublings)
   const untilMs = deathsApart < DEATHS_OF_CULPRIT ? 0 : nowMs + pauseMs
   return { ...counted, attempt: mark.attempt, deaths: earlier.deaths + 1, deathsApart, untilMs }
 }
@@ -75,5 +77,7 @@ export const needsMarks = ({ takeovers }: Suspicion): boolean => takeovers >= MA
 export const deathsFor = (suspicion: Suspicion, attempt: string): number =>
   attempt === suspicion.attempt ? suspicion.deaths : 0
 
-export const whyQuarantined = ({ attempt, deaths }: Suspicion): string =>
-  `${deaths} nodes in a row have died or stalled during ${attempt}`
+export const whySuspected = ({ attempt, deaths }: Suspicion): string =>
+  `it is suspected, since ${
+    deaths === 1 ? "a node has" : `${deaths} nodes in a row have`
+  } died or stalled during ${attempt}`

@@ -35,6 +35,8 @@ export const addStored = (name: string) => Effect.flatMap(stored(name), (one) =>
 export const addPlain = (name: string) => Effect.flatMap(Plains, (all) => all.ensure(Plain, name, {}).Add())
 
 export class Plant {
+  /** The option of runners on the nodes that start from now on. */
+  quarantine: Process.Quarantine<number, unknown> | undefined
   readonly world: Simulation.World<Services, unknown>
   readonly ids: ReadonlyArray<string>
   onInit: Code = () => Effect.void
@@ -81,6 +83,7 @@ export class Plant {
       Durables.toLayer(Runner, {
         init: (context) => Effect.as(Process.markBusy(context, true), 0),
         run: ({ name }) => Effect.asVoid(this.onRun(machine, name)),
+        quarantine: this.quarantine,
         handlers: {}
       }),
       Durables.toLayer(Sends.from(Stored, [Stored]), {

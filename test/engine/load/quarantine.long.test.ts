@@ -150,7 +150,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     }
   })
 
-  it("a deadly activity makes its execution stuck, and others end", async () => {
+  it("a deadly activity puts its execution into quarantine, and others end", async () => {
     const Convert = Workflow.make("Convert", { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })
     let [deaths, done] = [0, 0]
     const kill = (node: string): void => {
@@ -168,11 +168,12 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     await cluster.form("a")
     cluster.world.run("a", Effect.forEach(["huge", ...namesOf(5)], (id) => Convert.execute({ id }, { discard: true })))
     await cluster.until(
-      "it is stuck",
-      () => done >= 5 && cluster.warnings.some((line) => /is stuck.*have died/.test(line))
+      "it is in quarantine",
+      () => done >= 5 && cluster.warnings.some((line) => /in quarantine.*have died/.test(line))
     )
     await cluster.pass(6 * MINUTE)
-    assert.isAtMost(deaths, 6)
+    // it is tried again after 5 seconds, and after 5 minutes
+    assert.isAtMost(deaths, 6 + 2)
   })
 })
 
@@ -181,4 +182,16 @@ it("a timer that computes for longer than the lease goes into quarantine", async
   plant.onAdd = (machine) => Effect.andThen(computes(6000)(machine), Effect.sleep(1))
   await plant.get(plan("huge"))
   await plant.until("it is in quarantine", () => plant.log.includes("is in quarantine"), 2 * MINUTE)
+}, TIMEOUT_MS)
+
+it("`instead` runs in place of the pause", async () => {
+  const plant = await Plant.open("strict", "a")
+  let hasRun = false
+  const instead = () => Effect.sync(() => void (plant.onRun = () => Effect.sync(() => hasRun = true)))
+  plant.quarantine = { attempt: () => "its step", instead }
+  plant.onRun = (machine, name) => Effect.delay(plant.onAdd(machine, name), 500)
+  plant.onAdd = plant.dies
+  await plant.get(causes.run)
+  await plant.until("it runs", () => hasRun, 2 * MINUTE)
+  assert.strictEqual(plant.deaths, 5)
 }, TIMEOUT_MS)
