@@ -8,8 +8,8 @@ import { Cluster } from "./world.ts"
 const Watch = workflowOf("Watch")
 const Go = DurableDeferred.make("Go")
 const AS_SQL = { backend: "strict", transactions: true } as const
-/** A result that fills one part of the journal. */
-const PART = Effect.succeed("x".repeat(8192))
+/** A result of 8 KiB or more fills one part of the journal. */
+const resultOf = (kib: number) => Effect.succeed("x".repeat(kib * 1024))
 
 const pause = (name: string) => DurableClock.sleep({ name, duration: "30 seconds", inMemoryThreshold: 0 })
 
@@ -23,31 +23,34 @@ const readsOf = ({ world }: Cluster): Array<number> => {
   return reads
 }
 
-it.each([[10, 1], [100, 2]])("a journal of %i parts is read in %i requests", async (parts, requests) => {
-  const notes = new Notes()
-  const body = Effect.fnUntraced(function* () {
-    for (let at = 0; at < parts; at++) yield* notes.step(`poll ${at}`, PART)
-    yield* Effect.andThen(pause("pause"), notes.step("rung"))
-    return yield* Effect.andThen(DurableDeferred.await(Go), notes.step("signalled"))
-  })
-  const cluster = await new Cluster(() => Watch.toLayer(body), AS_SQL).form("a")
-  const reads = readsOf(cluster)
-  const executionId = await cluster.get("a", Watch.execute(KEY, { discard: true }))
-  await cluster.until("its clock rings", () => notes.count("rung") > 0)
-  assert.lengthOf(reads.splice(0), requests)
-  await cluster.pass(30_000)
-  const token = DurableDeferred.tokenFromExecutionId(Go, { workflow: Watch, executionId })
-  await cluster.get("a", DurableDeferred.succeed(Go, { token, value: undefined }))
-  await cluster.until("it has its signal", () => notes.count("signalled") > 0)
-  assert.isAtMost(reads.length, 2 * requests)
-  assert.lengthOf(notes.lines, parts + 2)
-})
+it.each([[10, 8, 1], [100, 8, 2], [12, 500, 2]])(
+  "%i results of %i KiB are read in %i requests",
+  async (parts, kib, requests) => {
+    const notes = new Notes()
+    const body = Effect.fnUntraced(function* () {
+      for (let at = 0; at < parts; at++) yield* notes.step(`poll ${at}`, resultOf(kib))
+      yield* Effect.andThen(pause("pause"), notes.step("rung"))
+      return yield* Effect.andThen(DurableDeferred.await(Go), notes.step("signalled"))
+    })
+    const cluster = await new Cluster(() => Watch.toLayer(body), AS_SQL).form("a")
+    const reads = readsOf(cluster)
+    const executionId = await cluster.get("a", Watch.execute(KEY, { discard: true }))
+    await cluster.until("its clock rings", () => notes.count("rung") > 0)
+    assert.lengthOf(reads.splice(0), requests)
+    await cluster.pass(30_000)
+    const token = DurableDeferred.tokenFromExecutionId(Go, { workflow: Watch, executionId })
+    await cluster.get("a", DurableDeferred.succeed(Go, { token, value: undefined }))
+    await cluster.until("it has its signal", () => notes.count("signalled") > 0)
+    assert.isAtMost(reads.length, 2 * requests)
+    assert.lengthOf(notes.lines, parts + 2)
+  }
+)
 
 it("a loop that continues as a new execution reads no more in later rounds", async () => {
   const notes = new Notes()
   const body = Effect.fnUntraced(function* ({ key }: typeof KEY) {
     const next = Number(key) + 3
-    for (let at = Number(key); at < next; at++) yield* Effect.andThen(notes.step(`${at}`, PART), pause(`${at}`))
+    for (let at = Number(key); at < next; at++) yield* Effect.andThen(notes.step(`${at}`, resultOf(8)), pause(`${at}`))
     return yield* Watch.execute({ key: `${next}` }, { discard: true, detached: true })
   })
   const cluster = await new Cluster(() => Watch.toLayer(body), AS_SQL).form("a")

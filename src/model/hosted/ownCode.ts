@@ -5,7 +5,7 @@ import type { CallError, SnapshotStoreError } from "../../SwormError.ts"
 /** The items in the snapshot store that hold the parts of logs. */
 export interface LogParts {
   readonly get: (key: string) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
-  /** Returns the parts that one request brings: none from a store without transactions. */
+  /** Reads parts in few requests. Returns none from a store without transactions. */
   readonly getMany: (keys: ReadonlyArray<string>) => Effect.Effect<ReadonlyMap<string, Uint8Array>, SnapshotStoreError>
   readonly remove: (key: string) => Effect.Effect<void, SnapshotStoreError>
   /** Returns a text that no other call returns, on any node. */

@@ -10,7 +10,8 @@ import type { Taken } from "../../process/storage.ts"
 import type { AnswerBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { fullParts, logsIn, partKey, partKeysOf, storedPartsOf } from "../../protocol/rules/logs.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
-import { ITEMS, type ItemWrite } from "../../model/rows/transactions.ts"
+import { queryAfter } from "../../model/rows/pages.ts"
+import { type ItemQuery, ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
 import type { RowChange, RowStore } from "../snapshots/rowStore.ts"
 import type { Unstored } from "../snapshots/storeRequests.ts"
 import { blockKey, type BlockRef, encodeBlock, type NamedProcess, newBlockRef } from "../snapshots/storedAnswers.ts"
@@ -129,15 +130,16 @@ export const withdrawBlocks = (
 
 export const logPartsIn = (rows: RowStore): LogParts => {
   const typed = Effect.mapError(({ detail }: Unstored) => new SnapshotStoreError({ detail }))
+  const read = (query: ItemQuery | undefined): Effect.Effect<ReadonlyArray<RangeEntry>, Unstored> => {
+    const { requests, transactions } = rows
+    if (transactions === undefined || query === undefined) return Effect.succeed([])
+    // a part never changes, so the commit of its row doesn't matter
+    const page = requests.run("read a log", () => transactions.items(ITEMS, "", query))
+    return Effect.flatMap(page, ({ items }) => Effect.map(read(queryAfter(query, items)), (rest) => items.concat(rest)))
+  }
   return {
     get: (key) => typed(rows.item(key)),
-    getMany: (keys) => {
-      const { requests, transactions } = rows
-      if (transactions === undefined) return Effect.succeed(new Map())
-      // a part never changes, so the commit of its row doesn't matter
-      const read = requests.run("read a log", () => transactions.items(ITEMS, "", { keys }))
-      return Effect.map(typed(read), ({ items }) => new Map(items))
-    },
+    getMany: (keys) => Effect.map(typed(read({ keys })), (items) => new Map(items)),
     remove: (key) => typed(rows.writeItems([[key, undefined]])),
     newId: () => rows.newId()
   }
