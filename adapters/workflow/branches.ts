@@ -89,7 +89,8 @@ export class Branches {
         const clock = Context.get(context, Clock.Clock)
         const sleep = (duration: Duration.Duration) => Effect.andThen(clock.sleep(duration), this.#behindOwed)
         return body.pipe(
-          Effect.withSupervisor(this.owed.supervisor),
+          // Effect has supervisors since 4.1.2. Without one, no interruption is postponed
+          "withSupervisor" in Effect ? Effect.withSupervisor(this.owed.supervisor) : (same) => same,
           Effect.provideService(Clock.Clock, replacing(clock, "sleep", sleep)),
           Effect.provideService(
             WebCrypto.WebCrypto,
