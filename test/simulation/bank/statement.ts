@@ -1,5 +1,5 @@
 /** The statement of an account: a collection with the entries of its state, which must agree with that in each turn. */
-import { Effect, Ref, Schema } from "effect"
+import { Effect, Option, Ref, Schema } from "effect"
 import { Collection, type Process } from "@sworm/sworm"
 import type { Books } from "./entries.ts"
 
@@ -37,15 +37,15 @@ export const statementOf = (type: Process.Any) => {
     if (found !== expected) mismatches.push(`statement: that of ${self.name} is ${found}, and not ${expected}`)
   })
 
-  /** Reads outside a turn, with a fallback. Later turns may have added entries, but none of the state may be missing. */
+  /** Reads outside a turn, with a fallback. It reads by keys, which no cache answers, and several times, so that it meets faults. */
   const look = Effect.fnUntraced(function* (self: Owner, mismatches: Array<string>) {
-    const books = yield* Ref.get(self.state)
-    const { entries } = yield* Effect.orElseSucceed(
-      statement.list(self, { after: -1, limit: 1000 }),
-      () => ({ entries: [] })
-    )
-    if (entries.length < books.length) {
-      mismatches.push(`statement: a reader of ${self.name} has found ${entries.length} of ${books.length} entries`)
+    const keys = [...(yield* Ref.get(self.state)).keys()].slice(0, 1000)
+    for (const pauseMs of [50, 150, 300, 0]) {
+      const found = (yield* Effect.orElseSucceed(statement.getAll(self, keys), () => [])).filter(Option.isSome)
+      if (found.length < keys.length) {
+        mismatches.push(`statement: a reader of ${self.name} has found ${found.length} of ${keys.length} entries`)
+      }
+      yield* Effect.sleep(pauseMs)
     }
   })
 
