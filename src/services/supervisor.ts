@@ -72,7 +72,7 @@ const host = Effect.fnUntraced(
     if ([...hosted.types.values()].some(takesSnapshots)) {
       yield* sharing.announce
       if (hosted.names === "durable") lives.announce()
-      sweeper?.begin()
+      sweeper?.begin(hosted)
     }
     yield* names.host(hosted)
     parts.processes.host(hosted)

@@ -40,5 +40,19 @@ export const keyMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit("src/storage/commit/rowItems.ts", " - process.type.options.rememberKeysMs", ""),
     test: ["test/engine/storage/data/deploys.test.ts", "also counts for spilled answers"]
+  },
+  {
+    id: "answers-swept-early",
+    what: "the sweeper drops answers when their task is due, although a deploy has raised rememberKeys",
+    rule: "H21",
+    edits: edit("src/storage/snapshots/expiredAnswers.ts", "ageMs < rememberMs", "false"),
+    test: ["test/engine/storage/data/expiry.test.ts", "stay as long as a later deploy says"]
+  },
+  {
+    id: "callers-forgotten-in-failover",
+    what: "a wrong wall clock drops the responses of a node that has just died",
+    rule: "H21",
+    edits: edit("src/storage/snapshots/formerCallers.ts", ' || statusOf(holder) === "dead"', ""),
+    test: ["test/engine/storage/data/expiry.test.ts", "is not forgotten by the wall clock"]
   }
 ]

@@ -1,19 +1,10 @@
 import { assert } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import process from "node:process"
-import v8 from "node:v8"
-import vm from "node:vm"
 import * as Setup from "@sworm/sworm/setup"
+import { usedBytes } from "../support/heap.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { GROUPED, itemKeys, plainProgram, upTo } from "../engine/storage/data/shelves.ts"
 import { newFile } from "../setup/support.ts"
-
-const usedBytes = (): number => {
-  v8.setFlagsFromString("--expose-gc")
-  vm.runInNewContext("gc(); gc()")
-  const { arrayBuffers, heapUsed } = process.memoryUsage()
-  return heapUsed + arrayBuffers
-}
 
 // without expiry, so that the speed of the machine doesn't matter
 needing(onNode).live("30,000 spilled answers take no memory", () => {

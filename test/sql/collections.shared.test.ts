@@ -1,6 +1,6 @@
 // Collections, spilled answers and `States` on real databases.
 import { assert, it } from "@effect/vitest"
-import { Effect, Layer, Option } from "effect"
+import { Clock, Effect, Layer, Option } from "effect"
 import { existsSync } from "node:fs"
 import { DatabaseSync } from "node:sqlite"
 import { States } from "@sworm/sworm"
@@ -109,4 +109,21 @@ needing(withPostgres).live(
 needing(withPostgres).live("Setup.layerStore refuses a schema without a store", () =>
   Effect.gen(function* () {
     assert.isTrue(yield* Effect.isFailure(check((yield* startServer()).url, "mistyped")))
+  }))
+
+needing(withPostgres).live("expired answers leave SQLite and PostgreSQL", () =>
+  Effect.gen(function* () {
+    const clock = yield* Clock.Clock
+    const tomorrowMs = () => clock.currentTimeMillisUnsafe() + 86_400_000
+    const tomorrow = Object.create(clock, {
+      currentTimeMillisUnsafe: { value: tomorrowMs },
+      currentTimeMillis: { value: Effect.sync(tomorrowMs) }
+    })
+    const areGone = Effect.map(Effect.forEach(["answers", "expiry"], itemKeys), (keys) => keys.flat().length === 0)
+    const expire = Effect.fnUntraced(function* (database: string) {
+      assert.isFalse(yield* on(database)(Effect.andThen(count(upTo(1000)), areGone)))
+      const later = Effect.andThen(waitUntil("the answers are deleted", Effect.delay(areGone, 500)), count([0]))
+      same(yield* Effect.provideService(on(database)(later), Clock.Clock, tomorrow), [1001])
+    })
+    yield* Effect.forEach([yield* newFile, (yield* startServer()).url], expire, { concurrency: 2 })
   }))

@@ -24,6 +24,8 @@ export interface RowBase {
   readonly logs: ReadonlyArray<PartsOfLog>
   /** Keys of the stored parts of logs whose entries the state still has. */
   readonly parts: ReadonlyArray<string>
+  /** The key of the task that this copy has queued for the expiry of its answers. */
+  readonly expiry?: string | undefined
 }
 
 /** A cursor as it travels with an image. */

@@ -16,7 +16,7 @@ import { decodeLedger, encodeLedger } from "../../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
 import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
-import { type AttachedBytes, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
+import { type AttachedBytes, bytesOf, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
 import { ownTimers } from "../../protocol/wire/suspicion.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 
@@ -132,6 +132,13 @@ export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): 
   } catch (error) {
     return Exit.fail(error)
   }
+}
+
+/** Keeps the state, the agenda and the ledger of a snapshot. It uses no schema, since that may run the user's code. */
+export const withoutAnswers = (packed: Uint8Array): Uint8Array => {
+  const { answers, state } = unpack(packed)
+  const { agenda, ledger } = decodeAttachments(undefined, answers, { nowMs: 0, wallMs: Infinity })
+  return bytesOf(packImage(state, { agenda, ledger }))
 }
 
 /** Whether a snapshot has a `stop` that ends the registration of this spec. Its state may be one that this node can't decode. */

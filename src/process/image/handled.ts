@@ -116,6 +116,12 @@ export const applyHandled = <P extends Handling>(
 
 // ---- encoding
 
+/** Drops from an encoded table of this age the responses whose deadlines have passed. */
+export const withoutLapsedCalls = (table: unknown, ageMs: number): unknown => {
+  const [calls, ...rest] = asArray(table)
+  return [asArray(calls).filter((call) => Number(asArray(call)[2]) > ageMs), ...rest]
+}
+
 /** Encodes responses, without streams: those end with the old copy, and a repeated call begins a new one. */
 const movedCalls = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
   calls.filter((call) => !isStream(call)).map((call) => encodeMovedCall(call, nowMs))

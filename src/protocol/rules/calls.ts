@@ -52,7 +52,7 @@ interface CallerRecord {
 const LATE_MS = 60_000
 
 /** Time after which the watermark of a silent caller is dropped: far longer than a copy of a call can be in flight. */
-const FORGET_CALLER_MS = 10 * 60_000
+export const FORGET_CALLER_MS = 10 * 60_000
 
 /** The response to an executed call, which moves with its process. */
 export interface MovedCall {

@@ -25,7 +25,7 @@ export interface ClaimDetails {
 export interface RowHead {
   /** One more with each commit; 0 in a row of an earlier release. */
   readonly version: number
-  /** Identifies the commit: `writer.seq`, followed by `+…` in an amendment, which leaves the image as it is. */
+  /** Identifies the commit: `writer.seq`, followed by `+…` in an amendment, which leaves the state as it is. */
   readonly id: string
   readonly registrations: ReadonlyArray<RegistrationId>
   /** The latest registrations of the name that have ended. Their copies may still run. */
@@ -184,11 +184,16 @@ export const claimAfter = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<
 
 export const isAmendment = ({ id, version }: RowHead): boolean => version > 0 && id.includes("+")
 
-/** Applies the orders of an outdated copy to the row of another. `unique` is in no other id. */
+/** `unique` is in no other id. */
+export const amendmentId = (head: RowHead, unique: string): string => {
+  const [writer, seq] = commitOf(head)
+  return `${commitId(writer, seq)}+${unique}`
+}
+
+/** Applies the orders of an outdated copy to the row of another. */
 export const amended = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<Order>, unique: string): ProcessRow => {
-  const [writer, seq] = commitOf(row.head)
   const details = row.head.details && detailsOf(withDetails(claim, row.head.details, orders), 0)
-  return { ...row, head: { ...row.head, id: `${commitId(writer, seq)}+${unique}`, details } }
+  return { ...row, head: { ...row.head, id: amendmentId(row.head, unique), details } }
 }
 
 // ---- ends

@@ -13,11 +13,13 @@ import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import { queryAfter } from "../../model/rows/pages.ts"
 import { type ItemQuery, ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
 import type { RowChange, RowStore } from "../snapshots/rowStore.ts"
+import { sweepAnswers } from "../snapshots/housekeeping.ts"
 import type { Unstored } from "../snapshots/storeRequests.ts"
 import { blockKey, type BlockRef, encodeBlock, type NamedProcess, newBlockRef } from "../snapshots/storedAnswers.ts"
 import {
   entryPrefix,
   type Generations,
+  isExpiring,
   isPending,
   NO_GENERATIONS,
   pendingItems,
@@ -28,7 +30,7 @@ export interface DividedImage extends Pick<RowChange, "items" | "parts" | "unuse
   readonly state: Uint8Array
   readonly collections: Generations
   /** The items of the row, once it is committed. */
-  readonly owned: Pick<RowBase, "blocks" | "logs" | "parts">
+  readonly owned: Pick<RowBase, "blocks" | "expiry" | "logs" | "parts">
 }
 
 const NONE: ReadonlyArray<never> = []
@@ -96,17 +98,21 @@ export const divide = (
   const answers = answersOf(rows, process, base, taken.state)
   const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views) ? logsOf(base, taken.image) : NO_LOGS
   const entries = entriesOf(process, taken.image)
+  const hasAnswers = (taken.image.answers?.bytes ?? 0) > 0 || [...entries.collections.keys()].some(isExpiring)
+  const expiry = hasAnswers && rows.transactions !== undefined
+    ? sweepAnswers(process, taken.takenMs, process.type.options.rememberKeysMs)
+    : undefined
   const { isAnew } = process.snapshots!.row
   return {
     state: answers.state,
     collections: entries.collections,
     items: entries.writes.length === 0 ? answers.writes : [...answers.writes, ...entries.writes],
-    parts: writes,
+    parts: expiry === undefined || expiry[0] === base.expiry ? writes : [...writes, expiry],
     unused: without(base.blocks, answers.keys).concat(
       isAnew ? without(base.logs.flatMap(partKeysOf), logs.flatMap(partKeysOf)) : NONE
     ),
     // the state may have a log that this program doesn't declare
-    owned: { blocks: answers.keys, logs: logs === NONE && !isAnew ? base.logs : logs, parts: keys }
+    owned: { blocks: answers.keys, logs: logs === NONE && !isAnew ? base.logs : logs, parts: keys, expiry: expiry?.[0] }
   }
 }
 

@@ -116,13 +116,14 @@ export class RowWriter {
       if (!isAmong(cursor.included, head)) return true
       cursor.isReset = cursor.isAnew = false
       if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
-      const { blocks, logs } = owned
+      const { blocks, expiry, logs } = owned
       const over = preconditionAfter(committed.head)
       cursor.advance({
         over,
         head: committed.head,
         continuity,
         blocks,
+        expiry,
         logs,
         parts: committed.hasParts ? owned.parts : []
       })

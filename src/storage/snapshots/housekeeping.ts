@@ -10,8 +10,21 @@ import type { ItemWrite, RangeEntry } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
-/** The key of a task of the sweeper begins with its time. */
-export const sweepKey = (atMs: number, id = ""): string => `sweep ${String(Math.floor(atMs)).padStart(15, "0")} ${id}`
+/** The queue of the tasks that any node can do. */
+export const SWEEP = "sweep"
+
+/** Each sworm has a queue for its answers, since only its hosts know `rememberKeys`. */
+export const answerQueue = (sworm: string): string => `expiry ${JSON.stringify(sworm)}`
+
+/** The latest time that fits into a key. */
+const LAST_MS = 10 ** 15 - 1
+
+/** The tasks of a queue are ordered by their time. */
+export const sweepKey = (atMs: number, id = "", queue: string = SWEEP): string =>
+  `${queue} ${String(Math.floor(atMs)).padStart(15, "0")} ${id}`
+
+/** How long expired answers stay at least, since the sweeper's clock may be ahead. */
+export const ANSWER_MARGIN_MS = 60 * 60_000
 
 const encoded = (fields: ReadonlyArray<unknown>): Uint8Array => new Uint8Array(msgpack.encode(fields))
 
@@ -20,6 +33,13 @@ export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: numb
   sweepKey(wallMs + KEEP_ENDS_MS, id),
   encoded(["row", id, sworm, name])
 ]
+
+/** Queues a look at the answers of a row, for when all have expired. The commits of one period share a task. */
+export const sweepAnswers = ({ name, sworm }: NamedProcess, takenMs: number, rememberMs: number): ItemWrite => {
+  const periodMs = Math.max(ANSWER_MARGIN_MS, rememberMs / 4)
+  const atMs = Math.ceil(Math.ceil((takenMs + rememberMs + ANSWER_MARGIN_MS) / periodMs) * periodMs)
+  return [sweepKey(Math.min(atMs, LAST_MS), name, answerQueue(sworm)), encoded(["answers", "", sworm, name])]
+}
 
 const sweepEntries = (generation: string): RangeEntry => [sweepKey(0, generation), encoded(["entries", generation])]
 

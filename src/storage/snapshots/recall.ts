@@ -24,7 +24,8 @@ import {
   type UndecodableSnapshot
 } from "./gathering.ts"
 import { parkedBy, ParkedStates } from "./parkedStates.ts"
-import { applyHandled, decodeHandled } from "../../process/image/handled.ts"
+import { applyHandled, type HandledTable } from "../../process/image/handled.ts"
+import { FormerCallers } from "./formerCallers.ts"
 import type { GivenState } from "../../process/image/image.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
@@ -60,7 +61,7 @@ export interface Recalled extends GivenState {
   /** Offers of moves whose source had kept this state: they count as merged. */
   readonly merged: ReadonlyArray<ClaimId>
   /** Deduplication tables of the merged copies. Answers count only if the state has the changes that they acknowledge. */
-  readonly handledTables: ReadonlyArray<{ readonly table: unknown; readonly withAnswers: boolean }>
+  readonly handledTables: ReadonlyArray<{ readonly table: () => HandledTable; readonly withAnswers: boolean }>
   /** Whether it comes from a replica's snapshot that the snapshot store lacks. */
   readonly isAheadOfStore: boolean
   /** Why a state that `reset` has skipped can't be decoded. */
@@ -71,7 +72,7 @@ export interface Recalled extends GivenState {
 export const applyRecalled = ({ parts }: Core, process: LocalProcess, { handledTables }: Recalled): void => {
   for (const { table, withAnswers } of handledTables) {
     const how = { isAll: true, withAnswers, isUnstored: parts.hasSnapshotStore }
-    applyHandled(parts, process.sworm, process.name, process, decodeHandled(table, parts.nowMs()), how)
+    applyHandled(parts, process.sworm, process.name, process, table(), how)
   }
 }
 
@@ -127,6 +128,7 @@ const AFRESH = "It is kept: run a program that can read it, or restore a damaged
 
 export class Recall {
   readonly #core: Core
+  readonly #formerCallers: FormerCallers
   readonly #gathering: Gathering
   readonly #sharing: StoreSharing
   readonly #rows: RowStore | undefined
@@ -136,6 +138,7 @@ export class Recall {
 
   constructor(core: Core, gathering: Gathering, sharing: StoreSharing, rows: RowStore | undefined) {
     this.#core = core
+    this.#formerCallers = new FormerCallers(core.parts)
     this.#gathering = gathering
     this.#sharing = sharing
     this.#rows = rows
@@ -402,7 +405,7 @@ export class Recall {
       after,
       merged: [...usable.flatMap(keptBySource), ...usable.flatMap(parkedBy)],
       handledTables: [...new Set([...usable, ...taken])].map((one) => ({
-        table: one.handled,
+        table: () => this.#formerCallers.tableOf(one),
         withAnswers: taken.includes(one)
       })),
       skipped: undecodable?.undecodable

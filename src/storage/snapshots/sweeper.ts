@@ -1,6 +1,6 @@
 /**
- * Deletes from a store with transactions the entries of collections that are cleared, and ended rows once no late commit can
- * revive their names. Commits queue that work as items (`housekeeping.ts`), so any node can do it, also after a crash.
+ * Deletes from a store with transactions the entries of collections that are cleared, expired answers, and ended rows once no late
+ * commit can revive their names. Commits queue that work as items (`housekeeping.ts`), so any node can do it, also after a crash.
  *
  * Each request begins where the last one has ended: beside a long transaction, PostgreSQL keeps deleted rows in its index.
  */
@@ -10,7 +10,9 @@ import { endOfPrefix, entryPrefix } from "../../protocol/rules/collections.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { asTexts } from "../../protocol/wire/reading.ts"
 import { ITEMS, type RangeEntry, type RowRange, type Transactions } from "../../model/rows/transactions.ts"
-import { sweepKey, sweepRow } from "./housekeeping.ts"
+import type { Hosted } from "../../model/hosted/hosted.ts"
+import { dropExpiredAnswers } from "./expiredAnswers.ts"
+import { answerQueue, SWEEP, sweepKey, sweepRow } from "./housekeeping.ts"
 import type { RowStore } from "./rowStore.ts"
 import { orMissing, type Unstored } from "./storeRequests.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
@@ -20,39 +22,53 @@ const RETRY_MS = 10_000
 const TASKS = 500
 /** Entries that one transaction deletes, so that others don't wait for long. */
 const ENTRIES = 1000
+/** Rows whose answers are dropped at once. Each is read whole. */
+const ROWS = 16
+/** The wait for the first look at answers, in which a new node learns who holds the names. */
+const FIRST_LOOK_MS = 10_000
 
 export class Sweeper {
   readonly #core: Core
   readonly #rows: RowStore
   readonly #oneRange = Semaphore.makeUnsafe(1)
-  #isBegun = false
+  readonly #fewRows = Semaphore.makeUnsafe(ROWS)
+  readonly #queues = new Set<string>()
 
   constructor(core: Core, rows: RowStore) {
     this.#core = core
     this.#rows = rows
   }
 
-  begin(): void {
+  begin({ id, types }: Hosted): void {
     const { hasTrash, transactions, trash } = this.#rows
-    if (this.#isBegun || transactions === undefined) return
-    this.#isBegun = true
-    // the store's errors are logged where they occur
-    this.#core.parts.fork(Effect.forever(Effect.matchEffect(Effect.andThen(hasTrash.close, this.#sweep(transactions)), {
-      onFailure: () => Effect.sleep(RETRY_MS),
-      onSuccess: () => Effect.timeoutOption(hasTrash.await, LOOK_MS)
-    })))
+    if (transactions === undefined) return
+    const serve = (queue: string, before: Effect.Effect<unknown>, hasWork: Effect.Effect<void>): void => {
+      this.#queues.add(queue)
+      // the store's errors are logged where they occur
+      this.#core.parts.fork(
+        Effect.forever(Effect.matchEffect(Effect.andThen(before, this.#sweep(transactions, queue)), {
+          onFailure: () => Effect.sleep(RETRY_MS),
+          onSuccess: () => Effect.timeoutOption(hasWork, LOOK_MS)
+        }))
+      )
+    }
+    const hasKeys = [...types.values()].some((type) => type.hasKeys)
+    if (hasKeys && !this.#queues.has(answerQueue(id))) serve(answerQueue(id), Effect.sleep(FIRST_LOOK_MS), Effect.never)
+    if (this.#queues.has(SWEEP)) return
+    serve(SWEEP, hasTrash.close, hasTrash.await)
     const own = Effect.flatMap(Queue.takeBetween(trash, 1, TASKS), (tasks) => this.#doAll(transactions, tasks))
     this.#core.parts.fork(Effect.forever(Effect.catch(own, () => hasTrash.open)))
   }
 
-  #sweep(transactions: Transactions, from = sweepKey(0)): Effect.Effect<void, Unstored> {
+  #sweep(transactions: Transactions, queue: string, from = sweepKey(0, "", queue)): Effect.Effect<void, Unstored> {
     const due = this.#rows.requests.run(
-      "look for ended rows",
-      () => transactions.range({ sworm: ITEMS, from, to: sweepKey(this.#core.parts.wallMs() + 1), limit: TASKS })
+      "look for what has ended or expired",
+      () =>
+        transactions.range({ sworm: ITEMS, from, to: sweepKey(this.#core.parts.wallMs() + 1, "", queue), limit: TASKS })
     )
     return Effect.flatMap(
       Effect.tap(due, (tasks) => this.#doAll(transactions, tasks)),
-      (tasks) => tasks.length < TASKS ? Effect.void : this.#sweep(transactions, tasks.at(-1)![0])
+      (tasks) => tasks.length < TASKS ? Effect.void : this.#sweep(transactions, queue, tasks.at(-1)![0])
     )
   }
 
@@ -81,6 +97,10 @@ export class Sweeper {
       const fields = yield* orMissing(requests.decoded("a task of the sweeper", () => asTexts(msgpack.decode(task))))
       const [kind, id = "", sworm = "", name = ""] = fields ?? []
       if (kind === "row") yield* this.#removeRow(transactions, { sworm, name }, id)
+      if (kind === "answers") {
+        const isDone = yield* this.#fewRows.withPermit(dropExpiredAnswers(this.#core, this.#rows, { sworm, name }))
+        if (!isDone) return
+      }
       if (kind === "entries") {
         for (let from: string | undefined = entryPrefix(id); from !== undefined;) {
           const range: RowRange = { sworm: ITEMS, from, to: endOfPrefix(entryPrefix(id)), limit: ENTRIES }

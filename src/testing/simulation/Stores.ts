@@ -57,6 +57,15 @@ export class Stores {
     return () => void this.#links.listeners.delete(listener)
   }
 
+  /**
+   * Frees the history of the strict store, before a test measures the heap. All nodes must be idle.
+   *
+   * @internal
+   */
+  compact(): void {
+    this.#strict.compact()
+  }
+
   /** Returns the stores for the code on a machine. */
   of(machine: Machine): NodeStores {
     const unfencedSnapshots = this.#unfencedOf(machine)

@@ -36,7 +36,8 @@ export class StrictStore {
   readonly #timeline: Timeline
   readonly #keys = new Map<string, { readonly kv: KeyValue; readonly lease: string | undefined }>()
   readonly #leases = new Map<string, { readonly ttlSeconds: number; readonly cancelEnd: () => void }>()
-  /** Invariant: `#history[r - 1]` has the events of revision `r`. */
+  #compacted = 0
+  /** Invariant: `#history[r - 1 - #compacted]` has the events of revision `r`. */
   readonly #history: Array<ReadonlyArray<WatchEvent>> = [[]]
   readonly #waiters = new Set<{ readonly revision: number; readonly wake: () => void }>()
   #granted = 0
@@ -46,7 +47,7 @@ export class StrictStore {
   }
 
   get #revision(): number {
-    return this.#history.length
+    return this.#compacted + this.#history.length
   }
 
   // ---- leases
@@ -149,9 +150,14 @@ export class StrictStore {
     return () => void this.#waiters.delete(waiter)
   }
 
+  /** Frees the history, which all watches must have read. */
+  compact(): void {
+    this.#compacted += this.#history.splice(0).length
+  }
+
   /** Returns the changes of these keys from a revision on. */
   changes(keys: Keys, from: number): WatchBatch {
-    const events = this.#history.slice(Math.max(0, from - 1)).flat()
+    const events = this.#history.slice(Math.max(0, from - 1 - this.#compacted)).flat()
       .filter((event) => isWithin(event.type === "put" ? event.kv.key : event.key, keys))
     return { revision: this.#revision, events }
   }

@@ -1,0 +1,42 @@
+/**
+ * Drops the expired answers of a row that no commit replaces, as while its name sleeps. That is an amendment: a copy that has read
+ * the row before keeps its image, and repeats its next commit.
+ */
+import { Effect } from "effect"
+import type { Core } from "../../node/core.ts"
+import { withoutAnswers } from "../../process/image/formats.ts"
+import { withoutLapsedCalls } from "../../process/image/handled.ts"
+import { withoutExpired } from "../../protocol/rules/collections.ts"
+import { amendmentId, isEmptyRow } from "../../protocol/rules/rows.ts"
+import { ANSWER_MARGIN_MS, sweepAnswers } from "./housekeeping.ts"
+import type { RowStore } from "./rowStore.ts"
+import type { NamedProcess } from "./storedAnswers.ts"
+import { orMissing, type Unstored } from "./storeRequests.ts"
+
+/** Returns `false` if the task has to stay, for another node or a later try. */
+export const dropExpiredAnswers = (
+  { parts }: Core,
+  rows: RowStore,
+  process: NamedProcess
+): Effect.Effect<boolean, Unstored> =>
+  Effect.gen(function* () {
+    const { name, sworm } = process
+    // the setting and the clock of the holder count
+    if ((parts.directory.ref(sworm, name)?.node ?? parts.node.id) !== parts.node.id) return false
+    const row = yield* orMissing(rows.read(process))
+    if (row === undefined || isEmptyRow(row)) return true
+    const rememberMs = parts.processes.hosted(sworm)?.types.get(row.type)?.options.rememberKeysMs
+    if (rememberMs === undefined) return false
+    const state = yield* orMissing(rows.requests.decoded(`the answers of "${name}"`, () => withoutAnswers(row.state)))
+    const collections = withoutExpired(row.head.collections, Infinity)
+    if (state === undefined || (state.length === row.state.length && collections === row.head.collections)) return true
+    const ageMs = parts.wallMs() - row.takenMs - ANSWER_MARGIN_MS
+    if (ageMs < rememberMs) {
+      return yield* Effect.as(rows.writeItems([sweepAnswers(process, row.takenMs, rememberMs)]), true)
+    }
+    const base = rows.baseOf(process, row)
+    const snapshot = { ...row, state, handled: withoutLapsedCalls(row.handled, ageMs) }
+    const head = { ...row.head, id: amendmentId(row.head, rows.newId()), collections }
+    return (yield* rows.commit(process, base, { snapshot, head, items: [], parts: [], unused: base.blocks })) !==
+      undefined
+  })

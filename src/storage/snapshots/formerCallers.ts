@@ -1,0 +1,44 @@
+/**
+ * Leaves the callers that have long been gone out of the handled calls of a snapshot. The table has no times, so each wake would
+ * otherwise renew them, and a row would list all nodes that have ever called it.
+ */
+import type { CoreParts } from "../../node/parts.ts"
+import { decodeHandled, type HandledTable } from "../../process/image/handled.ts"
+import { FORGET_CALLER_MS } from "../../protocol/rules/calls.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { Snapshot } from "../../protocol/rules/snapshots.ts"
+import { setRecent } from "../../util/setRecent.ts"
+
+const MAX_SIGHTINGS = 2000
+
+export class FormerCallers {
+  readonly #parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">
+  /** The highest number of each caller that is no member, and when it was first read: it has used all lower ones before that. */
+  readonly #sightings = new Map<string, { readonly number: number; readonly atMs: number }>()
+
+  constructor(parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">) {
+    this.#parts = parts
+  }
+
+  tableOf({ handled, holder, takenMs }: Pick<Snapshot, "handled" | "holder" | "takenMs">): HandledTable {
+    const { members, wallMs } = this.#parts
+    const nowMs = this.#parts.nowMs()
+    const statusOf = (section: SectionId) => members.member(nodeOf(section))?.status
+    const isKept = (caller: SectionId, kind: "call" | "cast", number: number, remainingMs = 0): boolean => {
+      if (statusOf(caller) !== undefined && !members.isGone(caller)) return true
+      const key = `${kind} ${caller}`
+      const known = this.#sightings.get(key)
+      const sighting = known !== undefined && known.number >= number ? known : { number, atMs: nowMs }
+      setRecent(this.#sightings, key, sighting, MAX_SIGHTINGS)
+      // calls are repeated after a failover or a split, and a wrong wall clock must not execute them twice
+      const ageMs = statusOf(caller) === "dead" || statusOf(holder) === "dead" ? 0 : wallMs() - takenMs
+      return Math.max(ageMs, nowMs - sighting.atMs) <= remainingMs + FORGET_CALLER_MS
+    }
+    const { calls, casts, floors } = decodeHandled(handled, nowMs)
+    return {
+      calls: calls.filter(({ caller, deadlineMs, seq }) => isKept(caller, "call", seq, deadlineMs - nowMs)),
+      casts: casts.filter(({ sender, series }) => isKept(sender, "cast", series)),
+      floors: floors.filter(([caller, floor]) => isKept(caller, "call", floor))
+    }
+  }
+}
