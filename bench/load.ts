@@ -1,6 +1,6 @@
 /**
  * Measures nodes that get too much work. Writes `bench/results/load.json`; `bench/plot.ts` draws it.
- * `--only calls` or `--only workflows` measures one part and keeps the other's results; `--workflows N` sets their number.
+ * `--only calls`, `--only store` or `--only workflows` measures one part and keeps the others' results; `--workflows N` sets their number.
  * What is compared runs side by side, each with a PostgreSQL server of its own.
  */
 import { Effect } from "effect"
@@ -10,7 +10,7 @@ import process from "node:process"
 import { parseArgs } from "node:util"
 import { currentRuntimeName, findRuntime } from "../scripts/runtimes.ts"
 import { startServer, withPostgres } from "../test/postgres/servers.ts"
-import { callsOn } from "./load/calls.ts"
+import { callsOn, callsOverLink } from "./load/calls.ts"
 import { newRound } from "./load/commands.ts"
 import { rounded } from "./measure.ts"
 import type { Point, Scale } from "./scale.ts"
@@ -44,6 +44,7 @@ const parts: Readonly<Record<string, Effect.Effect<Scale["curves"], unknown>>> =
     gossip: withDatabase((url) => callsOn("gossip", url)),
     postgres: withDatabase((url) => callsOn("postgres", url))
   }, sideBySide),
+  store: Effect.all({ narrowLink: withDatabase(callsOverLink) }),
   workflows: Effect.all({ workflows: Effect.forEach([200, count], workflowsAt, sideBySide) })
 }
 

@@ -1,12 +1,14 @@
 /**
  * Group commit: writes that arrive while a transaction runs share the next one, and its flush of the disk. So the more
  * there is to write, the less each write costs. A transaction that is refused because of a row is split in halves, until
- * that row fails alone. If the row is locked, that happens beside the queue, so that it holds up no other.
+ * that row fails alone. If the row is locked, that happens beside the queue, so that it holds up no other. The rows of a
+ * transaction that times out are repeated in smaller ones.
  */
-import { Effect, Latch, type Scope, Semaphore } from "effect"
+import { Cause, Effect, Latch, type Scope, Semaphore } from "effect"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
+import { BatchSize } from "./BatchSize.ts"
 import { type Database, SHARED_LOCK_MS, type SqlRows, type Statement } from "./database.ts"
-import { isAboutRows, isLocked } from "./errors.ts"
+import { isAboutRows, isLocked, isTimedOut } from "./errors.ts"
 
 /** A kind of write, which its rows share. */
 export interface WriteKind<In, Out> {
@@ -28,9 +30,8 @@ export interface PlannedWrites<Out> {
   readonly results: (returned: ReadonlyArray<SqlRows>) => ReadonlyArray<Out>
 }
 
-/** Limits of one transaction, so that others don't wait for long. */
+/** Limit of one transaction, so that others don't wait for long. */
 const ROWS_MAX = 1_000
-const BYTES_MAX = 8 * 1024 * 1024
 /** Limit of all that waits. */
 const WAITING_BYTES_MAX = 256 * 1024 * 1024
 /** Limit of a row in PostgreSQL, which ends a session for a message of 1 GB: that would fail the other rows, too. */
@@ -49,6 +50,8 @@ interface Write {
   readonly call: PendingCall
   /** The position in the call's results. */
   readonly at: number
+  /** Set once its transaction has timed out. */
+  readonly isRepeated?: boolean
 }
 
 interface PendingCall {
@@ -62,6 +65,8 @@ interface PendingCall {
 export class GroupCommit {
   readonly #database: Database
   readonly #hasWork = Latch.makeUnsafe(false)
+  readonly #size = new BatchSize()
+  readonly #nowMs: () => number
   #waiting: Array<Write> = []
   #waitingBytes = 0
   /** Records that are being written beside the queue, by one transaction at a time. */
@@ -73,7 +78,8 @@ export class GroupCommit {
   readonly #writing = new Set<string>()
   #isClosed = false
 
-  constructor(database: Database) {
+  constructor(database: Database, nowMs: () => number = () => performance.now()) {
+    this.#nowMs = nowMs
     this.#database = database
   }
 
@@ -115,8 +121,12 @@ export class GroupCommit {
     const loop = Effect.forever(Effect.suspend(() => {
       const batch = this.#take()
       if (batch.length > 0) {
+        const sinceMs = this.#nowMs()
         const committed = Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closed())))
-        return Effect.map(committed, () => batch.forEach(({ place }) => this.#writing.delete(place)))
+        return Effect.map(committed, () => {
+          for (const { place } of batch) this.#writing.delete(place)
+          this.#size.took(batch.length, bytesOf(batch), this.#nowMs() - sinceMs)
+        })
       }
       this.#hasWork.closeUnsafe()
       return this.#hasWork.await
@@ -140,7 +150,7 @@ export class GroupCommit {
     const places = this.#writing
     let bytes = 0
     let at = 0
-    while (at < this.#waiting.length && batch.length < ROWS_MAX && bytes < BYTES_MAX) {
+    while (at < this.#waiting.length && batch.length < ROWS_MAX && bytes < this.#size.maxBytes) {
       const write = this.#waiting[at++]!
       if (write.call.isOver) {
         this.#waitingBytes -= write.bytes
@@ -176,7 +186,10 @@ export class GroupCommit {
     return Effect.matchCauseEffect(
       Effect.suspend(() => shortcut(writes.map(({ row }) => row)) ?? Effect.fail("none")),
       {
-        onFailure: () => this.#transact(writes),
+        onFailure: (cause) => {
+          const error = Cause.squash(cause)
+          return isTimedOut(error) && writes.length > 1 ? this.#repeatSmaller(writes, error) : this.#transact(writes)
+        },
         onSuccess: (results) => Effect.sync(() => writes.forEach((write, at) => succeed(write, results[at])))
       }
     )
@@ -185,9 +198,21 @@ export class GroupCommit {
   #transact(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
     return Effect.catch(this.#attempt(writes, SHARED_LOCK_MS), ({ error, isOfRows }) => {
       if (isLocked(error)) return this.#setAside(writes)
+      if (isTimedOut(error) && writes.length > 1) return this.#repeatSmaller(writes, error)
       return isOfRows && writes.length > 1
         ? Effect.forEach(halvesOf(writes), (half) => this.#transact(half), { discard: true })
         : Effect.sync(() => fail(writes, error))
+    })
+  }
+
+  /** Queues rows again, once: a database that is away must fail them. The first attempt may yet arrive, so only conditional ones. */
+  #repeatSmaller(writes: ReadonlyArray<Write>, error: SnapshotStoreError): Effect.Effect<void> {
+    return Effect.sync(() => {
+      this.#size.timedOut(bytesOf(writes))
+      fail(writes.filter(({ isRepeated, kind }) => isRepeated === true || kind.isConditional !== true), error)
+      const again = writes.filter(({ call }) => !call.isOver).map((write) => ({ ...write, isRepeated: true }))
+      this.#waiting.unshift(...again)
+      this.#waitingBytes += bytesOf(again)
     })
   }
 
@@ -261,6 +286,8 @@ interface FailedAttempt {
   /** Whether some of the rows are the cause. After other failures they may have been written. */
   readonly isOfRows: boolean
 }
+
+const bytesOf = (writes: ReadonlyArray<Write>): number => writes.reduce((sum, { bytes }) => sum + bytes, 0)
 
 const halvesOf = (writes: ReadonlyArray<Write>): ReadonlyArray<ReadonlyArray<Write>> => {
   const half = Math.ceil(writes.length / 2)

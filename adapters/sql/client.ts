@@ -3,7 +3,7 @@ import { Context, Effect, Schedule } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database, Dialect, SqlRows, Statement } from "./database.ts"
-import { failureOf, SQLITE_BUSY, storeError } from "./errors.ts"
+import { failureOf, noResponse, SQLITE_BUSY, storeError } from "./errors.ts"
 import { readInPostgres, sendToPostgres, writeInPostgres } from "./postgresSessions.ts"
 import { reserveOf } from "./reserving.ts"
 
@@ -75,10 +75,7 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
 const inTime = <A>(effect: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SnapshotStoreError> =>
   Effect.timeoutOrElse(Effect.mapError(effect, (error) => storeError("the database", failureOf(error))), {
     duration: RESPONSE_MS_MAX,
-    orElse: () =>
-      Effect.fail(
-        new SnapshotStoreError({ detail: `the database has not responded for ${RESPONSE_MS_MAX / 1000} seconds` })
-      )
+    orElse: () => Effect.fail(noResponse(RESPONSE_MS_MAX))
   })
 
 const isConflict = (error: SqlError.SqlError): boolean => {

@@ -80,6 +80,18 @@ export const isAboutRows = (error: SnapshotStoreError): boolean => {
 /** Whether PostgreSQL has given up waiting for a lock. The transaction has then changed nothing. */
 export const isLocked = (error: SnapshotStoreError): boolean => codes.get(error) === "55P03"
 
+const NO_RESPONSE = "no response"
+
+export const noResponse = (millis: number): SnapshotStoreError => {
+  const error = new SnapshotStoreError({ detail: `the database has not responded for ${millis / 1000} seconds` })
+  codes.set(error, NO_RESPONSE)
+  return error
+}
+
+/** Whether the client has stopped waiting for a statement, or PostgreSQL has cancelled it. It may have been executed. */
+export const isTimedOut = (error: unknown): error is SnapshotStoreError =>
+  error instanceof SnapshotStoreError && [NO_RESPONSE, "57014"].includes(String(codes.get(error)))
+
 export const isDenied = (error: SnapshotStoreError): boolean => codes.get(error) === "42501"
 
 export const isTableMissing = (error: SnapshotStoreError): boolean =>

@@ -18,6 +18,8 @@ export interface Report {
 
 export interface Commands {
   readonly hostSheets: { takes: NodeOptions; answers: void }
+  /** Like `hostSheets`, but a call stores `STATE_BYTES` instead of computing, and has the timeout of `Setup`. */
+  readonly hostLargeSheets: { takes: NodeOptions; answers: void }
   readonly members: { takes: null; answers: number }
   /** Answers with `Answered`, `Overloaded` or `Failed`. */
   readonly call: { takes: string; answers: string }
@@ -28,6 +30,7 @@ export interface Commands {
 }
 
 export const HANDLER_MS = 100
+export const STATE_BYTES = 20_000
 export const TIMEOUT_MS = 5000
 
 export const newRound = (): Round<Commands> => new Round(fileURLToPath(new URL("node.ts", import.meta.url)))

@@ -2,6 +2,7 @@
 import { Effect, Layer, Logger, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Activity, Workflow } from "effect/workflow"
+import { randomBytes } from "node:crypto"
 import process from "node:process"
 import { Membership, Process, Sworm, SwormError } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
@@ -9,7 +10,7 @@ import * as Workflows from "@sworm/sworm/workflow"
 import { obey } from "../cluster/nodes.ts"
 import { namesOf, start } from "../counters.ts"
 import { seconds } from "../measure.ts"
-import { type Commands, HANDLER_MS, type NodeOptions, TIMEOUT_MS } from "./commands.ts"
+import { type Commands, HANDLER_MS, type NodeOptions, STATE_BYTES, TIMEOUT_MS } from "./commands.ts"
 
 const emptyReport = () => ({ leasesLost: 0, starts: 0, heapMB: 0 })
 let report = emptyReport()
@@ -28,25 +29,31 @@ const cell = new Int32Array(new SharedArrayBuffer(4))
 /** Holds the event loop without using a core, so that the capacity is that of nodes with a core each. */
 const block = Effect.sync(() => Atomics.wait(cell, 0, 0, HANDLER_MS))
 
-const Sheet = Process.make("Sheet", { state: Schema.Int, protocol: [Rpc.make("Compute")] })
+const Sheet = Process.make("Sheet", { state: Schema.String, protocol: [Rpc.make("Compute")] })
 class Sheets extends Sworm.Service<Sheets>()("Sheets", { processes: [Sheet], durable: true }) {}
-const SheetsLive = Sheets.layer.pipe(Layer.provide(Sheets.toLayer(Sheet, {
-  init: () => Effect.as(Effect.sync(() => report.starts++), 0),
-  handlers: { Compute: (_, { state }) => Effect.andThen(block, Ref.update(state, (n) => n + 1)) }
-})))
+const sheetsThat = (work: Effect.Effect<unknown>, stateBytes: number) =>
+  Sheets.layer.pipe(Layer.provide(Sheets.toLayer(Sheet, {
+    init: () => Effect.as(Effect.sync(() => report.starts++), ""),
+    handlers: {
+      Compute: (_, { state }) => Effect.andThen(work, Ref.set(state, randomBytes(stateBytes / 2).toString("hex")))
+    }
+  })))
 
 const Bill = Workflow.make("Bill", { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })
 const BillLive = Bill.toLayer(() => Activity.make({ name: "Send", execute: Effect.void })).pipe(
   Layer.provideMerge(Workflows.layer())
 )
 
-const hostSheets = (options: NodeOptions) => start(Layer.provideMerge(SheetsLive, setup(options, TIMEOUT_MS)))
+const hostSheets = (options: NodeOptions) => start(Layer.provideMerge(sheetsThat(block, 8), setup(options, TIMEOUT_MS)))
 const hostBills = (options: NodeOptions) => start(Layer.provideMerge(BillLive, setup(options)))
 let sheets: Awaited<ReturnType<typeof hostSheets>>
 let bills: Awaited<ReturnType<typeof hostBills>>
 
 obey<Commands>({
   hostSheets: async (options) => void (sheets = await hostSheets(options)),
+  hostLargeSheets: async (options) => {
+    sheets = await start(Layer.provideMerge(sheetsThat(Effect.void, STATE_BYTES), setup(options)))
+  },
   members: async () => (await sheets.run(Membership.Membership.use(({ members }) => members))).length,
   call: (name) =>
     sheets.run(

@@ -200,7 +200,7 @@ const locatorOf = (directory: Directory, members: Backend["members"], listener: 
   find: (sworm, name) => directory.find(sworm, name),
   watch: (sworm, name, watcher) => directory.watch(sworm, name, watcher),
   mayBeAsleep: (sworm) => directory.isStored(sworm),
-  locate: (sworm, name) => listener.part.locate(sworm, name),
+  locate: (sworm, name, call) => listener.part.locate(sworm, name, call),
   whyNot: (sworm, name) => listener.connected?.whyNot(sworm, name),
   trouble: (sworm, name) => listener.connected?.trouble(sworm, name)
 })

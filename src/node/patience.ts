@@ -9,19 +9,21 @@ import type { CoreParts } from "./parts.ts"
 
 /** An operation is given up for good after this time. */
 const LONGEST_MS = 30_000
+/** The same for an awaited write in a queue that moves: repeating it would put it at the end again. */
+const LONGEST_QUEUED_MS = 300_000
 /** The limit is this multiple of the slowest recent answer. */
 const TIMES = 3
 const RECENT_MS = 30_000
 
 export class Patience {
-  readonly #parts: Pick<CoreParts, "fork" | "nowMs" | "workload">
+  readonly #parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">
   readonly #leastMs: number
   readonly #alarms: Alarms
   #slowest = { tookMs: 0, atMs: 0 }
   /** Writes that go on without their callers, by record. One late read does so, too, to learn how long it takes. */
   readonly #late = new Map<string | undefined, Fiber.Fiber<unknown, unknown>>()
 
-  constructor(parts: Pick<CoreParts, "fork" | "nowMs" | "workload">, leastMs: number) {
+  constructor(parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">, leastMs: number) {
     this.#parts = parts
     this.#leastMs = leastMs
     this.#alarms = new Alarms(parts.nowMs, (millis, run) => parts.fork(later(millis, run)))
@@ -53,10 +55,17 @@ export class Patience {
       const fiber = Effect.runForkWith(context)(operation)
       const early = fiber.pollUnsafe()
       if (early !== undefined) return early
-      fiber.addObserver(({ _tag }) => _tag === "Success" && this.#answered(sinceMs))
+      const { timings: { blocked }, workload: { store } } = this.#parts
+      const blockedFrom = blocked.begin()
+      store.open++
+      fiber.addObserver(({ _tag }) => {
+        store.open--
+        const blockedMs = blocked.end(blockedFrom)
+        if (_tag === "Success") this.#answered(sinceMs, blockedMs)
+      })
       const waitsOn = (why: string): boolean => {
         onLate?.(why)
-        return onLate !== undefined && this.#parts.nowMs() - sinceMs < LONGEST_MS
+        return onLate !== undefined && this.#parts.nowMs() - sinceMs < (store.isLong ? LONGEST_QUEUED_MS : LONGEST_MS)
       }
       return Effect.flatten(this.#inTime(fiber, () => this.#leave(fiber, sinceMs, record), waitsOn))
     })
@@ -98,9 +107,11 @@ export class Patience {
     return (this.#parts.workload.lastStall?.endedMs ?? -Infinity) > sinceMs
   }
 
-  #answered(sinceMs: number): void {
+  #answered(sinceMs: number, blockedMs: number): void {
     const atMs = this.#parts.nowMs()
     const tookMs = atMs - sinceMs
+    // a busy node reads its answers late, which is not the fault of the store
+    this.#parts.workload.store.answered(tookMs - blockedMs, atMs)
     if (TIMES * tookMs > this.limitMs && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
     // an answer that is nearly as slow keeps the limit up
     else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs

@@ -58,7 +58,7 @@ export class Reports {
     this.#parts = parts
     this.log = new EventLog(parts.wallMs)
     this.#warn = rareWarnings(parts.nowMs, parts.fork, WARN_EVERY_MS)
-    this.storeFailures = new StoreFailures(parts.nowMs, (text, kind) => this.warn(text, kind))
+    this.storeFailures = new StoreFailures(parts.nowMs, parts.workload.store, (text, kind) => this.warn(text, kind))
   }
 
   /** Logs a warning, rate-limited by kind. */

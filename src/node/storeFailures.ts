@@ -1,4 +1,5 @@
 /** Logs the failures of this node's stores with advice, and keeps the last of each for `explain` and `sworm doctor`. */
+import { STORE_OVERLOADED, type StoreQueue } from "../util/storeQueue.ts"
 
 export type FailedStore = "snapshots" | "names"
 
@@ -17,15 +18,20 @@ export interface StoreFailure {
 export class StoreFailures {
   readonly #nowMs: () => number
   readonly #warn: (text: string, kind: string) => void
+  readonly #queue: StoreQueue
   readonly #last = new Map<FailedStore, StoreFailure>()
 
-  constructor(nowMs: () => number, warn: (text: string, kind: string) => void) {
+  constructor(nowMs: () => number, queue: StoreQueue, warn: (text: string, kind: string) => void) {
+    this.#queue = queue
     this.#nowMs = nowMs
     this.#warn = warn
   }
 
   /** Reports a failure; its log line is rate-limited by `kind`. */
   report(store: FailedStore, text: string, kind = ""): void {
+    if (this.#queue.isLong && TIMED_OUT.test(text)) {
+      return this.#warn(`${this.#queue.open} requests of this node wait: ${STORE_OVERLOADED}`, "overloaded store")
+    }
     this.#last.set(store, { store, text, atMs: this.#nowMs() })
     this.#warn(TIMED_OUT.test(text) ? `${text}. What needs the store waits: ${STORE_ADVICE}` : text, kind)
   }

@@ -13,15 +13,15 @@ import { callError, type Envelope, isRead } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import type { Mailbox } from "./mailbox.ts"
-import { beginTiming, refuse, type RefusingProcess } from "./replies.ts"
+import { beginTiming, refuse } from "./replies.ts"
 import type { Restarts } from "./restarts.ts"
+import { shedsForStore, type StoringProcess } from "./shedding.ts"
 import type { WaitGraph } from "./waitGraph.ts"
 import type { ProcessStatus } from "./status.ts"
 
-interface AdmittingProcess extends RefusingProcess {
-  readonly waiting: number
+interface AdmittingProcess extends StoringProcess {
   readonly probation: Probation | undefined
-  readonly handlers: Pick<ProcessHandlers, "begin" | "beginNested" | "mayBegin" | "mayRead" | "read">
+  readonly handlers: Pick<ProcessHandlers, "begin" | "beginNested" | "hasBegunAny" | "mayBegin" | "mayRead" | "read">
   readonly mailbox: Pick<Mailbox, "add" | "addAndPump" | "queued">
   readonly followers: Pick<Followers, "show">
   readonly code: { readonly isResident: boolean }
@@ -38,6 +38,7 @@ export const admit = (process: AdmittingProcess, envelope: Envelope): void => {
   if (message.untimed! > 0) message.untimed!--
   else beginTiming(process, envelope)
   if (!process.mayHandle(envelope)) return refuse(process, envelope)
+  if (process.workload.store.isSlow && shedsForStore(process, envelope)) return
   const { handlers, status, waiting } = process
   if (isRead(envelope)) {
     if (message.view !== undefined) return process.followers.show(envelope, message.view)

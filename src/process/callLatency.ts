@@ -103,7 +103,7 @@ interface Sample {
 export class Timings {
   readonly recorded: RecordedCalls
   readonly #nowMs: () => number
-  readonly #blocked: BlockedTime
+  readonly blocked: BlockedTime
   readonly #samples = new Map<Message, Sample>()
   /** The sums since the node started, by message. */
   readonly #totals = new Map<string, Summing>()
@@ -113,7 +113,7 @@ export class Timings {
   /** `delay` is the timer that detects a blocked event loop. */
   constructor(nowMs: () => number, delay?: SetTimeout) {
     this.#nowMs = nowMs
-    this.#blocked = new BlockedTime(nowMs, delay)
+    this.blocked = new BlockedTime(nowMs, delay)
     this.recorded = new RecordedCalls(nowMs)
     this.#half = this.#before = halfSince(nowMs())
   }
@@ -124,7 +124,7 @@ export class Timings {
 
   /** A clock that stands still while the event loop is blocked and a timed reply waits for its snapshot. */
   get unblockedMs(): number {
-    return this.#nowMs() - this.#blocked.totalMs
+    return this.#nowMs() - this.blocked.totalMs
   }
 
   /** Begins to time a call that has waited for `waitedMs` already. */
@@ -149,7 +149,7 @@ export class Timings {
    */
   awaitsSnapshot(timing: Timing): void {
     // a snapshot that needs no other node may have been taken at once
-    if (!timing.hasEnded) timing.blockedFrom ??= this.#blocked.begin()
+    if (!timing.hasEnded) timing.blockedFrom ??= this.blocked.begin()
   }
 
   /** Ends the timing of a call that is answered or given up. `storeMs` is the time that the snapshot store took. */
@@ -161,7 +161,7 @@ export class Timings {
     const began = beganMs ?? now
     const handled = handledMs ?? now
     const tookMs = now - sinceMs
-    const busy = blockedFrom === undefined ? 0 : Math.min(now - handled, this.#blocked.end(blockedFrom))
+    const busy = blockedFrom === undefined ? 0 : Math.min(now - handled, this.blocked.end(blockedFrom))
     const store = Math.min(now - handled - busy, storeMs)
     message.timedEvery = tookMs < SLOW_MS ? SAMPLED : 1
     if (tookMs >= SLOW_MS) timeNext(message)

@@ -80,6 +80,10 @@ export class ProcessHandlers {
     return this.#current
   }
 
+  get hasBegunAny(): boolean {
+    return this.#run > 0
+  }
+
   /** The current handler and the reentrant ones, the outermost first. */
   get running(): ReadonlyArray<RunningHandler> {
     const current = this.#current === undefined ? [] : [{ envelope: this.#current, run: this.#run, fiber: this.#fiber }]

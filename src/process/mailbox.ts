@@ -46,6 +46,7 @@ export class Mailbox {
     }
     envelope.isDirect &&= false
     queue.push(envelope)
+    this.#shedding.added(envelope)
     envelope.from?.waits.waitFor(process)
   }
 
@@ -104,6 +105,7 @@ export class Mailbox {
     const process = this.#process
     const envelope = this.#mayGoOn ? this.#queue.shift() : undefined
     if (envelope === undefined) return
+    this.#shedding?.begins(envelope)
     if (!process.mayHandle(envelope)) refuse(process, envelope)
     else if (isRead(envelope) && process.handlers.mayRead) process.handlers.read(envelope)
     else if (isRead(envelope) && envelope.hasWaitedForStore !== true) this.#storeFor(envelope)

@@ -1,6 +1,8 @@
-/** Refuses the calls to a process that has more of them than it can answer in time. `Backlog` has the rules. */
+/** Refuses the calls that a process or its store can't answer in time. `Backlog` and `StoreQueue` have the rules. */
+import { collectionsOf } from "../model/hosted/collections.ts"
 import { Backlog, type Deadline } from "../util/backlog.ts"
 import { type Envelope, isRead } from "./envelope.ts"
+import type { RefusingProcess } from "./replies.ts"
 import { shedCall } from "./untaken.ts"
 import type { Workload } from "./workload.ts"
 
@@ -19,10 +21,41 @@ const deadlineOf = (envelope: Envelope): Deadline | undefined =>
     ? undefined
     : envelope as Deadline
 
+export interface StoringProcess extends RefusingProcess {
+  readonly workload: Workload
+  readonly waiting: number
+  readonly handlers: { readonly hasBegunAny: boolean }
+  touch(): void
+  nowMs(): number
+}
+
+/** Refuses a call that the store would make late; returns whether it has. */
+export const shedsForStore = (process: StoringProcess, envelope: Envelope): boolean => {
+  const { chain, deadlineMs, message, timeoutMs, timing } = envelope
+  const leftMs = deadlineMs === undefined ? timeoutMs : deadlineMs - process.nowMs()
+  if (leftMs === undefined || !process.isAtomic || message.isOfSends === true || message.view !== undefined) {
+    return false
+  }
+  if (isRead(envelope) && collectionsOf(process.type.declared).size === 0) return false
+  const ahead = process.isFree || isRead(envelope) ? 0 : process.options.snapshot?.groupCommit ? 1 : process.waiting + 1
+  // a handler waits for it, or the process may have started for it
+  const hasBegun = chain.length > 0 || !process.handlers.hasBegunAny
+  const why = process.workload.store.refuses(leftMs, ahead + 1, hasBegun)
+  if (why === undefined) return false
+  // its sleep and its wake would cost the store more
+  if (process.status === "running") process.touch()
+  process.owner.timings.refused(process.sworm, message, timing)
+  envelope.answer(shedCall(process.name, why))
+  return true
+}
+
+const tagOf = ({ message }: Envelope): string => message.tag
+
 /** Exists while messages wait in a mailbox. */
 export class Shedding {
   readonly #process: BusyProcess
   readonly #backlog: Backlog
+  readonly #nowMs = (): number => this.#process.nowMs()
 
   constructor(process: BusyProcess) {
     this.#process = process
@@ -46,12 +79,20 @@ export class Shedding {
     return false
   }
 
+  added(envelope: Envelope): void {
+    this.#backlog.added(tagOf(envelope))
+  }
+
+  begins(envelope: Envelope): void {
+    this.#backlog.begins(tagOf(envelope), this.#nowMs)
+  }
+
   /** Called when a queued message has begun. */
   served(): void {
     const process = this.#process
     const [nowMs, { length }] = [process.nowMs(), process.queued]
     if (!this.#backlog.served(1, length, nowMs)) return
-    const late = [...this.#backlog.late(process.queued, deadlineOf, nowMs)].filter((one) => process.cancel(one))
+    const late = [...this.#backlog.late(process.queued, deadlineOf, tagOf, nowMs)].filter((one) => process.cancel(one))
     for (const envelope of late) this.#refuse(envelope, length)
   }
 

@@ -1,6 +1,7 @@
 /** Reports what the program's code does to its node: stalls of the event loop, and calls that are refused for overload. */
 import { Effect, Metric } from "effect"
 import type { Pacer } from "../util/pacer.ts"
+import { STORE_OVERLOADED, StoreQueue } from "../util/storeQueue.ts"
 
 /** The shortest stall that is reported: from about this length on, other nodes suspect this one. */
 export const STALL_MS = 2000
@@ -34,6 +35,7 @@ const codeOf = ({ name, sworm }: BlamedProcess, tag: string | undefined): string
 
 export class Workload {
   readonly pacer: Pacer
+  readonly store: StoreQueue
   readonly #parts: WorkloadParts
   /** When `look` is due; `Infinity` while the node rests. */
   #dueMs = Infinity
@@ -43,6 +45,7 @@ export class Workload {
   constructor(parts: WorkloadParts) {
     this.#parts = parts
     this.pacer = parts.pacer
+    this.store = new StoreQueue(parts.nowMs, () => this.refused("store"))
   }
 
   get lastStall(): Stall | undefined {
@@ -87,12 +90,14 @@ export class Workload {
     )
   }
 
-  /** Counts a call that is refused, by the mailbox of a process or else by the node. */
-  refused(process?: BlamedProcess): void {
+  /** Counts a call that is refused: by the mailbox of a process, for the store, or else by the node. */
+  refused(by?: BlamedProcess | "store"): void {
     if (this.#refusals++ > 0) return
-    const why = process === undefined
+    const why = by === "store"
+      ? STORE_OVERLOADED
+      : by === undefined
       ? "this node is overloaded. Find out which handlers are slow, or add nodes to the cluster"
-      : `"${process.name}" of "${process.sworm}" is overloaded. Make its handlers quicker, or spread its work over more names`
+      : `"${by.name}" of "${by.sworm}" is overloaded. Make its handlers quicker, or spread its work over more names`
     this.#parts.after(REFUSALS_MS, () => {
       Effect.runFork(Metric.update(overloaded, this.#refusals))
       this.#parts.warn("overloaded", `${this.#refusals} calls were refused: ${why}`)

@@ -5,7 +5,7 @@
 import { Effect, Option } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Lookup } from "../Registry.ts"
-import type { Location } from "../messaging/calls/locator.ts"
+import type { Location, RefusableCall } from "../messaging/calls/locator.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
@@ -31,7 +31,11 @@ export class Lookups {
    * Locates a name that this node's registry does not have: asks the registrar, which has seen every registration, and
    * just after a change of members also the registrar before it. A durable name that none of them knows is woken.
    */
-  locate(sworm: string, name: string): Effect.Effect<Location | "moving" | undefined> {
+  locate<E = never>(
+    sworm: string,
+    name: string,
+    call?: RefusableCall<E>
+  ): Effect.Effect<Location | "moving" | undefined, E> {
     return Effect.gen({ self: this }, function* () {
       const { warming } = this.#core
       if (!warming.isHere) yield* warming.awaited
@@ -46,7 +50,7 @@ export class Lookups {
         const before = yield* this.#askWhere(sworm, name, view.active.filter(({ id }) => present.has(id)))
         if (before !== undefined) return before
       }
-      return yield* this.#wake(sworm, name)
+      return yield* this.#wake(sworm, name, call)
     })
   }
 
@@ -57,14 +61,18 @@ export class Lookups {
   }
 
   /** While nobody can tell whether the name exists, it counts as moving: the caller looks again until its deadline. */
-  #wake(sworm: string, name: string): Effect.Effect<Location | "moving" | undefined> {
+  #wake<E = never>(
+    sworm: string,
+    name: string,
+    call?: RefusableCall<E>
+  ): Effect.Effect<Location | "moving" | undefined, E> {
     // a node without its lease, as after a freeze, may have missed the registration
     if (this.#core.parts.authority?.holds() === false) return Effect.succeed("moving")
-    return Effect.map(
-      this.#waking.wake(sworm, name),
+    return Effect.flatMap(this.#waking.wake(sworm, name, call?.timeoutMs), (woken) => {
+      if (call !== undefined && typeof woken === "object" && woken.isRefused) return call.refuse(woken.trouble)
       // it may run already: no change would wake the caller any more
-      (woken) => woken === "absent" ? undefined : this.#core.parts.directory.find(sworm, name) ?? "moving"
-    )
+      return Effect.succeed(woken === "absent" ? undefined : this.#core.parts.directory.find(sworm, name) ?? "moving")
+    })
   }
 
   #askWhere(

@@ -29,6 +29,8 @@ import { Method } from "../messaging/requests/table.ts"
 import type { Registrar } from "./registrar.ts"
 import type { StartAttempt } from "./start.ts"
 import { Places } from "../util/stallSemaphore.ts"
+import { onExitOfBegun } from "../util/effectInternals.ts"
+import { IsAdmitted } from "../messaging/calls/ensured.ts"
 import { CurrentProcess } from "../process/currentProcess.ts"
 
 export type RegisterOutcome = Exit.Exit<ProcessRef, RegisterError>
@@ -59,6 +61,8 @@ const madeIn = (outcome: AttemptOutcome): Registered | undefined =>
 const PLACES = 1024
 const STALL_MS = 2000
 const MAX_WAITING = 1_000_000
+/** The time that a registration can wait for an overloaded store. Beyond that, its single steps begin to time out. */
+const STORE_MS = 20_000
 
 const NOTHING_SEEN: RegisterRequest["seen"] = []
 
@@ -143,15 +147,29 @@ export class Registering {
     wanted: Wanted,
     begin: () => Effect.Effect<ProcessRef, RegisterError>
   ): Effect.Effect<ProcessRef, RegisterError> {
-    return Effect.flatMap(CurrentProcess, (process) => {
+    return Effect.withFiber((fiber) => {
       // an `init` that registers another name has a place already
-      if (process?.status === "starting") return begin()
-      if (this.#line.waiting < MAX_WAITING) {
-        return Effect.flatMap(this.#line.take, (free) => Effect.ensuring(Effect.suspend(begin), Effect.sync(free)))
+      if (fiber.getRef(CurrentProcess)?.status === "starting") return begin()
+      const why = this.#whyRefused(wanted.registration, fiber.getRef(IsAdmitted))
+      if (why !== undefined) {
+        return Exit.fail(new Unavailable({ operation: operationOf(wanted), detail: `${why}. Make fewer at a time` }))
       }
-      const detail = `${MAX_WAITING} registrations wait on this node already. Make fewer at a time`
-      return Exit.fail(new Unavailable({ operation: operationOf(wanted), detail }))
+      const { store } = this.#core.parts.workload
+      return Effect.flatMap(this.#line.take, (free) => {
+        store.starting++
+        return onExitOfBegun(Effect.suspend(begin), () => {
+          store.starting--
+          free()
+        })
+      })
     })
+  }
+
+  #whyRefused({ sworm }: Registration, isAdmitted: boolean): string | undefined {
+    const { directory, workload } = this.#core.parts
+    if (this.#line.waiting >= MAX_WAITING) return `${MAX_WAITING} registrations wait on this node already`
+    if (isAdmitted || !directory.isStored(sworm)) return undefined
+    return workload.store.refusesStart(STORE_MS)
   }
 
   /** Makes the first attempt. Nearly all succeed, so nothing is prepared for a retry before one is due. */

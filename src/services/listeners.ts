@@ -150,7 +150,7 @@ const directoryListener = (
 const callsListener = (
   { core: { hosts, parts: { directory }, reports }, lookups, waking }: RoomParts
 ): CallsListener => ({
-  locate: (sworm, name) => lookups.locate(sworm, name),
+  locate: (sworm, name, call) => lookups.locate(sworm, name, call),
   whyNot: (sworm, name) => directory.whyNot(sworm, name) ?? whyNameHasNoHost(hosts, directory, sworm, name),
   trouble: (sworm, name) =>
     directory.isClaimed(sworm, name) ? storeTrouble(directory.whyNot(sworm, name)) : waking.trouble(sworm, name),

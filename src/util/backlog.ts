@@ -7,6 +7,7 @@
  *
  * After Nichols and Jacobson, "Controlling Queue Delay", 2012, which also tells a burst from a standing queue.
  */
+import { MessageCosts } from "./messageCosts.ts"
 
 /** The pace is measured in periods of at least this length. */
 const PERIOD_MS = 125
@@ -43,6 +44,10 @@ export class Backlog {
   #served = 0
   /** Estimated time for each entry; 0 while unknown. */
   #paceMs = 0
+  /** Measured from the second period on, which most queues never reach. */
+  #costs: MessageCosts | undefined
+  /** The weight of the queued entries, minus their number. `late` counts it anew. */
+  #surplus = 0
   /** The overload concerns timeouts up to this one: an impatient caller proves nothing about patient ones. */
   #missedTimeoutMs = 0
   #overloadedUntilMs = 0
@@ -55,8 +60,22 @@ export class Backlog {
   next(nowMs: number): Backlog {
     if (nowMs >= this.#overloadedUntilMs) return new Backlog(nowMs)
     this.#periodSinceMs = nowMs
-    this.#served = 0
+    this.#served = this.#surplus = 0
+    this.#costs = undefined
     return this
+  }
+
+  added(kind: unknown): void {
+    this.#surplus += this.#weightOf(kind) - 1
+  }
+
+  begins(kind: unknown, nowMs: () => number): void {
+    this.#surplus -= this.#weightOf(kind) - 1
+    this.#costs?.begins(kind, nowMs())
+  }
+
+  #weightOf(kind: unknown): number {
+    return this.#costs?.weightOf(kind) ?? 1
   }
 
   /** Counts entries that have begun, and left `size` behind. Returns whether there is a new estimate. */
@@ -68,30 +87,40 @@ export class Backlog {
     this.#periodSinceMs = nowMs
     this.#served = 0
     this.#paceMs = paceOf(this.#periods)
+    this.#costs ??= new MessageCosts()
+    this.#costs.estimate()
     return this.#paceMs > 0
   }
 
   /** Whether to refuse a new call behind `size` entries. `isNested`: a handler waits for it, whose work would be lost. */
   refuses(size: number, timeoutMs: number, isNested: boolean, nowMs: number): boolean {
     const share = this.isOverloaded(timeoutMs, nowMs) && !isNested ? WAIT_SHARE : 1
-    return size > 0 && this.#misses(size, timeoutMs * share, timeoutMs, nowMs)
+    return size > 0 && this.#misses(size + this.#surplus, timeoutMs * share, timeoutMs, nowMs)
   }
 
   /** The waiting calls that can't be in time: many may have come before there was an estimate. */
-  late<A>(queue: Iterable<A>, deadlineOf: (entry: A) => Deadline | undefined, nowMs: number): Set<A> {
+  late<A>(
+    queue: Iterable<A>,
+    deadlineOf: (entry: A) => Deadline | undefined,
+    kindOf: (entry: A) => unknown,
+    nowMs: number
+  ): Set<A> {
     const late = new Set<A>()
-    let ahead = 0
+    let ahead = this.#surplus = 0
     for (const entry of queue) {
       const call = deadlineOf(entry)
       if (call !== undefined && this.#isLate(ahead, call, nowMs)) late.add(entry)
-      else ahead++
+      else {
+        ahead += this.#weightOf(kindOf(entry))
+        this.added(kindOf(entry))
+      }
     }
     return late
   }
 
   /** The detail of a refusal. */
   describe(size: number, where: string): string {
-    return `${size} messages are queued ${where}, for about ${Math.ceil(size * this.#paceMs)} ms`
+    return `${size} messages are queued ${where}, for about ${Math.ceil((size + this.#surplus) * this.#paceMs)} ms`
   }
 
   #isLate(ahead: number, { deadlineMs, timeoutMs }: Deadline, nowMs: number): boolean {

@@ -7,6 +7,8 @@ const MAX_WAITING = 100_000
 export interface Job {
   /** Does the work; returns `false` if it is no longer wanted. Must not throw. */
   run(): boolean | void
+  /** The tag of its message: jobs of one kind cost about the same. */
+  readonly kind?: unknown
   /** Set for a call. */
   readonly call?: (Deadline & { refuse(why: string): void }) | undefined
 }
@@ -33,6 +35,7 @@ export class WorkLane {
   add(job: Job): void {
     if (this.#jobs.length === 0) this.#backlog = this.#backlog.next(this.idleSinceMs = this.#nowMs())
     this.#jobs.push(job)
+    this.#backlog.added(job.kind)
     this.#onAdded()
   }
 
@@ -56,7 +59,11 @@ export class WorkLane {
   /** Runs jobs while `mayGoOn` allows it. */
   work(mayGoOn: () => boolean): void {
     let served = 0
-    while (this.size > 0 && mayGoOn()) if (this.#jobs[this.#first++]!.run() !== false) served++
+    while (this.size > 0 && mayGoOn()) {
+      const job = this.#jobs[this.#first++]!
+      this.#backlog.begins(job.kind, this.#nowMs)
+      if (job.run() !== false) served++
+    }
     this.idleSinceMs = this.#nowMs()
     // jobs that have run are removed in batches
     if (this.#first >= this.size) this.#keep(this.#jobs.slice(this.#first))
@@ -70,7 +77,7 @@ export class WorkLane {
 
   #refuseLate(): void {
     const jobs = this.#jobs.slice(this.#first)
-    const late = this.#backlog.late(jobs, ({ call }) => call, this.idleSinceMs)
+    const late = this.#backlog.late(jobs, ({ call }) => call, ({ kind }) => kind, this.idleSinceMs)
     if (late.size === 0) return
     const why = this.#why()
     this.#keep(jobs.filter((job) => !late.has(job)))

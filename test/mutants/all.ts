@@ -23,6 +23,7 @@ import { replicationMutants } from "./replication.ts"
 import { reportMutants } from "./reports.ts"
 import { rivalMutants } from "./rivals.ts"
 import { sendMutants } from "./sends.ts"
+import { sheddingMutants } from "./shedding.ts"
 import { snapshotMutants } from "./snapshots.ts"
 import { storedMutants } from "./stored.ts"
 import { streamMutants } from "./streams.ts"
@@ -55,6 +56,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...looseChangeMutants,
   ...extraMutants,
   ...pacingMutants,
+  ...sheddingMutants,
   ...listingMutants,
   ...strictNameMutants,
   ...unmetMutants,

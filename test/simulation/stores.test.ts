@@ -55,6 +55,21 @@ describe("the simulated stores of snapshots and names", () => {
     assert.deepStrictEqual(await ask("a", history), Effect.runSync(model))
   })
 
+  it.each([{ requests: 10 }, { bytes: 100_000 }])(
+    "share a capacity of %j, for which no renewal waits",
+    async (capacity) => {
+      const { ask, begin, pass, world } = await twoNodes()
+      const lease = await ask("a", ({ strict }) => strict.grant(5))
+      world.stores.change({ capacity })
+      const putLarge: Use<void> = ({ snapshots }) => snapshots.put("S", "ada", new Uint8Array(10_000))
+      await ask("a", putLarge)
+      const all = Array.from({ length: 15 }, () => [begin("a", putLarge), begin("b", get)]).flat()
+      await pass(2020)
+      await ask("a", ({ strict }) => strict.keepAlive(lease.id))
+      assert.lengthOf(all.filter(({ exit }) => exit !== undefined), 20)
+    }
+  )
+
   it("have the same content without conditional writes", async () => {
     const { ask } = await twoNodes()
     await ask("a", put)

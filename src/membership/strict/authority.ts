@@ -7,7 +7,7 @@
  * process that has started before the store confirms the ownership waits, and serves when the name becomes this node's
  * (`admits`, `changed`).
  */
-import { Effect, Exit } from "effect"
+import { Duration, Effect, Exit } from "effect"
 import { type Claim, compareClaims, type NameEntry } from "../../protocol/rules/claims.ts"
 import { nameKey } from "../../protocol/wire/wire.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -111,10 +111,15 @@ export class StoreAuthority implements Authority {
   ): Effect.Effect<A, E | Refused | Unavailable> {
     const key = nameKey(sworm, name)
     const operation = `start "${name}"`
-    const owned = Effect.flatMap(Effect.suspend(() => this.acquire(sworm, name, epoch)), (acquired) => {
-      this.#owned.set(key, acquired)
-      return Effect.andThen(this.#caughtUp(key, operation), use)
-    })
+    const owned = Effect.flatMap(
+      Effect.timed(Effect.suspend(() => this.acquire(sworm, name, epoch))),
+      ([took, acquired]) => {
+        this.#owned.set(key, acquired)
+        // the watch of a busy store is as slow as its transactions, and restarting it would add to the load
+        const limitMs = Math.max(CATCH_UP_TIMEOUT_MS, Math.ceil(3 * Duration.toMillis(took)))
+        return Effect.andThen(this.#caughtUp(key, operation, limitMs), use)
+      }
+    )
     // the name is free for others once the session has ended, so what `use` has read is outdated
     const over = this.#pending.send<never, Unavailable>(
       new Unavailable({ operation, detail: leaseLost(this.store) }),
@@ -130,11 +135,11 @@ export class StoreAuthority implements Authority {
   }
 
   /** Waits until the watch has delivered all that was written before this node got the name. */
-  #caughtUp(name: string, operation: string): Effect.Effect<void, Unavailable> {
+  #caughtUp(name: string, operation: string, limitMs: number): Effect.Effect<void, Unavailable> {
     const { mirror, store } = this.#parts
-    const detail = `${store} has not delivered its changes within ${CATCH_UP_TIMEOUT_MS} ms`
+    const detail = `${store} has not delivered its changes within ${limitMs} ms`
     return Effect.timeoutOrElse(mirror.reached(Math.max(mirror.known, mirror.names.get(name)?.revision ?? 0)), {
-      duration: CATCH_UP_TIMEOUT_MS,
+      duration: limitMs,
       orElse: () => Effect.andThen(mirror.stalled.open, Effect.fail(new Unavailable({ operation, detail })))
     })
   }

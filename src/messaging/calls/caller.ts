@@ -37,7 +37,7 @@ import type { CallReceiver } from "./receiver.ts"
 import { type EncodedPayload, encodePayload } from "./payloads.ts"
 import { readAnswer } from "./responses.ts"
 import { InboundStreams } from "./streams.ts"
-import { failedCall } from "../../process/untaken.ts"
+import { failedCall, shedCall } from "../../process/untaken.ts"
 import type { CallingProcess } from "../../process/currentProcess.ts"
 
 /**
@@ -316,8 +316,12 @@ export class Caller {
     else holders.clear()
     let looks = 0
     let isServing = false
+    const refusable = { timeoutMs: Math.ceil(call.timeoutMs), refuse: (why: string) => shedCall(asked, why) }
     while (true) {
-      const at = directory.find(sworm, asked) ?? (yield* directory.locate(sworm, asked))
+      // a call that was sent may have been executed, and a send would only come again
+      const mayRefuse = sentTo === undefined && looks === 0 && message.isOfSends !== true
+      const at = directory.find(sworm, asked) ??
+        (yield* directory.locate(sworm, asked, mayRefuse ? refusable : undefined))
       const name = at === "moving" || at === undefined ? asked : at.name
       const answer = this.#pending.lateAnswer(seq)
       if (answer !== undefined && !isRefusal(answer)) return yield* this.#readAnswer(seq, name, message, answer)

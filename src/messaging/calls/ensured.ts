@@ -1,10 +1,15 @@
 /** Calls by `ensure`: if no handler has begun, the process is registered, and the call repeated. */
-import { Effect, Random } from "effect"
+import { Context, Effect, Random } from "effect"
 import { CallError } from "../../SwormError.ts"
 import { isUntaken } from "../../process/untaken.ts"
 
 const PAUSE_MS = 10
 const PAUSE_MAX_MS = 500
+
+/** Set for the registration of a call. An overloaded store refuses the look-up before it, and then lets the call finish. */
+export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/IsAdmitted", {
+  defaultValue: () => false
+})
 
 export interface Ensured {
   readonly name: string
@@ -38,7 +43,7 @@ export const ensured = ({ again, first, name, nowMs, start, timeoutMs }: Ensured
       if (isStarted) {
         yield* Effect.timeoutOrElse(start, { duration: Math.max(0, deadlineMs - sinceMs), orElse: () => late(tries) })
       } else {
-        isStarted = yield* start
+        isStarted = yield* Effect.provideService(start, IsAdmitted, true)
         deadlineMs += nowMs() - sinceMs
       }
       const leftMs = deadlineMs - nowMs()

@@ -64,7 +64,7 @@ export class Inbox {
       this.#attempt(caller, () => handle(caller, frame, call?.copies ?? 0, now - atMs))
       return true
     }
-    pacer.messages.add({ call, run })
+    pacer.messages.add({ call, kind: call && frame[6], run })
   }
 
   #remember(caller: SectionId, frame: CallFrame, atMs: number): WaitingCall {

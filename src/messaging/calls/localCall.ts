@@ -134,7 +134,7 @@ export class LocalCall implements Envelope {
       const isNew = lane === pacer.messages
       const why = isNew ? lane.refuses(timeoutMs, false) : undefined
       if (why !== undefined) return refuse(why)
-      lane.add({ run, call: isNew ? { deadlineMs, timeoutMs, refuse } : undefined })
+      lane.add({ run, kind: this.message.tag, call: isNew ? { deadlineMs, timeoutMs, refuse } : undefined })
       return Effect.sync(() => deadlines.cancel(alarm))
     })
   }

@@ -14,6 +14,12 @@ export interface Location {
   readonly isAdopted: boolean
 }
 
+/** A call that is refused if an overloaded store would wake its name too late. */
+export interface RefusableCall<E> {
+  readonly timeoutMs: number
+  readonly refuse: (why: string) => Effect.Effect<never, E>
+}
+
 /** The registry, as routing sees it. */
 export interface Locator {
   /** Whether the node of a section has gone without leaving. */
@@ -24,7 +30,11 @@ export interface Locator {
    * Asks other nodes if `find` finds nothing: `"moving"` if the name is registered, or may be, but nobody can be called
    * just now; `undefined` only if it is not registered.
    */
-  readonly locate: (sworm: string, name: string) => Effect.Effect<Location | "moving" | undefined>
+  readonly locate: <E = never>(
+    sworm: string,
+    name: string,
+    call?: RefusableCall<E>
+  ) => Effect.Effect<Location | "moving" | undefined, E>
   /** Calls `watcher` once, at the next change of the name; the returned function cancels that. */
   readonly watch: (sworm: string, name: string, watcher: () => void) => () => void
   /** Why nobody can tell whether a name exists, if its store can't be read. */

@@ -197,8 +197,13 @@ export const Method = {
 
   // ---- durable names
 
-  /** any node → a host of the sworm: does the store have this name? Wake it */
-  wake: request(34, name, or(fields({ trouble: text }), "absent", "coming"), allowed),
+  /** any node → a host of the sworm: does the store have this name? Wake it, unless the store is too busy for that timeout */
+  wake: request(
+    34,
+    fields({ ...named, timeoutMs: omissible(millis) }),
+    or(fields({ trouble: text, isRefused: omissible(flag) }), "absent", "coming"),
+    allowed
+  ),
   /** node that wakes a name → its last holder: is it still in your registry? */
   claimed: request(
     34,

@@ -20,7 +20,7 @@ export class StoreAccess {
   readonly patience: Patience
   #trouble: string | undefined
 
-  constructor(store: NameStore, reports: Reports, parts: Pick<CoreParts, "fork" | "nowMs" | "workload">) {
+  constructor(store: NameStore, reports: Reports, parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">) {
     this.#store = store
     this.#reports = reports
     this.patience = new Patience(parts, TIMEOUT_MS)

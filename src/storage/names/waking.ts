@@ -34,9 +34,9 @@ import type { Host } from "../../node/placement/hosts.ts"
 
 /**
  * What became of a name that was unknown here. `"absent"`: no process has it. `"coming"`: one exists, and its claim is about
- * to arrive. Otherwise the reason why nobody can tell.
+ * to arrive. Otherwise the reason why nobody can tell; `isRefused` if the store is overloaded, and was not asked.
  */
-export type Woken = "absent" | "coming" | { readonly trouble: string }
+export type Woken = "absent" | "coming" | { readonly trouble: string; readonly isRefused?: boolean | undefined }
 
 const absent = Exit.succeed<Woken>("absent")
 const coming = Exit.succeed<Woken>("coming")
@@ -80,7 +80,7 @@ export class Waking {
     this.#core = core
     this.#durable = durable
     const { authority, directory, processes, requests } = core.parts
-    requests.answer(Method.wake, ({ name, sworm }) => this.#wakeHere(sworm, name))
+    requests.answer(Method.wake, ({ name, sworm, timeoutMs }) => this.#wakeHere(sworm, name, timeoutMs))
     // a life is in the store before its claim is written
     requests.answer(
       Method.claimed,
@@ -117,17 +117,17 @@ export class Waking {
     return rendezvous(hash32(name), this.#durable.keepers(sworm))
   }
 
-  /** Looks up a name that no node knows, and wakes it if it exists. */
-  wake(sworm: string, name: string): Effect.Effect<Woken> {
+  /** Looks up a name that no node knows, and wakes it if it exists. `timeoutMs`: that of a call which may be refused. */
+  wake(sworm: string, name: string, timeoutMs?: number): Effect.Effect<Woken> {
     return Effect.suspend(() => {
       const { node, requests } = this.#core.parts
       const home = this.wakerOf(sworm, name)
       const woken = home === undefined
         ? this.#declared.has(sworm) ? troubled(`no node that hosts "${sworm}" is there`) : absent
         : home.id === node.id
-        ? this.#wakeHere(sworm, name)
+        ? this.#wakeHere(sworm, name, timeoutMs)
         : Effect.catch(
-          requests.ask(home.id, Method.wake, { sworm, name }, ASK_TIMEOUT_MS),
+          requests.ask(home.id, Method.wake, { sworm, name, timeoutMs }, ASK_TIMEOUT_MS),
           // the node is about to answer, or to be declared dead
           ({ detail }) => troubled(`"${home.id}" does not answer: ${detail}`)
         )
@@ -136,6 +136,7 @@ export class Waking {
   }
 
   #note(sworm: string, name: string, woken: Woken): void {
+    if (typeof woken === "object" && woken.isRefused) return
     // an unreadable record says nothing about other names, nor do they about it
     if (typeof woken === "object" && woken.trouble === UNREADABLE_RECORD) {
       if (this.#unreadable.size >= MAX_UNREADABLE) this.#unreadable.clear()
@@ -147,7 +148,7 @@ export class Waking {
   }
 
   /** Callers that ask for the same name at once share one look-up. `hasWaited`: any that is under way has begun after the call. */
-  #wakeHere(sworm: string, name: string, hasWaited = false): Effect.Effect<Woken> {
+  #wakeHere(sworm: string, name: string, timeoutMs?: number, hasWaited = false): Effect.Effect<Woken> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return coming
     if (!this.#durable.keeps(sworm)) return troubled(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
     const key = keyOf(sworm, name)
@@ -155,11 +156,15 @@ export class Waking {
     if (before !== undefined) {
       // the name may have been registered since that look-up has read its record
       const unlessOld = (woken: Woken) =>
-        woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, true)
+        woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, undefined, true)
       return Effect.flatMap(Deferred.await(before), unlessOld)
     }
+    const { store } = this.#core.parts.workload
+    const trouble = timeoutMs && store.refusesStart(timeoutMs)
+    if (trouble) return Exit.succeed({ trouble, isRefused: true })
     const result = Deferred.makeUnsafe<Woken>()
     this.#underWay.set(key, result)
+    store.starting++
     this.#recall.readAhead(sworm, name, false)
     const look = Effect.matchEffect(this.#readAndKeep(sworm, name), {
       onFailure: troubled,
@@ -168,6 +173,7 @@ export class Waking {
     // a caller that gives up does not stop it for the others
     this.#core.parts.fork(Effect.map(Effect.exit(look), (exit) => {
       this.#underWay.delete(key)
+      store.starting--
       Deferred.doneUnsafe(result, exit)
     }))
     return Deferred.await(result)

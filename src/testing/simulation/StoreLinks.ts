@@ -5,6 +5,7 @@
  */
 import { Effect, Exit } from "effect"
 import { seededRandom } from "../../protocol/rules/random.ts"
+import { weigh } from "../../protocol/wire/weigh.ts"
 import type { Machine } from "./Machine.ts"
 import type { Timeline } from "./Timeline.ts"
 
@@ -20,6 +21,11 @@ export interface StoreCondition {
   readonly lostAnswers?: number | undefined
   /** No request is executed: each fails at once (`"refusing"`), or after ten seconds (`"silent"`). */
   readonly away?: "refusing" | "silent" | undefined
+  /**
+   * What the store can do in a second. All requests under this condition wait in one queue, and the bytes of their answers count,
+   * too. Renewals of leases don't wait, as on a connection of their own. Default: no limit.
+   */
+  readonly capacity?: { readonly requests?: number | undefined; readonly bytes?: number | undefined } | undefined
 }
 
 /** The requests that a condition applies to. Default: those of all nodes to all stores. */
@@ -52,6 +58,8 @@ export class StoreLinks {
   readonly #timeline: Timeline
   readonly #random: () => number
   #conditions: ReadonlyArray<StoreScope & { readonly condition: StoreCondition }> = []
+  /** For each capacity, the requests that wait, after the one being served. */
+  readonly #queues = new WeakMap<object, Array<() => void>>()
 
   constructor(timeline: Timeline, seed: number) {
     this.#timeline = timeline
@@ -75,9 +83,9 @@ export class StoreLinks {
     failure: (detail: string) => E
   ): Effect.Effect<A, E> {
     return Effect.callback<A, E>((resume) => {
-      const answer = (afterMs: number, exit: Exit.Exit<A, E>): void =>
-        this.#after(afterMs, () => machine.soon(() => resume(exit)))
-      this.#after(this.#delayOf(request), () => {
+      this.#travel(request, (transfer) => {
+        const answer = (afterMs: number, exit: Exit.Exit<A, E>): void =>
+          this.#after(afterMs + transfer(exit), () => machine.soon(() => resume(exit)))
         const { away, failures = 0, lostAnswers = 0 } = this.#conditionOf(request)
         const backMs = away === "silent" ? SILENCE_MS : this.#delayOf(request)
         if (away !== undefined || this.#random() < failures) {
@@ -90,6 +98,27 @@ export class StoreLinks {
         this.#notify({ ...request, outcome: isLost ? "answerLost" : "answered", result })
         answer(backMs, isLost ? Exit.fail(failure("the connection to the simulated store broke")) : exit)
       })
+    })
+  }
+
+  /** Takes a request to its store, and through the queue. `serve` must call `transfer`, which returns the time that the answer takes. */
+  #travel(request: StoreRequest, serve: (transfer: (answer: Exit.Exit<unknown, unknown>) => number) => void): void {
+    this.#after(this.#delayOf(request), () => {
+      const { capacity } = this.#conditionOf(request)
+      if (capacity === undefined || request.method === "keepAlive") return serve(() => 0)
+      const { bytes = Infinity, requests = Infinity } = capacity
+      const queue = this.#queues.get(capacity) ?? []
+      this.#queues.set(capacity, queue)
+      const transfer = (answer: Exit.Exit<unknown, unknown>): number => {
+        const tookMs = Exit.isSuccess(answer) ? 1000 * weigh(answer.value) / bytes : 0
+        this.#after(tookMs, () => {
+          queue.shift()
+          queue[0]?.()
+        })
+        return tookMs
+      }
+      const servingMs = 1000 * Math.max(1 / requests, weigh(request.args) / bytes)
+      if (queue.push(() => this.#after(servingMs, () => serve(transfer))) === 1) queue[0]!()
     })
   }
 

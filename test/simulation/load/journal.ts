@@ -38,7 +38,7 @@ export class Journal {
   readonly kept: Map<string, boolean> = new Map()
   /** Nodes that the culprit has killed. */
   deaths = 0
-  /** The steady part of an overload, and how many answers the processors allow in it. */
+  /** The steady part of an overload, and how many answers the processors or the store allow in it. */
   overload: Period & { readonly capacity: number } | undefined
   /** Calls that begin in this time have to be answered, however slowly. */
   slow: Period | undefined

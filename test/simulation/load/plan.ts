@@ -14,7 +14,9 @@ export const troubles = [
   "slow store",
   "deadly call",
   "deadly timer",
-  "deadly send"
+  "deadly send",
+  "requests beyond the store",
+  "bytes beyond the store"
 ] as const
 
 export interface Plan {
@@ -42,15 +44,20 @@ export const planOf = (seed: number): Plan => {
   const dice = diceOf(seed, 0x10ad)
   const trouble = troubles[Math.floor(seed / 2) % troubles.length]!
   const computes = dice.pick(["without a wait", "before a wait", "after a wait"] as const)
+  const isOfStore = trouble.endsWith("beyond the store")
   // after a kill, the starts of each survivor take longer than a lease
-  const [names, initMs] = trouble === "kill" ? [90, 400] : [trouble.endsWith("overload") ? 48 : 16, dice.pick([5, 50])]
+  const [names, initMs] = trouble === "kill"
+    ? [90, 400]
+    : isOfStore
+    ? [dice.pick([48, 200]), 5]
+    : [trouble.endsWith("overload") ? 48 : 16, dice.pick([5, 50])]
   return {
     seed,
     backend: seed % 2 === 0 ? "gossip" : "strict",
     trouble,
     nodes: trouble === "deadly call" ? ["a", "b", "c", "d", "e"] : ["a", "b", "c"],
     names: Array.from({ length: names }, (_, index) => `sheet-${seed}-${index}`),
-    callMs: dice.pick([100, 150, 200]),
+    callMs: isOfStore ? 0 : dice.pick([100, 150, 200]),
     initMs,
     computes,
     waitMs: computes === "without a wait" ? 0 : dice.pick([1, 10, 50]),

@@ -1,6 +1,7 @@
 /** Simulates a seed with load: a light load throughout, one trouble, a time to recover, and an audit. */
 import { Effect, Schedule } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
+import { weigh } from "../../../src/protocol/wire/weigh.ts"
 import type { Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"
 import { checkers, mostDeaths } from "./checkers.ts"
@@ -16,6 +17,8 @@ const FAILOVER_MS = 6000
 /** An overload is judged once its queues have outlasted a timeout. */
 const ONSET_MS = 6000
 const JUDGED_MS = 8000
+/** Either allows about 60 calls a second. */
+const STORE_CAPACITY = { requests: 60, bytes: 30_000 }
 const COUNTERS = ["x", "y", "z"]
 const repeating = { times: 3, schedule: Schedule.jittered(Schedule.exponential("200 millis")) }
 
@@ -77,7 +80,9 @@ class History implements Hooks {
     await this.#pass(RECOVERY_MS + 4000)
     stop()
     await this.#audit()
-    if (["overload", "hot name", "stall of all", "slow store"].includes(trouble)) {
+    if (
+      ["overload", "hot name", "stall of all", "slow store"].includes(trouble) || trouble.endsWith("beyond the store")
+    ) {
       for (const name of COUNTERS) this.journal.kept.set(name, false)
       await this.#forEach(COUNTERS, (name) => Effect.map(add(name), (count) => this.journal.kept.set(name, count > 1)))
     }
@@ -229,6 +234,10 @@ class History implements Hooks {
         return this.#stall(nodes)
       case "slow store":
         return this.#slowStores()
+      case "requests beyond the store":
+        return this.#overloadStore("requests")
+      case "bytes beyond the store":
+        return this.#overloadStore("bytes")
       default:
         return this.#doom()
     }
@@ -236,13 +245,38 @@ class History implements Hooks {
 
   /** `paceMs`: the time between two answers at full capacity. */
   async #overload(names: ReadonlyArray<string>, paceMs: number, meanwhile?: () => Promise<void>): Promise<void> {
-    const stop = this.#offer(this.#plan.excess * 1000 / paceMs, names, 0.02)
+    // a timer or send costs a store as much as many calls, so there only the light load has them
+    const stop = this.#offer(this.#plan.excess * 1000 / paceMs, names, this.#plan.callMs === 0 ? 0 : 0.02)
     await this.#pass(ONSET_MS / 2)
     await meanwhile?.()
     await this.#pass(ONSET_MS / 2)
     this.journal.overload = { fromMs: this.#nowMs, untilMs: this.#nowMs + JUDGED_MS, capacity: JUDGED_MS / paceMs }
     await this.#pass(JUDGED_MS)
     stop()
+  }
+
+  async #overloadStore(unit: keyof typeof STORE_CAPACITY): Promise<void> {
+    const { journal, world: { stores } } = this
+    // the first call of a name also writes its claim
+    await this.#forEach(this.#plan.names, (name) => this.#call(name, undefined))
+    await this.#pass(1000)
+    // beside such small rows, the claims and records of a few timers would take a sixth of the bytes
+    const store = unit === "bytes" ? "snapshots" : undefined
+    stores.change({ delay: { minMs: 0.5, maxMs: this.#plan.storeMs }, capacity: { [unit]: STORE_CAPACITY[unit] } }, {
+      store
+    })
+    const rows = { requests: 0, bytes: 0 }
+    const stop = stores.observe(({ args, method }) => {
+      if (journal.overload === undefined || (method !== "commit" && method !== "fenced.put")) return
+      rows.requests++
+      rows.bytes += weigh(args)
+    })
+    // writes that were queued before the first refusal can't be recalled, so the onset lasts longer
+    await this.#overload(this.#plan.names, 1000 / STORE_CAPACITY.requests, () => this.#pass(ONSET_MS / 2))
+    stop()
+    // a call needs one write of a row, and rows grow
+    const perSecond = STORE_CAPACITY[unit] * (rows.requests / rows[unit] || 1)
+    journal.overload = { ...journal.overload!, capacity: perSecond * JUDGED_MS / 1000 }
   }
 
   /** Kills a node for good, and waits for as long as one survivor would need for all its names. */

@@ -13,6 +13,7 @@ import { seededRandom } from "../../../../src/protocol/rules/random.ts"
 import type { Directory } from "../../../../src/node/directory/directory.ts"
 import type { Exchange, RequestHandler } from "../../../../src/messaging/requests/exchange.ts"
 import { makeRequests } from "../../../../src/messaging/requests/requests.ts"
+import { Timings } from "../../../../src/process/callLatency.ts"
 import { idleWorkload } from "../../idleWorkload.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 
@@ -51,7 +52,7 @@ const makeCluster = () => {
       list: (...args) => Effect.tap(store.list(...args), () => events.afterRead)
     },
     { warn: () => {}, storeFailures: { report: () => {} } } as never,
-    { nowMs: () => 0, fork: () => {}, workload: idleWorkload() }
+    { nowMs: () => 0, fork: () => {}, timings: new Timings(() => 0), workload: idleWorkload() }
   )
   let answer: RequestHandler | undefined
   const exchange: Exchange = {

@@ -7,6 +7,7 @@ import { RecentRecords } from "../../../../src/storage/names/recentRecords.ts"
 import { StoreAccess } from "../../../../src/storage/names/storeAccess.ts"
 import type { Claim } from "../../../../src/protocol/rules/claims.ts"
 import type { NameWrite } from "../../../../src/protocol/rules/durableNames.ts"
+import { Timings } from "../../../../src/process/callLatency.ts"
 import { idleWorkload } from "../../idleWorkload.ts"
 
 const claimAt = (epoch: number, holder: string): Claim => ({
@@ -24,7 +25,12 @@ const writerOn = (store: NameStore.NameStore, holder: string) => {
     write: (...args) => (operations.push("write"), store.write(...args))
   }
   const writer = new NameWriter({
-    access: new StoreAccess(counted, {} as never, { nowMs: () => 0, fork: () => {}, workload: idleWorkload() }),
+    access: new StoreAccess(counted, {} as never, {
+      nowMs: () => 0,
+      fork: () => {},
+      timings: new Timings(() => 0),
+      workload: idleWorkload()
+    }),
     recent: new RecentRecords(() => clock.nowMs),
     fork: (effect) => void Effect.runFork(effect),
     refused: () => {}

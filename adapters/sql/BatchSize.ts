@@ -1,0 +1,34 @@
+/**
+ * Adapts the size of transactions to the bandwidth of the database. Data then waits in the node and not in the link, where the
+ * renewals of leases would wait behind it.
+ */
+
+const BYTES_MAX = 8 * 1024 * 1024
+const BYTES_FIRST = 512 * 1024
+/** Only a timeout makes transactions smaller than this. */
+const BYTES_MIN = 16 * 1024
+/** Transactions shrink if they take longer than this, and grow if they take less than half of it. */
+const TARGET_MS = 600
+/** After a timeout a batch is this many times smaller. */
+export const TIMEOUT_DIVISOR = 8
+
+export class BatchSize {
+  /** A transaction takes no further row once it has this many bytes. */
+  maxBytes: number = BYTES_FIRST
+  /** The time of the last transaction that was about as small as possible. Shrinking wouldn't save it, so it doesn't count. */
+  #latencyMs = 0
+
+  took(rows: number, bytes: number, tookMs: number): void {
+    this.#latencyMs = rows === 1 || bytes <= 2 * BYTES_MIN ? tookMs : Math.min(this.#latencyMs, tookMs)
+    const transferMs = tookMs - this.#latencyMs
+    if (transferMs > TARGET_MS) {
+      this.maxBytes = Math.min(this.maxBytes, Math.max(BYTES_MIN, bytes * TARGET_MS / transferMs))
+    } else if (2 * transferMs < TARGET_MS && bytes >= this.maxBytes) {
+      this.maxBytes = Math.min(BYTES_MAX, 2 * this.maxBytes)
+    }
+  }
+
+  timedOut(bytes: number): void {
+    this.maxBytes = Math.max(1, Math.min(this.maxBytes, bytes / TIMEOUT_DIVISOR))
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Admission control for calls that need the store. Its queue is out of sight, in a driver, a link or a server that other nodes
+ * share, so the wait is estimated by Little's law: the open requests of this node, times the interval between answers.
+ *
+ * A store is not overloaded if it is away, or if it is equally slow at any load: refusals would help nobody. So the estimate
+ * exists only while slow answers arrive, and the quickest of them counts as the latency without a queue. As in `Backlog`, a
+ * call that would be late proves an overload, during which the queue is kept short.
+ */
+
+/** A quicker answer has not been queued. */
+const SLOW_MS = 100
+/** The time in which the weight of an answer falls to 1/e. */
+const MEMORY_MS = 2000
+/** These open requests don't count, so that other nodes can't take the whole store. */
+const SPARE_REQUESTS = 2
+/** A call must lose this share of its timeout in the queue to prove an overload: a store that batches speeds up in a burst. */
+const PROOF_SHARE = 1 / 4
+/** Share of its timeout that a call may wait during an overload, for all its requests. */
+const CALL_SHARE = 1 / 3
+/** The queue is kept this short during an overload: wakes, failovers and leases need answers within a second or two. */
+const TARGET_MS = 500
+/** An overload ends at most this long after its last sign. */
+const LINGER_MS = 20_000
+
+/** About the number of requests that a wake or a registration makes in a row, with the commit of the first call. */
+const START_REQUESTS = 8
+
+export const STORE_OVERLOADED =
+  "the store is overloaded. Give the database or its link more capacity, or store less with each call"
+
+export class StoreQueue {
+  /** The number of requests without an answer. */
+  open = 0
+  /** The number of wakes and registrations under way. Most of their requests are yet to come, or are those of other nodes. */
+  starting = 0
+  readonly #nowMs: () => number
+  readonly #onRefused: () => void
+  /** Decaying sums over the slow answers: of the intervals between them, of their times, and of the squares of those. */
+  #spanMs = 0
+  #sumMs = 0
+  #squares = 0
+  #latencyMs = 0
+  #answeredMs = 0
+  /** The overload concerns timeouts up to this one. */
+  #missedTimeoutMs = 0
+  #overloadedUntilMs = 0
+
+  constructor(nowMs: () => number, onRefused: () => void) {
+    this.#nowMs = nowMs
+    this.#onRefused = onRefused
+  }
+
+  answered(tookMs: number, nowMs: number): void {
+    if (tookMs < SLOW_MS) return
+    const isFirst = !this.isSlow
+    const intervalMs = isFirst ? 0 : nowMs - this.#answeredMs
+    const kept = isFirst ? 0 : Math.exp(-intervalMs / MEMORY_MS)
+    this.#spanMs = this.#spanMs * kept + intervalMs
+    this.#sumMs = this.#sumMs * kept + tookMs
+    this.#squares = this.#squares * kept + tookMs ** 2
+    this.#latencyMs = isFirst ? tookMs : Math.min(this.#latencyMs, tookMs)
+    this.#answeredMs = nowMs
+  }
+
+  /** Whether slow answers keep arriving. While the store is quick, this doesn't read the clock. */
+  get isSlow(): boolean {
+    if (this.#sumMs > 0 && this.#nowMs() - this.#answeredMs > MEMORY_MS + this.#tookMs) this.#sumMs = 0
+    return this.#sumMs > 0
+  }
+
+  /** Whether the store answers, and requests spend most of their time behind others. */
+  get isLong(): boolean {
+    return this.isSlow && this.open > SPARE_REQUESTS && this.#tookMs > 2 * this.#latencyMs
+  }
+
+  /** The mean time of an answer. Each is weighted by its time, so that quick reads don't hide a queue of writes. */
+  get #tookMs(): number {
+    return this.#squares / this.#sumMs
+  }
+
+  /** Returns why to refuse a wake or a registration, if so. */
+  refusesStart(timeoutMs: number): string | undefined {
+    return this.refuses(timeoutMs, START_REQUESTS, false, this.starting)
+  }
+
+  /** Returns why to refuse a call that waits for so many requests in a row, if so. `hasBegun`: work on it would be lost. */
+  refuses(timeoutMs: number, requests: number, hasBegun: boolean, coming = 0): string | undefined {
+    if (!this.isSlow) return undefined
+    const nowMs = this.#nowMs()
+    const limitMs = timeoutMs / requests
+    const isOverloaded = nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
+    const size = this.open + (isOverloaded ? coming : 0)
+    const waitMs = (size - SPARE_REQUESTS) * this.#tookMs * this.#spanMs / this.#sumMs
+    const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)
+    const isLate = waitMs - latencyMs > CALL_SHARE * (limitMs - latencyMs)
+    if (!isOverloaded) {
+      if (waitMs <= limitMs || this.#tookMs - latencyMs <= PROOF_SHARE * limitMs) return undefined
+      this.#missedTimeoutMs = timeoutMs
+    } else if (!isLate && (hasBegun || waitMs - latencyMs <= TARGET_MS)) return undefined
+    // refusals that don't shorten the queue, and save no call from being late, must not keep each other going
+    if (isLate || this.#tookMs - latencyMs < 2 * TARGET_MS) {
+      this.#overloadedUntilMs = nowMs + Math.min(LINGER_MS, this.#missedTimeoutMs)
+    }
+    this.#onRefused()
+    return `the store is overloaded: ${size} requests are queued there, for about ${Math.ceil(waitMs)} ms`
+  }
+}

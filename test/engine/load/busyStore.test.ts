@@ -1,0 +1,91 @@
+// The store is the limit: what it can't do in time is refused, and the rest is answered.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { SwormError } from "@sworm/sworm"
+import { TIMEOUT_MS } from "../support.ts"
+import { addStored, atOnce, computes, Durables, namesOf, Plant, Stored, stored } from "./plant.ts"
+
+type Request = (n: number) => Effect.Effect<unknown, unknown, Durables>
+
+const add = (name: string, timeout = 20_000) => Effect.flatMap(stored(name, timeout), (one) => one.Add())
+
+const isRefusal = (error: unknown): boolean =>
+  (error instanceof SwormError.Overloaded || error instanceof SwormError.Unavailable) &&
+  error.message.includes("the store is overloaded")
+
+/** Offers requests at a fixed rate. The counts go on rising until all have ended. */
+const offer = async (plant: Plant, perSecond: number, seconds: number, request: Request) => {
+  const seen = { answered: 0, refused: 0, failed: 0 }
+  for (let n = 0; n < perSecond * seconds; n++) {
+    const counted = Effect.match(request(n), {
+      onSuccess: () => seen.answered++,
+      onFailure: (error) => seen[isRefusal(error) ? "refused" : "failed"]++
+    })
+    plant.world.run(plant.ids[n % plant.ids.length]!, counted)
+    await plant.pass(1000 / perSecond)
+  }
+  return seen
+}
+
+describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
+  it("answers most of its capacity to running names, and refused calls don't run", async () => {
+    const plant = await Plant.open("strict", "ab")
+    const names = namesOf(61)
+    await plant.get(Effect.forEach(names, addStored, atOnce))
+    plant.world.stores.change({ capacity: { requests: 12 } })
+    let runs = 0
+    plant.onAdd = () => Effect.sync(() => runs++)
+    const during = await offer(plant, 36, 15, (n) => addStored(names[n % 61]!))
+    await plant.pass(2000)
+    assert.isAbove(during.answered, 0.8 * 12 * 15)
+    assert.isBelow(during.failed, 20)
+    assert.isAtMost(runs, during.answered + during.failed)
+    assert.deepStrictEqual(await offer(plant, 2, 5, (n) => addStored(names[n]!)), {
+      answered: 10,
+      refused: 0,
+      failed: 0
+    })
+    assert.include(plant.log, "calls were refused: the store is overloaded")
+    assert.notMatch(plant.log, /fail|lease/)
+  })
+
+  it.each<[string, (name: string) => ReturnType<Request>]>([
+    ["calls to new names", add],
+    ["registrations", (name) => Effect.flatMap(Durables, (all) => all.register(name, Stored, {}))]
+  ])("refuses %s before their start", async (_, start) => {
+    const plant = await Plant.open("strict", "ab")
+    plant.world.stores.change({ capacity: { requests: 20 } })
+    await offer(plant, 8, 30, (n) => start(`early-${n}`))
+    const started = new Set<string>()
+    plant.onInit = (_, name) => Effect.sync(() => name.startsWith("late") && started.add(name))
+    const { answered, failed, refused } = await offer(plant, 8, 20, (n) => start(`late-${n}`))
+      .finally(() => plant.pass(15_000))
+    assert.deepStrictEqual([failed, answered + refused, started.size], [0, 160, answered])
+    assert.isAbove(answered, 20)
+  })
+
+  it("answers a burst that fits its timeouts with one write each, and isn't said to fail", async () => {
+    const plant = await Plant.open("strict", "a")
+    const addToAll = Effect.forEach(namesOf(70), (name) => add(name, 120_000), atOnce)
+    await plant.get(addToAll)
+    plant.world.stores.change({ capacity: { requests: 2 } }, { store: "snapshots" })
+    let writes = 0
+    plant.world.stores.observe(({ method }) => method === "fenced.put" && writes++)
+    await plant.get(addToAll)
+    assert.strictEqual(writes, 70)
+    assert.include(plant.log, "the store is overloaded")
+    assert.notInclude(plant.log, "fail")
+  })
+})
+
+describe("quick calls behind slow ones are answered", { timeout: TIMEOUT_MS }, () => {
+  it.each(["mailbox", "node"])("in the queue of a %s", async (queue) => {
+    const plant = await Plant.open("gossip", "a")
+    const names = namesOf(12).map((name) => queue === "node" ? name : "one")
+    await plant.get(Effect.forEach(names, addStored))
+    plant.onAdd = queue === "node" ? computes(500) : () => Effect.sleep(500)
+    const get = Effect.flatMap(stored(names[0]!, 20_000), (one) => one.Get())
+    const quick = namesOf(180).map((_, n) => Effect.delay(get, 33 * n))
+    await plant.get(Effect.all([...names.map((name) => add(name)), ...quick], atOnce))
+  })
+})

@@ -1,0 +1,63 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Latch } from "effect"
+import { Patience } from "../../../src/node/patience.ts"
+import { Timings } from "../../../src/process/callLatency.ts"
+import { StoreQueue } from "../../../src/util/storeQueue.ts"
+import { idleWorkload } from "../idleWorkload.ts"
+
+const start = () => {
+  let nowMs = 0
+  const queue = new StoreQueue(() => nowMs, () => {})
+  /** Lets a request be answered every 100 ms; returns whether the last of the calls between them is refused. */
+  const refusesAfter = (seconds: number, open: number, tookMs: number): boolean => {
+    queue.open = open
+    return Array.from({ length: 10 * seconds }, () => {
+      queue.answered(tookMs, nowMs += 100)
+      return queue.refuses(5000, 1, false) !== undefined
+    }).at(-1)!
+  }
+  const overload = (): void =>
+    assert.deepStrictEqual([refusesAfter(1, 2, 100), refusesAfter(5, 90, 3000)], [false, true])
+  return { queue, refusesAfter, overload, pass: (ms: number) => nowMs += ms }
+}
+
+describe("the queue of a store", () => {
+  it("admits a burst if the store is slow at any load", () => {
+    const { refusesAfter } = start()
+    assert.deepStrictEqual([refusesAfter(10, 20, 2000), refusesAfter(2, 500, 2000)], [false, false])
+  })
+
+  it("is kept short during an overload, except for patient calls and those of handlers", () => {
+    const { overload, queue, refusesAfter } = start()
+    overload()
+    assert.isTrue(refusesAfter(1, 12, 3000))
+    assert.isUndefined(queue.refuses(5000, 1, true))
+    assert.isUndefined(queue.refuses(60_000, 1, false))
+  })
+
+  it("admits calls again if the store stays slow, but is in time", () => {
+    const { overload, refusesAfter } = start()
+    overload()
+    assert.isFalse(refusesAfter(20, 14, 1400))
+  })
+
+  it.each([true, false])("doesn't count the time in which the node is blocked: %s", async (isBlocked) => {
+    let nowMs = 0
+    // the probe of a blocked event loop doesn't fire
+    const timings = new Timings(() => nowMs, isBlocked ? () => {} : undefined)
+    const [workload, answer] = [idleWorkload(), Latch.makeUnsafe()]
+    const patience = new Patience({ fork: () => {}, nowMs: () => nowMs, timings, workload }, 2000)
+    const request = Effect.runPromise(patience.run(answer.await))
+    nowMs = 1000
+    answer.openUnsafe()
+    await request
+    assert.strictEqual(workload.store.isSlow, !isBlocked)
+  })
+
+  it("takes silence for an outage", () => {
+    const { overload, pass, queue } = start()
+    overload()
+    pass(6000)
+    assert.deepStrictEqual([queue.refuses(5000, 1, false), queue.isLong], [undefined, false])
+  })
+})

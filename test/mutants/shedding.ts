@@ -1,0 +1,82 @@
+/** Faults in the handling of an overloaded store. */
+import { edit, type Mutant } from "./mutant.ts"
+
+export const sheddingMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "store-sheds-nothing",
+    what: "calls are admitted however long the queue of the store is",
+    rule: "pacing",
+    edits: edit("src/process/admission.ts", "process.workload.store.isSlow &&", "false &&"),
+    test: ["test/engine/load/busyStore.test.ts", "running names"]
+  },
+  {
+    id: "store-sheds-no-wake",
+    what: "an overloaded store is asked for every name that is called",
+    rule: "pacing",
+    edits: edit("src/storage/names/waking.ts", "store.refusesStart(timeoutMs)", '""'),
+    test: ["test/engine/load/busyStore.test.ts", "new names"]
+  },
+  {
+    id: "store-sheds-no-registration",
+    what: "an overloaded store gets every registration",
+    rule: "pacing",
+    edits: edit("src/registry/register.ts", "isAdmitted || !", "true || !"),
+    test: ["test/engine/load/busyStore.test.ts", "registrations"]
+  },
+  {
+    id: "catch-up-ignores-pace",
+    what: "a start gives the watch of a busy store no more time",
+    rule: "pacing",
+    edits: edit("src/membership/strict/authority.ts", "3 * Duration.toMillis(took)", "0"),
+    test: ["test/engine/load/busyStore.test.ts", "registrations"]
+  },
+  {
+    id: "queued-write-repeated",
+    what: "a write is given up in a queue that moves",
+    rule: "pacing",
+    edits: edit("src/node/patience.ts", "store.isLong ?", "false ?"),
+    test: ["test/engine/load/busyStore.test.ts", "a burst"]
+  },
+  {
+    id: "overload-logged-as-failure",
+    what: "the log says that an overloaded store fails",
+    rule: "pacing",
+    edits: edit("src/node/storeFailures.ts", "this.#queue.isLong &&", "false &&"),
+    test: ["test/engine/load/busyStore.test.ts", "a burst"]
+  },
+  {
+    id: "slow-store-sheds",
+    what: "a store that is slow at any load counts as overloaded",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", " || this.#tookMs - latencyMs <= PROOF_SHARE * limitMs", ""),
+    test: ["test/engine/load/storeQueue.test.ts", "slow at any load"]
+  },
+  {
+    id: "refusals-go-on",
+    what: "refusals that help nobody never end",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", "isLate || this.#tookMs", "true || this.#tookMs"),
+    test: ["test/engine/load/storeQueue.test.ts", "stays slow"]
+  },
+  {
+    id: "messages-weigh-same",
+    what: "quick messages are judged by the pace of slow ones",
+    rule: "pacing",
+    edits: edit("src/util/backlog.ts", "this.#costs?.weightOf(kind) ?? 1", "1"),
+    test: ["test/engine/load/busyStore.test.ts", "quick calls"]
+  },
+  {
+    id: "batch-not-repeated",
+    what: "a transaction that times out fails all its rows",
+    rule: "pacing",
+    edits: edit("adapters/sql/GroupCommit.ts", "isRepeated === true ||", "true ||"),
+    test: ["test/sql/narrowLink.test.ts", "times out in smaller ones"]
+  },
+  {
+    id: "batch-fills-link",
+    what: "transactions stay large on a narrow link",
+    rule: "pacing",
+    edits: edit("adapters/sql/BatchSize.ts", "(transferMs > TARGET_MS)", "(false)"),
+    test: ["test/sql/narrowLink.test.ts", "keeps transactions short"]
+  }
+]
