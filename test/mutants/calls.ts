@@ -137,14 +137,14 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a handler begins in the async context of whoever ran before it",
     rule: "no context of another request",
     edits: edit("src/process/handlers.ts", "envelope.isDirect === true", "envelope !== null"),
-    test: ["test/engine/process/asyncContext.portable.test.ts", "used from a"]
+    test: ["test/engine/process/asyncContext.portable.test.ts", "that is used from"]
   },
   {
     id: "send-in-callers-context",
     what: "a send is handled in the async context of its delivery",
     rule: "no context of another request",
     edits: edit("src/messaging/calls/localCall.ts", "isDirect = this.message.isOfSends !== true", "isDirect = true"),
-    test: ["test/engine/process/asyncContext.portable.test.ts", "used from a"]
+    test: ["test/engine/process/asyncContext.portable.test.ts", "that is used from"]
   },
   {
     id: "open-call-settled",

@@ -146,7 +146,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a durable timer rests after its quick tries",
     rule: "rule 4",
     edits: edit(timed, 'process.hosted.names === "durable"', "false"),
-    test: [failingTimers, "handler dies"]
+    test: [failingTimers, "and goes on slowly"]
   },
   {
     id: "timer-spins",
