@@ -4,7 +4,7 @@
  */
 
 const BYTES_MAX = 8 * 1024 * 1024
-const BYTES_FIRST = 512 * 1024
+const BYTES_FIRST = 64 * 1024
 /** Only a timeout makes transactions smaller than this. */
 const BYTES_MIN = 16 * 1024
 /** Transactions shrink if they take longer than this, and grow if they take less than half of it. */
@@ -19,7 +19,9 @@ export class BatchSize {
   #latencyMs = 0
 
   took(rows: number, bytes: number, tookMs: number): void {
-    this.#latencyMs = rows === 1 || bytes <= 2 * BYTES_MIN ? tookMs : Math.min(this.#latencyMs, tookMs)
+    this.#latencyMs = rows === 1 || (bytes <= 2 * BYTES_MIN && this.maxBytes >= BYTES_MIN)
+      ? tookMs
+      : Math.min(this.#latencyMs, tookMs)
     const transferMs = tookMs - this.#latencyMs
     if (transferMs > TARGET_MS) {
       this.maxBytes = Math.min(this.maxBytes, Math.max(BYTES_MIN, bytes * TARGET_MS / transferMs))

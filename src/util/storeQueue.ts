@@ -64,18 +64,24 @@ export class StoreQueue {
 
   /** Whether slow answers keep arriving. While the store is quick, this doesn't read the clock. */
   get isSlow(): boolean {
-    if (this.#sumMs > 0 && this.#nowMs() - this.#answeredMs > MEMORY_MS + this.#tookMs) this.#sumMs = 0
+    if (this.#sumMs > 0 && this.#nowMs() - this.#answeredMs > MEMORY_MS + 2 * this.#tookMs) this.#sumMs = 0
     return this.#sumMs > 0
   }
 
   /** Whether the store answers, and requests spend most of their time behind others. */
   get isLong(): boolean {
-    return this.isSlow && this.open > SPARE_REQUESTS && this.#tookMs > 2 * this.#latencyMs
+    return this.isSlow && this.open > SPARE_REQUESTS &&
+      Math.max(this.#tookMs, this.open * this.#paceMs) > 2 * this.#latencyMs
   }
 
   /** The mean time of an answer. Each is weighted by its time, so that quick reads don't hide a queue of writes. */
   get #tookMs(): number {
     return this.#squares / this.#sumMs
+  }
+
+  /** The interval between answers. */
+  get #paceMs(): number {
+    return this.#tookMs * this.#spanMs / this.#sumMs
   }
 
   /** Returns why to refuse a wake or a registration, if so. */
@@ -90,7 +96,7 @@ export class StoreQueue {
     const limitMs = timeoutMs / requests
     const isOverloaded = nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
     const size = this.open + (isOverloaded ? coming : 0)
-    const waitMs = (size - SPARE_REQUESTS) * this.#tookMs * this.#spanMs / this.#sumMs
+    const waitMs = (size - SPARE_REQUESTS) * this.#paceMs
     const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)
     const isLate = waitMs - latencyMs > CALL_SHARE * (limitMs - latencyMs)
     if (!isOverloaded) {

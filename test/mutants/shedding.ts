@@ -28,7 +28,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a start gives the watch of a busy store no more time",
     rule: "pacing",
     edits: edit("src/membership/strict/authority.ts", "3 * Duration.toMillis(took)", "0"),
-    test: ["test/engine/load/busyStore.test.ts", "registrations"]
+    test: ["test/engine/load/busyStore.test.ts", "its watch is as slow"]
   },
   {
     id: "queued-write-repeated",

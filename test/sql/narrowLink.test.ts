@@ -8,7 +8,7 @@ import { GroupRead } from "../../adapters/sql/GroupRead.ts"
 const LIMIT_MS = 15_000
 const rowsOf = (length: number): Array<number> => Array.from({ length }, (_, at) => at)
 
-/** A database that takes `msOf` for a batch of rows of 10 kB. */
+/** A database that takes `msOf` for a batch of rows of 1.5 kB. */
 const start = Effect.fnUntraced(function* (msOf: (rows: number) => number, way = "transaction") {
   const sizes: Array<number> = []
   let nowMs = 0
@@ -21,7 +21,7 @@ const start = Effect.fnUntraced(function* (msOf: (rows: number) => number, way =
   const kind: WriteKind<number, number> = {
     isConditional: way !== "unconditional",
     placeOf: String,
-    bytesOf: () => 10_000,
+    bytesOf: () => 1500,
     shortcut: way === "shortcut" ? send : undefined,
     plan: (rows) => ({ statements: rows.map(() => ({ sql: "put", params: [] })), results: () => rows })
   }
@@ -64,10 +64,10 @@ describe("a store behind a narrow link", () => {
 
   it.effect("keeps transactions short, and lets them grow with the link", () =>
     Effect.gen(function* () {
-      let rowMs = 100
+      let rowMs = 20
       const { run, sizes } = yield* start((rows) => rowMs * rows)
       yield* run(200)
-      assert.isAtMost(Math.max(...sizes.slice(1)), 7)
+      assert.isAtMost(Math.max(...sizes.slice(1)), 30)
       rowMs = 0
       yield* run(2000)
       assert.isAbove(Math.max(...sizes), 500)

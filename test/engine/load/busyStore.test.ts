@@ -64,6 +64,12 @@ describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
     assert.isAbove(answered, 20)
   })
 
+  it("starts a name although its watch is as slow as its transactions", async () => {
+    const plant = await Plant.open("strict", "a")
+    plant.world.stores.change({ capacity: { requests: 0.45 } }, { store: "strict" })
+    assert.strictEqual(await plant.get(add("one")), 1)
+  })
+
   it("answers a burst that fits its timeouts with one write each, and isn't said to fail", async () => {
     const plant = await Plant.open("strict", "a")
     const addToAll = Effect.forEach(namesOf(70), (name) => add(name, 120_000), atOnce)

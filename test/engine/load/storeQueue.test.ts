@@ -57,7 +57,7 @@ describe("the queue of a store", () => {
   it("takes silence for an outage", () => {
     const { overload, pass, queue } = start()
     overload()
-    pass(6000)
+    pass(9000)
     assert.deepStrictEqual([queue.refuses(5000, 1, false), queue.isLong], [undefined, false])
   })
 })
