@@ -6,7 +6,6 @@ import { Fiber, Ref } from "effect"
 import type { StopReason } from "../Process.ts"
 import { watchedRef } from "../util/watchedRef.ts"
 import type { ProcessBasics } from "./basics.ts"
-import { CurrentProcess } from "./currentProcess.ts"
 import { StreamTurn } from "./streamTurn.ts"
 import { CurrentTurn } from "./turn.ts"
 
@@ -40,8 +39,7 @@ export const noteClosed = (process: ChangedProcess, reason: StopReason): void =>
 export const watchedState = (process: ChangedProcess, first: unknown): Ref.Ref<unknown> => {
   if (!process.isAtomic || !process.type.hasState) return Ref.makeUnsafe(first)
   const state: Ref.Ref<unknown> = watchedRef(first, (write) => {
-    const fiber = Fiber.getCurrent()
-    const turn = fiber?.getRef(CurrentTurn)
+    const turn = Fiber.getCurrent()?.getRef(CurrentTurn)
     if (turn instanceof StreamTurn && turn.isOpen && turn.state === state) return turn.change(write)
     const before = Ref.getUnsafe(state)
     write()
@@ -49,10 +47,7 @@ export const watchedState = (process: ChangedProcess, first: unknown): Ref.Ref<u
     const { atHand, code, status } = process
     const isReplaced = state !== process.state || status === "restarting" || (status === "waking" && code.isResident)
     if (isReplaced) return warnOfLoss(process, "its process starts again from an earlier state")
-    // the engine's own changes, such as an undo, have no current process
-    if (fiber?.getRef(CurrentProcess) !== undefined) {
-      atHand?.turn?.keep("state", () => warnOfLoss(process, "it was undone with the turn that ran meanwhile"))
-    }
+    atHand?.turn?.keep("state", () => warnOfLoss(process, "it was undone with the turn that ran meanwhile"))
     noteChange(process)
   })
   return state

@@ -58,6 +58,12 @@ export class Mailbox {
     queueMicrotask(() => this.pump())
   }
 
+  /** Queues the commit of a stream, even if the queue is full: its change is made, and each stream waits for its commit. */
+  addCommit(envelope: Envelope, isFirst: boolean): void {
+    this.#queue.splice(isFirst ? 0 : this.#queue.length, 0, envelope)
+    this.pump()
+  }
+
   /** Removes a message without answering it; `false` if it is not queued. */
   remove(envelope: Envelope): boolean {
     const at = this.#queue.indexOf(envelope)

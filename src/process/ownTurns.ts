@@ -37,8 +37,7 @@ export interface TurnTaker {
   readonly snapshots: { readonly isEachCall: boolean } | undefined
   readonly isServing: boolean
   readonly hasRun: boolean
-  readonly handlers: { isInTurn(turn: Turn): boolean; beginNested(envelope: Envelope): void }
-  readonly atHand: Envelope | undefined
+  readonly handlers: { isInTurn(turn: Turn): boolean }
 }
 
 /** The answer to a commit that has left the mailbox without a turn. */
@@ -51,7 +50,7 @@ export const forward = (): never => {
 const attempt = (
   process: TurnTaker,
   change: () => Effect.Effect<unknown, unknown>,
-  outer?: Envelope
+  deliver = (envelope: Envelope): void => process.receive(envelope)
 ): Effect.Effect<unknown, unknown> =>
   Effect.suspend(() => {
     const { hasRun, isServing, status } = process
@@ -59,7 +58,7 @@ const attempt = (
     if (status === "closed" || (status === "frozen" && !hasRun)) {
       return callError(process, "Stopped", "it moves or ends")
     }
-    const again = () => Effect.delay(attempt(process, change, outer), LOOK_MS)
+    const again = () => Effect.delay(attempt(process, change, deliver), LOOK_MS)
     if (!isServing) return again()
     const answered = Effect.callback<unknown, unknown>((answer) => {
       const envelope: Envelope = {
@@ -71,27 +70,26 @@ const attempt = (
         forward,
         isAnswered: false
       }
-      if (outer !== undefined && process.atHand === outer) process.handlers.beginNested(envelope)
-      else process.receive(envelope)
+      deliver(envelope)
       return Effect.sync(() => void process.cancel(envelope))
     })
     return Effect.flatMap(answered, (value) => value === RECALLED ? again() : Effect.succeed(value))
   })
 
-/** While the message `outer` is at hand, the commit is a reentrant call within it. */
+/** `deliver` replaces the usual admission, for the commit of a stream's changes. */
 export const commitOwnTurn = <A, E, R>(
   process: TurnTaker,
   change: Effect.Effect<A, E, R>,
   deadlines: Alarms | undefined,
   timeoutMs: number,
-  outer?: Envelope
+  deliver?: (envelope: Envelope) => void
 ): Effect.Effect<A, E | CallError, R> =>
   Effect.contextWith((context: Context.Context<R>) => {
     if (process.snapshots?.isEachCall !== true || deadlines === undefined) {
       const detail = `"${process.name}" doesn't store each turn. Declare its type with snapshot: "eachCall"`
       return Effect.die(new InvalidInput({ what: "commit", detail }))
     }
-    const turn = Context.get(context, CurrentTurn)
+    const turn = deliver === undefined ? Context.get(context, CurrentTurn) : undefined
     if (turn?.isOfStream === true) turn.noteCommit?.()
     else if (turn !== undefined && process.handlers.isInTurn(turn)) {
       return callError(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
@@ -103,10 +101,8 @@ export const commitOwnTurn = <A, E, R>(
     const late = Effect.suspend(() =>
       callError(process, "OutcomeUnknown", `its commit was not stored within ${timeoutMs} ms`)
     )
-    return within(deadlines, timeoutMs, attempt(process, () => provided, outer), late) as Effect.Effect<
-      A,
-      E | CallError
-    >
+    const stored = attempt(process, () => provided, deliver)
+    return within(deadlines, timeoutMs, stored, late) as Effect.Effect<A, E | CallError>
   })
 
 /** Removes the commits from the mailbox of a process that ceases to serve. They are tried again if it goes on. */

@@ -20,7 +20,7 @@ interface OwnProcess extends TurnTaker, CollectingProcess, Omit<Self<unknown, ne
   readonly snapshots: ProcessSnapshots | undefined
   readonly self: { readonly args: unknown }
   readonly code: { readonly held: unknown; readonly isResident: boolean }
-  readonly handlers: Pick<ProcessHandlers, "beginNested" | "changeFor" | "isInTurn">
+  readonly handlers: Pick<ProcessHandlers, "changeFor" | "isInTurn">
   readonly ending: { stopSoon(): void }
 }
 

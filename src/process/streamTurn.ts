@@ -5,8 +5,9 @@
  * The image has the number of each stream's last change (`Image.streamed`). Whatever takes the image back also takes that number
  * back, so the stream finds that its changes are discarded. It ignores further ones, and fails instead of its next element.
  */
-import { Effect, Exit, type Ref } from "effect"
+import { Effect, Exit, Fiber, type Ref } from "effect"
 import { CallError } from "../SwormError.ts"
+import { isUninterruptible } from "../util/effectInternals.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -21,6 +22,9 @@ export interface StreamingProcess extends TurnOwner, TurnTaker {
   readonly owner: Pick<OwnerOf<this>, "deadlines">
   readonly snapshots: ProcessSnapshots | undefined
   readonly isFree: boolean
+  readonly atHand: Envelope | undefined
+  readonly handlers: TurnTaker["handlers"] & { beginNested(envelope: Envelope): void }
+  readonly mailbox: { addCommit(envelope: Envelope, isFirst: boolean): void }
   warn(text: string, kind: string): void
 }
 
@@ -60,7 +64,7 @@ export class StreamTurn extends Turn {
   }
 
   override get isVoid(): boolean {
-    return this.isOpen && (this.isOverloaded || this.#isDiscarded)
+    return this.isOpen && (this.#isCutOff || this.#isDiscarded)
   }
 
   override get seesPendingWrites(): boolean {
@@ -71,6 +75,16 @@ export class StreamTurn extends Turn {
     return this.#hasStopped
   }
 
+  /** Whether any of its changes is stored, or is still in the image. */
+  get #hasEffect(): boolean {
+    return this.#hasCommitted || streamedOf(this.#process)?.has(this) === true
+  }
+
+  /** Whether it has failed, and its running code is ignored. Finalizers count if there is a change for them to clean up. */
+  get #isCutOff(): boolean {
+    return this.isOverloaded && !(this.#hasEffect && isUninterruptible())
+  }
+
   get #isDiscarded(): boolean {
     const process = this.#process
     return process.status === "restarting" || process.state !== this.state ||
@@ -79,7 +93,7 @@ export class StreamTurn extends Turn {
 
   override change<A>(change: () => A): A | undefined {
     if (this.#isOver) return change()
-    if (this.isOverloaded) return undefined
+    if (this.#isCutOff) return undefined
     const process = this.#process
     // a move may have taken a part of the image
     const isTooLate = process.status === "frozen" && process.isFree
@@ -114,28 +128,35 @@ export class StreamTurn extends Turn {
     setStreamed(this.#process, this, this.#pending = this.#ownImage = undefined)
   }
 
-  /** Commits the pending changes together with `last`. */
-  #commit(last: Effect.Effect<void>): Effect.Effect<void, CallError> {
-    const process = this.#process
+  /** Commits the pending changes and a `stop`. An error fails the stream. */
+  #commit(stop?: Effect.Effect<void>): Effect.Effect<void, CallError> {
+    const [process, isStop] = [this.#process, stop !== undefined]
     const turn = Effect.suspend(() => {
       const isDiscarded = this.#isDiscarded
+      this.#hasCommitted = this.#hasEffect || isStop
       this.#clearPending()
-      return isDiscarded ? callError(process, "OutcomeUnknown", "its last changes were discarded") : last
+      return isDiscarded ? callError(process, "OutcomeUnknown", "its last changes were discarded") : stop ?? Effect.void
     })
-    return commitOwnTurn(process, turn, process.owner.deadlines, COMMIT_MS, this.#reader)
+    const committed = commitOwnTurn(process, turn, process.owner.deadlines, COMMIT_MS, (envelope) => {
+      if (this.#reader !== undefined && process.atHand === this.#reader) process.handlers.beginNested(envelope)
+      // a `stop` goes first, or it would delete what the waiting calls are told is stored
+      else if (process.status === "running") process.mailbox.addCommit(envelope, isStop)
+      else process.receive(envelope)
+    })
+    return Effect.tapError(committed, (error) => Exit.succeed(super.overload(error)))
   }
 
-  /** Commits a `stop` at once, since the stream may never have another element. */
+  /** Commits a `stop` at once, since the stream may never have another element. The commit outlasts the reader. */
   commitStop(stop: Effect.Effect<void>): Effect.Effect<void> {
-    if (this.#hasStopped || this.isOverloaded) return Effect.void
+    if (this.#hasStopped || this.#isCutOff) return Effect.void
     this.#hasStopped = true
-    return Effect.catch(this.#commit(stop), (error) => Exit.succeed(super.overload(error)))
+    return Effect.asVoid(Fiber.await(Effect.runForkWith(this.#process.type.context)(this.#commit(stop))))
   }
 
   /** Holds back the outcome of a step of the stream until its changes are stored. */
   stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
-    const outcome: Effect.Effect<A, unknown> = this.isOverloaded ? Exit.fail(this.takeOverload()) : exit
-    return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(Effect.void), outcome)
+    const outcome: Effect.Effect<A, unknown> = this.isOverloaded ? Exit.fail(this.overloadError) : exit
+    return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(), outcome)
   }
 
   /** Commits what a stream has changed whose reader has left, without holding that up. */
@@ -145,7 +166,7 @@ export class StreamTurn extends Turn {
     if (this.#pending === undefined) return this.#clearPending()
     const warn = ({ detail }: CallError): void =>
       process.warn(`The last changes of a stream of "${process.name}" may be lost: ${detail}`, "stream")
-    Effect.runForkWith(process.type.context)(Effect.mapError(this.#commit(Effect.void), warn))
+    Effect.runForkWith(process.type.context)(Effect.mapError(this.#commit(), warn))
   }
 
   /** Returns the error for the reader. Once the stream has changed something, none may say that a repetition is safe. */

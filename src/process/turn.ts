@@ -45,7 +45,8 @@ interface Checkpoint {
   readonly others: Map<string, () => void>
 }
 
-const hasUnstored = (process: TurnOwner): boolean =>
+/** Whether a stream, or code outside turns, has made a change that may have yet to be stored. */
+export const hasUnstored = (process: TurnOwner): boolean =>
   streamedOf(process) !== undefined || process.snapshots?.cadence.hasLooseChange === true
 
 const checkpointOf = (process: TurnOwner, turn: Turn): Checkpoint => ({
@@ -113,7 +114,7 @@ export class Turn {
     return true
   }
 
-  /** Called when the code of a stream begins a commit. */
+  /** Called when the code of a stream calls `Process.commit`. */
   noteCommit?(): void
 
   /** Makes a change of the image for its code; returns `undefined` if it is ignored. */
@@ -128,6 +129,10 @@ export class Turn {
 
   get isOverloaded(): boolean {
     return this.#overload !== undefined
+  }
+
+  protected get overloadError(): CallError | undefined {
+    return this.#overload
   }
 
   takeOverload(): CallError | undefined {

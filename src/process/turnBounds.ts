@@ -15,6 +15,7 @@ export interface TurningProcess extends ProcessBasics, TurnOwner {
   readonly owner: Pick<OwnerOf<this>, "sends">
   readonly snapshots: ProcessBasics["snapshots"]
   readonly hasRun: boolean
+  readonly isDraining: boolean
   readonly handlers: { readonly running: ReadonlyArray<{ readonly envelope: Envelope }> }
   readonly timetable: TurnOwner["timetable"] & Pick<Timetable<never>, "beginsFiring" | "hasFired" | "noteStop">
 }
@@ -54,7 +55,9 @@ const undo = (process: TurningProcess, envelope: Envelope, turn: Turn): void => 
   const handled = process.handlers.running.map((handler) => handler.envelope)
   const inner = handled[handled.indexOf(envelope) + 1]
   if (inner !== undefined) return inner.turn === undefined ? undefined : turn.leaveTo(inner.turn)
-  turn.undo(handled.length === 1 && !process.hasRun ? (saved) => restoreState(process, saved) : undefined)
+  // `run` may hold the objects of the state, which no longer matters once the process is ending
+  const isAlone = handled.length === 1 && (!process.hasRun || process.isDraining)
+  turn.undo(isAlone ? (saved) => restoreState(process, saved) : undefined)
   process.snapshots?.cadence.undone()
 }
 

@@ -197,6 +197,10 @@ const onExitOrEnd = <A, E>(
   return Effect.onExit(unlessDropped, (exit) => Effect.sync(() => finalize(exit)))
 }
 
+/** Whether the running code can't be interrupted, as in a finalizer; `false` if fibers lack that field. */
+export const isUninterruptible = (): boolean =>
+  (Fiber.getCurrent() as { readonly interruptible?: boolean } | undefined)?.interruptible === false
+
 // ---- client middleware
 
 export type OutgoingRequest = RpcMessage.Request<Rpc.Any>

@@ -4,20 +4,20 @@ type OnWrite = (write: () => void) => void
 
 /** The `MutableRef` inside a `Ref`. Effect's functions write by assigning to its `current`. */
 class WatchedCell {
-  #value: unknown
+  value: unknown
   readonly #onWrite: OnWrite
 
   constructor(value: unknown, onWrite: OnWrite) {
-    this.#value = value
+    this.value = value
     this.#onWrite = onWrite
   }
 
   get current(): unknown {
-    return this.#value
+    return this.value
   }
 
   set current(value: unknown) {
-    this.#onWrite(() => void (this.#value = value))
+    this.#onWrite(() => void (this.value = value))
   }
 }
 Object.setPrototypeOf(WatchedCell.prototype, MutableRef.make(undefined))
@@ -25,3 +25,7 @@ Object.setPrototypeOf(WatchedCell.prototype, MutableRef.make(undefined))
 /** Returns a `Ref` that leaves each write to `onWrite`. */
 export const watchedRef = (value: unknown, onWrite: OnWrite): Ref.Ref<unknown> =>
   Object.assign(Ref.makeUnsafe(value), { ref: new WatchedCell(value, onWrite) })
+
+/** Sets any `Ref`, without calling its `onWrite`. */
+export const setUnwatched = ({ ref }: Ref.Ref<unknown>, value: unknown): void =>
+  void (ref instanceof WatchedCell ? ref.value = value : MutableRef.set(ref, value))

@@ -20,6 +20,13 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     test: [tests, "is stored at a clean stop"]
   },
   {
+    id: "shutdown-stores-cleanup",
+    what: "a clean stop stores a state that the stop hook has emptied",
+    rule,
+    edits: edit("src/handoff/lastCommit.ts", "code.awaitClosed() ?? Effect.void", 'code.close("Shutdown")'),
+    test: [tests, "empties the state"]
+  },
+  {
     id: "sleeps-during-hook",
     what: "a process leaves memory while its stop hook runs",
     rule,

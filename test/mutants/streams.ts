@@ -9,7 +9,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-shows-unstored",
     what: "a stream shows an element before its change is stored",
     rule: "changes of a stream",
-    edits: edit(streamTurn, "Effect.andThen(this.#commit(Effect.void), outcome)", "outcome"),
+    edits: edit(streamTurn, "Effect.andThen(this.#commit(), outcome)", "outcome"),
     test: [streams, "are stored before each element"]
   },
   {
@@ -25,6 +25,20 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     rule: "changes of a stream",
     edits: edit(streamTurn, "!this.#hasCommitted && this.#pending === undefined", "true"),
     test: [streams, "without saying that it has changed nothing"]
+  },
+  {
+    id: "stream-stop-waits",
+    what: "calls are acknowledged after a stream's stop, which then deletes their changes",
+    rule: "changes of a stream",
+    edits: edit(streamTurn, "addCommit(envelope, isStop)", "addCommit(envelope, false)"),
+    test: [streams, "before waiting calls"]
+  },
+  {
+    id: "failed-stream-skips-cleanup",
+    what: "the finalizers of a stream that has failed are ignored",
+    rule: "changes of a stream",
+    edits: edit(streamTurn, "this.#hasEffect && isUninterruptible()", "false"),
+    test: [streams, "its finalizer cleans up"]
   },
   {
     id: "undo-drops-earlier-stream",

@@ -137,7 +137,7 @@ export class CallReceiver {
   /** Continues a stream; a caller that asks for more of an unknown one gets its end. */
   #more(caller: SectionId, seq: number, received: number, taken: number): void {
     if (this.delivery.streams.more(caller, seq, received, taken)) return
-    this.#transmit(caller, [END, seq, received, CALL_ERROR, ["Stopped", "there is no such stream any more"]])
+    this.#transmit(caller, [END, seq, received, CALL_ERROR, ["OutcomeUnknown", "there is no such stream any more"]])
   }
 
   #transmit(to: SectionId, frame: ReadonlyArray<unknown>): void {

@@ -3,13 +3,14 @@
  * stores decide when an image travels; this room alone captures, installs, merges (`merge.ts`) and encodes it (`formats.ts`).
  * The calls that it has handled travel with it (`handled.ts`).
  */
-import { Effect, Ref } from "effect"
+import { Ref } from "effect"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
 import { EMPTY_LEDGER, type Ledger } from "../../protocol/rules/sends.ts"
 import type { TimerList } from "../../protocol/rules/timers.ts"
 import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
 import { isPending, type PendingWrite } from "../../protocol/rules/collections.ts"
+import { setUnwatched } from "../../util/watchedRef.ts"
 
 /** The future of an `"eachCall"` process, as its turns have decided it. */
 export interface Agenda {
@@ -141,7 +142,7 @@ export const installForm = (process: object, image: Image | undefined): void => 
 
 /** Replaces all that a process carries. */
 export const install = (process: Carrier, image: Image): void => {
-  Effect.runSync(Ref.set(process.state, image.state))
+  setUnwatched(process.state, image.state)
   installForm(process, image)
   installAttachments(process, image)
 }

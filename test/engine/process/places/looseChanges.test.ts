@@ -21,6 +21,7 @@ class Tallies extends Sworm.Service<Tallies>()("Tallies", { processes: [Tally], 
 type Code<R = never> = (self: Process.Self<number>) => Effect.Effect<unknown, never, R>
 
 const add: Code = ({ state }) => Ref.update(state, (count) => count + 1)
+const addInCallback: Code = (self) => Effect.sync(() => Effect.runSync(add(self)))
 const forked = (code: Code): Code<Scope.Scope> => (self) => Effect.forkScoped(Effect.delay(code(self), 100))
 const call = (tag: "Act" | "Hang" | "Get") =>
   Effect.flatMap(Tallies, (all): Effect.Effect<unknown, unknown> => all.client(Tally, "ada")[tag]())
@@ -77,13 +78,27 @@ describe("a change outside a turn", () => {
   })
 
   it.each(["strict", "gossip"] as const)("is stored at a clean stop, without half of a turn (%s)", async (backend) => {
-    const { leave, losses, pass, stored, world } = await started({ act: forked(add), Shutdown: add }, backend)
+    const { leave, losses, pass, stored, world } = await started({ act: forked(add) }, backend)
     await pass(200)
     const hanging = world.run("a", call("Hang"))!
     await pass(10)
     await leave("a")
     assert.include(String(hanging.exit), "OutcomeUnknown")
-    assert.deepStrictEqual([await stored(), losses()], [2, ""])
+    assert.deepStrictEqual([await stored(), losses()], [1, ""])
+  })
+
+  it("is logged and not stored if the hook for a clean stop empties the state", async () => {
+    const { leave, losses, stored } = await started({ act: add, Shutdown: ({ state }) => Ref.set(state, 0) })
+    await leave("a")
+    assert.strictEqual(await stored(), 1)
+    assert.include(losses(), "closed (Shutdown)")
+  })
+
+  it("is stored if the node leaves during the hook for a sleep", async () => {
+    const { leave, pass, stored } = await started({ Idle: (self) => Effect.delay(add(self), 2000) })
+    await pass(IDLE_MS + 200)
+    await leave("a")
+    assert.strictEqual(await stored(), 1)
   })
 
   it("ends the name at a clean stop, if its stop has waited for a handler", async () => {
@@ -136,8 +151,8 @@ describe("a change outside a turn", () => {
     assert.include(currentMistakes().join(), '"Peek" of "Tally" changes the state')
   })
 
-  it("is logged if it is undone with a turn", async () => {
-    const { losses, pass, world } = await started({ act: forked(add) })
+  it.each([add, addInCallback])("is logged if it is undone with a turn: %#", async (change) => {
+    const { losses, pass, world } = await started({ act: forked(change) })
     world.run("a", Effect.timeout(call("Hang"), 500))
     await pass(1000)
     assert.include(losses(), "undone")

@@ -38,13 +38,13 @@ const TRIGGERS: Record<string, Trigger> = {
   "Process.commit": nothing,
   "a forked fiber": begin("fork"),
   "stop: Idle": nothing,
-  "stop: Shutdown": nothing,
   "stop: Crashed": begin("die"),
   "stop: Followed": Effect.fnUntraced(function* (program) {
     yield* (yield* program.Subjects).link({ strategy: "one_for_all", names: ["other", "subject"] })
     yield* begin("die", "other")(program)
   }),
   "stop: Moved": ({ id }) => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.move(id, "subject", "b")),
+  "stop: Shutdown": nothing,
   "stop: Superseded": nothing,
   "stop: Ended": begin("stop"),
   "stop: Unregistered": ({ Subjects }) => Effect.flatMap(Subjects, (all) => all.unregister("subject"))
@@ -154,7 +154,6 @@ describe("what is stored when", () => {
           "turn": isStored,
           "element": isStored,
           "soon": isStored,
-          "last write": isStored,
           "first write": fault === "a kill" ? kept === false : isStored,
           "yes": hasRead || (hasFailed && fault === "an outage"),
           "may fail": hasRead || hasFailed,

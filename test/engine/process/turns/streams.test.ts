@@ -99,6 +99,18 @@ describe("the changes of a stream", () => {
     same([shown, await contents()], ["s", ["s", "n"]])
   })
 
+  it("are stored although the mailbox is full", async () => {
+    const { burst, flow, stored } = await open({ mailboxCapacity: 1 })
+    const ends = await burst("a", ...["1", "2", "3"].map((word) => flow(all(sleep(100), add(word)))))
+    same([ends, stored()], [["1", "1 2", "1 2 3"], "1 2 3"])
+  })
+
+  it.each([200, 9000])("end the process before waiting calls, if the reader stays for %i ms", async (ms) => {
+    const { burst, flow, turn } = await open()
+    const stopping: Call = (sworm) => Effect.timeout(flow(all(sleep(100), stop))(sworm), ms)
+    same((await burst("a", stopping, turn(sleep(300)), turn(add("1"))))[2], "Stopped")
+  })
+
   it("end the process by `stop`, before its last elements", async () => {
     const { burst, cluster, contents, flow } = await open()
     same(await burst("b", flow(all(add("1"), stop), all())), ["1,1"])
@@ -117,6 +129,29 @@ describe("a stream fails", () => {
       same([witnessed, await contents()], [[], ["", ""]])
     }
   )
+
+  it("and its finalizer cleans up after a change that was stored", async () => {
+    const { burst, contents, flow, note } = await open()
+    const unfit: Step = (self, sworm) => Effect.catchCause(note("n", 0.5)(self, sworm), () => add("late")(self, sworm))
+    same(await burst("a", flow(all(add("joined"), atEnd(add("left"))), unfit)), [UNKNOWN])
+    same(await contents(), ["joined left", ""])
+  })
+
+  it("and its finalizer doesn't clean up after a change that was discarded", async () => {
+    const { burst, contents, flow, turn } = await open()
+    await burst("a", flow(all(sleep(100), add("joined"), atEnd(add("left")))), turn(sleep(500), interrupt))
+    same(await contents(), ["", ""])
+  })
+
+  it("with `OutcomeUnknown` if its node has given up the reader during a partition", async () => {
+    const { cluster, flow } = await open()
+    const reading = cluster.begin("b", flow(add("1"), () => Effect.never))
+    await cluster.pass(500)
+    cluster.world.network.partition(["a"], ["b"])
+    await cluster.pass(60_000)
+    cluster.world.network.heal()
+    assert.match(String(await cluster.ended(reading)), /OutcomeUnknown.*no such stream/)
+  })
 
   it("if the store refuses its changes", async () => {
     const { burst, cluster, flow, loseStore, turn, witnessed } = await open({ isStrict: false })
