@@ -7,6 +7,18 @@ import { hasUnstored } from "../process/turn.ts"
 
 /** Time limit for a commit that is under way, and again for the last one. */
 const LAST_COMMIT_MS = 5000
+/** More first writes would keep the store from the changes of other processes. */
+const MAX_FIRST_WRITES = 1000
+
+/** Returns the processes that get no last commit: those beyond the limit which have only the state of `init`. */
+export const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): ReadonlySet<LocalProcess> => {
+  const skipped = processes.filter(({ isAtomic, isFree, snapshots, type }) =>
+    isAtomic && isFree && snapshots!.packed === undefined && type.implementation?.run === undefined
+  ).slice(MAX_FIRST_WRITES)
+  const text = `The states of ${skipped.length} processes that have had no turn are not stored: init makes them again`
+  skipped[0]?.warn(text, "first writes")
+  return new Set(skipped)
+}
 
 /**
  * Ends the handlers and `run`, as a move does, and stores what has changed outside turns. The caller then closes the process, which

@@ -4,7 +4,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
-import { commitLast } from "./lastCommit.ts"
+import { commitLast, skipFirstWrites } from "./lastCommit.ts"
 
 /** Retry delay. */
 export const SETTLE_MS = 50
@@ -74,9 +74,10 @@ export const closeInOrder = (core: Core, processes: ReadonlyArray<LocalProcess>)
         release(core, process)
       }
     })
+  const skipped = skipFirstWrites(processes)
   const closeLine = (line: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
     Effect.onInterrupt(
-      Effect.forEach(line, (process) => closeHere(core, process, true), { discard: true }),
+      Effect.forEach(line, (process) => closeHere(core, process, !skipped.has(process)), { discard: true }),
       () => abandon(line)
     )
   return Effect.forEach(lines.values(), closeLine, { concurrency: "unbounded", discard: true })
@@ -91,12 +92,12 @@ const release = (core: Core, { epoch, name, sworm }: LocalProcess): void => {
 }
 
 /** Stops a process and releases its name, which stays registered. Waits for a running operation on the name. */
-const closeHere = (core: Core, process: LocalProcess, isLeaving = false): Effect.Effect<void> =>
+const closeHere = (core: Core, process: LocalProcess, mayCommit = false): Effect.Effect<void> =>
   Effect.suspend((): Effect.Effect<void> => {
     const { name, sworm } = process
     const { processes } = core.parts
     if (processes.get(sworm, name) !== process) return Effect.void
-    const commits = isLeaving && process.isAtomic && (process.status === "running" || process.status === "passive")
+    const commits = mayCommit && process.isAtomic && (process.status === "running" || process.status === "passive")
     const closing = Effect.andThen(
       commits ? Effect.andThen(commitLast(process), process.close("Shutdown")) : process.close("Shutdown"),
       Effect.sync(() => {
@@ -105,5 +106,5 @@ const closeHere = (core: Core, process: LocalProcess, isLeaving = false): Effect
       })
     )
     return core.operations.run(sworm, name, () => closing) ??
-      Effect.andThen(Effect.sleep(SETTLE_MS), closeHere(core, process, isLeaving))
+      Effect.andThen(Effect.sleep(SETTLE_MS), closeHere(core, process, mayCommit))
   })
