@@ -58,9 +58,14 @@ export class Mailbox {
     queueMicrotask(() => this.pump())
   }
 
-  /** Queues the commit of a stream, even if the queue is full: its change is made, and each stream waits for its commit. */
+  /**
+   * Queues the commit of a stream, even if the queue is full: its change is made. It overtakes the waiting messages, whose handlers
+   * may feed the stream through a bounded queue. During another commit it lets one of them go first, so that they don't starve.
+   */
   addCommit(envelope: Envelope, isFirst: boolean): void {
-    this.#queue.splice(isFirst ? 0 : this.#queue.length, 0, envelope)
+    let ahead = this.#process.atHand?.message === OwnTurn ? 1 : 0
+    const at = isFirst ? 0 : this.#queue.findIndex(({ message }) => message !== OwnTurn && ahead-- === 0)
+    this.#queue.splice(at < 0 ? this.#queue.length : at, 0, envelope)
     this.pump()
   }
 

@@ -30,8 +30,15 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-stop-waits",
     what: "calls are acknowledged after a stream's stop, which then deletes their changes",
     rule: "changes of a stream",
-    edits: edit(streamTurn, "addCommit(envelope, isStop)", "addCommit(envelope, false)"),
+    edits: edit("src/process/mailbox.ts", "isFirst ? 0 :", "isFirst ? -1 :"),
     test: [streams, "before waiting calls"]
+  },
+  {
+    id: "stream-commit-waits",
+    what: "the commit of a stream waits behind calls that wait for the stream",
+    rule: "changes of a stream",
+    edits: edit("src/process/mailbox.ts", "ahead-- === 0", "ahead-- === Infinity"),
+    test: [streams, "through bounded queues"]
   },
   {
     id: "failed-stream-skips-cleanup",

@@ -1,6 +1,6 @@
 // The changes of a stream are stored before its next element or its end, and never with half of a turn.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Option, Stream } from "effect"
+import { Effect, Option, Queue, Stream } from "effect"
 import { Process } from "@sworm/sworm"
 import { add, addInPlace, type Call, die, NAME, openLists, OTHER, type Service, sleep, type Step } from "./lists.ts"
 
@@ -97,6 +97,23 @@ describe("the changes of a stream", () => {
     const { burst, contents, flow, note, turn } = await open()
     const [shown] = await burst("a", flow(all(add("s"), note("n"), sleep(1000))), turn(change("1"), interrupt))
     same([shown, await contents()], ["s", ["s", "n"]])
+  })
+
+  it.each([1, 3])("keep pace with a burst of calls that feed %i streams through bounded queues", async (streams) => {
+    const { burst, flow, stored, turn } = await open()
+    const queues = Effect.runSync(Effect.replicateEffect(Queue.bounded<void>(1), streams))
+    const times = <A>(one: A): Array<A> => Array.from({ length: 20 }, () => one)
+    const flows = queues.map((queue) => flow(...times(all(() => Queue.take(queue), add("s")))))
+    const feed: Step = () => Effect.forEach(queues, (queue) => Queue.offer(queue, undefined))
+    assert.notInclude(await burst("a", ...flows, ...times(later(500, turn(feed, add("t"))))), "Timeout")
+    assert.lengthOf(stored()!.split(" "), 20 * (streams + 1))
+  })
+
+  it("let calls in between, however busy two streams are", async () => {
+    const { burst, flow, stored, turn } = await open()
+    const busy = flow(sleep(100), ...Array.from({ length: 50 }, () => add("s")))
+    await burst("a", busy, busy, later(110, turn(add("t"))))
+    assert.isBelow(stored()!.split(" ").indexOf("t"), 20)
   })
 
   it("are stored although the mailbox is full", async () => {
