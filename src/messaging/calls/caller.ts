@@ -247,13 +247,15 @@ export class Caller {
     })
   }
 
-  #sendCall(seq: number, call: OutgoingCall, encoded: unknown, deadlineMs: number, at: Location): boolean {
+  /** With `again` the frame names its section: frames go to a node's id, whose next run would not count towards `MAX_LOST`. */
+  #sendCall(seq: number, call: OutgoingCall, encoded: unknown, untilMs: number, at: Location, again = false): boolean {
     const { chain, headers, message: { tag, type }, span, sworm } = call
-    const remaining = Math.max(0, Math.ceil(deadlineMs - this.#parts.nowMs()))
+    const remaining = Math.max(0, Math.ceil(untilMs - this.#parts.nowMs()))
     const floor = this.#pending.floor()
     const frame = [CALL, seq, floor, sworm, at.name, type, tag, encoded, remaining, chain, at.continuity]
     const open = this.#pending.openTo(at.name, floor)
-    if ((span ?? headers ?? open) !== undefined) frame.push(...laterFields(span, headers, open))
+    if (again) frame.push(...laterFields(span, headers, open ?? []), at.section)
+    else if ((span ?? headers ?? open) !== undefined) frame.push(...laterFields(span, headers, open))
     return this.#send(nodeOf(at.section), frame)
   }
 
@@ -370,7 +372,7 @@ export class Caller {
       }
       tried = true
       const transmit = (): boolean => {
-        if (!isHere) return this.#sendCall(seq, call, encoded, deadline, at)
+        if (!isHere) return this.#sendCall(seq, call, encoded, deadline, at, sentTo !== undefined)
         this.#receiver().delivery.deliver(here!, this.#asForwarded(seq, call, encoded, deadline))
         return true
       }

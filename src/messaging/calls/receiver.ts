@@ -148,10 +148,11 @@ export class CallReceiver {
 
   /** Handles a call. `why` is set if the node is overloaded: then only known calls are answered, and others refused. */
   #called(caller: SectionId, frame: ReadonlyArray<unknown>, why?: string): void {
-    const { nowMs, processes } = this.#parts
+    const { node, nowMs, processes } = this.#parts
     const seq = asCount(frame[1])
     this.delivery.calls.settleBelow(caller, asCount(frame[2]))
-    const process = processes.answering(asText(frame[3]), asText(frame[4]))
+    const isForThisRun = frame.length <= 14 || frame[14] === node.section
+    const process = isForThisRun ? processes.answering(asText(frame[3]), asText(frame[4])) : undefined
     const deadlineMs = nowMs() + asCount(frame[8])
     if (process === undefined || !isOpen(process) || !this.#isOf(process, asCount(frame[10]))) {
       // the process has gone: its responses are remembered, since they may have been lost

@@ -5,7 +5,7 @@ import { simulate } from "./simulate.ts"
 const TIMEOUT_MS = 120_000
 
 describe("a seed with load", () => {
-  it.each([1, 3, 5, 11, 15, 16, 23, 24, 42].map(planOf))("stays up: $trouble on $backend", async (plan) => {
+  it.each([1, 3, 5, 11, 15, 16, 23, 24, 42, 5055].map(planOf))("stays up: $trouble on $backend", async (plan) => {
     assert.deepStrictEqual((await simulate(plan)).violations, [])
   }, TIMEOUT_MS)
 
