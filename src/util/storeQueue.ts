@@ -41,6 +41,8 @@ export class StoreQueue {
   #squares = 0
   #latencyMs = 0
   #answeredMs = 0
+  /** The number of requests that were open at the last slow answer, and still have no answer. */
+  #behind = 0
   /** The overload concerns timeouts up to this one. */
   #missedTimeoutMs = 0
   #overloadedUntilMs = 0
@@ -51,7 +53,13 @@ export class StoreQueue {
   }
 
   answered(tookMs: number, nowMs: number): void {
-    if (tookMs < SLOW_MS) return
+    if (tookMs >= SLOW_MS) this.#measure(tookMs, nowMs)
+    else if (nowMs - tookMs <= this.#answeredMs) this.#behind--
+    // the queue has drained, so the time until the next slow answer says nothing about the store's pace
+    if (this.#behind <= 0 && nowMs >= this.#overloadedUntilMs) this.#sumMs = 0
+  }
+
+  #measure(tookMs: number, nowMs: number): void {
     const isFirst = !this.isSlow
     const intervalMs = isFirst ? 0 : nowMs - this.#answeredMs
     const kept = isFirst ? 0 : Math.exp(-intervalMs / MEMORY_MS)
@@ -60,6 +68,7 @@ export class StoreQueue {
     this.#squares = this.#squares * kept + tookMs ** 2
     this.#latencyMs = isFirst ? tookMs : Math.min(this.#latencyMs, tookMs)
     this.#answeredMs = nowMs
+    this.#behind = this.open
   }
 
   /** Whether slow answers keep arriving. While the store is quick, this doesn't read the clock. */
@@ -100,7 +109,7 @@ export class StoreQueue {
     const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)
     const isLate = waitMs - latencyMs > CALL_SHARE * (limitMs - latencyMs)
     if (!isOverloaded) {
-      if (waitMs <= limitMs || this.#tookMs - latencyMs <= PROOF_SHARE * limitMs) return undefined
+      if (waitMs <= limitMs || this.#tookMs - latencyMs <= Math.max(TARGET_MS, PROOF_SHARE * limitMs)) return undefined
       this.#missedTimeoutMs = timeoutMs
     } else if (!isLate && (hasBegun || waitMs - latencyMs <= TARGET_MS)) return undefined
     // refusals that don't shorten the queue, and save no call from being late, must not keep each other going

@@ -48,8 +48,26 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "slow-store-sheds",
     what: "a store that is slow at any load counts as overloaded",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", " || this.#tookMs - latencyMs <= PROOF_SHARE * limitMs", ""),
+    edits: edit(
+      "src/util/storeQueue.ts",
+      " || this.#tookMs - latencyMs <= Math.max(TARGET_MS, PROOF_SHARE * limitMs)",
+      ""
+    ),
     test: ["test/engine/load/storeQueue.test.ts", "slow at any load"]
+  },
+  {
+    id: "drained-queue-sheds",
+    what: "the time between two slow commits counts as the pace of the store",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", "this.#behind <= 0 &&", "false &&"),
+    test: ["test/engine/load/storeQueue.test.ts", "two slow commits"]
+  },
+  {
+    id: "jitter-sheds",
+    what: "the jitter of a distant store proves an overload",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", "Math.max(TARGET_MS,", "Math.max(0,"),
+    test: ["test/engine/load/storeQueue.test.ts", "jitter"]
   },
   {
     id: "refusals-go-on",

@@ -27,6 +27,23 @@ describe("the queue of a store", () => {
     assert.deepStrictEqual([refusesAfter(10, 20, 2000), refusesAfter(2, 500, 2000)], [false, false])
   })
 
+  it.each([0, 3])("admits a burst after two slow commits, with %i quick ones behind each", (behind) => {
+    const { pass, queue } = start()
+    for (const tookMs of [150, 1900]) {
+      queue.open = behind
+      queue.answered(tookMs, pass(tookMs))
+      for (let left = behind; left > 0; left--) queue.answered(20, pass(1))
+    }
+    queue.open = 100
+    assert.deepStrictEqual([queue.refuses(5000, 1, false), queue.refusesStart(5000)], [undefined, undefined])
+  })
+
+  it("doesn't take the jitter of a distant store for a queue", () => {
+    const { queue, refusesAfter } = start()
+    for (const tookMs of [100, 240]) refusesAfter(1, 6, tookMs)
+    assert.isUndefined(queue.refuses(5000, 18, false))
+  })
+
   it("is kept short during an overload, except for patient calls and those of handlers", () => {
     const { overload, queue, refusesAfter } = start()
     overload()
@@ -48,6 +65,8 @@ describe("the queue of a store", () => {
     const [workload, answer] = [idleWorkload(), Latch.makeUnsafe()]
     const patience = new Patience({ fork: () => {}, nowMs: () => nowMs, timings, workload }, 2000)
     const request = Effect.runPromise(patience.run(answer.await))
+    // another request waits behind it
+    workload.store.open++
     nowMs = 1000
     answer.openUnsafe()
     await request
