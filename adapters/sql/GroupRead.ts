@@ -4,8 +4,12 @@ import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { TIMEOUT_DIVISOR } from "./BatchSize.ts"
 import { isAboutRows, isTimedOut } from "./errors.ts"
 
-/** Limit of one read: states of 100 KB then take some megabytes at a time. */
 const ROWS_MAX = 64
+
+/** The result for a row that an answer had no room for. It is asked for again. */
+export const LEFT_OUT: unique symbol = Symbol("left out")
+
+export type BatchResults<Out> = Effect.Effect<ReadonlyArray<Out | typeof LEFT_OUT>, SnapshotStoreError>
 
 type ResumeRead<Out> = (result: Exit.Exit<Out, SnapshotStoreError>) => void
 
@@ -13,17 +17,18 @@ interface WaitingRead<In, Out> {
   readonly row: In
   readonly resume: ResumeRead<Out>
   isRepeated?: boolean
+  isCancelled?: boolean
 }
 
 export class GroupRead<In, Out> {
-  readonly #read: (rows: ReadonlyArray<In>) => Effect.Effect<ReadonlyArray<Out>, SnapshotStoreError>
+  readonly #read: (rows: ReadonlyArray<In>) => BatchResults<Out>
   #waiting: Array<WaitingRead<In, Out>> = []
   #isReading = false
   /** Falls when a read times out, and rises by one with each that succeeds. */
   #rows = ROWS_MAX
 
   /** `read` returns the results in the order of the rows. */
-  constructor(read: (rows: ReadonlyArray<In>) => Effect.Effect<ReadonlyArray<Out>, SnapshotStoreError>) {
+  constructor(read: (rows: ReadonlyArray<In>) => BatchResults<Out>) {
     this.#read = read
   }
 
@@ -36,7 +41,10 @@ export class GroupRead<In, Out> {
         // others that begin in this turn join in
         queueMicrotask(() => this.#next())
       }
-      return Effect.sync(() => void (this.#waiting = this.#waiting.filter((other) => other !== one)))
+      return Effect.sync(() => {
+        one.isCancelled = true
+        this.#waiting = this.#waiting.filter((other) => other !== one)
+      })
     })
   }
 
@@ -60,14 +68,17 @@ export class GroupRead<In, Out> {
         this.#rows = Math.ceil(batch.length / TIMEOUT_DIVISOR)
         if (batch.every(({ isRepeated }) => isRepeated !== true)) {
           for (const one of batch) one.isRepeated = true
-          this.#waiting.unshift(...batch)
+          this.#waiting.unshift(...batch.filter(({ isCancelled }) => isCancelled !== true))
           return Effect.void
         }
       }
-      for (const [at, { resume }] of batch.entries()) {
-        resume(exit._tag === "Success" ? Exit.succeed(exit.value[at]!) : Exit.failCause(exit.cause))
+      const rest: Array<WaitingRead<In, Out>> = []
+      for (const [at, one] of batch.entries()) {
+        if (exit._tag === "Failure") one.resume(Exit.failCause(exit.cause))
+        else if (exit.value[at] !== LEFT_OUT) one.resume(Exit.succeed(exit.value[at] as Out))
+        else if (one.isCancelled !== true) rest.push(one)
       }
-      return Effect.void
+      return rest.length === 0 ? Effect.void : this.#answer(rest)
     })
   }
 }

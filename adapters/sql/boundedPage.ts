@@ -10,9 +10,10 @@ export const boundedPage = (table: string, dialect: Dialect, query: DataQuery, i
   // SQLite would copy all values into the window, where PostgreSQL has pointers to the large ones
   const [kept, data] = dialect === "pg"
     ? ["data", "data"]
-    : ["rowid AS id", `(SELECT data FROM ${table} WHERE rowid = n.id)`]
+    : ["rowid AS id", `(SELECT data FROM ${table} WHERE rowid = v.id)`]
   const summed = `SELECT *, sum(size) OVER (${order} ROWS UNBOUNDED PRECEDING) AS total
-    FROM (SELECT ${columns}, ${kept}, length(data) AS size FROM ${query.from}) n`
-  const fitting = `SELECT ${columns}, ${data} AS data FROM (${summed}) n WHERE total - size < ${MAX_REQUEST_BYTES}`
+    FROM (SELECT ${columns}, ${kept}, length(data) AS size FROM ${query.from}) v`
+  const fitting = `SELECT ${columns.replaceAll("n.", "")}, ${data} AS data
+    FROM (${summed}) v WHERE total - size < ${MAX_REQUEST_BYTES}`
   return { ...query, from: `(${fitting}) n ${order}` }
 }

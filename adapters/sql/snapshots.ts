@@ -19,7 +19,7 @@ import { type DataQuery, selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
 import { areWritten, compareBytes, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
-import { GroupRead } from "./GroupRead.ts"
+import { type BatchResults, GroupRead, LEFT_OUT } from "./GroupRead.ts"
 import type { NameStore } from "../../src/NameStore.ts"
 import {
   type FoundItems,
@@ -28,6 +28,7 @@ import {
   type RowRange,
   withTransactions
 } from "../../src/model/rows/transactions.ts"
+import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import { boundedPage } from "./boundedPage.ts"
 import { commits, IS_LATER } from "./commits.ts"
 
@@ -178,16 +179,18 @@ const readAll = (
   database: Database,
   snapshots: string,
   places: ReadonlyArray<Place>
-): Effect.Effect<ReadonlyArray<Uint8Array | undefined>, SnapshotStoreError> => {
+): BatchResults<Uint8Array | undefined> => {
   const asked = filledUp(places)
-  const read = selectWithData(database, {
+  const all = {
     columns: ["sworm", "name"],
     from: `${snapshots} WHERE ${among(database.dialect, asked.length)}`,
     params: placesIn(asked)
-  })
+  }
+  const read = selectWithData(database, places.length === 1 ? all : boundedPage(snapshots, database.dialect, all))
   return Effect.map(read, (rows) => {
     const found = new Map(rows.map((row) => [placeIn(row), dataIn(row)]))
-    return places.map(({ name, sworm }) => found.get(placeOf(sworm, name)))
+    const isFull = [...found.values()].reduce((sum, data) => sum + (data?.length ?? 0), 0) >= MAX_REQUEST_BYTES
+    return places.map(({ name, sworm }) => found.get(placeOf(sworm, name)) ?? (isFull ? LEFT_OUT : undefined))
   })
 }
 

@@ -119,7 +119,7 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ],
   ["entries that one `list` or `getAll` returns", count(COLLECTIONS, "MAX_PAGE_ENTRIES")],
   [
-    "one request to the store for a page, a `getAll` or a scan",
+    "one request to the store for a page, a `getAll`, a scan or states that wake",
     `${bytes("src/model/rows/pages.ts", "MAX_REQUEST_BYTES")}, and one more value`
   ],
   [

@@ -53,6 +53,13 @@ export const readMutants: ReadonlyArray<Mutant> = [
     test: [LARGE, "misses nothing"]
   },
   {
+    id: "left-out-state-missing",
+    what: "a state that an answer had no room for counts as missing",
+    rule,
+    edits: edit("adapters/sql/snapshots.ts", "isFull ?", "false ?"),
+    test: ["test/sql/statements.test.ts", "large states"]
+  },
+  {
     id: "page-mixes-commits",
     what: "the requests of one page read different commits",
     rule,

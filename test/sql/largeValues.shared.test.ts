@@ -13,6 +13,7 @@ import { upTo } from "../engine/storage/data/shelves.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
 import { newFile } from "../setup/support.ts"
 import { needing, onNode } from "../support/needs.ts"
+import { readsLargeStates } from "./largeStates.ts"
 
 const listsNamesInParts = Effect.gen(function* () {
   const names = transactionsOf(yield* SnapshotStore.SnapshotStore)!.names!
@@ -34,7 +35,7 @@ const listsNamesInParts = Effect.gen(function* () {
 
 const readsOn = (database: string) =>
   Effect.provide(
-    Effect.andThen(readsAllInParts, listsNamesInParts),
+    Effect.all([readsAllInParts, listsNamesInParts, SnapshotStore.SnapshotStore.use(readsLargeStates)]),
     Layer.provideMerge(large.layer, Setup.layer({ database }))
   )
 

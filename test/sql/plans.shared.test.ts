@@ -68,7 +68,7 @@ it.live("all statements of a store in SQLite search by an index, whatever the nu
     assert.isAbove(statements.size, 50)
     for (const { params, sql } of statements.values()) {
       const plan = sqlite.prepare(`EXPLAIN QUERY PLAN ${sql}`).all(...params as ReadonlyArray<SQLInputValue>)
-      // `v` are the parameters, or one page of a group; all other tables have a name or another letter
+      // `v` are the parameters, or one page; all other tables have a name or another letter
       const scans = plan.map(({ detail }) => String(detail)).filter((step) => /^SCAN (t_\w+|[a-uw-z])( |$)/.test(step))
       assert.deepStrictEqual(scans, [], sql)
     }

@@ -9,6 +9,7 @@ import { GroupCommit } from "../../adapters/sql/GroupCommit.ts"
 import { makeNames } from "../../adapters/sql/names.ts"
 import { makeSnapshots } from "../../adapters/sql/snapshots.ts"
 import { prepareTables, tablesOf } from "../../adapters/sql/tables.ts"
+import { readsLargeStates } from "./largeStates.ts"
 
 const Counter = Process.make("Counter", {
   state: Schema.Int,
@@ -50,11 +51,12 @@ const start = (names: ReadonlyArray<string>, sqlite = new DatabaseSync(":memory:
     const queue = new GroupCommit(database)
     yield* queue.run
     const records = makeNames(database, queue, tables, id)
+    const snapshots = makeSnapshots(database, queue, tables, records)
     const services = yield* Layer.build(Counters.layer.pipe(
       Layer.provide(CounterLayer),
       Layer.provide(Memory.layer),
       Layer.provide([
-        Layer.succeed(SnapshotStore.SnapshotStore)(makeSnapshots(database, queue, tables, records)),
+        Layer.succeed(SnapshotStore.SnapshotStore)(snapshots),
         Layer.succeed(NameStore.NameStore)(records)
       ])
     ))
@@ -66,7 +68,7 @@ const start = (names: ReadonlyArray<string>, sqlite = new DatabaseSync(":memory:
         counts = { reads: 0, transactions: 0, statements: 0 }
         return Effect.map(work, () => ({ ...counts }))
       })
-    return { add, counters, countsOf }
+    return { add, counters, countsOf, snapshots }
   })
 
 describe("a call to a durable process with a snapshot after each call", () => {
@@ -112,3 +114,9 @@ describe.for([1, 32])("%i callers at once", (callers) => {
       assert.deepStrictEqual(yield* each((name) => add(name, 0)), names.map(() => 2))
     }))
 })
+
+it.effect("large states that are read at once take a statement for every 4 MiB", () =>
+  Effect.gen(function* () {
+    const { countsOf, snapshots } = yield* start(["a"])
+    assert.strictEqual((yield* countsOf(readsLargeStates(snapshots))).reads, 3)
+  }))
