@@ -26,13 +26,14 @@ const TOO_FULL = 0.7
 /** Time limit of the wait for a joining member, where no other can take the processes. */
 const TARGET_MS = 5000
 
-const othersOf = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
+/** The other members that are not leaving. */
+export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
   members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
 
 /** Whether a member is warming, or was until a moment ago (`joinGrace`): its hosted sworms may not be known here yet. */
 const isSomebodyNew = (core: Core): boolean => {
   const before = core.parts.members.previous()
-  return othersOf(core).some((member) =>
+  return stayingMembers(core).some((member) =>
     !member.synced ||
     before.some(({ active }) => !active.some(({ boot, id }) => id === member.id && boot === member.boot))
   )
@@ -116,9 +117,9 @@ export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next 
         const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
         const close = Effect.timeoutOption(closed, options.standstillMs)
         const lost = left.filter((process) => !core.staying.has(process))
-        if (othersOf(core).length > 0) reportStaying(core, left)
+        if (stayingMembers(core).length > 0) reportStaying(core, left)
         if (lost.length === 0) return close
-        const parting = othersOf(core).length > 0
+        const parting = stayingMembers(core).length > 0
           ? partWith(core, mover.refusals, lost, hopeless)
           : Effect.andThen(warnOfUnfit(lost), endWithCluster(core, lost))
         return Effect.andThen(parting, close)

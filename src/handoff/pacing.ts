@@ -2,6 +2,7 @@
 import { Deferred, Effect, Option } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { inGroups } from "../util/slices.ts"
+import { repeatWhile } from "../util/loops.ts"
 
 /** A concurrency limit, which rises by `late.concurrency` after `late.afterMs`. */
 export interface MovePace {
@@ -59,11 +60,7 @@ export const inTurn = <A>(
   Effect.suspend((): Effect.Effect<unknown> => {
     const rest = [...items]
     let next = 0
-    const worker = Effect.whileLoop({
-      while: () => next < rest.length,
-      body: () => work(rest[next++]!),
-      step: () => {}
-    })
+    const worker = repeatWhile(() => next < rest.length, () => work(rest[next++]!))
     const workers = (count: number): Effect.Effect<unknown> => {
       const all = Array.from({ length: Math.min(count, rest.length - next) }, () => worker)
       return Effect.all(all, { concurrency: "unbounded", discard: true })

@@ -38,6 +38,7 @@ import type { NameListener } from "./parts.ts"
 import { DEFAULT_TIMEOUT_MS, delayOf } from "../Dispatch.ts"
 import { makeWorkload } from "./makeWorkload.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
+import { forkInScope } from "../util/forkInScope.ts"
 
 export type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
 
@@ -73,12 +74,10 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
   const node = { ...yield* Node }
   const transport = yield* Transport
   const clock = yield* Clock.Clock
-  const scope = yield* Effect.scope
   const context = yield* Effect.context<never>()
   const options = resolveOptions(given, transport.maxFrameBytes)
   const nowMs = steadyMs(clock)
-  const fork = (effect: Effect.Effect<unknown>): void =>
-    void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
+  const fork = yield* forkInScope
   const changed = new Signal()
   const ports: { readonly [Key in keyof CoreListeners]: Port<CoreListeners[Key]> } = {
     backend: new Port(),

@@ -3,8 +3,8 @@ import { Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import type { Receipt, SendBatch } from "../protocol/rules/sends.ts"
-import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
-import { forward, OwnTurn } from "./ownTurns.ts"
+import { callError, type Envelope } from "./envelope.ts"
+import { ownEnvelope } from "./ownTurns.ts"
 
 /** How long messages wait for a `run` that is held back. Mostly it only waits for the claim to be stored. */
 const RUN_FIRST_MS = 500
@@ -111,12 +111,4 @@ const admitRun = (process: RunningProcess, probation: Probation, { quarantine, r
 
 /** Handlers may rely on `run` having begun, as when they publish what it subscribes to. */
 const holdMessages = (process: RunningProcess, begun: Effect.Effect<void>): void =>
-  process.receive({
-    message: OwnTurn,
-    payload: () => Effect.timeoutOption(begun, RUN_FIRST_MS),
-    from: undefined,
-    chain: NO_CHAIN,
-    answer: () => {},
-    forward,
-    isAnswered: false
-  })
+  process.receive(ownEnvelope(() => Effect.timeoutOption(begun, RUN_FIRST_MS), () => {}))

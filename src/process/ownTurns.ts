@@ -43,9 +43,20 @@ export interface TurnTaker {
 /** The answer to a commit that has left the mailbox without a turn. */
 const RECALLED: unique symbol = Symbol("recalled")
 
-export const forward = (): never => {
+const forward = (): never => {
   throw new Error("a commit can't be forwarded")
 }
+
+/** The message by which a process runs `change` as a turn of its own. */
+export const ownEnvelope = (change: () => Effect.Effect<unknown, unknown>, answer: Envelope["answer"]): Envelope => ({
+  message: OwnTurn,
+  payload: change,
+  from: undefined,
+  chain: NO_CHAIN,
+  answer,
+  forward,
+  isAnswered: false
+})
 
 const attempt = (
   process: TurnTaker,
@@ -61,15 +72,7 @@ const attempt = (
     const again = () => Effect.delay(attempt(process, change, deliver), LOOK_MS)
     if (!isServing) return again()
     const answered = Effect.callback<unknown, unknown>((answer) => {
-      const envelope: Envelope = {
-        message: OwnTurn,
-        payload: change,
-        from: undefined,
-        chain: NO_CHAIN,
-        answer,
-        forward,
-        isAnswered: false
-      }
+      const envelope = ownEnvelope(change, answer)
       deliver(envelope)
       return Effect.sync(() => void process.cancel(envelope))
     })

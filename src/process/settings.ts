@@ -9,6 +9,7 @@ import type { Shape } from "../protocol/rules/shapes.ts"
 import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
 import { shapeOf } from "../model/schemas/shapes.ts"
 import { pickOf } from "../util/withoutQuorum.ts"
+import { orUndefined } from "../util/orUndefined.ts"
 
 /** Whether nodes compare their settings. Simulations turn this off, since all their nodes run the same program. */
 export const ComparesSettings: Context.Reference<boolean> = Context.Reference<boolean>("sworm/ComparesSettings", {
@@ -98,13 +99,7 @@ const names: ReadonlyArray<string> = Array.from({ length: 8 }, (_, at) => [`${at
 
 /** Hashes the nodes that a placement picks for the sample names. */
 const picksOf = (placement: Placement): string => {
-  const picks = names.map((name) => {
-    try {
-      return pickOf(placement)(name, probed)?.id ?? "-"
-    } catch {
-      // a user's placement may expect names of another form
-      return "!"
-    }
-  })
+  // a user's placement may expect names of another form
+  const picks = names.map((name) => orUndefined(() => pickOf(placement)(name, probed)?.id ?? "-") ?? "!")
   return hash32(picks.join()).toString(36)
 }

@@ -9,6 +9,7 @@ import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Ticker } from "../util/ticking.ts"
 import type { SharedLease, SharedRenewals } from "./sharedRenewals.ts"
+import { areSameItems } from "../util/areSameItems.ts"
 
 const LOOK_EVERY_MS = 100
 /** A check that is this late shows that the node was suspended. */
@@ -33,10 +34,6 @@ export interface ExpiredLease {
   readonly startOver: () => void
 }
 
-/** Compares by value: a claim that is decoded again has a new array. */
-const areSame = (a: Claim["merged"], b: Claim["merged"]): boolean =>
-  a === b || (a.length === b.length && a.every((id, at) => id === b[at]))
-
 export class Leases {
   readonly #nowMs: () => number
   readonly #leases = new Map<string, RegistrationLease>()
@@ -58,7 +55,8 @@ export class Leases {
     if (leaseMs === undefined) return void this.#leases.delete(key)
     const before = this.#leases.get(key)
     const merged = claim!.merged
-    if (before?.leaseMs === leaseMs && areSame(before.merged, merged)) return
+    // by value: a claim that is decoded again has a new array
+    if (before?.leaseMs === leaseMs && areSameItems(before.merged, merged)) return
     this.#leases.set(key, { sworm, name, leaseMs, merged, endsAtMs: this.#nowMs() + leaseMs })
     this.#ticker.wake()
   }

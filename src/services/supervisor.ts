@@ -20,7 +20,7 @@ import { reportOptions } from "../util/mistakes.ts"
 import { takesSnapshots } from "./durability.ts"
 import { whyCollectionsAreRefused } from "../storage/sends/requirements.ts"
 import { gated, gatedAll, gateOf } from "../registry/changes.ts"
-import { presentNames } from "../node/directory/presentNames.ts"
+import { countsByNode, presentNames } from "../node/directory/presentNames.ts"
 
 export const supervisorOf = (engine: Engine): Supervisor => {
   const { changes, core, unregistering, givenUps, registering, resetting, witnesses } = engine
@@ -38,15 +38,7 @@ export const supervisorOf = (engine: Engine): Supervisor => {
     terminate: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     which: (sworm, node) =>
       Effect.flatMap(warming.known(() => which(core, sworm, node)), (children) => witnesses.correct(sworm, children)),
-    countChildren: (sworm) =>
-      warming.known(() => {
-        const counts = new Map<string, number>()
-        for (const [section, count] of directory.loads(sworm)) {
-          const node = nodeOf(section)
-          if (!directory.isGone(section)) counts.set(node, (counts.get(node) ?? 0) + count)
-        }
-        return counts
-      }),
+    countChildren: (sworm) => warming.known(() => countsByNode(directory, directory.loads(sworm))),
     link: (sworm, options) => link(engine, sworm, reportOptions("link", Known.link, options)),
     unlink: (sworm, name) => changes.change(sworm, name, { _tag: "Link", link: undefined }),
     givenUp: (sworm) => Effect.sync(() => givenUps.list(sworm)),

@@ -27,6 +27,7 @@ import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
 import { hasDetailsInRow } from "../storage/snapshots/mergeInto.ts"
 import type { RowStore } from "../storage/snapshots/rowStore.ts"
 import type { NamedProcess } from "../storage/snapshots/storedAnswers.ts"
+import { polling } from "../util/loops.ts"
 
 const LOOK_MS = 1000
 /** The pause between attempts to close a copy that has ended. */
@@ -61,7 +62,6 @@ export class OutdatedCopies {
   readonly #ended = new WeakSet<LocalProcess>()
   readonly #durable: DurableNames
   readonly #copies = new Map<string, Outdated>()
-  #isLooking = false
 
   constructor(core: Core, ends: Ends, merger: SnapshotMerger, rows: RowStore | undefined, durable: DurableNames) {
     this.#durable = durable
@@ -118,9 +118,7 @@ export class OutdatedCopies {
     const key = keyOf(sworm, name)
     const { registrations } = this.#claimOf(sworm, name)!
     this.#copies.set(key, { sworm, name, stored, isRecord, registrations, quiet: this.#copies.get(key)?.quiet })
-    if (this.#isLooking) return
-    this.#isLooking = true
-    this.#core.parts.fork(this.#look)
+    this.#poll(this.#core.parts.fork)
   }
 
   /** Whether the store of names keeps another copy: changes of this one are lost with it. */
@@ -138,15 +136,11 @@ export class OutdatedCopies {
     return claim?.mode === "live" ? claim : undefined
   }
 
-  readonly #look = Effect.whileLoop({
-    while: () => this.#isLooking = this.#copies.size > 0,
-    body: () =>
-      Effect.andThen(
-        Effect.sleep(LOOK_MS),
-        Effect.suspend(() => Effect.forEach([...this.#copies], (one) => this.#settle(...one), { discard: true }))
-      ),
-    step: () => {}
-  })
+  readonly #poll = polling(
+    LOOK_MS,
+    () => this.#copies.size > 0,
+    () => Effect.forEach([...this.#copies], (one) => this.#settle(...one), { discard: true })
+  )
 
   #settle(key: string, copy: Outdated): Effect.Effect<void> {
     const { name, stored, sworm } = copy

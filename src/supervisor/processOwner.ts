@@ -9,7 +9,7 @@ import { areSameTimers, ownId } from "../protocol/rules/timers.ts"
 import { Alarms, later } from "../util/alarms.ts"
 import { describe } from "../util/describe.ts"
 import { countProcess } from "../util/effectInternals.ts"
-import { AnswerExpiry } from "../process/answerExpiry.ts"
+import { makeAnswerExpiry } from "../process/answerExpiry.ts"
 import type { LocalProcess, ProcessOwner } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { StoredSends } from "../storage/sends/storedSends.ts"
@@ -46,7 +46,6 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
   const { sends, snapshotQueue, storedEnds, timers } = parts
   const { closings, forked, linkedFailures, names, operations, quorum, reports } = core
   const { authority, directory, fork, node, nowMs, options, processes, stamps, timings, wallMs } = core.parts
-  const answers = new AnswerExpiry(fork)
 
   const claimOf = ({ name, sworm }: LocalProcess): Claim | undefined => names.entry(sworm, name)?.claim
 
@@ -200,6 +199,6 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       return durable.keeps(sworm) ? Effect.isSuccess(durable.settled(sworm, name, "store")) : undefined
     },
     maxAnswerBytes: Math.min(MAX_ANSWER_BYTES, options.maxStateBytes * ANSWERS_SHARE),
-    remembers: (process) => answers.add(process)
+    remembers: makeAnswerExpiry(fork)
   }
 }

@@ -8,6 +8,7 @@
 import { Effect } from "effect"
 import type { CoreParts } from "../node/parts.ts"
 import { keyOf } from "../util/keyOf.ts"
+import { polling } from "../util/loops.ts"
 
 const PLACES = 64
 const PLACES_WITH_WANTED = 2 * PLACES
@@ -39,7 +40,6 @@ export class TakeoverLine {
   /** When each place was taken, by name, oldest first. */
   readonly #places = new Map<string, number>()
   #isAdvancing = false
-  #isWatching = false
 
   /** `onTurn` is called when a place is free for a name that has waited; it calls `take` if the failover is still due. */
   constructor(parts: Pick<CoreParts, "fork" | "nowMs">, onTurn: (sworm: string, name: string) => void) {
@@ -56,7 +56,7 @@ export class TakeoverLine {
     if (this.#isEmpty && this.#places.size < PLACES) return false
     const key = keyOf(sworm, name)
     if (!this.#wanted.names.has(key)) this.#waiting.names.set(key, [sworm, name])
-    if (!this.#isWatching) this.#parts.fork(this.#watch)
+    this.#watch(this.#parts.fork)
     return true
   }
 
@@ -98,13 +98,9 @@ export class TakeoverLine {
   }
 
   /** Frees places that are held for too long, while names wait. */
-  readonly #watch = Effect.whileLoop({
-    while: () => this.#isWatching = !this.#isEmpty,
-    body: () => Effect.sleep(LOOK_MS),
-    step: () => {
-      const nowMs = this.#parts.nowMs()
-      for (const [key, sinceMs] of this.#places) if (nowMs - sinceMs >= HOLD_MS) this.#places.delete(key)
-      this.#advanceSoon()
-    }
+  readonly #watch = polling(LOOK_MS, () => !this.#isEmpty, () => {
+    const nowMs = this.#parts.nowMs()
+    for (const [key, sinceMs] of this.#places) if (nowMs - sinceMs >= HOLD_MS) this.#places.delete(key)
+    this.#advanceSoon()
   })
 }

@@ -3,6 +3,7 @@
  * that it limits.
  */
 import { Effect, type Scope } from "effect"
+import { forkInScope } from "./forkInScope.ts"
 
 export interface Alarm {
   /** Due time, by the clock of its `Alarms`. Must not change while the alarm is set. */
@@ -140,9 +141,7 @@ export const later = (millis: number, run: () => void): Effect.Effect<void> =>
   Effect.andThen(Effect.sleep(millis), Effect.sync(run))
 
 /** An `After` that runs functions in fibers of the current scope. */
-export const afterInScope: Effect.Effect<After, never, Scope.Scope> = Effect.gen(function* () {
-  const scope = yield* Effect.scope
-  const context = yield* Effect.context<never>()
-  return (millis, run) =>
-    void Effect.runForkWith(context)(Effect.forkIn(later(millis, run), scope, { startImmediately: true }))
-})
+export const afterInScope: Effect.Effect<After, never, Scope.Scope> = Effect.map(
+  forkInScope,
+  (fork) => (millis, run) => fork(later(millis, run))
+)

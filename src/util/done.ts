@@ -33,3 +33,12 @@ export const outcomes = <A, E>(
     ? Exit.succeed(effects)
     : Effect.forEach(effects, Effect.exit, { concurrency: "unbounded" })
 }
+
+/** Turns an exception of `compute` into a failure. */
+export const caught = <A>(compute: () => Exit.Exit<A, unknown>): Exit.Exit<A, unknown> => {
+  try {
+    return compute()
+  } catch (error) {
+    return Exit.fail(error)
+  }
+}

@@ -12,9 +12,10 @@ import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord, Status } from "../../protocol/rules/members.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { asArray, asCount, asFlag, asIndexOf, asSection, asText, BadFrame } from "../../protocol/wire/reading.ts"
+import { asArray, asCount, asFlag, asIndexOf, asSection, asText } from "../../protocol/wire/reading.ts"
 import { decodeValue, encodeValue } from "../../protocol/wire/entries.ts"
 import { bootOf, nodeOf } from "../../protocol/rules/ids.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 /** A parsed key of the store. */
 export type StoreKey =
@@ -100,17 +101,9 @@ export class Layout {
   }
 }
 
-/** Decodes a value; `undefined` if it can't be decoded, since anyone may write into the store. */
-const reading = <A>(read: () => A): A | undefined => {
-  try {
-    return read()
-  } catch (error) {
-    if (error instanceof BadFrame || error instanceof Error) return undefined
-    throw error
-  }
-}
+// anyone may write into the store, so the decoders below return `undefined` for what they can't read
 
-const isSection = (text: string): boolean => reading(() => asSection(text)) !== undefined
+const isSection = (text: string): boolean => orUndefined(() => asSection(text)) !== undefined
 
 // ---- members
 
@@ -120,7 +113,7 @@ export const encodeMember = ({ address, cordoned, incarnation, labels, status, s
   msgpack.encode([STATUSES.indexOf(status), incarnation, address, synced, cordoned === true, Object.entries(labels)])
 
 export const decodeMember = (section: SectionId, value: Uint8Array): MemberRecord | undefined =>
-  reading(() => {
+  orUndefined(() => {
     const [status, incarnation, address, synced, cordoned, labels] = asArray(msgpack.decode(value), 6)
     const id = nodeOf(section)
     return {
@@ -150,7 +143,7 @@ export const decodeEntry = (
   key: string,
   bytes: Uint8Array
 ): { readonly version: number; readonly value: unknown } | undefined =>
-  reading(() => {
+  orUndefined(() => {
     const [version, value] = asArray(msgpack.decode(bytes), 2)
     return { version: asCount(version), value: decodeValue(key, value) }
   })
@@ -167,7 +160,7 @@ export const encodeName = (record: NameRecord): Uint8Array =>
   msgpack.encode(record._tag === "Alias" ? [record.of] : [record.holder, record.epoch, record.isNew])
 
 export const decodeName = (bytes: Uint8Array): NameRecord | undefined =>
-  reading(() => {
+  orUndefined(() => {
     const fields = asArray(msgpack.decode(bytes))
     if (fields.length === 1) return { _tag: "Alias", of: asText(fields[0]) }
     const [holder, epoch, isNew] = asArray(fields, 3)
@@ -179,7 +172,7 @@ export const decodeName = (bytes: Uint8Array): NameRecord | undefined =>
 export const encodeState = (epoch: number, state: unknown): Uint8Array => msgpack.encode([epoch, state])
 
 export const decodeState = (bytes: Uint8Array): { readonly epoch: number; readonly state: unknown } | undefined =>
-  reading(() => {
+  orUndefined(() => {
     const [epoch, state] = asArray(msgpack.decode(bytes), 2)
     return { epoch: asCount(epoch), state }
   })

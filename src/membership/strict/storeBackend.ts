@@ -39,6 +39,7 @@ import { StoreSession } from "./session.ts"
 import { LeaseClock } from "./leaseClock.ts"
 import type { ResolvedStoreOptions } from "./options.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
+import { repeatWhile } from "../../util/loops.ts"
 
 const REDIAL_MS = 1000
 const DIAL_TIMEOUT_MS = 2000
@@ -185,11 +186,10 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
               duration: REVISION_TIMEOUT_MS,
               orElse: () => mirror.stalled.open
             }),
-        announced: Effect.whileLoop({
-          while: () => mirror.members.get(section)?.incarnation !== members.self().incarnation,
-          body: () => Effect.sleep(ANNOUNCED_LOOK_MS),
-          step: () => {}
-        })
+        announced: repeatWhile(
+          () => mirror.members.get(section)?.incarnation !== members.self().incarnation,
+          () => Effect.sleep(ANNOUNCED_LOOK_MS)
+        )
       },
       begin: Effect.gen(function* () {
         yield* Effect.addFinalizer(() => session.leave)

@@ -36,6 +36,7 @@ import { CallReceiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
 import type { Workload } from "../../process/workload.ts"
 import { outputGate } from "../../process/outputGate.ts"
+import { forkInScope } from "../../util/forkInScope.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
@@ -75,9 +76,7 @@ export const make = Effect.fnUntraced(function* (
   const parts = { node, transport, processes, workload, directory, nowMs, after }
   const caller: Caller = new Caller({ ...parts, startedMs: clock.currentTimeMillisUnsafe() }, () => receiver)
   const fork = Effect.runForkWith(context)
-  const scope = yield* Effect.scope
-  const inScope = (effect: Effect.Effect<void>): void =>
-    void fork(Effect.forkIn(effect, scope, { startImmediately: true }))
+  const inScope = yield* forkInScope
   const warn = rareWarnings(nowMs, inScope)
   const drops = new DroppedCasts(inScope, onDropped)
   const receiver: CallReceiver = new CallReceiver({

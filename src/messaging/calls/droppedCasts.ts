@@ -1,6 +1,7 @@
 /** Reports the casts that this node drops or misses: as an event, in a metric and in the log. */
 import { Effect, Metric } from "effect"
 import { warn } from "../../util/log.ts"
+import { repeatWhile } from "../../util/loops.ts"
 
 export const dropped = Metric.counter("sworm_casts_dropped", {
   description: "Casts that were dropped, because their process could not be located or could not take them"
@@ -64,9 +65,8 @@ export class DroppedCasts {
   })
 
   /** Logs the first cast at once, and later ones together: also when the node ends. */
-  readonly #logAll = Effect.whileLoop({
-    while: () => this.#isLogging = this.#unlogged > 0,
-    body: () => Effect.andThen(this.#log, Effect.sleep(LOG_EVERY_MS)),
-    step: () => {}
-  }).pipe(Effect.onInterrupt(() => this.#log))
+  readonly #logAll = repeatWhile(
+    () => this.#isLogging = this.#unlogged > 0,
+    () => Effect.andThen(this.#log, Effect.sleep(LOG_EVERY_MS))
+  ).pipe(Effect.onInterrupt(() => this.#log))
 }

@@ -3,6 +3,7 @@ import { Schema, SchemaAST } from "effect"
 import { InvalidInput } from "../../SwormError.ts"
 import { codecOf, plainCodec } from "../../model/schemas/plainCodec.ts"
 import { describe } from "../../util/describe.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 /** JSON with sorted object fields: equal keys give the same name. */
 const canonical = (value: unknown): string => {
@@ -80,13 +81,7 @@ const isMixed = (ast: SchemaAST.AST): boolean =>
     ? !ast.types.every((type) => type._tag === "Literal" || type._tag === "Objects")
     : ast._tag === "Declaration" || ast._tag === "Any"
 
-const parse = (text: string): unknown => {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
-}
+const parse = (text: string): unknown => orUndefined(() => JSON.parse(text))
 
 export interface SwormMetadata {
   /** Throws `InvalidInput` if metadata does not fit its schema. */

@@ -12,6 +12,7 @@ import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { encodeExit, readAnswer } from "./responses.ts"
 import { wasUntaken } from "../../process/untaken.ts"
+import { caught } from "../../util/done.ts"
 
 /**
  * - `"direct"`: as they are.
@@ -56,7 +57,7 @@ const encoding = (direct: MessageDispatch): MessageDispatch => {
     send: (payload: unknown) => Effect.Effect<A, E>
   ): Effect.Effect<A, E | CallError> =>
     Effect.suspend((): Effect.Effect<A, E | CallError> => {
-      const made = attempt(() => message.make(input))
+      const made = caught(() => Exit.succeed(message.make(input)))
       // rejected in any case
       if (made._tag === "Failure") return send(input)
       const payload = arrive(message.payload, made.value)
@@ -73,14 +74,6 @@ const encoding = (direct: MessageDispatch): MessageDispatch => {
       ),
     cast: (sworm, name, message, input) =>
       sent(name, message, input, (payload) => direct.cast(sworm, name, message, payload))
-  }
-}
-
-const attempt = <A>(run: () => A): Exit.Exit<A, unknown> => {
-  try {
-    return Exit.succeed(run())
-  } catch (error) {
-    return Exit.fail(error)
   }
 }
 
@@ -115,8 +108,7 @@ const elements = (
 const checking = (direct: MessageDispatch, { isHere, warn }: Checks): MessageDispatch => {
   const check = (message: Message, what: string, codec: PlainCodec, value: unknown): void => {
     if (!message.unchecked) return
-    const arrived = attempt(() => arrive(codec, value))
-    const exit = arrived._tag === "Success" ? arrived.value : arrived
+    const exit = caught(() => arrive(codec, value))
     const changed = exit._tag === "Success" ? difference(value, exit.value, codec.schema) : undefined
     if (exit._tag === "Success" && changed === undefined) return
     message.unchecked = 0
@@ -134,7 +126,7 @@ const checking = (direct: MessageDispatch, { isHere, warn }: Checks): MessageDis
   }
   const checkPayload = (message: Message, input: unknown): void => {
     message.unchecked = Math.max(0, (message.unchecked ?? 0) - 1)
-    const made = attempt(() => message.make(input))
+    const made = caught(() => Exit.succeed(message.make(input)))
     if (made._tag === "Success") check(message, "payload", message.payload, made.value)
   }
   return {

@@ -5,7 +5,6 @@
 import { Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import type { Receipt, Refusal, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
-import { textOf } from "../../protocol/wire/failures.ts"
 import { asArray, asCount, asFlag, asText, optional } from "../../protocol/wire/reading.ts"
 import {
   decodeDelivery,
@@ -15,6 +14,7 @@ import {
   encodeReceipt,
   encodeRefusal
 } from "../../protocol/wire/sends.ts"
+import { caught } from "../../util/done.ts"
 
 /** Asks a sender whether it is done with its sends to a name, up to this one. */
 export interface DoneQuery extends SendId {
@@ -44,13 +44,7 @@ export interface LedgerMessage<Payload, Reply> extends Message {
 
 const plainCodecOf = <A>({ decode, encode }: SendCodec<A>): PlainCodec => ({
   encode: (value) => Exit.succeed(encode(value as A)),
-  decode: (data) => {
-    try {
-      return Exit.succeed(decode(data))
-    } catch (error) {
-      return Exit.fail(textOf(error))
-    }
-  },
+  decode: (data) => caught(() => Exit.succeed(decode(data))),
   schema: Schema.Unknown.ast
 })
 

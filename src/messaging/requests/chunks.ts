@@ -7,6 +7,7 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { type SectionId, sectionId } from "../../protocol/rules/ids.ts"
 import { asArray, asBytes, asCount, asFlag, BadFrame } from "../../protocol/wire/wire.ts"
 import type { Peer } from "../../Transport.ts"
+import { setRecent } from "../../util/setRecent.ts"
 
 /** Kinds of frames about a chunked message: the first field of each. */
 export const ChunkMessage = { chunk: 3, got: 4, refused: 5, dropped: 6 } as const
@@ -303,11 +304,7 @@ export class IncomingChunks {
 
   #complete(sender: ChunkSender, key: number, { count, deadlineMs, parts, totalBytes }: Partial): Uint8Array {
     this.#drop(sender, key)
-    for (const oldest of sender.complete.keys()) {
-      if (sender.complete.size < MAX_COMPLETE) break
-      sender.complete.delete(oldest)
-    }
-    sender.complete.set(key, deadlineMs)
+    setRecent(sender.complete, key, deadlineMs, MAX_COMPLETE)
     const whole = new Uint8Array(totalBytes)
     let at = 0
     for (let i = 0; i < count; i++) {

@@ -19,6 +19,7 @@ import { makeRefuse, type Refuse } from "../transport/refusing.ts"
 import { RequestOutbox } from "./outbox.ts"
 import { ChunkMessage, IncomingChunks, MIN_CHUNK_BYTES, OutgoingChunks, type SendFailure } from "./chunks.ts"
 import { Method } from "./table.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 /** The permissions of visitors, by the number of the request. */
 const forVisitors = new Map(Object.values(Method).map(({ number, visitors }) => [number, visitors]))
@@ -425,10 +426,4 @@ const nobody: RequestHandler = () => Exit.succeed(null)
 /**
  * Returns `undefined` for values that can't be encoded though their schema accepts them, such as cycles and symbols.
  */
-const encode = (message: ReadonlyArray<unknown>): Uint8Array | undefined => {
-  try {
-    return msgpack.encode(message)
-  } catch {
-    return undefined
-  }
-}
+const encode = (message: ReadonlyArray<unknown>): Uint8Array | undefined => orUndefined(() => msgpack.encode(message))

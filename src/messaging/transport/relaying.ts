@@ -10,6 +10,7 @@ import { Channel } from "../../protocol/wire/wire.ts"
 import type { Peer, Transport, TransportEvents } from "../../Transport.ts"
 import { steadyMs } from "../../util/clocks.ts"
 import { debug } from "../../util/log.ts"
+import { forkInScope } from "../../util/forkInScope.ts"
 
 const TICK_MS = 100
 /** Limit of buffered bytes for one relayed peer. */
@@ -19,16 +20,12 @@ const MAX_QUEUED_BYTES = 16 * 1024 * 1024
 export const make = Effect.fnUntraced(
   function* (self: string, direct: Transport): Effect.fn.Return<Transport, never, Scope.Scope> {
     const nowMs = steadyMs(yield* Clock.Clock)
-    const context = yield* Effect.context<never>()
-    const scope = yield* Effect.scope
+    const run = yield* forkInScope
     const relays = new Relays(self, { maxFrameBytes: direct.maxFrameBytes, maxQueuedBytes: MAX_QUEUED_BYTES })
     const takers = new Map<number, (from: Peer, body: Uint8Array) => void>()
     const listeners = new Set<TransportEvents>()
     const ids = new Map<string, string>()
     let isTicking = false
-
-    const run = (effect: Effect.Effect<unknown>): void =>
-      void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
 
     /** The timer runs only while a route is being searched, or in use. */
     const tick = Effect.gen(function* () {

@@ -1,9 +1,10 @@
 /** Lists and counts the names of a sworm that have a living holder. */
 import type { Held } from "../../protocol/rules/claims.ts"
-import { compareText, nodeOf } from "../../protocol/rules/ids.ts"
+import { compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import type { Directory } from "./directory.ts"
 import type { Slot } from "./nameEntries.ts"
+import { addCount } from "../../util/addCount.ts"
 
 const byName = (a: ProcessRef, b: ProcessRef): number => compareText(a.name, b.name)
 
@@ -29,3 +30,13 @@ export const countPresent = (directory: Directory, sworm: string, node?: string)
   [...directory.counts(sworm)]
     .filter(([section]) => !directory.isGone(section) && (node === undefined || nodeOf(section) === node))
     .reduce((sum, [, names]) => sum + names, 0)
+
+/** Adds up counts by node, without the sections that are gone. */
+export const countsByNode = (
+  directory: Directory,
+  counts: Iterable<readonly [SectionId, number]>
+): Map<string, number> => {
+  const sums = new Map<string, number>()
+  for (const [section, count] of counts) if (!directory.isGone(section)) addCount(sums, nodeOf(section), count)
+  return sums
+}

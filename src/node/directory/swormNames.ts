@@ -8,6 +8,7 @@ import type { Offer } from "../../protocol/wire/wire.ts"
 import type { Slot } from "./nameEntries.ts"
 import { NameFilter } from "./nameFilter.ts"
 import type { NameWaiters } from "./nameWaiters.ts"
+import { addCount } from "../../util/addCount.ts"
 
 const NONE: ReadonlyArray<string> = []
 /** A filter for this many names is made in a few ms. */
@@ -89,24 +90,18 @@ export class SwormNames {
   /** Names of a section went to cold storage as they arrived. */
   arrived(section: SectionId, names: number): void {
     this.#arrived += names
-    change(this.counts, section, names)
-    change(this.loads, section, names)
+    addCount(this.counts, section, names)
+    addCount(this.loads, section, names)
   }
 
   #count({ claim, section }: Held, by: number): void {
-    change(this.counts, section, by)
-    if (claim.mode !== "adopted") change(this.loads, section, by)
+    addCount(this.counts, section, by)
+    if (claim.mode !== "adopted") addCount(this.loads, section, by)
   }
 }
 
 /** Aliases of the first claim, even a released one: a process keeps its names while it moves. */
 export const aliasesOf = (slot: Slot): ReadonlyArray<string> => slot.first?.extras?.aliases ?? NONE
-
-const change = (counts: Map<SectionId, number>, section: SectionId, by: number): void => {
-  const count = (counts.get(section) ?? 0) + by
-  if (count > 0) counts.set(section, count)
-  else counts.delete(section)
-}
 
 const reindex = <A>(
   index: Map<string, Set<A>>,

@@ -9,6 +9,7 @@ import type { Directory } from "../directory/directory.ts"
 import type { Members, View } from "../../membership/backend.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { sectionOf } from "../../membership/views.ts"
+import { addCount } from "../../util/addCount.ts"
 
 /** Limit of cached host lists, by sworm and type. */
 const MAX_KNOWN = 1000
@@ -166,12 +167,8 @@ export class Hosts {
   /** Counts a process that is not in the registry yet; call the returned function to end that. */
   expect(sworm: string, section: SectionId): () => void {
     const key = keyOf(sworm, section)
-    this.#starting.set(key, (this.#starting.get(key) ?? 0) + 1)
-    return () => {
-      const left = this.#starting.get(key)! - 1
-      if (left > 0) this.#starting.set(key, left)
-      else this.#starting.delete(key)
-    }
+    addCount(this.#starting, key, 1)
+    return () => addCount(this.#starting, key, -1)
   }
 
   /** Counts a process until its start, which has begun, is over. A synchronous start needs no count. */

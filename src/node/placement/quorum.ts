@@ -18,6 +18,7 @@ import { ticking } from "../../util/ticking.ts"
 import type { Requests } from "../../messaging/requests/requests.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { sectionOf } from "../../membership/views.ts"
+import { addCount } from "../../util/addCount.ts"
 
 /** Safety margin of the starting side, for clocks that run at different speeds and for frames in flight. */
 const MARGIN = 1.25
@@ -119,12 +120,8 @@ export class Quorum {
 
   /** Has the sworm count as without quorum until the returned function is called. */
   withhold({ id }: Hosted): () => void {
-    this.#withheld.set(id, (this.#withheld.get(id) ?? 0) + 1)
-    return () => {
-      const others = this.#withheld.get(id)! - 1
-      if (others > 0) this.#withheld.set(id, others)
-      else this.#withheld.delete(id)
-    }
+    addCount(this.#withheld, id, 1)
+    return () => addCount(this.#withheld, id, -1)
   }
 
   /**

@@ -19,6 +19,7 @@ import type { Agenda, Attachments, Image } from "./image.ts"
 import { type AttachedBytes, bytesOf, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
 import { ownTimers } from "../../protocol/wire/suspicion.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
+import { caught } from "../../util/done.ts"
 
 // ---- the state
 
@@ -125,14 +126,11 @@ export const decodeAttachments = (
 export const packImage = (encoded: unknown, attachments: Attachments): PackedState =>
   withAttachments(pack(encoded), attachedBytes(attachments))
 
-export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): Exit.Exit<Image, unknown> => {
-  try {
+export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): Exit.Exit<Image, unknown> =>
+  caught(() => {
     const { answers, state } = unpack(packed)
     return decodeImage(type, state, decodeAttachments(type, answers, now))
-  } catch (error) {
-    return Exit.fail(error)
-  }
-}
+  })
 
 /** Keeps the state, the agenda and the ledger of a snapshot. It uses no schema, since that may run the user's code. */
 export const withoutAnswers = (packed: Uint8Array): Uint8Array => {

@@ -5,10 +5,9 @@
 import type { Effect } from "effect"
 import type { CallObserver } from "../../messaging/calls/observing.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
-import { nodeOf } from "../../protocol/rules/ids.ts"
 import type { Entry } from "../../Registry.ts"
 import { entryOf } from "../../node/directory/nameEntries.ts"
-import { countPresent } from "../../node/directory/presentNames.ts"
+import { countPresent, countsByNode } from "../../node/directory/presentNames.ts"
 import type { Sum } from "../../process/callLatency.ts"
 import type { Child } from "../../Supervisor.ts"
 import { type NodeTimes, nodeTimesOf } from "./callTimes.ts"
@@ -130,14 +129,8 @@ export const insideOf = (engine: InspectedParts): Inside => {
     isStored: (sworm) => directory.isStored(sworm),
     isDurable: (sworm) => core.parts.authority !== undefined || directory.isStored(sworm),
     loads: () => {
-      const loads = new Map<string, number>()
-      for (const sworm of directory.sworms()) {
-        for (const [section, names] of directory.counts(sworm)) {
-          const node = nodeOf(section)
-          if (!directory.isGone(section)) loads.set(node, (loads.get(node) ?? 0) + names)
-        }
-      }
-      return Object.fromEntries(loads)
+      const counts = directory.sworms().flatMap((sworm) => [...directory.counts(sworm)])
+      return Object.fromEntries(countsByNode(directory, counts))
     },
     processes: () => {
       const seen: Array<SeenProcesses> = []

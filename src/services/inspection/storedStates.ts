@@ -1,5 +1,5 @@
 /** Stored states as operators see them: as JSON, without secrets, and without waking their processes. */
-import { Effect, Option, Stream } from "effect"
+import { Effect, Stream } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
 import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
@@ -15,6 +15,7 @@ import { ITEMS } from "../../model/rows/transactions.ts"
 import { entryMaskOf, mask, type MaskedValue } from "../../model/schemas/masking.ts"
 import { collectionsIn, findRow, scanEntries, type ScannedRow, scanRows } from "../../storage/snapshots/storeScan.ts"
 import type { InspectedParts } from "./parts.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 export interface ShownState {
   readonly sworm: string
@@ -70,10 +71,8 @@ const entryLines = (
     return Stream.succeed<ExportLine>({ name, collection, unreadable: "this program doesn't declare it" })
   }
   return Stream.map(scanEntries(store, sworm, { name, row }, collection), ([key, bytes]): ExportLine => {
-    const { shown, unreadable } = Option.getOrElse(
-      Option.liftThrowable(() => mask(codec, msgpack.decode(bytes)))(),
-      () => ({ shown: undefined, unreadable: "it is damaged" })
-    )
+    const { shown, unreadable } = orUndefined(() => mask(codec, msgpack.decode(bytes))) ??
+      { shown: undefined, unreadable: "it is damaged" }
     return { name, collection, key: decodeKey(key), value: shown, unreadable }
   })
 }

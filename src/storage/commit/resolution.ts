@@ -13,6 +13,7 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { areSame } from "../../protocol/wire/patches.ts"
 import { isLeft } from "../snapshots/formerHolders.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 /**
  * Whether a row only repeats the state from which a periodic copy has started, as when its holder got other replicas. Merging it
@@ -21,11 +22,7 @@ import type { StoreSharing } from "../snapshots/storeSharing.ts"
 const isStartOf = ({ isEachCall, packed }: ProcessSnapshots, row: ProcessRow): boolean => {
   if (isEachCall || packed === undefined) return false
   const stateIn = (state: PackedState): Uint8Array => new Uint8Array(msgpack.encode(unpackState(state)))
-  try {
-    return areSame(stateIn(packed), stateIn(row.state))
-  } catch {
-    return false
-  }
+  return orUndefined(() => areSame(stateIn(packed), stateIn(row.state))) ?? false
 }
 
 export const resolutionOf = (

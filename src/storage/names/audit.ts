@@ -14,6 +14,7 @@ import { type DurableName, written } from "../../protocol/rules/durableNames.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { inGroups } from "../../util/slices.ts"
 import type { DurableNames } from "./durableNames.ts"
+import { repeatWhile } from "../../util/loops.ts"
 
 const AUDIT_MS = 30_000
 const IDLE_ROUNDS = 12
@@ -48,11 +49,10 @@ export class Audit {
         { discard: true }
       )
     })
-    return Effect.whileLoop({
-      while: () => this.#durable.keeps(sworm),
-      body: () => this.#durable.isPrivate ? this.#durable.nextChange() : Effect.delay(auditAll, AUDIT_MS),
-      step: () => {}
-    })
+    return repeatWhile(
+      () => this.#durable.keeps(sworm),
+      () => this.#durable.isPrivate ? this.#durable.nextChange() : Effect.delay(auditAll, AUDIT_MS)
+    )
   }
 
   #overdue(sworm: string): Effect.Effect<ReadonlySet<string>> {

@@ -13,6 +13,7 @@ import type { WakeOutcome } from "../../Registry.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
 import type { RowEnd } from "../../protocol/rules/rows.ts"
+import { repeatWhile } from "../../util/loops.ts"
 
 const LOOK_MS = 1000
 /** The longest time between two looks into a private store. */
@@ -75,13 +76,12 @@ export class DueNames {
 
   /** Looks for due names as long as this node hosts the sworm. */
   watch(sworm: string): Effect.Effect<void> {
+    // the store's errors are logged where they occur
     const repeated = (step: () => Effect.Effect<void, string>): Effect.Effect<void> =>
-      Effect.whileLoop({
-        while: () => this.#durable.keeps(sworm),
-        // the store's errors are logged where they occur
-        body: () => Effect.andThen(Effect.ignore(Effect.suspend(step)), () => this.#pause(sworm)),
-        step: () => {}
-      })
+      repeatWhile(
+        () => this.#durable.keeps(sworm), // the store's errors are logged where they occur
+        () => Effect.andThen(Effect.ignore(Effect.suspend(step)), () => this.#pause(sworm))
+      )
     const both = [() => this.#look(sworm), () => this.#retry(sworm)]
     return Effect.andThen(
       this.#core.warming.awaited,

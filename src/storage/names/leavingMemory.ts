@@ -25,6 +25,7 @@ import type { DurableNames } from "./durableNames.ts"
 import { allLetSleep } from "./sleepAbility.ts"
 import { STORED, SUPERSEDED } from "../../process/storage.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
+import { polling } from "../../util/loops.ts"
 
 const LOOK_MS = 250
 /** How many processes leave at a time. */
@@ -40,7 +41,7 @@ export class LeavingMemory {
   readonly #sharing: StoreSharing
   /** Passive processes, and since when. */
   readonly #passive = new Map<LocalProcess, number>()
-  #isLooking = false
+  readonly #poll = polling(LOOK_MS, () => this.#passive.size > 0, () => this.#leaveAll())
 
   constructor(core: Core, durable: DurableNames, sharing: StoreSharing) {
     this.#sharing = sharing
@@ -54,21 +55,13 @@ export class LeavingMemory {
     const isStored = !process.type.hasState || (process.snapshots !== undefined && hasSnapshotStore)
     if (!isStored || authority?.letsSleep === false || !this.#durable.keeps(process.sworm)) return
     this.#passive.set(process, this.#core.parts.nowMs())
-    if (this.#isLooking) return
-    this.#isLooking = true
-    this.#core.parts.fork(this.#look)
+    this.#poll(this.#core.parts.fork)
   }
 
   /** Whether a passive process would stay in memory for a dead member. */
   get awaitsMembers(): boolean {
     return [...this.#passive.keys()].some((process) => !this.#sharing.isCached(process))
   }
-
-  readonly #look = Effect.whileLoop({
-    while: () => this.#isLooking = this.#passive.size > 0,
-    body: () => Effect.andThen(Effect.sleep(LOOK_MS), Effect.suspend(() => this.#leaveAll())),
-    step: () => {}
-  })
 
   #leaveAll(): Effect.Effect<void> {
     const { authority, members, nowMs, sections } = this.#core.parts

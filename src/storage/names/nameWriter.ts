@@ -30,6 +30,8 @@ import { keyOf } from "../../util/keyOf.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
+import { areSameItems } from "../../util/areSameItems.ts"
+import { repeatWhile } from "../../util/loops.ts"
 
 const MAX_BATCH = 1000
 const RETRY_MIN_MS = 50
@@ -176,11 +178,7 @@ export class NameWriter {
     }
   }
 
-  readonly #writeAll = Effect.whileLoop({
-    while: () => this.#isBusy = (this.#writing = this.#take()).size > 0,
-    body: () => this.#writeBatch,
-    step: () => {}
-  })
+  readonly #writeAll = repeatWhile(() => this.#isBusy = (this.#writing = this.#take()).size > 0, () => this.#writeBatch)
 
   #take(): Map<string, UnwrittenName> {
     const some = new Map<string, UnwrittenName>()
@@ -321,16 +319,10 @@ export const recordOf = (
     groups,
     dueMs: isErasing ? Math.floor(after.ended.at(-1)!.atMs) + ERASE_MS : after.claim && dueAt(after.claim, atMs),
     endedMs: after.claim === undefined && !isErasing ? atMs : undefined,
-    hasSameKeys: before !== undefined && areSame(aliases, before.aliases) && areSame(groups, before.groups)
+    hasSameKeys: before !== undefined && areSameItems(aliases, before.aliases) && areSameItems(groups, before.groups)
   }
-}
-
-const areSame = <A>(a: ArrayLike<A>, b: ArrayLike<A>): boolean => {
-  if (a.length !== b.length) return false
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
-  return true
 }
 
 /** Whether a record would be replaced by an equal one. */
 const isSame = ({ data, dueMs }: StoredName, before: StoredName): boolean =>
-  dueMs === before.dueMs && areSame(data, before.data)
+  dueMs === before.dueMs && areSameItems(data, before.data)

@@ -5,32 +5,23 @@ import { checkName } from "../../node/attempts.ts"
 import type { SendArguments } from "../../process/owner.ts"
 import { bytesOfSend, MAX_SEND_BYTES, type Refusal, type StoredSend } from "../../protocol/rules/sends.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { textOf } from "../../protocol/wire/failures.ts"
 import { nestingOf } from "../../protocol/wire/nesting.ts"
 import { unfitPayload } from "../../model/schemas/misfits.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
+import { caught } from "../../util/done.ts"
 
 export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array, unknown> => {
   const encoded = codec.encode(value)
   if (encoded._tag === "Failure") return Exit.failCause(encoded.cause)
-  try {
-    return Exit.succeed(new Uint8Array(msgpack.encode(encoded.value)))
-  } catch (error) {
-    return Exit.fail(textOf(error))
-  }
+  return caught(() => Exit.succeed(new Uint8Array(msgpack.encode(encoded.value))))
 }
 
-export const fromBytes = (codec: PlainCodec, bytes: Uint8Array): Exit.Exit<unknown, unknown> => {
-  try {
-    // the decoded value may share its bytes with them, and a handler may change it
-    return codec.decode(msgpack.decode(new Uint8Array(bytes)))
-  } catch (error) {
-    return Exit.fail(textOf(error))
-  }
-}
+export const fromBytes = (codec: PlainCodec, bytes: Uint8Array): Exit.Exit<unknown, unknown> =>
+  // the decoded value may share its bytes with them, and a handler may change it
+  caught(() => codec.decode(msgpack.decode(new Uint8Array(bytes))))
 
 export const invalidSend = (detail: string): InvalidInput => new InvalidInput({ what: "send", detail })
 
@@ -98,10 +89,8 @@ export const decodeReturned = (
   if (payload._tag === "Failure") return payload
   const error = errorBytes === undefined ? undefined : fromBytes(message.error, errorBytes)
   if (error?._tag === "Failure") return error
-  try {
+  return caught(() => {
     const returned = { sworm, type, name: receiver!.keyOf(name), tag, payload: payload.value, reason, detail, isEnding }
     return Exit.succeed(error === undefined ? returned : { ...returned, error: error.value })
-  } catch (unfit) {
-    return Exit.fail(unfit)
-  }
+  })
 }

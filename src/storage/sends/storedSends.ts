@@ -40,6 +40,7 @@ import { Post, type PostParts } from "./post.ts"
 import { receive } from "./receiving.ts"
 import { whyLogsAreRefused, whySendsAreRefused, whyUnfit } from "./requirements.ts"
 import { Senders } from "./senders.ts"
+import { polling } from "../../util/loops.ts"
 
 const TEND_MS = 250
 /** How often a process is tended whose end waits for that. */
@@ -117,7 +118,11 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   readonly #marks: Marks
   readonly #offices = new WeakMap<LocalProcess, Office>()
   readonly #tended = new Set<LocalProcess>()
-  #isTending = false
+  readonly #poll = polling(
+    TEND_MS,
+    () => this.#tended.size > 0,
+    () => [...this.#tended].forEach((one) => this.#tend(one))
+  )
   #lastSeries = 0
 
   constructor(parts: StoredSendsParts) {
@@ -351,13 +356,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   #beginTending(process: LocalProcess): void {
     this.#tended.add(process)
-    if (this.#isTending) return
-    this.#isTending = true
-    this.#parts.core.parts.fork(Effect.whileLoop({
-      while: () => this.#isTending = this.#tended.size > 0,
-      body: () => Effect.sleep(TEND_MS),
-      step: () => [...this.#tended].forEach((one) => this.#tend(one))
-    }))
+    this.#poll(this.#parts.core.parts.fork)
   }
 
   #tend(process: LocalProcess): void {

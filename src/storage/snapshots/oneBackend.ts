@@ -69,8 +69,10 @@ const backendIn = Effect.fnUntraced(function* (mark: Mark.StoreMark) {
   return yield* orUnknown(() => backendOf(mark.node), SILENCE_MS)
 })
 
-const orUnknown = <A>(ask: () => Effect.Effect<A, unknown>, ms = Mark.MARK_TIMEOUT_MS): Effect.Effect<A | undefined> =>
-  Effect.catchCause(Effect.timeout(Effect.suspend(ask), ms), () => Effect.undefined)
+export const orUnknown = <A>(
+  ask: () => Effect.Effect<A, unknown>,
+  ms = Mark.MARK_TIMEOUT_MS
+): Effect.Effect<A | undefined> => Effect.catchCause(Effect.timeout(Effect.suspend(ask), ms), () => Effect.undefined)
 
 export const twoBackends = (own: string, other: string, node: string): string =>
   `"${node}" uses the same store with another backend: it runs on ${other}, and this node on ${own}. As two clusters, ` +

@@ -19,6 +19,7 @@ import type { Slot } from "../../node/directory/nameEntries.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { whileAnswered } from "../../membership/strict/whileAnswered.ts"
 import { keyOf } from "../../util/keyOf.ts"
+import { polling } from "../../util/loops.ts"
 
 /** A former holder that answers nothing for this long is taken for dead, and is not asked again for a while. */
 const SILENT_MS = 500
@@ -52,7 +53,6 @@ export class ParkedStates {
   #answers = 0
   /** When this node last had no lease. */
   #lapsedMs = -Infinity
-  #isLooking = false
 
   constructor(core: Core) {
     this.#core = core
@@ -84,7 +84,7 @@ export class ParkedStates {
       image: capture(process),
       continuity: claim.continuity
     })
-    if (!this.#isLooking) this.#core.parts.fork(this.#look)
+    this.#poll(this.#core.parts.fork)
   }
 
   /** The state of this node's copy, unless that is older than its claim with this epoch. */
@@ -155,21 +155,17 @@ export class ParkedStates {
   }
 
   /** Drops the states whose names have gone on, and reports those that are lost by that. */
-  readonly #look = Effect.whileLoop({
-    while: () => this.#isLooking = this.#parked.size > 0,
-    body: () => Effect.sleep(LOOK_MS),
-    step: () => {
-      const { parts: { authority, directory, node }, reports } = this.#core
-      if (!authority!.holds()) return
-      for (const [key, { process }] of this.#parked) {
-        const [top] = directory.view(process.sworm, process.name).claims
-        if (top !== undefined && top.claim.epoch <= process.epoch) continue
-        this.#parked.delete(key)
-        const isTaken = top?.claim.merged.includes(claimId(process.epoch, node.section))
-        if (top === undefined || isTaken || process.snapshots !== undefined) continue
-        const detail = "another node has started it from its args, while this one was stalled or cut off"
-        reports.emit({ _tag: "StateLost", ref: process.ref, detail })
-      }
+  readonly #poll = polling(LOOK_MS, () => this.#parked.size > 0, () => {
+    const { parts: { authority, directory, node }, reports } = this.#core
+    if (!authority!.holds()) return
+    for (const [key, { process }] of this.#parked) {
+      const [top] = directory.view(process.sworm, process.name).claims
+      if (top !== undefined && top.claim.epoch <= process.epoch) continue
+      this.#parked.delete(key)
+      const isTaken = top?.claim.merged.includes(claimId(process.epoch, node.section))
+      if (top === undefined || isTaken || process.snapshots !== undefined) continue
+      const detail = "another node has started it from its args, while this one was stalled or cut off"
+      reports.emit({ _tag: "StateLost", ref: process.ref, detail })
     }
   })
 }

@@ -39,6 +39,7 @@ import { orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
 import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 /** How often a row is read, if others replace it meanwhile. */
 const READS = 3
@@ -72,14 +73,8 @@ export interface LoadedRow extends ProcessRow {
   readonly blocks: ReadonlyArray<string>
 }
 
-const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => {
-  try {
-    return read()
-  } catch {
-    // a damaged state refers to nothing
-    return NONE
-  }
-}
+/** A damaged state refers to nothing. */
+const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefined(read) ?? NONE
 
 const TRASH_MAX = 10_000
 

@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 /** A key that no sworm and name can have. */
 export const MARK_KEY = ["", "used by cluster"] as const
@@ -27,17 +28,13 @@ export const encodeMark = (mark: StoreMark): Uint8Array => new TextEncoder().enc
 /** A damaged mark counts as missing, so that it is written anew. */
 export const readMark = (store: SnapshotStore): Effect.Effect<StoreMark | undefined, SnapshotStoreError> =>
   store.get(...MARK_KEY).pipe(
-    Effect.map((bytes) => bytes && decode(bytes)),
+    Effect.map((bytes) => bytes && orUndefined(() => decode(bytes))),
     Effect.catch((error) => error.isDamaged === true ? Effect.undefined : Effect.fail(error))
   )
 
 const decode = (bytes: Uint8Array): StoreMark | undefined => {
-  try {
-    const { atMs, backend, cluster, node } = JSON.parse(new TextDecoder().decode(bytes)) as Partial<StoreMark>
-    return typeof atMs === "number" && typeof cluster === "string" && typeof node === "string"
-      ? { atMs, backend, cluster, node }
-      : undefined
-  } catch {
-    return undefined
-  }
+  const { atMs, backend, cluster, node } = JSON.parse(new TextDecoder().decode(bytes)) as Partial<StoreMark>
+  return typeof atMs === "number" && typeof cluster === "string" && typeof node === "string"
+    ? { atMs, backend, cluster, node }
+    : undefined
 }

@@ -11,6 +11,7 @@ import { isFullPage } from "../../model/rows/pages.ts"
 import { ITEMS, type RangeEntry, transactionsOf } from "../../model/rows/transactions.ts"
 import { describe } from "../../util/describe.ts"
 import { directoryKey, withDirectory } from "./housekeeping.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 const ROWS = 100
 const ENTRIES = 500
@@ -37,10 +38,7 @@ const scan = (store: SnapshotStore, sworm: string, prefix: string): Stream.Strea
     ))
 }
 
-const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({
-  name,
-  row: Option.getOrUndefined(Option.liftThrowable(decodeRow)(bytes))
-})
+const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({ name, row: orUndefined(() => decodeRow(bytes)) })
 
 const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEmptyRow(row)
 
@@ -49,7 +47,7 @@ const completed =
   (store: SnapshotStore, sworm: string) => ({ name, row }: ScannedRow): Effect.Effect<ScannedRow, SnapshotStoreError> =>
     row?.head.version !== 0 ? Effect.succeed({ name, row }) : Effect.map(
       store.get(ITEMS, directoryKey({ sworm, name })),
-      (directory) => ({ name, row: Option.getOrUndefined(Option.liftThrowable(withDirectory)(row, directory)) })
+      (directory) => ({ name, row: orUndefined(() => withDirectory(row, directory)) })
     )
 
 export const scanRows = (
@@ -116,10 +114,7 @@ export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<string> =>
 export const stateIn = (row: ProcessRow | undefined, type: HostedType | undefined): Result.Result<unknown, string> => {
   if (row === undefined) return Result.fail("its snapshot is damaged")
   if (type === undefined) return Result.fail(`it is a "${row.type}", which this program doesn't declare`)
-  try {
-    const decoded = type.state.decode(unpackState(row.state))
-    return decoded._tag === "Success" ? Result.succeed(decoded.value) : Result.fail(describe(decoded))
-  } catch {
-    return Result.fail("its snapshot is damaged")
-  }
+  const decoded = orUndefined(() => type.state.decode(unpackState(row.state)))
+  if (decoded === undefined) return Result.fail("its snapshot is damaged")
+  return decoded._tag === "Success" ? Result.succeed(decoded.value) : Result.fail(describe(decoded))
 }

@@ -8,8 +8,8 @@ import type { Core } from "../../node/core.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { info } from "../../util/log.ts"
 import { isTestClock } from "../../util/clocks.ts"
-import { twoBackends } from "./oneBackend.ts"
-import { ageOfMark, encodeMark, EXPIRY_MS, MARK_KEY, MARK_TIMEOUT_MS, readMark, RENEW_MS } from "./storeMark.ts"
+import { orUnknown, twoBackends } from "./oneBackend.ts"
+import { ageOfMark, encodeMark, EXPIRY_MS, MARK_KEY, readMark, RENEW_MS } from "./storeMark.ts"
 
 const TEST_RENEWALS = 120
 /** How often a cluster that is kept out checks the mark, at most. */
@@ -61,7 +61,7 @@ export class StoreUse {
         // the previous caller may have just read it
         if (isKnown()) return Effect.succeed(this.#refusal)
         // errors of the store are reported where it is used
-        return Effect.map(quietly(() => this.#claim), () => {
+        return Effect.map(orUnknown(() => this.#claim), () => {
           this.#lookedMs = nowMs()
           return this.#refusal
         })
@@ -124,11 +124,7 @@ export class StoreUse {
       const { members, node } = this.#core.parts
       const isLast = !members.view().present.some(({ id, status }) => id !== node.id && status === "alive")
       if (!this.#isOurs || !isLast || this.#refusal !== undefined) return Effect.void
-      return quietly(() => this.#store.remove(...MARK_KEY))
+      return orUnknown(() => this.#store.remove(...MARK_KEY))
     })
   }
 }
-
-/** Runs a store operation with a timeout, and ignores its errors. */
-const quietly = (ask: () => Effect.Effect<void, unknown>): Effect.Effect<void> =>
-  Effect.catchCause(Effect.timeout(Effect.suspend(ask), MARK_TIMEOUT_MS), () => Effect.void)
