@@ -8,19 +8,14 @@ import { closingKey } from "../protocol/wire/wire.ts"
 import type { StopReason } from "../Process.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { Directory } from "./directory/directory.ts"
-import type { Sections } from "../membership/backend.ts"
+import type { CoreParts } from "./parts.ts"
 
 /** Polling interval: the death of a node that had marked a name wakes no waiter. */
 const LOOK_MS = 250
 /** Longest wait within one request. */
 const WAIT_MS = 5000
 
-export interface ClosingsParts {
-  readonly directory: Directory
-  readonly sections: Sections
-  readonly fork: (effect: Effect.Effect<unknown>) => void
-}
+type ClosingsParts = Pick<CoreParts, "directory" | "fork" | "sections">
 
 export class Closings {
   readonly #parts: ClosingsParts

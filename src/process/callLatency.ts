@@ -5,7 +5,7 @@
  */
 import type { Message } from "../model/hosted/hosted.ts"
 import { BlockedTime, type SetTimeout } from "../util/blockedTime.ts"
-import { noParts, PARTS, type Parts, RecordedCalls } from "./recordedCalls.ts"
+import { type MessageKind, noParts, PARTS, type Parts, RecordedCalls } from "./recordedCalls.ts"
 
 export type { Parts }
 
@@ -91,10 +91,7 @@ interface Half {
 const halfSince = (sinceMs: number): Half => ({ sinceMs, messages: new Map(), processes: new Map() })
 
 /** A timed call, for which the calls after it count that were not timed. */
-interface Sample {
-  readonly sworm: string
-  readonly type: string
-  readonly message: string
+interface Sample extends MessageKind {
   readonly isOfTimer: boolean
   readonly tookMs: number
   readonly parts: Parts

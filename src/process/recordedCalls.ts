@@ -38,7 +38,7 @@ export const noParts = (): { -readonly [Part in keyof Parts]: number } => ({
   busy: 0
 })
 
-interface MessageKind {
+export interface MessageKind {
   readonly sworm: string
   readonly type: string
   readonly message: string

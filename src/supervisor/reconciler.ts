@@ -25,26 +25,21 @@ import { keyOf } from "../util/keyOf.ts"
 import { Review } from "../util/slices.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import type { ConflictResolver } from "./conflict.ts"
-import type { Recall } from "../storage/snapshots/recall.ts"
-import type { SnapshotMerger } from "../storage/snapshots/snapshotMerger.ts"
-import type { StoreSharing } from "../storage/snapshots/storeSharing.ts"
 import { ColdOrphans } from "./coldOrphans.ts"
 import { LongWaits } from "./longWaits.ts"
 import { type TakeOver, Takeovers } from "./takeover.ts"
 import { TakeoverLine } from "./takeoverLine.ts"
 import { UnsettledNames } from "./unsettledNames.ts"
+import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 
 /** Batch size of erased claims: a node that has moved ten thousand processes stays responsive. */
 const MAX_ERASED = 1000
 /** Batch size of decisions: messages are read in between, and some of them settle names that wait. */
 const MAX_DECIDED = 500
 
-interface ReconcilerParts {
+interface ReconcilerParts extends Pick<SnapshotParts, "merger" | "recall" | "sharing"> {
   readonly core: Core
   readonly resolver: ConflictResolver
-  readonly recall: Recall
-  readonly merger: SnapshotMerger
-  readonly sharing: StoreSharing
   readonly leases: Leases
   readonly replaceStale: ReplaceStale
 }

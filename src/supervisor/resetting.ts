@@ -1,11 +1,7 @@
 /** `reset`: starts a process that has crashed too often, or whose state no node can read. */
 import { Effect, Exit } from "effect"
-import type { Waking } from "../storage/names/waking.ts"
-import type { DurableNames } from "../storage/names/durableNames.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import type { Changes } from "../registry/changes.ts"
-import type { Registering } from "../registry/register.ts"
 import { Method, type ReplyOf } from "../messaging/requests/table.ts"
 import type { ResetOptions } from "../Supervisor.ts"
 import { NotRegistered, type ProcessRef, type RegisterError, Unavailable } from "../SwormError.ts"
@@ -18,19 +14,18 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { areEnded } from "../protocol/rules/lives.ts"
 import { registrationsOf } from "../protocol/rules/claims.ts"
 import { agendaOf } from "../process/image/image.ts"
+import type { DurableParts } from "../storage/names/parts.ts"
+import type { RegistrationParts } from "../registry/parts.ts"
 
 /** How long `reset` waits for the process to run. */
 const START_TIMEOUT_MS = 30_000
 
-export interface ResetParts {
+export interface ResetParts
+  extends Pick<DurableParts, "durable" | "waking">, Pick<RegistrationParts, "changes" | "registering"> {
   readonly core: Core
-  readonly durable: DurableNames
   readonly givenUps: GivenUps
   readonly takeovers: Takeovers
-  readonly registering: Registering
-  readonly changes: Changes
   readonly rows: RowStore | undefined
-  readonly waking: Waking
 }
 
 type Reset = Effect.Effect<ProcessRef, NotRegistered | RegisterError>

@@ -12,6 +12,7 @@ import { Topic } from "../../src/util/topic.ts"
 import type { Core } from "../../src/node/core.ts"
 import { Directory } from "../../src/node/directory/directory.ts"
 import { LostAnswers } from "../../src/registry/lostAnswers.ts"
+import { Replica } from "../../src/protocol/rules/replica.ts"
 
 const [asking, holding] = [sectionId("a", 1), sectionId("b", 1)]
 const [mine, other] = [registrationId(1, asking), registrationId(2, asking)]
@@ -34,15 +35,7 @@ const claimOf = (registration: string, at = epoch): Claim => ({
 const started = Effect.gen(function* () {
   const directory = new Directory({
     isGone: () => false,
-    cold: {
-      read: () => undefined,
-      holder: () => undefined,
-      thaw: () => undefined,
-      names: () => [],
-      namesOnly: () => [],
-      size: () => 0,
-      cool: () => false
-    },
+    cold: () => new Replica("1/cold", () => {}),
     coolAfterMs: Infinity,
     coolFrom: 0,
     nowMs: () => 0,

@@ -9,7 +9,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "cold-names-unlisted",
     what: "on a strict backend, names in cold storage are not listed",
     rule: "lists",
-    edits: edit("src/node/directory/directory.ts", "yield* this.#options.cold.namesOnly(sworm)", ""),
+    edits: edit("src/node/directory/directory.ts", "yield* this.#options.cold().coldNamesOnly(sworm)", ""),
     test: ["test/etcd/stored.test.ts", "has the order of UTF-8, pages, filters and counts"]
   },
   {

@@ -45,22 +45,22 @@ describe("on the wire", () => {
   it("a delivery has these fields", () => {
     const [first, second] = delivery.sends.map(({ number, payload, span }) => [number, "Credit", payload, span])
     const fields = ["Bank", "ada", "1800000000000/a/1", "robert", "bo", "Account", [first, second], [9, 4], true]
-    assert.deepStrictEqual(Wire.encodeDelivery(delivery), fields)
-    assert.deepStrictEqual(Wire.decodeDelivery(sent([...fields, "a later field"])), delivery)
+    assert.deepStrictEqual(Wire.delivery.encode(delivery), fields)
+    assert.deepStrictEqual(Wire.delivery.decode(sent([...fields, "a later field"])), delivery)
   })
 
   it("receipts have these fields", () => {
     const refused = [0, [0, "declined", Uint8Array.of(1)]]
     const obstacles = [null, refused, [1, "boom"], [2, "busy"], [3, [9, null]], [4, "bo"], [5, null], [6, 2]]
-    assert.deepStrictEqual(receipts.map(Wire.encodeReceipt), obstacles.map((obstacle) => [1, obstacle]))
-    assert.deepStrictEqual(obstacles.map((one) => Wire.decodeReceipt(sent([1, one, "a later field"]))), receipts)
+    assert.deepStrictEqual(receipts.map(Wire.receipt.encode), obstacles.map((obstacle) => [1, obstacle]))
+    assert.deepStrictEqual(obstacles.map((one) => Wire.receipt.decode(sent([1, one, "a later field"]))), receipts)
   })
 
   it.each([
-    ["a delivery without sends", () => Wire.decodeDelivery(Wire.encodeDelivery({ ...delivery, sends: [] }))],
-    ["an unknown obstacle", () => Wire.decodeReceipt([0, [99, null]])],
-    ["an unknown reason", () => Wire.decodeRefusal([99, "", null])],
-    ["a negative count", () => Wire.decodeReceipt([-1, null])],
+    ["a delivery without sends", () => Wire.delivery.decode(Wire.delivery.encode({ ...delivery, sends: [] }))],
+    ["an unknown obstacle", () => Wire.receipt.decode([0, [99, null]])],
+    ["an unknown reason", () => Wire.refusal.decode([99, "", null])],
+    ["a negative count", () => Wire.receipt.decode([-1, null])],
     ["half a ledger", () => Wire.decodeLedger(Wire.encodeLedger(ledger).slice(0, 3))]
   ])("%s is refused", (_, decode) => assert.throws(decode))
 

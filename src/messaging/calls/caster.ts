@@ -14,19 +14,13 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { NO_CHAIN } from "../../process/envelope.ts"
 import { isOpen } from "../../process/status.ts"
 import type { RoutingParts } from "./parts.ts"
+import type { OutgoingCall } from "./localCall.ts"
 
 const SENT = Effect.succeed(true)
 const UNSENT = Effect.succeed(false)
 
 /** A cast, as its sender makes it. */
-interface OutgoingCast {
-  readonly message: Message
-  readonly payload: unknown
-  /** Set if it is part of a trace. */
-  readonly span: Tracer.AnySpan | undefined
-  /** Set for a message with middleware. */
-  readonly headers: Headers.Headers | undefined
-}
+type OutgoingCast = Pick<OutgoingCall, "headers" | "message" | "payload" | "span">
 
 export interface CasterParts extends RoutingParts {
   readonly drops: DroppedCasts

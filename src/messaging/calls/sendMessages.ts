@@ -5,16 +5,9 @@
 import { Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import type { Receipt, Refusal, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
-import { asArray, asCount, asFlag, asText, optional } from "../../protocol/wire/reading.ts"
-import {
-  decodeDelivery,
-  decodeReceipt,
-  decodeRefusal,
-  encodeDelivery,
-  encodeReceipt,
-  encodeRefusal
-} from "../../protocol/wire/sends.ts"
+import { delivery, receipt, refusal } from "../../protocol/wire/sends.ts"
 import { caught } from "../../util/done.ts"
+import { count, fields, flag, mapped, maybe, text, type WireFormat } from "../../protocol/wire/formats.ts"
 
 /** Asks a sender whether it is done with its sends to a name, up to this one. */
 export interface DoneQuery extends SendId {
@@ -32,17 +25,12 @@ export interface Pin extends SendAddress {
   readonly pinned: string
 }
 
-interface SendCodec<A> {
-  readonly encode: (value: A) => unknown
-  readonly decode: (data: unknown) => A
-}
-
 /** A message with the types of its payload and its reply. */
 export interface LedgerMessage<Payload, Reply> extends Message {
   readonly "~types"?: (payload: Payload) => Reply
 }
 
-const plainCodecOf = <A>({ decode, encode }: SendCodec<A>): PlainCodec => ({
+const plainCodecOf = <A>({ decode, encode }: WireFormat<A>): PlainCodec => ({
   encode: (value) => Exit.succeed(encode(value as A)),
   decode: (data) => caught(() => Exit.succeed(decode(data))),
   schema: Schema.Unknown.ast
@@ -55,8 +43,8 @@ const NO_ERROR: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Sch
 
 const make = <Payload, Reply>(
   tag: string,
-  payload: SendCodec<Payload>,
-  reply: SendCodec<Reply>
+  payload: WireFormat<Payload>,
+  reply: WireFormat<Reply>
 ): LedgerMessage<Payload, Reply> => ({
   type: TYPE,
   tag,
@@ -69,43 +57,23 @@ const make = <Payload, Reply>(
   untimed: Infinity
 })
 
-const doneQuery: SendCodec<DoneQuery> = {
-  encode: ({ series, number, to }) => [series, number, to.sworm, to.name],
-  decode: (data) => {
-    const [series, number, sworm, name] = asArray(data)
-    return { series: asText(series), number: asCount(number), to: { sworm: asText(sworm), name: asText(name) } }
-  }
-}
+const sendId = { series: text, number: count }
+const address = { sworm: text, name: text }
 
-const returned: SendCodec<Return> = {
-  encode: ({ copy, series, number, refusal }) => [series, number, encodeRefusal(refusal), copy],
-  decode: (data) => {
-    const [series, number, refusal, copy] = asArray(data)
-    return { series: asText(series), number: asCount(number), refusal: decodeRefusal(refusal), copy: asText(copy) }
-  }
-}
+const doneQuery: WireFormat<DoneQuery> = mapped(
+  fields({ ...sendId, ...address }),
+  ({ name, number, series, sworm }) => ({ series, number, to: { sworm, name } }),
+  ({ number, series, to }) => ({ ...to, series, number })
+)
 
-const pin: SendCodec<Pin> = {
-  encode: ({ name, pinned, sworm }) => [sworm, name, pinned],
-  decode: (data) => {
-    const [sworm, name, pinned] = asArray(data)
-    return { sworm: asText(sworm), name: asText(name), pinned: asText(pinned) }
-  }
-}
+const returned: WireFormat<Return> = fields({ ...sendId, refusal, copy: text })
 
-const flag: SendCodec<boolean> = { encode: (is) => is, decode: asFlag }
+const pin: WireFormat<Pin> = fields({ ...address, pinned: text })
 
 /** Why a process could not do what it has asked of itself; `undefined` if it has. */
-const trouble: SendCodec<string | undefined> = {
-  encode: (why) => why ?? null,
-  decode: (data) => optional(data, asText)
-}
+const trouble: WireFormat<string | undefined> = maybe(text)
 
-export const Deliver: LedgerMessage<SendBatch, Receipt> = make(
-  "Deliver",
-  { encode: encodeDelivery, decode: decodeDelivery },
-  { encode: encodeReceipt, decode: decodeReceipt }
-)
+export const Deliver: LedgerMessage<SendBatch, Receipt> = make("Deliver", delivery, receipt)
 export const IsDone: LedgerMessage<DoneQuery, boolean> = make("IsDone", doneQuery, flag)
 export const TakeBack: LedgerMessage<Return, string | undefined> = make("TakeBack", returned, trouble)
 export const PinAlias: LedgerMessage<Pin, string | undefined> = make("PinAlias", pin, trouble)

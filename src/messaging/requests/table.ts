@@ -33,7 +33,7 @@ import {
   texts,
   type ValueOf,
   type WireFormat
-} from "./formats.ts"
+} from "../../protocol/wire/formats.ts"
 import * as Images from "./messages/images.ts"
 import * as Names from "./messages/registration.ts"
 import * as Reports from "./messages/reports.ts"

@@ -79,7 +79,7 @@ export class Directory {
     this.changes = changes
     this.#resting = new RestingNames(options, () => this.#hasFewNames())
     this.history = new History(options)
-    this.watches = new Watches(this, options.isGone)
+    this.watches = new Watches(this)
   }
 
   get #listener(): DirectoryListener | undefined {
@@ -154,7 +154,7 @@ export class Directory {
   /** Whether this node knows fewer names than a share of `coolFrom`. */
   #hasFewNames(share = 1): boolean {
     const { cold, coolFrom } = this.#options
-    let names = cold.size()
+    let names = cold().coldSize
     if (names >= share * coolFrom) return false
     for (const { slots } of this.#sworms.values()) names += slots.size
     return names < share * coolFrom
@@ -285,7 +285,7 @@ export class Directory {
   isUnknown(sworm: string, name: string): boolean {
     if (this.warmSlot(sworm, name) !== undefined || this.hasAliases(sworm)) return false
     if (this.#isLastAbsent || this.#resting.isEmpty) return true
-    return this.#isLastAbsent = this.#options.cold.holder(sworm, name) === undefined
+    return this.#isLastAbsent = this.#options.cold().coldHolder(sworm, name) === undefined
   }
 
   /** This section's entry of a name, without taking it out of cold storage. */
@@ -355,7 +355,7 @@ export class Directory {
   isFound(sworm: string, name: string, section: SectionId, epoch: number): boolean {
     const top = this.warmSlot(sworm, name)?.top
     // not by the cache of holders: this is asked once for each name
-    const resting = top === undefined ? this.#lastHolder ?? this.#options.cold.holder(sworm, name) : undefined
+    const resting = top === undefined ? this.#lastHolder ?? this.#options.cold().coldHolder(sworm, name) : undefined
     return (resting?.section ?? top?.section) === section && (resting?.epoch ?? top?.claim.epoch) === epoch &&
       !this.#options.isGone(section)
   }
@@ -406,7 +406,7 @@ export class Directory {
   /** Every name that has an entry, in no order: also those that have ended. */
   *names(sworm: string): Generator<string> {
     for (const { name } of this.#known(sworm)?.slots.values() ?? []) yield name
-    yield* this.#options.cold.namesOnly(sworm)
+    yield* this.#options.cold().coldNamesOnly(sworm)
   }
 
   /** The names in a group, with those that no node runs just now. */

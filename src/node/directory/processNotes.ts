@@ -1,12 +1,9 @@
 /** A bounded table of what has happened to the processes of this node. Repetitions are counted, and take no room. */
 import type { ProcessNote } from "../../protocol/rules/history.ts"
 import { setRecent } from "../../util/setRecent.ts"
+import type { ProcessRef } from "../../SwormError.ts"
 
-export interface NotedProcess {
-  readonly sworm: string
-  readonly name: string
-  readonly epoch: number
-}
+export type NotedProcess = Omit<ProcessRef, "node">
 
 type NoteEntry = ProcessNote & NotedProcess
 

@@ -4,12 +4,13 @@
  * Reading such a name makes a temporary slot; a change takes the name out of cold storage first.
  */
 import { Context } from "effect"
-import type { ColdHolder, ColdName } from "../../protocol/table/coldNames.ts"
+import type { ColdName } from "../../protocol/table/coldNames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { ChangedNames } from "./changedNames.ts"
 import { Slot } from "./nameEntries.ts"
 import { RecentHolders, RestingHolder } from "./recentHolders.ts"
+import type { Replica } from "../../protocol/rules/replica.ts"
 
 /** Names that have not changed for this long go to cold storage. */
 export const CoolAfterMs: Context.Reference<number> = Context.Reference("sworm/CoolAfterMs", {
@@ -40,23 +41,13 @@ const MAX_COOLED = 500
 /** Limit of cached slots of names in cold storage. */
 const MAX_RECENT = 65_536
 
-export interface ColdStorage {
-  readonly size: () => number
-  readonly read: (sworm: string, name: string) => ColdName | undefined
-  /** Reads all names of a sworm, or of all, after the first `skipped`. */
-  readonly names: (sworm: string | undefined, skipped: number) => Iterable<ColdName>
-  /** Reads the names of a sworm without their entries. */
-  readonly namesOnly: (sworm: string) => Iterable<string>
-  /** Reads who has a name, and since when its state is unbroken. */
-  readonly holder: (sworm: string, name: string) => ColdHolder | undefined
-  /** Takes a name out of cold storage. */
-  readonly thaw: (sworm: string, name: string) => ColdName | undefined
-  /** Moves a name there; `false` if its entry has to stay an object. */
-  readonly cool: (section: SectionId, sworm: string, name: string) => boolean
-}
+export type ColdStorage = Pick<
+  Replica,
+  "coldHolder" | "coldNames" | "coldNamesOnly" | "coldSize" | "cool" | "readCold" | "thaw"
+>
 
 export interface RestingOptions {
-  readonly cold: ColdStorage
+  readonly cold: () => ColdStorage
   readonly coolAfterMs: number
   readonly nowMs: () => number
   readonly isGone: (section: SectionId) => boolean
@@ -79,7 +70,7 @@ export class RestingNames {
   }
 
   get isEmpty(): boolean {
-    return this.#options.cold.size() === 0
+    return this.#options.cold().coldSize === 0
   }
 
   /** Whether names are waiting to go to cold storage. */
@@ -114,7 +105,7 @@ export class RestingNames {
       const section = slot?.top?.section
       if (slot === undefined || slot.isCold || section === undefined || areFew) continue
       if (isGone(section) || isInUse(slot)) this.#used.push(slot, now)
-      else if (cold.cool(section, slot.sworm, slot.name)) {
+      else if (cold().cool(section, slot.sworm, slot.name)) {
         slot.isCold = true
         dropped(slot)
       }
@@ -126,7 +117,7 @@ export class RestingNames {
   thaw(sworm: string, name: string): Slot | undefined {
     this.#holders.delete(sworm, name)
     if (this.#recent.size > 0) this.#recent.delete(keyOf(sworm, name))
-    const found = this.#options.cold.thaw(sworm, name)
+    const found = this.#options.cold().thaw(sworm, name)
     if (found === undefined) return undefined
     const slot = slotOf(found)
     this.changed(slot)
@@ -140,7 +131,7 @@ export class RestingNames {
 
   /** Reads the holder of a name that is not cached. */
   readHolder(sworm: string, name: string): RestingHolder | undefined {
-    const read = this.#options.cold.holder(sworm, name)
+    const read = this.#options.cold().coldHolder(sworm, name)
     if (read === undefined) return undefined
     const holder = new RestingHolder(sworm, name, read.section, read.epoch, read.continuity)
     this.#holders.note(sworm, holder)
@@ -152,7 +143,7 @@ export class RestingNames {
     const key = keyOf(sworm, name)
     const recent = this.#recent.get(key)
     if (recent !== undefined) return recent
-    const found = this.#options.cold.read(sworm, name)
+    const found = this.#options.cold().readCold(sworm, name)
     if (found === undefined) return undefined
     if (this.#recent.size >= MAX_RECENT) this.#recent.clear()
     const slot = coldSlotOf(found)
@@ -162,7 +153,7 @@ export class RestingNames {
 
   /** The slots of all names of a sworm, or of all, after the first `skipped`; for reading only. */
   *slots(sworm: string | undefined, skipped: number): Generator<Slot> {
-    for (const found of this.#options.cold.names(sworm, skipped)) yield coldSlotOf(found)
+    for (const found of this.#options.cold().coldNames(sworm, skipped)) yield coldSlotOf(found)
   }
 }
 

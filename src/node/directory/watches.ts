@@ -16,6 +16,7 @@ export interface NameIndex {
   readonly resolve: (sworm: string, name: string) => Slot | undefined
   /** Whether a store keeps the sworm's names: then a name without a claim has only left memory. */
   readonly isStored: (sworm: string) => boolean
+  readonly isGone: (section: SectionId) => boolean
 }
 
 interface Watcher {
@@ -29,12 +30,10 @@ interface Watcher {
 
 export class Watches {
   readonly #names: NameIndex
-  readonly #isGone: (section: SectionId) => boolean
   readonly #watchers = new Map<string, Set<Watcher>>()
 
-  constructor(names: NameIndex, isGone: (section: SectionId) => boolean) {
+  constructor(names: NameIndex) {
     this.#names = names
-    this.#isGone = isGone
   }
 
   changed(slot: Slot, before: Held | undefined): void {
@@ -147,7 +146,7 @@ export class Watches {
       isFinal
     })
     if (slot !== undefined && top !== undefined) {
-      if (this.#isGone(top.section)) return down(top.claim.mode === "adopted" ? "OwnerGone" : "NodeLost", false)
+      if (this.#names.isGone(top.section)) return down(top.claim.mode === "adopted" ? "OwnerGone" : "NodeLost", false)
       if (extrasOf(top.claim).isDown) return down("Crashed", false)
       const before = last?.up ?? last?.was
       const reason = before === undefined ? "NotRegistered" : this.#whyElsewhere(before, top, slot)
@@ -167,7 +166,7 @@ export class Watches {
       // the surviving copy of a conflict goes on, with the other's state merged
       return mergedOthers(top) > mergedOthers(before.held) ? "Merged" : "Crashed"
     }
-    if (this.#isGone(section) && isSameRegistration(before.held, top)) return "NodeLost"
+    if (this.#names.isGone(section) && isSameRegistration(before.held, top)) return "NodeLost"
     // there are two copies: a conflict to resolve, or a prepared copy of a move
     const own = slot.entryOf(section)?.claim
     const isConflict = own?.mode === "live" && own.epoch >= claim.epoch && top.claim.mode !== "prepared"

@@ -1,7 +1,6 @@
 /** The history of a name, merged from what several nodes have observed and from its claim. */
 import type { Claim } from "./claims.ts"
 import { nodeOf, type SectionId } from "./ids.ts"
-import { asArray, asCount, asFlag, asMillis, asText } from "../wire/reading.ts"
 import { stampMillis } from "./stamp.ts"
 
 /** The parts of a `Held` that tell one copy from another. */
@@ -62,7 +61,7 @@ export interface Happened {
 
 /** Updates arrive within milliseconds. Later ones were received after a join or a network partition. */
 const LATE_MS = 1000
-const MAX_HAPPENED = 100
+export const MAX_HAPPENED = 100
 
 const END_WORDS: Readonly<Record<string, string>> = {
   Unregistered: "its name was freed by a request",
@@ -168,26 +167,3 @@ export const historyOf = (accounts: Iterable<Account>, claim: Claim | undefined)
 }
 
 // ---- on the wire
-
-export const encodeAccounts = (accounts: ReadonlyArray<Account>): ReadonlyArray<unknown> =>
-  accounts.slice(-MAX_HAPPENED).map(({ atMs, epoch, isEnd, rank, section, what }) => [
-    epoch,
-    section,
-    isEnd,
-    rank,
-    atMs,
-    what
-  ])
-
-export const decodeAccounts = (u: unknown): ReadonlyArray<Account> =>
-  asArray(u).slice(-MAX_HAPPENED).map((one) => {
-    const [epoch, section, isEnd, rank, atMs, what] = asArray(one)
-    return {
-      epoch: asCount(epoch),
-      section: asText(section),
-      isEnd: asFlag(isEnd),
-      rank: asCount(rank),
-      atMs: asMillis(atMs),
-      what: asText(what)
-    }
-  })

@@ -10,27 +10,24 @@ import type {
   StoredSend
 } from "../rules/sends.ts"
 import { asArray, asBytes, asCount, asFlag, asIndexOf, asText, fail, optional } from "./reading.ts"
+import { count, fields, format, indexed, maybe, nullable, text, type WireFormat } from "./formats.ts"
 
 type SendFields = ReadonlyArray<unknown>
 
 const RESTARTS = ["permanent", "transient", "temporary"] as const
-const REASONS = ["Failed", "Crashed", "NotRegistered", "OutcomeUnknown"] as const
 
 /** Copies bytes that outlive their frame or snapshot, which they would keep in memory. */
 const asOwnBytes = (u: unknown): Uint8Array => new Uint8Array(asBytes(u))
 
-export const encodeRefusal = ({ detail, error, reason }: Refusal): SendFields => [
-  REASONS.indexOf(reason),
-  detail,
-  error ?? null
-]
+const ownBytes = format("bytes", asOwnBytes)
 
-export const decodeRefusal = (u: unknown): Refusal => {
-  const [reason, detail, error] = asArray(u)
-  return { reason: asIndexOf(REASONS, reason), detail: asText(detail), error: optional(error, asOwnBytes) }
-}
+export const refusal: WireFormat<Refusal> = fields({
+  reason: indexed("Failed", "Crashed", "NotRegistered", "OutcomeUnknown"),
+  detail: text,
+  error: nullable(ownBytes)
+})
 
-// ---- the ledger
+// ---- the ledger, written by hand for speed: each commit encodes all of it
 
 const encodeSend = (send: StoredSend): SendFields => [
   send.series,
@@ -56,26 +53,26 @@ const decodeSend = (u: unknown): StoredSend => {
     type: asText(type),
     tag: asText(tag),
     payload: asOwnBytes(payload),
-    start: optional(start, (fields) => {
-      const [args, restart] = asArray(fields)
+    start: optional(start, (pair) => {
+      const [args, restart] = asArray(pair)
       return { args: asOwnBytes(args), restart: asIndexOf(RESTARTS, restart) }
     }),
     span
   }
 }
 
-const encodeRecord = ({ series, name, number, refusal, serial, sworm, to }: KnownSender): SendFields => [
+const encodeRecord = ({ series, name, number, refusal: refused, serial, sworm, to }: KnownSender): SendFields => [
   series,
   number,
   sworm,
   name,
   to,
   serial,
-  refusal === undefined ? null : encodeRefusal(refusal)
+  refused === undefined ? null : refusal.encode(refused)
 ]
 
 const decodeRecord = (u: unknown): KnownSender => {
-  const [series, number, sworm, name, to, serial, refusal] = asArray(u)
+  const [series, number, sworm, name, to, serial, refused] = asArray(u)
   return {
     series: asText(series),
     number: asCount(number),
@@ -83,7 +80,7 @@ const decodeRecord = (u: unknown): KnownSender => {
     name: asText(name),
     to: asText(to),
     serial: asCount(serial),
-    refusal: optional(refusal, decodeRefusal)
+    refusal: optional(refused, refusal.decode)
   }
 }
 
@@ -110,14 +107,9 @@ export const decodeLedger = (u: unknown): Ledger => {
 
 // ---- deliveries and receipts
 
-const encodeProof = ({ continuity, ticket }: Proof): SendFields => [continuity, ticket ?? null]
+const proofFormat: WireFormat<Proof> = fields({ continuity: count, ticket: maybe(count) })
 
-const decodeProof = (u: unknown): Proof => {
-  const [continuity, ticket] = asArray(u)
-  return { continuity: asCount(continuity), ticket: optional(ticket, asCount) }
-}
-
-export const encodeDelivery = ({ from, isLastTry, series, name, proof, sends, to, type }: SendBatch): SendFields => [
+const encodeDelivery = ({ from, isLastTry, series, name, proof, sends, to, type }: SendBatch): SendFields => [
   from.sworm,
   from.name,
   series,
@@ -125,11 +117,11 @@ export const encodeDelivery = ({ from, isLastTry, series, name, proof, sends, to
   name,
   type,
   sends.map(({ number, payload, span, tag }) => [number, tag, payload, span]),
-  proof === undefined ? null : encodeProof(proof),
+  proof === undefined ? null : proofFormat.encode(proof),
   isLastTry
 ]
 
-export const decodeDelivery = (u: unknown): SendBatch => {
+const decodeDelivery = (u: unknown): SendBatch => {
   const [sworm, sender, series, to, name, type, sends, proof, isLastTry] = asArray(u)
   if (asArray(sends).length === 0) fail("a send")
   return {
@@ -142,21 +134,23 @@ export const decodeDelivery = (u: unknown): SendBatch => {
       const [number, tag, payload, span] = asArray(send)
       return { number: asCount(number), tag: asText(tag), payload: asOwnBytes(payload), span }
     }),
-    proof: optional(proof, decodeProof),
+    proof: optional(proof, proofFormat.decode),
     isLastTry: asFlag(isLastTry)
   }
 }
 
+export const delivery: WireFormat<SendBatch> = format("delivery", decodeDelivery, encodeDelivery)
+
 const encodeObstacle = (obstacle: SendObstacle): SendFields => {
   switch (obstacle._tag) {
     case "Refused":
-      return [0, encodeRefusal(obstacle.refusal)]
+      return [0, refusal.encode(obstacle.refusal)]
     case "Died":
       return [1, obstacle.detail]
     case "Later":
       return [2, obstacle.detail]
     case "Doubted":
-      return [3, encodeProof(obstacle.proof)]
+      return [3, proofFormat.encode(obstacle.proof)]
     case "Alias":
       return [4, obstacle.name]
     case "Ending":
@@ -170,13 +164,13 @@ const decodeObstacle = (u: unknown): SendObstacle => {
   const [tag, value] = asArray(u)
   switch (tag) {
     case 0:
-      return { _tag: "Refused", refusal: decodeRefusal(value) }
+      return { _tag: "Refused", refusal: refusal.decode(value) }
     case 1:
       return { _tag: "Died", detail: asText(value) }
     case 2:
       return { _tag: "Later", detail: asText(value) }
     case 3:
-      return { _tag: "Doubted", proof: decodeProof(value) }
+      return { _tag: "Doubted", proof: proofFormat.decode(value) }
     case 4:
       return { _tag: "Alias", name: asText(value) }
     case 5:
@@ -188,12 +182,7 @@ const decodeObstacle = (u: unknown): SendObstacle => {
   }
 }
 
-export const encodeReceipt = ({ handled, obstacle }: Receipt): SendFields => [
-  handled,
-  obstacle === undefined ? null : encodeObstacle(obstacle)
-]
-
-export const decodeReceipt = (u: unknown): Receipt => {
-  const [handled, obstacle] = asArray(u)
-  return { handled: asCount(handled), obstacle: optional(obstacle, decodeObstacle) }
-}
+export const receipt: WireFormat<Receipt> = fields({
+  handled: count,
+  obstacle: maybe(format("obstacle", decodeObstacle, encodeObstacle))
+})

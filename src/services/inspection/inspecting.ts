@@ -4,8 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
-import { Method } from "../../messaging/requests/table.ts"
-import type { SeenSends } from "./pendingSends.ts"
+import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
 
 const ASK_MS = 1000
 
@@ -15,17 +14,7 @@ export interface WaitingMessage {
   readonly from?: string | undefined
 }
 
-export interface Inspection {
-  readonly why: string
-  readonly home: string | undefined
-  readonly pendingMove: string | undefined
-  /** The number of messages in its mailbox, and the first of them. */
-  readonly waiting: number
-  readonly mailbox: ReadonlyArray<WaitingMessage>
-  /** Names of the views that its type declares. */
-  readonly views: ReadonlyArray<string>
-  readonly sends?: SeenSends | undefined
-}
+export type Inspection = ReplyOf<typeof Method.inspect>
 
 /** `undefined` if the node doesn't answer, or if the caller can't wait (`Effect.runSync`). */
 export const inspectAt = (

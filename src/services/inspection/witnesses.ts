@@ -1,11 +1,10 @@
 /** Status and history of processes, collected from the nodes that know them. */
 import { Effect, Exit } from "effect"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
-import type { Account } from "../../protocol/rules/history.ts"
 import type { Core } from "../../node/core.ts"
 import { STORE_ADVICE } from "../../node/storeFailures.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { Method, type RequestKind } from "../../messaging/requests/table.ts"
+import { Method, type ReplyOf, type RequestKind } from "../../messaging/requests/table.ts"
 import type { Child } from "../../Supervisor.ts"
 
 const ASK_MS = 1000
@@ -31,14 +30,7 @@ const STATUSES: Readonly<Record<LocalProcess["status"], Child["status"]>> = {
 export const statusOf = ({ status }: LocalProcess): Child["status"] => STATUSES[status]
 
 /** A node's report about one name. */
-interface Testimony {
-  readonly waiting: number
-  /** Missing if the node does not run the process. */
-  readonly status: Child["status"] | undefined
-  readonly accounts: ReadonlyArray<Account>
-  /** Set if a turn of the process waits for a store that fails: the reason. */
-  readonly holdUp?: string | undefined
-}
+type Testimony = ReplyOf<typeof Method.testimony>
 
 const SILENT: Testimony = { waiting: 0, status: undefined, accounts: [] }
 

@@ -5,7 +5,7 @@ import { beginEachAsked, type Grouping, type Responded } from "../../../src/mess
 import { makeRequests, NoAnswer, type NoAnswerReason } from "../../../src/messaging/requests/requests.ts"
 import type { RequestKind } from "../../../src/messaging/requests/table.ts"
 import type { Exchange } from "../../../src/messaging/requests/exchange.ts"
-import { plain, type WireFormat } from "../../../src/messaging/requests/formats.ts"
+import { plain, type WireFormat } from "../../../src/protocol/wire/formats.ts"
 
 const ALONE = 1
 const TOGETHER = 29

@@ -24,7 +24,7 @@ import {
   text,
   type ValueOf,
   type WireFormat
-} from "../formats.ts"
+} from "../../../protocol/wire/formats.ts"
 import { named } from "./registration.ts"
 import { type CommitRange, isOrder, type Order } from "../../../protocol/rules/rows.ts"
 import { decodeChange, encodeChange } from "../../../protocol/wire/entries.ts"

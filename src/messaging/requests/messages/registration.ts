@@ -20,7 +20,7 @@ import {
   text,
   texts,
   type WireFormat
-} from "../formats.ts"
+} from "../../../protocol/wire/formats.ts"
 
 /** A registration as requested. */
 export interface Registration {

@@ -1,5 +1,5 @@
 /** The data of requests for the page and the command. Its fields are explained at the types that these show. */
-import { decodeAccounts, encodeAccounts } from "../../../protocol/rules/history.ts"
+import { type Account, MAX_HAPPENED } from "../../../protocol/rules/history.ts"
 import { asArray, asMillis } from "../../../protocol/wire/reading.ts"
 import type { Parts } from "../../../process/callLatency.ts"
 import type { Child } from "../../../Supervisor.ts"
@@ -20,7 +20,7 @@ import {
   texts,
   type ValueOf,
   type WireFormat
-} from "../formats.ts"
+} from "../../../protocol/wire/formats.ts"
 import { named } from "./registration.ts"
 
 export const drainProgress = fields({
@@ -82,23 +82,17 @@ const STATUSES: ReadonlyArray<Child["status"]> = ["starting", "moving", "running
 /** Later releases may add statuses, which count as missing. */
 const status = maybe(format("status", (u) => STATUSES.find((known) => known === u)))
 
-/** Releases that know only `mailbox` respond to the other requests of its number with a count, too. */
-const orCount = <A>(of: WireFormat<A>, from: (waiting: number) => A): WireFormat<A> => ({
-  ...of,
-  decode: (u) => typeof u === "number" ? from(u) : of.decode(u)
+const account = fields({ epoch: count, section: text, isEnd: flag, rank: count, atMs: millis, what: text })
+const latest = (accounts: ReadonlyArray<Account>): ReadonlyArray<Account> => accounts.slice(-MAX_HAPPENED)
+
+export const testimony = fields({
+  waiting: count,
+  status,
+  accounts: mapped(list(account), latest, latest),
+  holdUp: omissible(text)
 })
 
-export const testimony = orCount(
-  fields({
-    waiting: count,
-    status,
-    accounts: format("accounts", decodeAccounts, encodeAccounts),
-    holdUp: omissible(text)
-  }),
-  (waiting) => ({ waiting, status: undefined, accounts: [] })
-)
-
-export const statuses = orCount(list(pair(text, status)), () => [])
+export const statuses = list(pair(text, status))
 
 export const inspection = fields({
   why: text,

@@ -15,7 +15,7 @@ import {
   BadFrame,
   fail,
   optional
-} from "../../protocol/wire/reading.ts"
+} from "./reading.ts"
 
 export interface WireFormat<A> {
   /** The encoded form, as the page about the protocol shows it. */
