@@ -104,7 +104,7 @@ export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> =
       },
       kill: (host) => links.kill(host),
       stall: (host, isStalled) => links.stall(host, isStalled),
-      change: (weather) => links.change(weather),
+      change: (weather) => void (links.weather = weather),
       delivered: () => links.delivered,
       trace: (observe) => links.trace(observe)
     }

@@ -25,119 +25,112 @@ export const failed = (
   detail: string
 ): HandoffError => new HandoffError({ name, node, reason, detail })
 
-export class Packer {
-  readonly #core: Core
+/** Freezes the process and encodes its state. It serves again if that fails. */
+export const pack = (core: Core, process: LocalProcess, target: string): Effect.Effect<Packed, HandoffError> => {
+  const { handoffTimeoutMs } = core.parts.options
+  if (isPackedAtOnce(core, process)) return packAtOnce(core, process, target)
+  const packing = Effect.flatMap(askBesideRun(core, process), (first) => {
+    if (first?._tag !== "Ignore") return packWithoutRun(core, process, target, first)
+    core.refusedWithRun.add(process)
+    return encode(core, process, target, first)
+  })
+  return inContext(process.type.inLayer, packing).pipe(
+    Effect.timeoutOrElse({
+      duration: handoffTimeoutMs,
+      orElse: () => Effect.fail(failed(process, target, "Busy", "its current message took too long"))
+    }),
+    // a defect in `beginHandoff` must not lose the process
+    Effect.catchDefect((defect) =>
+      Effect.fail(failed(process, target, "Died", `beginHandoff died: ${textOf(defect)}`))
+    ),
+    Effect.onError(() => Effect.sync(() => process.status === "frozen" && process.serve(process.epoch)))
+  )
+}
 
-  constructor(core: Core) {
-    this.#core = core
-  }
-
-  /** Freezes the process and encodes its state. It serves again if that fails. */
-  pack(process: LocalProcess, target: string): Effect.Effect<Packed, HandoffError> {
-    const { handoffTimeoutMs } = this.#core.parts.options
-    if (isPackedAtOnce(this.#core, process)) return this.#packAtOnce(process, target)
-    const packing = Effect.flatMap(this.#askFirst(process), (first) => {
-      if (first?._tag !== "Ignore") return this.#packWithoutRun(process, target, first)
-      this.#core.refusedWithRun.add(process)
-      return this.#encode(process, target, first)
-    })
-    return inContext(process.type.inLayer, packing).pipe(
-      Effect.timeoutOrElse({
-        duration: handoffTimeoutMs,
-        orElse: () => Effect.fail(failed(process, target, "Busy", "its current message took too long"))
-      }),
-      // a defect in `beginHandoff` must not lose the process
-      Effect.catchDefect((defect) =>
-        Effect.fail(failed(process, target, "Died", `beginHandoff died: ${textOf(defect)}`))
-      ),
-      Effect.onError(() => Effect.sync(() => process.status === "frozen" && process.serve(process.epoch)))
-    )
-  }
-
-  /** Returns the answer of a process whose `run` is active, if that is worth asking for and may be final. */
-  #askFirst(process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> {
-    const { evicted, parts: { options } } = this.#core
-    const ask = asked(process)
-    if (ask === undefined || !process.hasRun || evicted.has(process)) return Effect.undefined
-    // unlike `freeze`, this lets `run` go on
-    const idle = Effect.suspend(() => {
-      process.freezeNow()
-      return process.handlers.idle()
-    })
-    return Effect.flatMap(
-      idle,
-      () => process.isFrozen && !process.isEnding ? askFirst(process, ask, options.handoffTimeoutMs) : Effect.undefined
-    )
-  }
-
-  #packWithoutRun(
-    process: LocalProcess,
-    target: string,
-    first: HandoffAnswer<unknown> | undefined
-  ): Effect.Effect<Packed, HandoffError> {
-    return Effect.flatMap(this.#freeze(process), (): Effect.Effect<Packed, HandoffError> => {
-      if (!process.isFrozen || process.isEnding) return this.#notPacked(process, target)
-      if (isStoreUnread(process)) {
-        return Effect.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
-      }
-      if (first !== undefined && stillHolds(first, process)) return this.#encode(process, target, first)
-      const answered = asked(process)?.(process.self) ?? Effect.sync(() => usualAnswer(process))
-      return Effect.flatMap(answered, (answer) => this.#encode(process, target, answer))
-    })
-  }
-
-  /** The move goes on even if the snapshot fails: the store may be away. */
-  #freeze(process: LocalProcess): Effect.Effect<unknown> {
-    if (!storesBeforeMove(this.#core, process)) return process.freeze()
-    // a handler that has crashed meanwhile may have left the state half changed
-    const keep = Effect.suspend(() => process.isFrozen ? process.snapshots!.commit : Effect.void)
-    return Effect.andThen(process.freeze(), keep)
-  }
-
-  #packAtOnce(process: LocalProcess, target: string): Exit.Exit<Packed, HandoffError> {
+/** Returns the answer of a process whose `run` is active, if that is worth asking for and may be final. */
+const askBesideRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
+  const { evicted, parts: { options } } = core
+  const ask = asked(process)
+  if (ask === undefined || !process.hasRun || evicted.has(process)) return Effect.undefined
+  // unlike `freeze`, this lets `run` go on
+  const idle = Effect.suspend(() => {
     process.freezeNow()
-    let packed: Exit.Exit<Packed, HandoffError>
-    try {
-      packed = !process.isFrozen || process.isEnding
-        ? this.#notPacked(process, target)
-        : this.#encode(process, target, usualAnswer(process))
-    } catch (defect) {
-      packed = Exit.fail(failed(process, target, "Died", `encoding its state failed: ${textOf(defect)}`))
-    }
-    if (packed._tag === "Failure" && process.isFrozen) process.serve(process.epoch)
-    return packed
-  }
+    return process.handlers.idle()
+  })
+  return Effect.flatMap(
+    idle,
+    () => process.isFrozen && !process.isEnding ? askFirst(process, ask, options.handoffTimeoutMs) : Effect.undefined
+  )
+}
 
-  #notPacked(process: LocalProcess, target: string): Exit.Exit<never, HandoffError> {
-    const gone = process.isFrozen ? "it ends" : "it crashed with its current message"
-    return Exit.fail(failed(process, target, "NotRunning", gone))
-  }
+const packWithoutRun = (
+  core: Core,
+  process: LocalProcess,
+  target: string,
+  first: HandoffAnswer<unknown> | undefined
+): Effect.Effect<Packed, HandoffError> =>
+  Effect.flatMap(freeze(core, process), (): Effect.Effect<Packed, HandoffError> => {
+    if (!process.isFrozen || process.isEnding) return notPacked(process, target)
+    if (isStoreUnread(process)) {
+      return Effect.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
+    }
+    if (first !== undefined && stillHolds(first, process)) return encode(core, process, target, first)
+    const answered = asked(process)?.(process.self) ?? Effect.sync(() => usualAnswer(process))
+    return Effect.flatMap(answered, (answer) => encode(core, process, target, answer))
+  })
 
-  #encode(
-    process: LocalProcess,
-    target: string,
-    answer: HandoffAnswer<unknown>
-  ): Exit.Exit<Packed, HandoffError> {
-    const { maxStateBytes } = this.#core.parts.options
-    if (answer._tag === "Ignore") {
-      this.#core.staying.add(process)
-      return Exit.fail(failed(process, target, "Ignored", "its process type answered ignore"))
-    }
-    process.snapshots?.cadence.packed()
-    if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined })
-    if (hasStreamedWrites(process)) return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
-    const encoded = encodeState(process.type, { ...capture(process), state: answer.state })
-    if (encoded._tag === "Failure") {
-      const detail = `its state does not encode: ${describe(encoded)}`
-      return Exit.fail(failed(process, target, "Encoding", detail))
-    }
-    const bytes = bytesAbove(encoded.value, maxStateBytes)
-    if (bytes !== undefined) {
-      const detail = `its state takes ${bytes} bytes, more than maxStateBytes (${maxStateBytes})`
-      return Exit.fail(failed(process, target, "StateTooLarge", detail))
-    }
-    return Exit.succeed({ withState: true, state: encoded.value })
+/** The move goes on even if the snapshot fails: the store may be away. */
+const freeze = (core: Core, process: LocalProcess): Effect.Effect<unknown> => {
+  if (!storesBeforeMove(core, process)) return process.freeze()
+  // a handler that has crashed meanwhile may have left the state half changed
+  const keep = Effect.suspend(() => process.isFrozen ? process.snapshots!.commit : Effect.void)
+  return Effect.andThen(process.freeze(), keep)
+}
+
+const packAtOnce = (core: Core, process: LocalProcess, target: string): Exit.Exit<Packed, HandoffError> => {
+  process.freezeNow()
+  let packed: Exit.Exit<Packed, HandoffError>
+  try {
+    packed = !process.isFrozen || process.isEnding
+      ? notPacked(process, target)
+      : encode(core, process, target, usualAnswer(process))
+  } catch (defect) {
+    packed = Exit.fail(failed(process, target, "Died", `encoding its state failed: ${textOf(defect)}`))
   }
+  if (packed._tag === "Failure" && process.isFrozen) process.serve(process.epoch)
+  return packed
+}
+
+const notPacked = (process: LocalProcess, target: string): Exit.Exit<never, HandoffError> => {
+  const gone = process.isFrozen ? "it ends" : "it crashed with its current message"
+  return Exit.fail(failed(process, target, "NotRunning", gone))
+}
+
+const encode = (
+  core: Core,
+  process: LocalProcess,
+  target: string,
+  answer: HandoffAnswer<unknown>
+): Exit.Exit<Packed, HandoffError> => {
+  const { maxStateBytes } = core.parts.options
+  if (answer._tag === "Ignore") {
+    core.staying.add(process)
+    return Exit.fail(failed(process, target, "Ignored", "its process type answered ignore"))
+  }
+  process.snapshots?.cadence.packed()
+  if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined })
+  if (hasStreamedWrites(process)) return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
+  const encoded = encodeState(process.type, { ...capture(process), state: answer.state })
+  if (encoded._tag === "Failure") {
+    const detail = `its state does not encode: ${describe(encoded)}`
+    return Exit.fail(failed(process, target, "Encoding", detail))
+  }
+  const bytes = bytesAbove(encoded.value, maxStateBytes)
+  if (bytes !== undefined) {
+    const detail = `its state takes ${bytes} bytes, more than maxStateBytes (${maxStateBytes})`
+    return Exit.fail(failed(process, target, "StateTooLarge", detail))
+  }
+  return Exit.succeed({ withState: true, state: encoded.value })
 }
 
 /** Whether the process has started from a replica, without the store's answer. */

@@ -17,11 +17,8 @@ export interface HandoffParts {
   readonly leave: Effect.Effect<void>
 }
 
-export const makeHandoff = (
-  core: Core,
-  { keeper, replication }: Pick<SnapshotParts, "keeper" | "replication">
-): HandoffParts => {
-  const mover = new Mover(core, replication)
+export const makeHandoff = (core: Core, { keeper }: Pick<SnapshotParts, "keeper">): HandoffParts => {
+  const mover = new Mover(core, keeper.table)
   // only answers requests
   new MoveTarget(core, mover.refusals)
   const budget = new Budget(core)

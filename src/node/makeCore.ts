@@ -197,7 +197,7 @@ const eventsFor = (
 const locatorOf = (directory: Directory, members: Backend["members"], listener: Port<CallsListener>): Locator => ({
   isLost: (section) => members.isGone(section) && members.member(nodeOf(section))?.status !== "left",
   find: (sworm, name) => directory.find(sworm, name),
-  watch: (sworm, name, watcher) => directory.watch(sworm, name, watcher),
+  changed: (sworm, name) => directory.changed(sworm, name),
   mayBeAsleep: (sworm) => directory.isStored(sworm),
   locate: (sworm, name, call) => listener.part.locate(sworm, name, call),
   whyNot: (sworm, name) => listener.connected?.whyNot(sworm, name),

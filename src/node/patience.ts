@@ -104,7 +104,7 @@ export class Patience {
   }
 
   #hasStalledSince(sinceMs: number): boolean {
-    return (this.#parts.workload.lastStall?.endedMs ?? -Infinity) > sinceMs
+    return this.#parts.workload.stallEndedMs > sinceMs
   }
 
   #answered(sinceMs: number, blockedMs: number): void {

@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import type { Hosts } from "./placement/hosts.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { CoreParts } from "./parts.ts"
+import { Port } from "../util/port.ts"
 
 /** Delay of the request to other nodes. Most names run by then, and need none. */
 const SEND_AFTER_MS = 100
@@ -20,31 +21,23 @@ export class WantedNames {
   readonly #hosts: Hosts
   /** Names for the next request, by sworm. */
   readonly #unsent = new Map<string, Set<string>>()
-  readonly #listeners: Array<WantedListener> = []
+  /** Is called with each name for which a caller on any node waits. */
+  readonly listener: Port<WantedListener> = new Port()
 
   constructor(parts: CoreParts, hosts: Hosts) {
     this.#parts = parts
     this.#hosts = hosts
     parts.requests.answer(Method.wanted, ({ names, sworm }) => {
-      for (const name of names.slice(0, MAX_NAMES)) this.#notify(sworm, name)
+      for (const name of names.slice(0, MAX_NAMES)) this.listener.connected?.(sworm, name)
       return Effect.void
     })
-  }
-
-  /** Calls `listener` with each name for which a caller on any node waits. */
-  listen(listener: WantedListener): void {
-    this.#listeners.push(listener)
-  }
-
-  #notify(sworm: string, name: string): void {
-    for (const listener of this.#listeners) listener(sworm, name)
   }
 
   note(sworm: string, name: string): void {
     const { fork, hasSnapshotStore, processes } = this.#parts
     // names wait in line only for a store, and all hosts of a sworm have the same
     if (!hasSnapshotStore && processes.hosted(sworm) !== undefined) return
-    this.#notify(sworm, name)
+    this.listener.connected?.(sworm, name)
     const names = this.#unsent.get(sworm)
     if (names === undefined) {
       this.#unsent.set(sworm, new Set([name]))

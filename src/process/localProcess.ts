@@ -478,8 +478,8 @@ export class LocalProcess {
    * Ends the process for good: interrupts its handlers, answers queued messages, and closes its scope. Completes when that is
    * done, or after the process's `shutdownTimeout` or the given limit. May be called again.
    */
-  close(reason: StopReason, limitMs = Infinity): Effect.Effect<void> {
-    return Effect.suspend(() => this.closeNow(reason, limitMs))
+  close(reason: StopReason): Effect.Effect<void> {
+    return Effect.suspend(() => this.closeNow(reason))
   }
 
   /** Like `close`, but begins immediately and returns an exit if there is nothing to wait for. */

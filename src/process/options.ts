@@ -66,10 +66,8 @@ export const checkOptions = (
 /** Merges options and adds the defaults. Where an option is given several times, the first counts. */
 export const resolveOptions = (...given: ReadonlyArray<Process.TypeOptions>): ResolvedProcessOptions => {
   const layers = given.map((options) => checkOptions("", options).options)
-  const pick = <K extends keyof Process.TypeOptions>(key: K): Process.TypeOptions[K] => {
-    for (const layer of layers) if (layer[key] !== undefined) return layer[key]
-    return undefined
-  }
+  const pick = <K extends keyof Process.TypeOptions>(key: K): Process.TypeOptions[K] =>
+    layers.find((layer) => layer[key] !== undefined)?.[key]
   const limit = pick("restartLimit")
   return {
     restart: pick("restart") ?? "transient",

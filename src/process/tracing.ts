@@ -25,21 +25,16 @@ const attributesOf = ({ name, sworm }: Of, message: Message): Record<string, str
   "sworm.process.name": name
 })
 
-/** Runs a call in a client span. */
-export const calling = <A, E>(
+/**
+ * Runs a call in a client span, or a cast in a producer span. The handler of a cast starts a new trace that links to this span,
+ * since no sender waits for it.
+ */
+export const sending = <A, E>(
+  kind: "client" | "producer",
   of: Of,
   message: Message,
   call: (span: Tracer.AnySpan) => Effect.Effect<A, E>
-): Effect.Effect<A, E> =>
-  Effect.useSpan(methodOf(message), { kind: "client", attributes: attributesOf(of, message) }, call)
-
-/** Runs a cast in a producer span. Its handler starts a new trace that links to this span, since no sender waits for it. */
-export const casting = <A, E>(
-  of: Of,
-  message: Message,
-  cast: (span: Tracer.AnySpan) => Effect.Effect<A, E>
-): Effect.Effect<A, E> =>
-  Effect.useSpan(methodOf(message), { kind: "producer", attributes: attributesOf(of, message) }, cast)
+): Effect.Effect<A, E> => Effect.useSpan(methodOf(message), { kind, attributes: attributesOf(of, message) }, call)
 
 export interface Sent {
   /** The sender's span. */

@@ -25,11 +25,6 @@ export interface WorkloadParts {
   readonly warn: (kind: string, text: string) => void
 }
 
-export interface Stall {
-  readonly text: string
-  readonly endedMs: number
-}
-
 const codeOf = ({ name, sworm }: BlamedProcess, tag: string | undefined): string =>
   `${tag === undefined ? "the start" : `the handler "${tag}"`} of "${name}" of "${sworm}"`
 
@@ -39,7 +34,7 @@ export class Workload {
   readonly #parts: WorkloadParts
   /** When `look` is due; `Infinity` while the node rests. */
   #dueMs = Infinity
-  #lastStall: Stall | undefined
+  #stallEndedMs = -Infinity
   #refusals = 0
 
   constructor(parts: WorkloadParts) {
@@ -48,16 +43,17 @@ export class Workload {
     this.store = new StoreQueue(parts.nowMs, () => this.refused("store"))
   }
 
-  get lastStall(): Stall | undefined {
+  /** When this node was last blocked, by the steady clock; `-Infinity` if it never was. */
+  get stallEndedMs(): number {
     this.#check()
-    return this.#lastStall
+    return this.#stallEndedMs
   }
 
   /** Ends a measurement of the pacer. `tag`: that of the message, or `undefined` for `init`. */
   ran(beganMs: number, process: BlamedProcess, tag?: string): void {
     const tookMs = this.pacer.end(beganMs)
     // a handler that has called the culprit has taken as long
-    if (tookMs < STALL_MS || (this.#lastStall?.endedMs ?? -Infinity) > beganMs) return
+    if (tookMs < STALL_MS || this.#stallEndedMs > beganMs) return
     this.#stalled(tookMs, `, in ${codeOf(process, tag)}`)
   }
 
@@ -82,7 +78,7 @@ export class Workload {
     const endedMs = this.#parts.nowMs()
     if (this.#dueMs !== Infinity) this.#dueMs = endedMs
     const text = `blocked for ${Math.round(forMs / 1000)} s${where}`
-    this.#lastStall = { text, endedMs }
+    this.#stallEndedMs = endedMs
     this.#parts.warn(
       "blocked",
       `This node was ${text}. It has answered nobody meanwhile. Move long computations to a worker, or split them with ` +

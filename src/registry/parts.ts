@@ -42,7 +42,7 @@ export const makeRegistration = (
     changes,
     registering: new Registering(core, registrar, storedEnds),
     ends,
-    unregistering: new Unregistering(core, ends, lookups, changes, { lives, storedEnds, waking }),
+    unregistering: new Unregistering(core, { ends, lookups, changes, lives, storedEnds, waking }),
     garbageCollector: new GarbageCollector(core)
   }
 }

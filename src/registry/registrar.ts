@@ -220,7 +220,7 @@ export class Registrar {
     if (member === undefined) return again
     const asked = { reg, registration, epoch, start }
     const started = target === node.id ? this.#starter.start(asked) : this.#askToStart(target, asked)
-    return isOver(started) ? started : hosts.starting(sworm, sectionOf(member), started)
+    return isOver(started) ? started : onExitOfBegun(started, hosts.expect(sworm, sectionOf(member)))
   }
 
   #askToStart(target: string, { epoch, reg, registration, start }: StartCommand): StartAttempt {

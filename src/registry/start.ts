@@ -17,9 +17,6 @@ import { isAboutToEnd, known } from "./knownOutcome.ts"
 import { applyRecalled, type Recall, type Recalled, type StoredState } from "../storage/snapshots/recall.ts"
 import type { Registered, Registration } from "../messaging/requests/messages/registration.ts"
 import { Method } from "../messaging/requests/table.ts"
-import type { DurableNames } from "../storage/names/durableNames.ts"
-import type { Waking } from "../storage/names/waking.ts"
-import type { Lives } from "../storage/names/lives.ts"
 import type { DurableParts } from "../storage/names/parts.ts"
 import { joinedRegistrations, type RowEnd } from "../protocol/rules/rows.ts"
 import { withLife } from "../protocol/rules/lives.ts"
@@ -54,20 +51,12 @@ const continuedOf = (stored: StoredState | undefined): Recalled | undefined =>
 export class Starter {
   readonly #core: Core
   readonly #recall: Recall
-  readonly #durable: DurableNames
-  readonly #lives: Lives
-  readonly #waking: Waking
+  readonly #storage: Pick<DurableParts, "durable" | "lives" | "waking">
 
-  constructor(
-    core: Core,
-    recall: Recall,
-    { durable, lives, waking }: Pick<DurableParts, "durable" | "lives" | "waking">
-  ) {
+  constructor(core: Core, recall: Recall, storage: Pick<DurableParts, "durable" | "lives" | "waking">) {
     this.#core = core
     this.#recall = recall
-    this.#durable = durable
-    this.#lives = lives
-    this.#waking = waking
+    this.#storage = storage
     core.parts.requests.answer(
       Method.start,
       ({ epoch, leaseMs, metadata, name, reg, spec, start, sworm }) =>
@@ -84,12 +73,12 @@ export class Starter {
   /** Starts the process, and waits until the store of names has its claim, if there is one. */
   #startAccepted(asked: StartCommand): StartAttempt {
     const { name, spec, sworm } = asked.registration
-    if (spec === undefined || !this.#durable.keeps(sworm)) return this.#startInBackend(asked)
+    if (spec === undefined || !this.#storage.durable.keeps(sworm)) return this.#startInBackend(asked)
     const { authority, directory, processes } = this.#core.parts
-    const isLife = this.#lives.mayBegin(sworm, processes.hosted(sworm)?.types.get(spec.type))
+    const isLife = this.#storage.lives.mayBegin(sworm, processes.hosted(sworm)?.types.get(spec.type))
     const start = (): StartAttempt => this.#startDurable({ ...asked, isLife })
     if (authority === undefined || directory.isClaimed(sworm, name)) return start()
-    if (isLife) this.#waking.readAhead(sworm, name)
+    if (isLife) this.#storage.waking.readAhead(sworm, name)
     // otherwise another node could start the name and put it to sleep between the reads here and the start
     return authority.owning(sworm, name, this.#above(asked), Effect.suspend(start)).pipe(
       Effect.catchTag("Refused", () => again),
@@ -114,7 +103,7 @@ export class Starter {
     const operation = `register "${name}"`
     // on a strict backend each start has a higher epoch, so a record would take any claim that is no life
     const isConditional = asked.isLife === true || this.#core.parts.authority === undefined
-    return this.#waking.beforeStart(sworm, name, isConditional).pipe(
+    return this.#storage.waking.beforeStart(sworm, name, isConditional).pipe(
       Effect.mapError((detail) => new Unavailable({ operation, detail })),
       Effect.flatMap((before): StartAttempt =>
         before === "woken"
@@ -129,7 +118,7 @@ export class Starter {
         }
         // the name stays if the store doesn't answer in time: other callers may have been given it already
         return Effect.flatMap(
-          this.#durable.settled(sworm, name, operation),
+          this.#storage.durable.settled(sworm, name, operation),
           // another partition side has registered the name, too, and was first
           (outcome): StartAttempt =>
             outcome === "written" ? Effect.succeed(made) : Effect.andThen(this.#undo(asked), again)
@@ -206,7 +195,7 @@ export class Starter {
     const made = this.#claimOf(asked, process, stored, process.epoch)
     const claim = names.withEarly(process, { ...made, registrations: withLife(made.registrations, made.epoch) })
     const abandon = Effect.suspend(() => launcher.abandon(process))
-    return this.#lives.begin(process, claim, stored).pipe(
+    return this.#storage.lives.begin(process, claim, stored).pipe(
       Effect.onError(() => abandon),
       Effect.mapError(({ detail }) => new Unavailable({ operation: `register "${name}"`, detail })),
       Effect.flatMap((base): StartAttempt => {

@@ -21,11 +21,9 @@ import { beginEachAsked, type Grouping, type Responded, type Single } from "../m
 import type { NoAnswer } from "../messaging/requests/requests.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { HolderAnswer, ToEnd } from "../messaging/requests/messages/registration.ts"
-import type { EndedName, StoredEnds } from "../storage/names/storedEnds.ts"
+import type { EndedName } from "../storage/names/storedEnds.ts"
 import type { Ends } from "./ends.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
-import type { Waking } from "../storage/names/waking.ts"
-import type { Lives } from "../storage/names/lives.ts"
 import type { DurableParts } from "../storage/names/parts.ts"
 
 export type UnregisterOutcome = Exit.Exit<void, NotRegistered | Unavailable>
@@ -56,29 +54,19 @@ const HAS_SENDS =
 
 const NOT_CONFIRMED = "its node or the store has not confirmed the end, so it may go on. Repeat this when both are back"
 
+interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedEnds" | "waking"> {
+  readonly ends: Ends
+  readonly lookups: Lookups
+  readonly changes: Changes
+}
+
 export class Unregistering {
   readonly #core: Core
-  readonly #ends: Ends
-  readonly #stored: StoredEnds
-  readonly #lookups: Lookups
-  readonly #changes: Changes
-  readonly #waking: Waking
-  readonly #lives: Lives
+  readonly #parts: UnregisteringParts
 
-  constructor(
-    core: Core,
-    ends: Ends,
-    lookups: Lookups,
-    changes: Changes,
-    { lives, storedEnds, waking }: Pick<DurableParts, "lives" | "storedEnds" | "waking">
-  ) {
-    this.#lives = lives
-    this.#waking = waking
+  constructor(core: Core, parts: UnregisteringParts) {
     this.#core = core
-    this.#ends = ends
-    this.#stored = storedEnds
-    this.#lookups = lookups
-    this.#changes = changes
+    this.#parts = parts
   }
 
   unregister(sworm: string, name: string): Effect.Effect<void, NotRegistered | Unavailable> {
@@ -98,7 +86,7 @@ export class Unregistering {
     const ended = endings.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
       registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
     )
-    return (ended.length === 0 ? undefined : this.#stored.kept(sworm, ended)) ?? Exit.void
+    return (ended.length === 0 ? undefined : this.#parts.storedEnds.kept(sworm, ended)) ?? Exit.void
   }
 
   /** Ends a list of names. The first requests to each holder are sent as one. */
@@ -144,7 +132,7 @@ export class Unregistering {
     }
     const why = (): string | undefined => {
       const { name, sworm } = ending
-      if (this.#ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is there to store the end`
+      if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is there to store the end`
       const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
       return claim?.extras?.hasSends === true ? HAS_SENDS : hasLife(claim) ? NOT_CONFIRMED : undefined
     }
@@ -153,7 +141,7 @@ export class Unregistering {
   }
 
   #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
-    if (this.#ends.lacksHost(ending.sworm)) return again
+    if (this.#parts.ends.lacksHost(ending.sworm)) return again
     const at = ending.mayHaveEnded ? undefined : this.#core.parts.directory.find(ending.sworm, ending.name)
     return at?.name === ending.name ? this.#endAt(at.section, ending) : this.#search(ending)
   }
@@ -169,7 +157,7 @@ export class Unregistering {
     // two concurrent calls may both have ended it: an external store can't tell which one did
     if (written !== undefined && authority !== undefined) return yield* Effect.fail(unknownEnd(ending))
     if (written !== undefined && !hasLife(ending)) return written
-    const at = directory.find(sworm, name) ?? (yield* this.#lookups.locate(sworm, name))
+    const at = directory.find(sworm, name) ?? (yield* this.#parts.lookups.locate(sworm, name))
     // the life may have ended long before this call, and the next one have begun behind a split
     if (written !== undefined) {
       return at === undefined ? written : at === "moving" ? AGAIN : yield* Effect.fail(livesAgain(ending))
@@ -185,7 +173,7 @@ export class Unregistering {
     }
     // removes an alias; the process and its other names stay
     if (at !== "moving" && at.name !== name) {
-      return yield* this.#changes.changed(sworm, at.name, { _tag: "Unalias", alias: name })
+      return yield* this.#parts.changes.changed(sworm, at.name, { _tag: "Unalias", alias: name })
     }
     const section = at === "moving" ? this.#standInFor(sworm, name) : at.section
     return section === undefined ? AGAIN : yield* this.#endAt(section, ending)
@@ -196,7 +184,9 @@ export class Unregistering {
   /** The node that ends a name without a holder: its registrar, or for a life a host, which has the store. */
   #standInFor(sworm: string, name: string): SectionId | undefined {
     const { directory, members } = this.#core.parts
-    const host = hasLife(directory.view(sworm, name).claims[0]?.claim) ? this.#waking.wakerOf(sworm, name) : undefined
+    const host = hasLife(directory.view(sworm, name).claims[0]?.claim)
+      ? this.#parts.waking.wakerOf(sworm, name)
+      : undefined
     const registrar = members.member(host?.id ?? registrarOf(members, name) ?? "")
     return registrar === undefined ? undefined : sectionOf(registrar)
   }
@@ -215,7 +205,7 @@ export class Unregistering {
   #endAt(section: SectionId, ending: Ending): Effect.Effect<WritePosition | typeof AGAIN> {
     const { node, requests } = this.#core.parts
     return section === node.section
-      ? Effect.flatMapEager(this.#ends.endIfHeld(ending), (answer) => this.#answered(ending, section, answer))
+      ? Effect.flatMapEager(this.#parts.ends.endIfHeld(ending), (answer) => this.#answered(ending, section, answer))
       : Effect.flatMap(
         Effect.exit(requests.ask(nodeOf(section), Method.unregister, ending, ASK_TIMEOUT_MS)),
         (response) => this.#answered(ending, section, answerOf(response))
@@ -224,7 +214,8 @@ export class Unregistering {
 
   #answered(ending: Ending, section: SectionId, answer: HolderAnswer): Effect.Effect<WritePosition | typeof AGAIN> {
     if (answer === "perhaps" || typeof answer === "number") ending.mayHaveEnded = true
-    ending.isStored = typeof answer === "number" && hasLife(ending) && this.#lives.areKeptBy(ending.sworm, section)
+    ending.isStored = typeof answer === "number" && hasLife(ending) &&
+      this.#parts.lives.areKeptBy(ending.sworm, section)
     if (typeof answer === "number") return Exit.succeed({ section, version: answer })
     if (!Array.isArray(answer) || ending.mayHaveEnded) return again
     // the holder has other registrations than this node knew: ends those

@@ -93,7 +93,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const { rows } = snapshots
   if (isGuarded) rows?.requests.use.markAs((yield* OwnBackend).name, yield* MarksAtStart)
   const erasure = rows && new Erasure(core, rows, durable)
-  const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.outlive, rows?.requests.use.end]
+  const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.patience.outlive, rows?.requests.use.end]
   yield* Effect.addFinalizer(() => Effect.forEach(lastWrites, (write) => write ?? Effect.void))
   const registration = makeRegistration(core, durable, snapshots)
   const handoff = makeHandoff(core, snapshots)

@@ -1,6 +1,6 @@
 /** The Registry service. */
 import { Effect, Exit, Option, Stream } from "effect"
-import { nodeOf } from "../protocol/rules/ids.ts"
+import { compareText, nodeOf } from "../protocol/rules/ids.ts"
 import { type MetaEntry, metaKey } from "../protocol/wire/wire.ts"
 import type { Entry, Lookup, MonitorEvent, Query, Registry, RegistryTables } from "../Registry.ts"
 import { immediate } from "../util/effectInternals.ts"
@@ -160,16 +160,8 @@ const giveAlias = Effect.fnUntraced(
 // ---- values of a sworm
 
 const latestMeta = ({ parts: { directory } }: Core, sworm: string, key: string): MetaEntry | undefined => {
-  let latest: MetaEntry | undefined
-  let writer = ""
-  for (const [section, entry] of directory.metas.of(sworm, key)) {
-    if (latest !== undefined && (entry.stamp < latest.stamp || (entry.stamp === latest.stamp && section < writer))) {
-      continue
-    }
-    latest = entry
-    writer = section
-  }
-  return latest
+  const written = [...directory.metas.of(sworm, key)]
+  return written.sort(([a, ofA], [b, ofB]) => ofA.stamp - ofB.stamp || compareText(a, b)).at(-1)?.[1]
 }
 
 const writeMeta = Effect.fnUntraced(function* (core: Core, sworm: string, key: string, value: unknown) {

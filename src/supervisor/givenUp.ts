@@ -66,11 +66,8 @@ export class GivenUps {
   #of(sworm: string, name: string): readonly [SectionId, GivenUpEntry] | undefined {
     const { directory } = this.#core.parts
     const view = directory.view(sworm, name)
-    let latest: readonly [SectionId, GivenUpEntry] | undefined
-    for (const held of directory.givenUp.of(sworm, name)) {
-      if (isStill(view, held[1].epoch) && (latest === undefined || held[1].stamp > latest[1].stamp)) latest = held
-    }
-    return latest
+    const current = [...directory.givenUp.of(sworm, name)].filter(([, { epoch }]) => isStill(view, epoch))
+    return current.sort(([, a], [, b]) => b.stamp - a.stamp)[0]
   }
 
   list(sworm: string): ReadonlyArray<GivenUp> {

@@ -23,7 +23,7 @@ const ENDLESS_TRIAL_MS = 15_000
 /** Whether this node has lost the store since the last takeover or mark, and not by a stall of its own. */
 const followsOutage = ({ parts }: Core, { atMs }: Rules.Suspicion): boolean => {
   const isSince = (steadyMs = -Infinity): boolean => parts.nowMs() - steadyMs <= parts.wallMs() - atMs
-  return isSince(parts.authority?.failedMs) && !isSince(parts.workload.lastStall?.endedMs)
+  return isSince(parts.authority?.failedMs) && !isSince(parts.workload.stallEndedMs)
 }
 
 /** Counts a takeover in its claim, if the process may have work that is repeated. */
@@ -216,7 +216,7 @@ class ProcessProbation implements Probation {
     if (trial.limit !== undefined) alarms.cancel(trial.limit)
     const { markedMs } = trial
     // a stall that has cost the lease counts as a death, but an outage of the store doesn't
-    const hasStalled = authority?.holds() === false && (workload.lastStall?.endedMs ?? -Infinity) > (markedMs ?? 0)
+    const hasStalled = authority?.holds() === false && workload.stallEndedMs > (markedMs ?? 0)
     if (markedMs !== undefined && !hasStalled) this.#write(suspicion)
     line.leave(trial)
   }

@@ -78,7 +78,7 @@ export class Reconciler {
       replaceStale
     })
     this.line = new TakeoverLine(core.parts, (sworm, name) => this.#onTurn(sworm, name))
-    core.wanted.listen((sworm, name) =>
+    core.wanted.listener.connect((sworm, name) =>
       this.line.prefer(sworm, core.parts.directory.resolve(sworm, name)?.name ?? name)
     )
     this.longWaits = new LongWaits(core, this.takeovers)

@@ -33,8 +33,7 @@ export const addSparse = (latencies: Latencies, pairs: SparseLatencies): void =>
 
 /** A percentile in ms, such as 0.99; `undefined` without calls. */
 export const percentile = (latencies: Latencies, share: number): number | undefined => {
-  let calls = 0
-  for (const some of latencies) calls += some
+  const calls = latencies.reduce((sum, some) => sum + some, 0)
   if (calls === 0) return undefined
   let below = 0
   let bucket = 0

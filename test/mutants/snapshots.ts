@@ -98,7 +98,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit(
       "src/handoff/source.ts",
-      "    if (packed.withState) this.#replication.retain(process, section, epoch, packed.state)\n",
+      "    if (packed.withState) retain(this.#core, this.#table, process, { holder: section, epoch }, packed.state)\n",
       ""
     ),
     test: ["test/engine/handoff/lossAtEachStep.test.ts", "its target"]

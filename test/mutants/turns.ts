@@ -292,8 +292,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         "src/registry/start.ts",
-        "this.#durable.settled(sworm, name, operation),",
-        "Effect.tapError(this.#durable.settled(sworm, name, operation), () => this.#undo(asked)),"
+        "this.#storage.durable.settled(sworm, name, operation),",
+        "Effect.tapError(this.#storage.durable.settled(sworm, name, operation), () => this.#undo(asked)),"
       ),
       ...edit(
         "src/registry/start.ts",

@@ -200,10 +200,7 @@ export class StoreAuthority implements Authority {
   }
 
   #freeUnused(name: string): void {
-    if (this.#isUnused(name)) this.#free(name)
-  }
-
-  #free(name: string): void {
+    if (!this.#isUnused(name)) return
     const { mirror } = this.#parts
     const known = mirror.names.get(name)
     if (known === undefined || !this.#isMine(name)) return

@@ -6,12 +6,8 @@ export const readBy = (
   asked: ReadonlyArray<Step>,
   results: ReadonlyArray<StepResult>
 ): ReadonlyMap<string, Uint8Array> => {
-  const read = new Map<string, Uint8Array>()
-  asked.forEach((operation, at) => {
-    if (!("range" in operation)) return
-    for (const { key, value } of results[at]?.kvs ?? []) read.set(key, value)
-  })
-  return read
+  const read = asked.flatMap((operation, at) => "range" in operation ? results[at]?.kvs ?? [] : [])
+  return new Map(read.map(({ key, value }) => [key, value]))
 }
 
 export const keyOf = (operation: Step): string => {

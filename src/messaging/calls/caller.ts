@@ -436,10 +436,7 @@ export class Caller {
   /** Waits until the name changes, for a limited time; `looks`: the number of failed attempts. */
   awaitChange(sworm: string, name: string, looks: number): Effect.Effect<void> {
     const waitMs = Math.min(LOOK_MS_MAX, LOOK_MS * 2 ** Math.max(0, looks - QUICK_LOOKS))
-    const { directory } = this.#parts
-    const changed = Effect.callback<void>((done) => Effect.sync(directory.watch(sworm, name, () => done(Effect.void))))
-    // shares one timer, since thousands of calls may wait for a lost node
-    return within(this.#deadlines, waitMs, changed, Effect.void)
+    return within(this.#deadlines, waitMs, this.#parts.directory.changed(sworm, name), Effect.void)
   }
 
   #send(to: string, body: ReadonlyArray<unknown>): boolean {

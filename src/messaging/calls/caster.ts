@@ -31,7 +31,7 @@ export interface CasterParts extends RoutingParts {
 
 export class Caster {
   readonly #parts: CasterParts
-  readonly #numbers = new CastNumbers()
+  readonly numbers: CastNumbers = new CastNumbers()
 
   constructor(parts: CasterParts) {
     this.#parts = parts
@@ -108,10 +108,10 @@ export class Caster {
     const { nowMs, receiver } = this.#parts
     const { name, sworm } = process
     // numbered while earlier casts may still arrive from elsewhere, so that they are handled first
-    const cast = this.#numbers.nextHere(sworm, name, now)
+    const cast = this.numbers.nextHere(sworm, name, now)
     if (cast !== undefined) return receiver.arrive(process, this.#numbered(sent, encoded, cast))
     // numbered when it leaves: delivered here it overtakes nothing
-    const forward = (): Forwarded => this.#numbered(sent, encoded, this.#numbers.next(sworm, name, nowMs()))
+    const forward = (): Forwarded => this.#numbered(sent, encoded, this.numbers.next(sworm, name, nowMs()))
     process.receive({
       message,
       payload,
@@ -128,25 +128,15 @@ export class Caster {
 
   #there(sworm: string, at: Location, sent: OutgoingCast, encoded: unknown, now: number): boolean {
     const { name, section } = at
-    const cast = this.#numbers.next(sworm, name, now, at.continuity)
+    const cast = this.numbers.next(sworm, name, now, at.continuity)
     const forwarded = this.#numbered(sent, encoded, cast)
     if (this.#parts.receiver.send(nodeOf(section), MAX_HOPS, sworm, name, forwarded)) return true
-    this.#numbers.takeBack(sworm, name)
+    this.numbers.takeBack(sworm, name)
     this.#parts.drops.add(sworm, name, sent.message.tag, `"${nodeOf(section)}" can't be reached`)
     return false
   }
 
   #numbered({ headers, message: { tag, type }, span }: OutgoingCast, payload: unknown, cast: CastNumber): Numbered {
     return { caller: this.#parts.node.section, seq: undefined, type, tag, payload, deadlineMs: 0, cast, span, headers }
-  }
-
-  /** Number of names with casts that may be in flight. */
-  get size(): number {
-    return this.#numbers.size
-  }
-
-  /** Drops names without casts in flight; called periodically. */
-  expire(nowMs: number): void {
-    this.#numbers.expire(nowMs)
   }
 }

@@ -187,9 +187,7 @@ export class CallDelivery {
 
   /** Number of calls of other nodes that wait or run here. */
   get running(): number {
-    let count = 0
-    for (const calls of this.#running.values()) count += calls.size
-    return count
+    return [...this.#running.values()].reduce((sum, calls) => sum + calls.size, 0)
   }
 
   /** Forgets callers that have nothing under way here; called periodically. */

@@ -30,7 +30,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
 import { rareWarnings } from "../../util/log.ts"
 import { NO_CHAIN } from "../../process/envelope.ts"
-import { calling, casting, isTraced } from "../../process/tracing.ts"
+import { isTraced, sending } from "../../process/tracing.ts"
 import { unfitPayload } from "../../model/schemas/misfits.ts"
 import { CallReceiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
@@ -146,7 +146,7 @@ export const make = Effect.fnUntraced(function* (
       caller.resend()
       delivery.streams.resend()
       delivery.expire(nowMs())
-      caster.expire(nowMs())
+      caster.numbers.expire(nowMs())
     },
     // without other nodes nothing can be in flight
     isIdle: isAlone,
@@ -193,7 +193,8 @@ export const make = Effect.fnUntraced(function* (
     const from = chain === undefined ? undefined : process
     const here = processes.answering(sworm, name)
     if (needsSpan(fiber, here)) {
-      const made = calling(
+      const made = sending(
+        "client",
         callee,
         message,
         (span) => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
@@ -213,7 +214,9 @@ export const make = Effect.fnUntraced(function* (
           const headers = currentHeaders(message)
           const cast = (span?: Tracer.AnySpan) => caster.cast(sworm, name, message, payload, timeoutMs, span, headers)
           const here = processes.answering(sworm, name)
-          const sent = needsSpan(Fiber.getCurrent()!, here) ? casting({ sworm, name }, message, cast) : cast()
+          const sent = needsSpan(Fiber.getCurrent()!, here)
+            ? sending("producer", { sworm, name }, message, cast)
+            : cast()
           const { pacer } = workload
           return here !== undefined && pacer.holdsBack(pacer.background)
             ? Effect.andThen(pacer.wait(pacer.background), sent)
@@ -252,7 +255,7 @@ export const make = Effect.fnUntraced(function* (
     casts: delivery.casts,
     underWay: () => ({
       calls: caller.waiting + delivery.running + delivery.calls.size,
-      casts: caster.size + delivery.casts.size,
+      casts: caster.numbers.size + delivery.casts.size,
       streams: caller.streams.size + delivery.streams.size
     })
   }

@@ -26,6 +26,8 @@ export interface Locator {
   readonly isLost?: ((section: SectionId) => boolean) | undefined
   /** Looks up a name or alias in this node's registry, without a message. */
   readonly find: (sworm: string, name: string) => Location | undefined
+  /** Waits for the next change of the name's holder. */
+  readonly changed: (sworm: string, name: string) => Effect.Effect<void>
   /**
    * Asks other nodes if `find` finds nothing: `"moving"` if the name is registered, or may be, but nobody can be called
    * just now; `undefined` only if it is not registered.
@@ -35,8 +37,6 @@ export interface Locator {
     name: string,
     call?: RefusableCall<E>
   ) => Effect.Effect<Location | "moving" | undefined, E>
-  /** Calls `watcher` once, at the next change of the name; the returned function cancels that. */
-  readonly watch: (sworm: string, name: string, watcher: () => void) => () => void
   /** Why nobody can tell whether a name exists, if its store can't be read. */
   readonly trouble?: (sworm: string, name: string) => string | undefined
   /** Whether a name of the sworm that no node has may be in a store, from which `locate` wakes it. */

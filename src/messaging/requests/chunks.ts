@@ -80,9 +80,7 @@ export class OutgoingChunks {
   }
 
   get size(): number {
-    let size = 0
-    for (const { messages } of this.#receivers.values()) size += messages.size
-    return size
+    return [...this.#receivers.values()].reduce((sum, { messages }) => sum + messages.size, 0)
   }
 
   has(to: string, key: number): boolean {
@@ -239,9 +237,7 @@ export class IncomingChunks {
 
   /** Number of incomplete messages. */
   get size(): number {
-    let size = 0
-    for (const { partial } of this.#senders.values()) size += partial.size
-    return size
+    return [...this.#senders.values()].reduce((sum, { partial }) => sum + partial.size, 0)
   }
 
   /** Number of bytes reserved for the incomplete messages of a peer. */

@@ -76,7 +76,7 @@ export class VirtualLinks {
   readonly #random: () => number
   readonly #cuts = new Set<string>()
   readonly #stalled = new Set<string>()
-  #weather: Weather
+  weather: Weather
   #delivered = 0
   #deliveries = 0
   #observe: (delivery: Delivery) => void = () => {}
@@ -85,11 +85,7 @@ export class VirtualLinks {
     this.pace = pace
     this.#options = options
     this.#random = seededRandom(options.seed ?? 1)
-    this.#weather = options
-  }
-
-  get weather(): Weather {
-    return this.#weather
+    this.weather = options
   }
 
   get delivered(): number {
@@ -101,10 +97,6 @@ export class VirtualLinks {
   }
 
   // ---- faults, as `VirtualNetwork` describes them
-
-  change(weather: Weather): void {
-    this.#weather = weather
-  }
 
   cut(from: string, to: string): void {
     this.#cuts.add(`${from}>${to}`)
@@ -178,10 +170,10 @@ export class VirtualLinks {
   }
 
   transmit(from: Station, link: VirtualLink, channel: number, body: Uint8Array): void {
-    if (this.#happens(this.#weather.loss)) return
+    if (this.#happens(this.weather.loss)) return
     // copied, as a wire would do
     const frame: VirtualFrame = [channel, body.slice()]
-    if (this.#weather.delay === undefined) {
+    if (this.weather.delay === undefined) {
       link.queue.push(frame)
       if (link.queue.length > 1) return
       const isDue = this.#options.pace === undefined && ++this.#deliveries % WITHOUT_BREAK === 0
@@ -190,12 +182,12 @@ export class VirtualLinks {
       else queueMicrotask(() => this.#drain(from, link))
       return
     }
-    const { maxMs, minMs } = this.#weather.delay
+    const { maxMs, minMs } = this.weather.delay
     const now = this.pace.nowMs()
     const to = link.to.host
-    for (let copies = this.#happens(this.#weather.duplication) ? 2 : 1; copies > 0; copies--) {
+    for (let copies = this.#happens(this.weather.duplication) ? 2 : 1; copies > 0; copies--) {
       const at = now + minMs + this.#random() * (maxMs - minMs)
-      if (copies > 1 || this.#happens(this.#weather.reordering)) {
+      if (copies > 1 || this.#happens(this.weather.reordering)) {
         this.pace.later(to, at - now, () => this.#deliver(from, link, ...frame))
         continue
       }
@@ -298,7 +290,7 @@ export class VirtualLinks {
     this.stations.delete(station.peer.address)
     const now = this.pace.nowMs()
     for (const link of [...station.links.values()]) {
-      if (this.#weather.delay === undefined) this.#drain(station, link)
+      if (this.weather.delay === undefined) this.#drain(station, link)
       const end = (): void => {
         if (station.links.get(link.to.peer.id) === link) this.close(station, link.to)
       }

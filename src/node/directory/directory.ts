@@ -477,11 +477,6 @@ export class Directory {
 
   /** Waits for the next change of the holder, or of a closing copy. */
   changed(sworm: string, name: string): Effect.Effect<void> {
-    return Effect.callback<void>((resume) => Effect.sync(this.watch(sworm, name, () => resume(Effect.void))))
-  }
-
-  /** Calls `watcher` once, at the next such change; the returned function cancels that. */
-  watch(sworm: string, name: string, watcher: () => void): () => void {
-    return this.#waiters.add(sworm, name, watcher)
+    return Effect.callback<void>((resume) => Effect.sync(this.#waiters.add(sworm, name, () => resume(Effect.void))))
   }
 }

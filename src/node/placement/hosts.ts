@@ -1,9 +1,7 @@
 /** The members that host a sworm, as placement sees them, with their loads. */
-import type { Effect } from "effect"
 import type { Candidate } from "../../Placement.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
-import { onExitOfBegun } from "../../util/effectInternals.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
 import type { Directory } from "../directory/directory.ts"
 import type { Members, View } from "../../membership/backend.ts"
@@ -169,10 +167,5 @@ export class Hosts {
     const key = keyOf(sworm, section)
     addCount(this.#starting, key, 1)
     return () => addCount(this.#starting, key, -1)
-  }
-
-  /** Counts a process until its start, which has begun, is over. A synchronous start needs no count. */
-  starting<A, E>(sworm: string, section: SectionId, begun: Effect.Effect<A, E>): Effect.Effect<A, E> {
-    return onExitOfBegun(begun, this.expect(sworm, section))
   }
 }

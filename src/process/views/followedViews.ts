@@ -70,7 +70,7 @@ export class FollowedViews {
       })
     return {
       values: read((followed) => followed.values(pace)),
-      frames: read((followed) => followed.frames(pace))
+      frames: read((followed) => followed.latest.frames(pace))
     }
   }
 
@@ -119,7 +119,7 @@ class FollowedView {
   readonly callee: Callee
   readonly view: AnyView
   readonly #parts: FollowingParts
-  readonly #latest: LatestValue
+  readonly latest: LatestValue
   #followers = 0
   /** The pace of the fastest follower. */
   #everyMs = Infinity
@@ -138,7 +138,7 @@ class FollowedView {
     this.callee = callee
     this.view = view
     this.#parts = parts
-    this.#latest = new LatestValue({ nowMs: parts.nowMs, isJson: codecOf(view).isJson })
+    this.latest = new LatestValue({ nowMs: parts.nowMs, isJson: codecOf(view).isJson })
   }
 
   get hasEnded(): boolean {
@@ -192,7 +192,7 @@ class FollowedView {
 
   end(error: CallError): void {
     this.#hasEnded = true
-    this.#latest.end(Exit.fail(error))
+    this.latest.end(Exit.fail(error))
     for (const opening of [this.#opening, this.#next]) {
       if (opening !== undefined) Deferred.doneUnsafe(opening, Exit.void)
     }
@@ -200,11 +200,7 @@ class FollowedView {
   }
 
   values(everyMs: number): Stream.Stream<unknown, CallError> {
-    return this.#latest.read(everyMs, (value) => this.#decode(value))
-  }
-
-  frames(everyMs: number): Stream.Stream<ViewFrame, CallError> {
-    return this.#latest.frames(everyMs)
+    return this.latest.read(everyMs, (value) => this.#decode(value))
   }
 
   #decode(value: Schema.Json): Exit.Exit<unknown, CallError> {
@@ -249,7 +245,7 @@ class FollowedView {
   })
 
   #take(frame: ViewFrame): void {
-    const latest = this.#latest
+    const latest = this.latest
     // a stream that was opened again begins with the whole value, which may be the same
     if ("all" in frame) latest.set(frame.all)
     else if (frame.patch.length > 0) latest.advance(applyFrame(latest.value, frame), frame)
@@ -270,6 +266,6 @@ class FollowedView {
   /** Whether the error is no matter of time. */
   #endsAll({ reason }: CallError): boolean {
     return reason === "NotRegistered" || reason === "UnknownMessage" || reason === "Encoding" ||
-      (reason === "MailboxFull" && this.#latest.value === undefined)
+      (reason === "MailboxFull" && this.latest.value === undefined)
   }
 }

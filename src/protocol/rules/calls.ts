@@ -118,19 +118,13 @@ export class CallTable {
   }
 
   #drop(record: CallerRecord, caller: SectionId, seq: number): void {
-    if (this.#processes !== undefined) this.#unindex(this.#processes, record.calls.get(seq)?.process, caller, seq)
+    const process = this.#processes && record.calls.get(seq)?.process
     record.calls.delete(seq)
-  }
-
-  #unindex(
-    processes: Map<string, Map<SectionId, Set<number>>>,
-    process: string | undefined,
-    caller: SectionId,
-    seq: number
-  ): void {
-    const callers = process === undefined ? undefined : processes.get(process)
+    if (process === undefined) return
+    const processes = this.#processes!
+    const callers = processes.get(process)
     const seqs = callers?.get(caller)
-    if (process === undefined || callers === undefined || seqs?.delete(seq) !== true || seqs.size > 0) return
+    if (callers === undefined || seqs?.delete(seq) !== true || seqs.size > 0) return
     callers.delete(caller)
     if (callers.size === 0) processes.delete(process)
   }
@@ -272,8 +266,6 @@ export class CallTable {
   }
 
   get size(): number {
-    let size = 0
-    for (const { calls } of this.#callers.values()) size += calls.size
-    return size
+    return [...this.#callers.values()].reduce((sum, { calls }) => sum + calls.size, 0)
   }
 }

@@ -150,11 +150,8 @@ export const known = (
 }
 
 const placementElsewhere = (core: Core, sworm: string): string | undefined => {
-  for (const { id } of core.hosts.candidates(sworm)) {
-    const section = core.parts.members.member(id)
-    if (section !== undefined) return core.parts.directory.offer(sworm, `${section.boot}/${id}`)?.placement
-  }
-  return undefined
+  const [host] = core.hosts.candidates(sworm)
+  return host && core.parts.directory.offer(sworm, host.section)?.placement
 }
 
 const why = (

@@ -15,6 +15,7 @@ import { nodeOf } from "../../protocol/rules/ids.ts"
 import { inGroups } from "../../util/slices.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { repeatWhile } from "../../util/loops.ts"
+import { isClusterWhole } from "../snapshots/formerHolders.ts"
 
 const AUDIT_MS = 30_000
 const IDLE_ROUNDS = 12
@@ -85,7 +86,6 @@ export class Audit {
   #isAbandoned({ dueMs = Infinity, holder }: DurableName): boolean {
     const { members, wallMs } = this.#core.parts
     if (dueMs < wallMs() - AUDIT_MS) return true
-    return members.member(nodeOf(holder)) !== undefined &&
-      members.everyone().every(({ status }) => status === "alive" || status === "left")
+    return members.member(nodeOf(holder)) !== undefined && isClusterWhole(members)
   }
 }

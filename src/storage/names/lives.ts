@@ -194,19 +194,16 @@ export class Lives {
       const isBound = draft.known?.claim?.extras?.hasSends === true && !isForced
       return isBound ? Exit.fail("bound") : Exit.succeed(endIn(draft, claim))
     })
-    const base = this.#core.parts.processes.get(process.sworm, process.name)?.snapshots?.row.base
+    const { name, sworm } = process
+    const base = this.#core.parts.processes.get(sworm, name)?.snapshots?.row.base
     return Effect.matchEffect(erase(this.#core, this.#rows!, process, claim, base, record), {
       onFailure: (why) => {
         // the mark may only linger, or belong to a copy that this one has yet to learn of
-        if (why === "bound") this.#durable.claimed(process.sworm, process.name, this.#ownClaim(process))
+        if (why === "bound") this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim)
         return typeof why === "string" ? Exit.succeed(why) : Exit.fail(why)
       },
       onSuccess: (after) => Exit.succeed<EndOfLife>(after === undefined ? "over" : "ended")
     })
-  }
-
-  #ownClaim({ name, sworm }: NamedProcess): Claim | undefined {
-    return this.#core.names.entry(sworm, name)?.claim
   }
 
   #draft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, Unstored> {

@@ -47,7 +47,7 @@ export class NamesInStore implements Registry.StoredNames {
       core,
       durable,
       paced: this.#paced,
-      onKept: (sworm) => this.#watchDue(sworm)
+      onKept: (sworm) => core.parts.fork(this.#due.watch(sworm))
     })
   }
 
@@ -93,14 +93,10 @@ export class NamesInStore implements Registry.StoredNames {
       }
       if (authority !== undefined) return this.besideAuthority!.host(id, authority.letsSleep)
       this.#durable.host(id)
-      this.#watchDue(id)
+      this.#core.parts.fork(this.#due.watch(id))
       this.#core.parts.fork(new Audit(this.#core, this.#durable).watch(id))
       return Effect.void
     })
-  }
-
-  #watchDue(sworm: string): void {
-    this.#core.parts.fork(this.#due.watch(sworm))
   }
 
   unhost(sworm: string): void {

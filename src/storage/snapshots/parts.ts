@@ -35,6 +35,6 @@ export const makeSnapshots = (core: Core, store: SnapshotStore | undefined): Sna
     recall: new Recall(core, gathering, sharing, rows),
     merger,
     keeper: new SnapshotKeeper(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),
-    replication: new SnapshotReplication(core, sharing, table)
+    replication: new SnapshotReplication(core, sharing)
   }
 }

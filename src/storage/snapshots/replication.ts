@@ -7,12 +7,11 @@ import type { Candidate } from "../../Placement.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
+import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
 import { Review } from "../../util/slices.ts"
 import type { Host } from "../../node/placement/hosts.ts"
-import { retain } from "./retaining.ts"
 import { sendingOf, SnapshotSender, type SnapshotSending } from "./sending.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
 import type { StoreSharing } from "./storeSharing.ts"
@@ -42,8 +41,6 @@ interface Avoided {
 export class SnapshotReplication {
   readonly #core: Core
   readonly #sharing: StoreSharing
-  /** Snapshots that this node keeps for others. */
-  readonly #table: SnapshotTable
   readonly #avoided = new Map<string, Avoided>()
   readonly #sender: SnapshotSender
   /** The selected replicas of each process, with the list of hosts that they were selected from. */
@@ -51,11 +48,10 @@ export class SnapshotReplication {
 
   readonly #review: Review<LocalProcess>
 
-  constructor(core: Core, sharing: StoreSharing, table: SnapshotTable) {
+  constructor(core: Core, sharing: StoreSharing) {
     this.#sharing = sharing
     this.#core = core
     this.#sender = new SnapshotSender(core.parts.requests)
-    this.#table = table
     const { fork, processes } = core.parts
     const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
     this.#review = new Review(withSnapshots, (process) => this.#lookAt(process), fork)
@@ -193,13 +189,6 @@ export class SnapshotReplication {
     if (nodes.join() === this.replicasOf(process).join()) return
     process.snapshots?.expire()
     process.snapshots?.schedule(0)
-  }
-
-  /**
-   * Keeps the state of a process that has been moved away: its new node may be lost before it has replicas of its own.
-   */
-  retain(process: LocalProcess, holder: SectionId, epoch: number, state: unknown): void {
-    retain(this.#core, this.#table, process, { holder, epoch }, state)
   }
 }
 

@@ -29,18 +29,13 @@ export class StoreRequests {
   readonly use: StoreUse
   readonly #core: Core
   readonly #store: SnapshotStore
-  readonly #limit: Patience
+  readonly patience: Patience
 
   constructor(core: Core, store: SnapshotStore) {
     this.#core = core
     this.#store = store
-    this.#limit = new Patience(core.parts, TIMEOUT_MS)
+    this.patience = new Patience(core.parts, TIMEOUT_MS)
     this.use = new StoreUse(core, store)
-  }
-
-  /** Keeps the time limit after the node's scope has closed. */
-  get outlive(): Effect.Effect<void> {
-    return this.#limit.outlive
   }
 
   /** `record` is set for a write that the next one of that record must not overtake. `isAwaited`: a late answer is welcome. */
@@ -52,7 +47,7 @@ export class StoreRequests {
   ): Effect.Effect<A, Unstored> {
     const { reports } = this.#core
     const onLate = (why: string): void => reports.storeFailures.report("snapshots", failedTo(what, why))
-    const asked = this.#limit.run(Effect.suspend(() => ask(this.#store)), record, isAwaited ? onLate : undefined)
+    const asked = this.patience.run(Effect.suspend(() => ask(this.#store)), record, isAwaited ? onLate : undefined)
     return Effect.catchCause(asked, (cause) => {
       const detail = failedTo(what, describe(Exit.failCause(cause)))
       const error = Cause.squash(cause)

@@ -35,7 +35,7 @@ const calling = (isHere: boolean, take: (envelope: Envelope) => void) => {
     node: { id: "a", section },
     transport: { maxFrameBytes: 1 << 20, send: () => true } as unknown as Transport,
     processes: processes as unknown as LocalProcesses,
-    directory: { find: () => at, locate: () => Effect.succeed(at), watch: () => () => {} },
+    directory: { find: () => at, locate: () => Effect.succeed(at), changed: () => Effect.never },
     workload: idleWorkload(),
     nowMs: () => 0,
     after: () => {}
