@@ -46,9 +46,7 @@ export class Residency {
 
   /** Number of a sworm's resident processes. Processes without `idleTimeout` count only if the sworm has `maxResident`. */
   count(sworm: string): number {
-    let count = 0
-    for (const used of this.#sworms.get(sworm)?.values() ?? []) count += used.size
-    return count
+    return [...this.#sworms.get(sworm)?.values() ?? []].reduce((sum, used) => sum + used.size, 0)
   }
 
   /** Time until the next process becomes passive unless it is used; `Infinity` if there is none. */

@@ -6,11 +6,9 @@
 import { Context, Effect, type Fiber, Tracer } from "effect"
 import type { Message } from "../model/hosted/hosted.ts"
 import type { SpanId } from "../protocol/wire/callFrames.ts"
+import type { ProcessRef } from "../SwormError.ts"
 
-interface Of {
-  readonly sworm: string
-  readonly name: string
-}
+type Of = Pick<ProcessRef, "name" | "sworm">
 
 const methodOf = ({ tag, type }: Message): string => `${type}/${tag}`
 

@@ -2,6 +2,7 @@
 import { Effect, Metric } from "effect"
 import type { Pacer } from "../util/pacer.ts"
 import { STORE_OVERLOADED, StoreQueue } from "../util/storeQueue.ts"
+import type { ProcessRef } from "../SwormError.ts"
 
 /** The shortest stall that is reported: from about this length on, other nodes suspect this one. */
 export const STALL_MS = 2000
@@ -12,10 +13,7 @@ export const overloaded: Metric.Counter<number> = Metric.counter("sworm_calls_re
   description: "Calls that were refused, because too many were waiting"
 })
 
-interface BlamedProcess {
-  readonly sworm: string
-  readonly name: string
-}
+type BlamedProcess = Pick<ProcessRef, "name" | "sworm">
 
 export interface WorkloadParts {
   readonly pacer: Pacer

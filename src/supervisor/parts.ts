@@ -35,7 +35,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
   { changes, ends, leases, registering }: Pick<RegistrationParts, "changes" | "ends" | "leases" | "registering">
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
   const outdated = new OutdatedCopies(core, ends, merger, rows, durable)
-  durable.onRefusal((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
+  durable.onRefusal.connect((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
   const resolver = new ConflictResolver(core, merger, sharing)
   const replaceStale = makeReplaceStale(core, durable)
   const reconciler = new Reconciler({ core, resolver, recall, merger, sharing, leases, replaceStale })

@@ -22,7 +22,7 @@ import { CallError, type CallFailure, StoreUnavailable } from "../../SwormError.
 import type { RoutingParts } from "./parts.ts"
 import { asRepeatable } from "./repeatable.ts"
 import type { Callee } from "../../Dispatch.ts"
-import { CALL, CANCEL, type Forwarded, isRefusal, type Reply, STREAM, SUCCESS } from "../../protocol/wire/callFrames.ts"
+import { CALL, CANCEL, type Forwarded, isRefusal, type Reply, STREAM } from "../../protocol/wire/callFrames.ts"
 import type { Location } from "./locator.ts"
 import { type After, Alarms } from "../../util/alarms.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
@@ -89,7 +89,20 @@ export class Caller {
     this.#pending = new PendingCalls(parts.nowMs, numbersFrom(parts.startedMs))
     this.#deadlines = new Alarms(parts.nowMs, parts.after)
     this.streams = new InboundStreams((to, frame) => this.#transmit(to, frame))
-    this.#detours = this.#makeDetours()
+    this.#detours = {
+      nowMs: this.#parts.nowMs,
+      deadlines: this.#deadlines,
+      pacer: this.#parts.workload.pacer,
+      forward: (call, leftMs) => this.#forward(call, this.#parts.nowMs() + leftMs),
+      cancel: ({ message, process }, seq) => {
+        // cancels the call wherever its process is now
+        this.#pending.delete(seq)
+        const at = this.#parts.directory.find(process.sworm, process.name)
+        if (at !== undefined) this.#transmit(nodeOf(at.section), [CANCEL, seq])
+        if (message.isStream) this.streams.close(seq)
+      },
+      again: (call) => this.#remote(call)
+    }
   }
 
   /** Number of calls to other nodes, including those that were forwarded with their process. */
@@ -135,24 +148,6 @@ export class Caller {
   }
 
   // ---- processes on this node
-
-  /** Handles local calls whose process has gone before it answered. */
-  #makeDetours(): Detours {
-    return {
-      nowMs: this.#parts.nowMs,
-      deadlines: this.#deadlines,
-      pacer: this.#parts.workload.pacer,
-      forward: (call, leftMs) => this.#forward(call, this.#parts.nowMs() + leftMs),
-      cancel: ({ message, process }, seq) => {
-        // cancels the call wherever its process is now
-        this.#pending.delete(seq)
-        const at = this.#parts.directory.find(process.sworm, process.name)
-        if (at !== undefined) this.#transmit(nodeOf(at.section), [CANCEL, seq])
-        if (message.isStream) this.#closeStream(seq)
-      },
-      again: (call) => this.#remote(call)
-    }
-  }
 
   /** Numbers a call that moves with its process. The move is its first attempt, and `#lookAndSend` makes any others. */
   #forward(local: LocalCall, deadlineMs: number): Forwarded {
@@ -284,11 +279,7 @@ export class Caller {
 
   #settle(seq: number, message: Message, exit: Exit.Exit<unknown, unknown>): void {
     this.#pending.delete(seq)
-    if (message.isStream && exit._tag === "Failure") this.#closeStream(seq)
-  }
-
-  #closeStream(seq: number): void {
-    this.streams.close(seq, (holder) => this.#transmit(holder, [CANCEL, seq]))
+    if (message.isStream && exit._tag === "Failure") this.streams.close(seq)
   }
 
   encode(name: string, message: Message, payload: unknown, headers: OutgoingCall["headers"]): EncodedPayload {
@@ -333,7 +324,7 @@ export class Caller {
       // once the call was sent, it may have come here together with its process: only its number can tell
       if (here !== undefined && !tried) {
         // a local stream needs no frames
-        if (message.isStream) this.#closeStream(seq)
+        if (message.isStream) this.streams.close(seq)
         const { chain, from, headers, payload, span } = call
         const leftMs = deadline - nowMs()
         const local = new LocalCall(this.#detours, here, leftMs, message, payload, from, chain, span, headers).begin()
@@ -366,7 +357,7 @@ export class Caller {
       }
       if (name !== (before?.name ?? asked)) {
         // an alias: the watermark of its process may have passed this number
-        if (message.isStream) this.#closeStream(seq)
+        if (message.isStream) this.streams.close(seq)
         this.#pending.delete(seq)
         return yield* this.#lookAndSend(this.#number(call), call, encoded, deadline, { name, sentTo })
       }
@@ -456,17 +447,7 @@ export class Caller {
     answer: { readonly kind: number; readonly value: unknown }
   ): Exit.Exit<unknown, unknown> {
     if (answer.kind !== STREAM) return readAnswer(name, message, answer)
-    const close = Effect.sync(() => this.#closeStream(seq))
+    const close = Effect.sync(() => this.streams.close(seq))
     return Exit.succeed(Stream.ensuring(this.streams.read(seq), close))
-  }
-
-  /** Ends a stream that is read here. */
-  endStream(from: string, seq: number, index: number, kind: number, value: unknown): void {
-    this.streams.end(
-      from,
-      seq,
-      index,
-      (name, message) => kind === SUCCESS ? Exit.void : readAnswer(name, message, { kind, value })
-    )
   }
 }

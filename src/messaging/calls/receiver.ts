@@ -40,9 +40,8 @@ export interface ReceiverParts extends Omit<DeliveryParts, "transmit"> {
 
 /** Takes the responses to this node's own calls. */
 interface AnswerTaker {
-  readonly streams: Pick<InboundStreams, "chunk">
+  readonly streams: Pick<InboundStreams, "chunk" | "end">
   onReply(from: string, seq: number, reply: Reply): void
-  endStream(from: string, seq: number, index: number, kind: number, value: unknown): void
 }
 
 const ANSWERS: ReadonlySet<unknown> = new Set([REPLY, CHUNK, END])
@@ -128,7 +127,7 @@ export class CallReceiver {
       case CHUNK:
         return mine.streams.chunk(nodeOf(caller), asCount(frame[1]), asCount(frame[2]), asArray(frame[3]))
       case END:
-        return mine.endStream(nodeOf(caller), asCount(frame[1]), asCount(frame[2]), asCount(frame[3]), frame[4])
+        return mine.streams.end(nodeOf(caller), asCount(frame[1]), asCount(frame[2]), asCount(frame[3]), frame[4])
       case MORE:
         return this.#more(caller, asCount(frame[1]), asCount(frame[2]), asCount(frame[3]))
     }

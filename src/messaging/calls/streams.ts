@@ -8,9 +8,10 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
 import { CallError } from "../../SwormError.ts"
-import { CALL_ERROR, CANCEL, CHUNK, END, MORE } from "../../protocol/wire/callFrames.ts"
+import { CALL_ERROR, CANCEL, CHUNK, END, MORE, SUCCESS } from "../../protocol/wire/callFrames.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
+import { readAnswer } from "./responses.ts"
 
 /** Window: chunks in flight or waiting for the reader. */
 const WINDOW = 16
@@ -247,24 +248,21 @@ export class InboundStreams {
   }
 
   /** Drops a stream without a reader, and cancels it at its holder unless it has ended. */
-  close(seq: number, tell: (holder: string) => void): void {
+  close(seq: number): void {
     const inbound = this.#streams.get(seq)
     this.#streams.delete(seq)
-    if (inbound?.holder !== undefined && inbound.end === undefined) tell(inbound.holder)
+    if (inbound?.holder !== undefined && inbound.end === undefined) this.#send(inbound.holder, [CANCEL, seq])
   }
 
   chunk(from: string, seq: number, index: number, items: ReadonlyArray<unknown>): void {
     this.#arrived(from, seq, index, (inbound) => inbound.chunks.push(items))
   }
 
-  /** `read` decodes the end of the stream. */
-  end(
-    from: string,
-    seq: number,
-    index: number,
-    read: (name: string, message: Message) => Exit.Exit<unknown, unknown>
-  ): void {
-    this.#arrived(from, seq, index, (inbound) => void (inbound.end = read(inbound.name, inbound.message)))
+  /** Takes the end of a stream, which is encoded like an answer. */
+  end(from: string, seq: number, index: number, kind: number, value: unknown): void {
+    this.#arrived(from, seq, index, (inbound) => {
+      inbound.end = kind === SUCCESS ? Exit.void : readAnswer(inbound.name, inbound.message, { kind, value })
+    })
   }
 
   #arrived(from: string, seq: number, index: number, take: (inbound: Inbound) => void): void {

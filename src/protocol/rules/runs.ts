@@ -3,7 +3,7 @@
  * stays outside for as long as that run lives; then it comes in under a higher boot, since members believe the highest.
  * Pure: what was found out about other runs comes in, what to do goes out.
  */
-import { isGone, type Status } from "./members.ts"
+import { isGone, type MemberRecord } from "./members.ts"
 
 /** A run of a node, as another run with the same id sees it. */
 export interface Run {
@@ -13,11 +13,7 @@ export interface Run {
 }
 
 /** A member's report about another run of this node's id. */
-export interface ReportedRun {
-  readonly boot: number
-  readonly status: Status
-  readonly address: string
-}
+export type ReportedRun = Pick<MemberRecord, "address" | "boot" | "status">
 
 /** The result of asking whether a run is alive, at its address. `Itself`: this node has answered there. */
 export type RunAnswer = "Alive" | "Silent" | "Itself"

@@ -9,13 +9,10 @@
  * ```
  */
 import { asArray, asBytes, asCount, asFlag, asIndexOf, asText } from "./reading.ts"
+import type { MemberRecord } from "../rules/members.ts"
 
 /** A node at the end of a route, as the node that is connected to it knows it. */
-export interface RelayPeer {
-  readonly id: string
-  readonly boot: number
-  readonly address: string
-}
+export type RelayPeer = Pick<MemberRecord, "address" | "boot" | "id">
 
 /** Priority of frames that wait for one peer: the protocol's own never queue behind user traffic. */
 export type Lane = "protocol" | "user"

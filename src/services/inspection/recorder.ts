@@ -94,8 +94,7 @@ export class Recorder {
     const { calls, errors, latencies } = timings.recorded.take()
     const [arrived, departed] = [moves.arrived - this.#moves.arrived, moves.departed - this.#moves.departed]
     if (calls + errors + arrived + departed > 0) this.#busyAtMs = nowMs()
-    let count = 0
-    for (const { id } of processes.sworms()) count += processes.count(id)
+    const count = [...processes.sworms()].reduce((sum, { id }) => sum + processes.count(id), 0)
     const now = { processes: count, memoryBytes: usage().memoryBytes }
     this.#points.push({ slot: this.#slot, calls, errors, latencies, arrived, departed, lagMs: this.#lagMs, ...now })
     // the node was idle, or blocked

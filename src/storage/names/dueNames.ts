@@ -79,7 +79,7 @@ export class DueNames {
     // the store's errors are logged where they occur
     const repeated = (step: () => Effect.Effect<void, string>): Effect.Effect<void> =>
       repeatWhile(
-        () => this.#durable.keeps(sworm), // the store's errors are logged where they occur
+        () => this.#durable.keeps(sworm),
         () => Effect.andThen(Effect.ignore(Effect.suspend(step)), () => this.#pause(sworm))
       )
     const both = [() => this.#look(sworm), () => this.#retry(sworm)]

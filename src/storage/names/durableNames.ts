@@ -33,6 +33,7 @@ import type { RegistrationId } from "../../protocol/rules/ids.ts"
 import { stampMillis } from "../../protocol/rules/stamp.ts"
 import { mayHaveRow } from "../snapshots/rowEnds.ts"
 import type { NamedProcess } from "../snapshots/storedAnswers.ts"
+import { Port } from "../../util/port.ts"
 
 /** How long a registration or an end waits for the store. */
 export const SETTLE_MS = 8000
@@ -61,10 +62,13 @@ export class DurableNames {
   /** The first claims of lives, until they are in the registry. */
   readonly #written = new WeakSet<Claim>()
   #nextChange: Deferred.Deferred<void> | undefined
-  #onRefusal: NameWriterParts["refused"] | undefined
-  #onKeptMark: NameWriterParts["keptMark"]
   /** The process whose claim is being changed to what its record has. */
   #following: NamedProcess | undefined
+  /** Learns of each claim which the store has refused. */
+  readonly onRefusal: Port<NameWriterParts["refused"]> = new Port()
+
+  /** Learns of each record with a mark of sends that its claim lacks. */
+  readonly onKeptMark: Port<NameWriterParts["keptMark"]> = new Port()
 
   constructor(core: Core, store: NameStore | undefined) {
     const { fork, nowMs } = core.parts
@@ -80,8 +84,8 @@ export class DurableNames {
       recent,
       fork,
       hasRow: (sworm, claim) => mayHaveRow(core, sworm, claim),
-      refused: (...refusal) => this.#onRefusal?.(...refusal),
-      keptMark: (sworm, name) => this.#onKeptMark?.(sworm, name),
+      refused: (...refusal) => this.onRefusal.connected?.(...refusal),
+      keptMark: (sworm, name) => this.onKeptMark.connected?.(sworm, name),
       endedByForce: (sworm, name, epoch) => this.#reportForced(sworm, name, epoch)
     })
     this.#reader = new NameReader(this.#access, recent, fork)
@@ -91,16 +95,6 @@ export class DurableNames {
     const { parts: { node }, reports } = this.#core
     const detail = "its name was ended while it may have had pending sends"
     reports.emit({ _tag: "SendsDropped", ref: { sworm, name, node: node.id, epoch }, detail })
-  }
-
-  /** Sets the listener that learns of each claim which the store has refused. */
-  onRefusal(listener: NameWriterParts["refused"]): void {
-    this.#onRefusal = listener
-  }
-
-  /** Sets the listener that learns of each record with a mark of sends that its claim lacks. */
-  onKeptMark(listener: NameWriterParts["keptMark"]): void {
-    this.#onKeptMark = listener
   }
 
   get hasStore(): boolean {

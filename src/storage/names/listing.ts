@@ -49,11 +49,19 @@ export class Listing {
 
   /** The next names after `query.after`; none after the last. */
   page(sworm: string, query: StoredQuery = {}): Effect.Effect<ReadonlyArray<DurableEntry>, Unavailable> {
-    if (this.#core.parts.authority === undefined) return this.#entries(sworm, this.#inStore(sworm, query))
+    const listed = this.#core.parts.authority === undefined ? this.#inStore(sworm, query) : this.#merged(sworm, query)
+    return Effect.mapBoth(listed, {
+      onFailure: (detail) => unavailable(sworm, detail),
+      onSuccess: (all) => this.#withSleep(sworm, all)
+    })
+  }
+
+  /** Fills a page from both the registry and the store. */
+  #merged(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
     const limit = Math.min(query.limit ?? MAX_PAGE, MAX_PAGE)
     // the window has room for names that turn out to have ended
     const read = this.#merging(sworm, { ...query, limit }, 2 * MAX_PAGE)
-    const filled = Effect.gen(function* () {
+    return Effect.gen(function* () {
       const page: Array<Listed> = []
       for (let { after } = query; page.length < limit;) {
         const { last, listed } = yield* read(after)
@@ -63,7 +71,6 @@ export class Listing {
       }
       return page.slice(0, limit)
     })
-    return this.#entries(sworm, filled)
   }
 
   /** All names after `query.after`. One that exists from the beginning to the end is listed once. */
@@ -102,16 +109,6 @@ export class Listing {
   #laterGroups(sworm: string, name: string): ReadonlyArray<string> | undefined {
     const { authority, directory } = this.#core.parts
     return (authority === undefined ? directory.entry(sworm, name) : directory.firstClaim(sworm, name))?.groups
-  }
-
-  #entries(
-    sworm: string,
-    listed: Effect.Effect<ReadonlyArray<Listed>, string>
-  ): Effect.Effect<ReadonlyArray<DurableEntry>, Unavailable> {
-    return Effect.mapBoth(listed, {
-      onFailure: (detail) => unavailable(sworm, detail),
-      onSuccess: (all) => this.#withSleep(sworm, all)
-    })
   }
 
   #withSleep(sworm: string, all: ReadonlyArray<Listed>): ReadonlyArray<DurableEntry> {

@@ -130,7 +130,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     this.#post = new Post(parts)
     this.#marks = new Marks(parts.core, parts.durable)
     // a record with the mark is due, and would stay so
-    parts.durable.onKeptMark((sworm, name) => {
+    parts.durable.onKeptMark.connect((sworm, name) => {
       const process = parts.core.parts.processes.get(sworm, name)
       if (process !== undefined) this.#beginTending(process)
     })

@@ -15,11 +15,9 @@ import type { AnswerBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { asArray, asBytes, asCount, asText } from "../../protocol/wire/reading.ts"
 import { keyOf } from "../../util/keyOf.ts"
+import type { ProcessRef } from "../../SwormError.ts"
 
-export interface NamedProcess {
-  readonly sworm: string
-  readonly name: string
-}
+export type NamedProcess = Pick<ProcessRef, "name" | "sworm">
 
 export type BlockRef = readonly [slot: number, id: string]
 

@@ -54,10 +54,7 @@ const setup = ({ doubled = 0, lost = 0, overtaken = 0, seed = 1 }: Faults = {}) 
     const [number, at] = [seq as number, index as number]
     if (to === "caller" && kind === CHUNK) return inbound.chunk(HOLDER, number, at, rest[0] as Frame)
     if (to === "caller" && kind === END) {
-      return inbound.end(HOLDER, number, at, (name) => {
-        if (rest[0] === SUCCESS) return Exit.void
-        return Exit.fail(rest[0] === FAILURE ? rest[1] : new CallError({ name, reason: "Stopped", detail: "" }))
-      })
+      return inbound.end(HOLDER, number, at, rest[0] as number, rest[1])
     }
     if (to === "holder" && kind === CANCEL) return outbound.cancel(CALLER, number)
     assert.deepStrictEqual([to, kind], ["holder", MORE])
@@ -90,10 +87,12 @@ const setup = ({ doubled = 0, lost = 0, overtaken = 0, seed = 1 }: Faults = {}) 
     outbound.start(CALLER, seq, of, stream, (exit) => {
       if (Exit.isSuccess(exit)) return [SUCCESS, null]
       const reason = exit.cause.reasons[0]
-      return reason?._tag === "Fail" && typeof reason.error === "string" ? [FAILURE, reason.error] : [CALL_ERROR, null]
+      return reason?._tag === "Fail" && typeof reason.error === "string"
+        ? [FAILURE, reason.error]
+        : [CALL_ERROR, ["Stopped", ""]]
     })
   }
-  const close = (seq: number): void => inbound.close(seq, (holder) => send("holder")(holder, [CANCEL, seq]))
+  const close = (seq: number): void => inbound.close(seq)
   const read = <A>(seq: number, of: (items: Stream.Stream<unknown, unknown>) => Stream.Stream<A, unknown>) =>
     Effect.runFork(Stream.runCollect(of(inbound.read(seq))).pipe(Effect.ensuring(Effect.sync(() => close(seq)))))
   const start = (seq: number, stream: Stream.Stream<unknown, unknown>, of?: Message) => {
@@ -372,7 +371,7 @@ describe("the end of a stream", () => {
   it("isn't sent back and forth by two nodes that both don't know the stream", () => {
     const { inbound, outbound, settle, waiting } = setup()
     inbound.chunk(HOLDER, 1, 0, [1])
-    inbound.end(HOLDER, 2, 5, () => Exit.void)
+    inbound.end(HOLDER, 2, 5, SUCCESS, null)
     settle()
     assert.isFalse(outbound.more(CALLER, 3, 4, 2))
     waiting.push(["holder", [MORE, 4, 3, 1]], ["holder", [CANCEL, 5]])
