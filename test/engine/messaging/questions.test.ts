@@ -67,7 +67,7 @@ describe("[U4] a request", () => {
       b.answer(Method.wake, ({ name }) => Effect.succeed({ trouble: name }))
       b.answer(Method.letsSleep, () => Effect.succeed(true))
       assert.isTrue(yield* a.ask("b", Method.claimed, named, 1000))
-      assert.deepStrictEqual(yield* a.ask("b", Method.wake, named, 1000), { trouble: "name" })
+      assert.deepStrictEqual(yield* a.ask("b", Method.wake, named, 1000), { trouble: "name", isRefused: undefined })
       assert.isTrue(yield* a.ask("b", Method.letsSleep, {}, 1000))
     }))
 })
