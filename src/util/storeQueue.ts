@@ -109,6 +109,8 @@ export class StoreQueue {
     const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)
     const isLate = waitMs - latencyMs > CALL_SHARE * (limitMs - latencyMs)
     if (!isOverloaded) {
+      // the queue may be the reads of a paced wake, as for a multicall, which a commit doesn't wait for
+      if (hasBegun) return undefined
       if (waitMs <= limitMs || this.#tookMs - latencyMs <= Math.max(TARGET_MS, PROOF_SHARE * limitMs)) return undefined
       this.#missedTimeoutMs = timeoutMs
     } else if (!isLate && (hasBegun || waitMs - latencyMs <= TARGET_MS)) return undefined
