@@ -24,12 +24,15 @@ const open = Effect.fnUntraced(function* (client: TestClient) {
 /** Starts statements that run until the returned effect does. */
 const occupy = Effect.fnUntraced(function* ({ administer }: TestDatabase, sql: SqlClient.SqlClient, count: number) {
   yield* administer("select 1 from pg_advisory_lock(1)")
-  const slow = yield* Effect.forkScoped(
-    Effect.replicateEffect(sql`select 1 from pg_advisory_xact_lock_shared(1)`, count, { concurrency: count })
-  )
   const waiting = administer("select 1 from pg_locks where locktype = 'advisory' and not granted")
-  yield* Effect.raceFirst(Fiber.join(slow), waitUntil("all run", Effect.map(waiting, ({ length }) => length === count)))
-  return Effect.andThen(administer("select pg_advisory_unlock(1)"), Fiber.join(slow))
+  const slow: Array<Fiber.Fiber<unknown, unknown>> = []
+  // one by one: of concurrent logins, the driver's pool may not report the refused one, and lets its statement wait
+  while (slow.length < count) {
+    slow.push(yield* Effect.forkScoped(sql`select 1 from pg_advisory_xact_lock_shared(1)`))
+    const running = waitUntil("it runs", Effect.map(waiting, ({ length }) => length === slow.length))
+    yield* Effect.raceFirst(Fiber.joinAll(slow), running)
+  }
+  return Effect.andThen(administer("select pg_advisory_unlock(1)"), Fiber.joinAll(slow))
 })
 
 const urlOf = (first: number, second: number): string =>
