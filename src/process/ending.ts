@@ -4,12 +4,13 @@
  * copy could have changes that this one lacks. A `permanent` process starts from its args instead.
  */
 import { Effect, Exit, Fiber, Schedule } from "effect"
+import type { MovedCall } from "../protocol/rules/calls.ts"
 import { emptied } from "../protocol/rules/sends.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Envelope } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"
 import { type CommitOutcome, RETRY_MS, STORED, SUPERSEDED } from "./storage.ts"
-import { changeLedger, ledgerOf } from "./image/image.ts"
+import { agendaOf, changeLedger, ledgerOf } from "./image/image.ts"
 
 interface EndingProcess<P> extends ProcessBasics {
   readonly owner: Pick<OwnerOf<P>, "awaitEnd" | "droppedState" | "ended" | "sends" | "storage">
@@ -20,6 +21,8 @@ interface EndingProcess<P> extends ProcessBasics {
 }
 
 export class OwnEnd<P extends EndingProcess<P>> {
+  /** The reply that waits for the end. Each write of the row keeps it, or a failover would repeat its call. */
+  waitingAnswer: MovedCall | undefined
   readonly #process: P
   #isDue = false
   #isDraining = false
@@ -113,6 +116,11 @@ export class OwnEnd<P extends EndingProcess<P>> {
 
   get isCommitting(): boolean {
     return this.#committing !== undefined
+  }
+
+  /** Whether it has decided an end that the store may yet refuse. */
+  get isUnconfirmed(): boolean {
+    return this.isCommitting || (agendaOf(this.#process)?.isStopping === true && !this.#hasStoredStop)
   }
 
   /** Commits an end that the process has decided, and returns whether it holds; `undefined` if it needs no commit. */

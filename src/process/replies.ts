@@ -3,6 +3,7 @@ import { Cause, Effect, type Exit } from "effect"
 import { describe } from "../util/describe.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Timing, Timings } from "./callLatency.ts"
+import type { OwnEnd } from "./ending.ts"
 import { callError, type Envelope, type Failed } from "./envelope.ts"
 import { exitForCaller } from "./untaken.ts"
 
@@ -19,7 +20,7 @@ export interface RefusingProcess extends ProcessBasics {
 }
 
 export interface ReplyingProcess extends RefusingProcess {
-  readonly ending: { stop(): void; awaitStored(): Effect.Effect<boolean> | undefined }
+  readonly ending: Pick<OwnEnd<never>, "awaitStored" | "stop" | "waitingAnswer">
   crash(exit: Failed, envelope: Envelope): void
 }
 
@@ -77,12 +78,14 @@ export const answer = (
 
 /** Replies once the end is stored: the caller of a room that closes relies on finding it closed. */
 const answerAfter = (
-  process: ProcessBasics,
+  process: ReplyingProcess,
   end: Effect.Effect<boolean>,
   envelope: Envelope,
   reply: ReplyExit
 ): void => {
+  process.ending.waitingAnswer = envelope.record?.(reply)
   Effect.runFork(end).addObserver((exit) => {
+    process.ending.waitingAnswer = undefined
     const isKept = exit._tag === "Success" && exit.value
     envelope.answer(isKept ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))
   })

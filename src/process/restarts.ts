@@ -36,7 +36,7 @@ interface RestartingProcess<P> extends ProcessBasics, Carrier {
   readonly late: Late | undefined
   readonly code: ProcessCode
   readonly handlers: Pick<ProcessHandlers, "takeCrash" | "turns">
-  readonly ending: Pick<OwnEnd<never>, "commit" | "dropSends" | "isCommitting" | "setDue" | "staysForSends" | "stop">
+  readonly ending: Pick<OwnEnd<never>, "commit" | "dropSends" | "isUnconfirmed" | "setDue" | "staysForSends" | "stop">
   readonly timetable: Pick<Timetable<never>, "retryTimers" | "timerDied">
   readonly arrival: Pick<Arrival, "endLate" | "startLate">
   become(status: ProcessStatus): void
@@ -102,7 +102,8 @@ export class Restarts<P extends RestartingProcess<P>> {
     if (!dropsState) process.timetable.retryTimers()
     if (process.status === "restarting") return this.#budget?.resume(dropsState) === true
     if (!dropsState || (process.status !== "running" && process.status !== "passive")) return false
-    if (process.ending.isCommitting) return false
+    // the reset replaces any row, and would take along the end of an outdated copy
+    if (process.ending.isUnconfirmed) return false
     process.ending.dropSends()
     this.#startAgain("Ended", "", undefined, false)
     return true

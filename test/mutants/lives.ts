@@ -2,6 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const rules = "test/engine/storage/lives/rules.test.ts"
+const seeds = "test/simulation/lives/play.test.ts"
 const lateEnds = "test/engine/storage/lives/lateEnds.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
@@ -154,6 +155,20 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives",
     edits: edit("src/registry/lookups.ts", " && isOutdated(at)", " && false"),
     test: ["test/engine/storage/lives/aliases.test.ts", "while its registrar is behind"]
+  },
+  {
+    id: "failed-end-drops-answer",
+    what: "after a failed end, the image is stored again without the reply that waits for that end",
+    rule: "lives",
+    edits: edit("src/storage/commit/committer.ts", "[...taken.answered, waiting]", "taken.answered"),
+    test: [seeds, "keeps all promises"]
+  },
+  {
+    id: "reset-stores-outdated-end",
+    what: "a reset stores the end that an outdated copy has decided",
+    rule: "lives",
+    edits: edit("src/process/restarts.ts", "process.ending.isUnconfirmed", "process.ending.isCommitting"),
+    test: [seeds, "keeps all promises"]
   },
   {
     id: "old-look-up-shared",

@@ -88,16 +88,18 @@ export class Committer implements StorageOwner<LocalProcess> {
   )
 
   /** Its state is added where that is sent or stored whole. */
-  #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, { answered, seq, takenMs }: Taken): Snapshot {
+  #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, taken: Taken): Snapshot {
     const { core } = this.#parts
     const { name, snapshots, sworm, type } = process
     const floors = floorsFor(core, process)
+    const waiting = process.existing.ending?.waitingAnswer
+    const answered = waiting === undefined ? taken.answered : [...taken.answered, waiting]
     return {
       epoch,
-      seq,
+      seq: taken.seq,
       holder: core.parts.node.section,
       after: snapshots!.ancestry.after,
-      takenMs,
+      takenMs: taken.takenMs,
       continuity,
       isComplete: snapshots!.isEachCall,
       type: type.name,
