@@ -21,13 +21,12 @@ interface EndingProcess<P> extends ProcessBasics {
 }
 
 export class OwnEnd<P extends EndingProcess<P>> {
-  /** The reply that waits for the end. Each write of the row keeps it, or a failover would repeat its call. */
-  waitingAnswer: MovedCall | undefined
   readonly #process: P
   #isDue = false
   #isDraining = false
   /** Commits the end after a `stop`, and returns whether it holds. */
   #committing: Fiber.Fiber<boolean> | undefined
+  #waitingAnswer: MovedCall | undefined
 
   constructor(process: P) {
     this.#process = process
@@ -121,6 +120,15 @@ export class OwnEnd<P extends EndingProcess<P>> {
   /** Whether it has decided an end that the store may yet refuse. */
   get isUnconfirmed(): boolean {
     return this.isCommitting || (agendaOf(this.#process)?.isStopping === true && !this.#hasStoredStop)
+  }
+
+  /** The reply that waits for the end. Each write of the row keeps it, or a failover would repeat its call. */
+  get waitingAnswer(): MovedCall | undefined {
+    return this.#waitingAnswer
+  }
+
+  holdAnswer(answer: MovedCall | undefined): void {
+    this.#waitingAnswer = answer
   }
 
   /** Commits an end that the process has decided, and returns whether it holds; `undefined` if it needs no commit. */

@@ -20,7 +20,7 @@ export interface RefusingProcess extends ProcessBasics {
 }
 
 export interface ReplyingProcess extends RefusingProcess {
-  readonly ending: Pick<OwnEnd<never>, "awaitStored" | "stop" | "waitingAnswer">
+  readonly ending: Pick<OwnEnd<never>, "awaitStored" | "holdAnswer" | "stop">
   crash(exit: Failed, envelope: Envelope): void
 }
 
@@ -83,9 +83,9 @@ const answerAfter = (
   envelope: Envelope,
   reply: ReplyExit
 ): void => {
-  process.ending.waitingAnswer = envelope.record?.(reply)
+  process.ending.holdAnswer(envelope.record?.(reply))
   Effect.runFork(end).addObserver((exit) => {
-    process.ending.waitingAnswer = undefined
+    process.ending.holdAnswer(undefined)
     const isKept = exit._tag === "Success" && exit.value
     envelope.answer(isKept ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))
   })
