@@ -4,6 +4,7 @@ import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, type Memory, Process, Sends, SnapshotStore, Sworm, type Versions } from "@sworm/sworm"
 import type { StoreArrival } from "../../../../src/testing/simulation/StoreLinks.ts"
+import { isFullPage } from "../../../../src/model/rows/pages.ts"
 import { ITEMS, transactionsOf } from "../../../../src/model/rows/transactions.ts"
 import { type NodeSettings, TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
@@ -103,12 +104,15 @@ export const plainProgram = (options?: Process.TypeOptions) =>
   programOf({ schema: Schema.Int }, 0, { schema: Schema.String }, options)
 
 /** The keys of the items in a store that begin with a word. */
-export const itemKeys = (word: string) =>
-  Effect.flatMap(SnapshotStore.SnapshotStore, (store) =>
-    Effect.map(
-      transactionsOf(store)!.range({ sworm: ITEMS, from: `${word} `, to: `${word}!`, limit: 1e6 }),
-      (items) => items.map(([key]) => key)
-    ))
+export const itemKeys = Effect.fnUntraced(function* (word: string) {
+  const { range } = transactionsOf(yield* SnapshotStore.SnapshotStore)!
+  const keys = new Set<string>()
+  for (let from = `${word} `;;) {
+    const page = yield* range({ sworm: ITEMS, from, to: `${word}!`, limit: 1e6 })
+    for (const [key] of page) keys.add(from = key)
+    if (!isFullPage(page)) return [...keys]
+  }
+})
 
 interface Program {
   readonly Shelves: unknown
