@@ -145,7 +145,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       let tries = 0
       const code = codeOf((self) => (tries++, add("x".repeat(513))(self)))
       await depot.run(turn((self) => self.timers.after("Run", 100, { code })))
-      assert.isAbove(await depot.until("it was tried ten times", () => tries >= 10), 10_000)
+      assert.isAbove(await depot.until("it was tried ten times", () => tries >= 10, 600_000), 7 * 60_000)
       assert.include(depot.warnings(), "512 bytes")
       same(await read(), "1: a")
     })

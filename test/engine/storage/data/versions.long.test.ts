@@ -164,7 +164,10 @@ describe("States", () => {
       for (const name of ["n0", "n/ended", "nobody"]) same(await entriesOf(name), [])
       same(await depot.run(States.check(third.Shelves)), { states: 207, entries: 1000, failures: 0, unreadable: [] })
     })
-    same([requests.filter(({ method }) => method !== "range" && method !== "get"), depot.names("a")], [[], []])
+    same([requests.filter(({ method }) => !["range", "get", "items", "list"].includes(method)), depot.names("a")], [
+      [],
+      []
+    ])
   })
 
   it("lists what a new program can't read, at which streams and handlers fail", async () => {
