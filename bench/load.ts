@@ -1,6 +1,7 @@
 /**
  * Measures nodes that get too much work. Writes `bench/results/load.json`; `bench/plot.ts` draws it.
- * `--only calls`, `--only store` or `--only workflows` measures one part and keeps the others' results; `--workflows N` sets their number.
+ * `--only` with `calls`, `store`, `wakes` or `workflows` measures one part and keeps the others' results;
+ * `--workflows N` sets their number.
  * What is compared runs side by side, each with a PostgreSQL server of its own.
  */
 import { Effect } from "effect"
@@ -44,7 +45,8 @@ const parts: Readonly<Record<string, Effect.Effect<Scale["curves"], unknown>>> =
     gossip: withDatabase((url) => callsOn("gossip", url)),
     postgres: withDatabase((url) => callsOn("postgres", url))
   }, sideBySide),
-  store: Effect.all({ narrowLink: withDatabase(callsOverLink) }),
+  store: Effect.all({ narrowLink: withDatabase((url) => callsOverLink("awake", url)) }),
+  wakes: Effect.all({ narrowLinkAsleep: withDatabase((url) => callsOverLink("asleep", url)) }),
   workflows: Effect.all({ workflows: Effect.forEach([200, count], workflowsAt, sideBySide) })
 }
 

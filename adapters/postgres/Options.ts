@@ -9,8 +9,8 @@ export interface StoreClientOptions {
   /** Prefix of the names of Sworm's tables and functions: lower-case letters, digits and `_`. Default `"sworm_"`. */
   readonly tablePrefix?: string | undefined
   /**
-   * Timeout of a request. A change that isn't answered in time has an unknown outcome, and is looked up. Default: a quarter
-   * of `leaseTtl`, at most 2 seconds.
+   * Timeout of a request; up to 2.5 times as long while the server answers slowly. A change that isn't answered in time has an
+   * unknown outcome, and is looked up. Default: a quarter of `leaseTtl`, at most 2 seconds.
    */
   readonly requestTimeout?: Duration.Input | undefined
   /**

@@ -9,6 +9,7 @@ import { Clock, Context, Effect, Fiber, type Scope } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
+import { Congestion } from "./Congestion.ts"
 import { type PgConfig, serversAt } from "./dialling.ts"
 import { Logins } from "./Logins.ts"
 import type { PostgresAddress, PostgresSsl } from "./Options.ts"
@@ -63,9 +64,11 @@ const repeating = (runOnce: ServerConnection["run"]): ServerConnection["run"] =>
 class OwnConnection implements ServerConnection {
   readonly #slot: SessionSlot
   readonly #nowMs: () => number
+  readonly #congestion: Congestion
   #answeredMs = -Infinity
 
-  constructor(slot: SessionSlot, nowMs: () => number) {
+  constructor(slot: SessionSlot, nowMs: () => number, congestion: Congestion) {
+    this.#congestion = congestion
     this.#slot = slot
     this.#nowMs = nowMs
   }
@@ -95,7 +98,7 @@ class OwnConnection implements ServerConnection {
         used = session
         return Effect.mapError(send(session), (error) => toError(request.operation, error))
       }),
-      Effect.timeoutOrElse({ duration: request.limitMs, orElse: () => Effect.fail(timedOut(request)) }),
+      (sent) => this.#congestion.limit(sent, request.limitMs, () => timedOut(request)),
       Effect.tap(() => Effect.sync(() => void (this.#answeredMs = this.#nowMs()))),
       Effect.tapError((error) =>
         ["Timeout", "Unreachable", "ReadOnly"].includes(error.reason) || isOfIsolation(error)
@@ -109,11 +112,12 @@ class OwnConnection implements ServerConnection {
 const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.gen(function* () {
     const nowMs = steadyMs(yield* Clock.Clock)
-    const renewals = new OwnConnection(yield* SessionSlot.make(logins, { mayListen: true }), nowMs)
+    const congestion = new Congestion(nowMs)
+    const renewals = new OwnConnection(yield* SessionSlot.make(logins, { mayListen: true }), nowMs, congestion)
     const listening = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
     return {
-      changes: new OwnConnection(yield* SessionSlot.make(logins), nowMs),
-      reads: new OwnConnection(yield* SessionSlot.make(logins), nowMs),
+      changes: new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion),
+      reads: new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion),
       renewals,
       listen: (channel) => renewals.use(listening, (session) => session.listen(channel))
     }

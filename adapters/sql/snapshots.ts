@@ -78,7 +78,10 @@ export const makeSnapshots = (
   const [fencing, removing] = [fences(tables, dialect), removals(tables, dialect)]
   const put = (sworm: string, name: string, data: Uint8Array, writer?: SnapshotWriter) =>
     Effect.suspend(() => Effect.map(queue.write(putting, [putOf(at(sworm, name), data, writer)]), first))
-  const reading = new GroupRead((places: ReadonlyArray<Place>) => readAll(database, snapshots, places))
+  const reading = new GroupRead(
+    (places: ReadonlyArray<Place>) => readAll(database, snapshots, places),
+    (data) => data?.length ?? 0
+  )
   const store: SnapshotStore = {
     put: (sworm, name, snapshot) => Effect.asVoid(put(sworm, name, snapshot)),
     get: (sworm, name) => reading.get(at(sworm, name)),

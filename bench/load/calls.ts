@@ -44,6 +44,11 @@ const LINK: Trial = {
   recoveryMs: 30_000
 }
 
+/** Each call wakes its name. The state crosses the link three times: for the wake, the call and the sleep. */
+const SLEEPERS: Trial = { ...LINK, capacity: LINK.capacity / 3 }
+const IDLE_MS = 5000
+const HOUR_MS = 3_600_000
+
 type Nodes = ReadonlyArray<Child<Commands>>
 
 interface Attempt {
@@ -140,15 +145,15 @@ export const callsOn = async (backend: "gossip" | "postgres", database: string):
 }
 
 /** Three times what the link to PostgreSQL can carry. */
-export const callsOverLink = async (database: string): Promise<Array<Point>> => {
+export const callsOverLink = async (names: "awake" | "asleep", database: string): Promise<Array<Point>> => {
+  const [trial, idleMs] = names === "awake" ? [LINK, HOUR_MS] : [SLEEPERS, IDLE_MS]
   const [round, link] = [newRound(), await startLink(database)]
   try {
-    await concurrently(NODES, NODES, () => round.spawn([]).ask("hostLargeSheets", { database: link.url }))
-    await prepare(round.children, LINK)
-    // the first names may have gone to sleep meanwhile
-    await prepare(round.children, LINK)
+    await concurrently(NODES, NODES, () => round.spawn([`${idleMs}`]).ask("hostLargeSheets", { database: link.url }))
+    await prepare(round.children, trial)
+    if (names === "asleep") await pause(2 * IDLE_MS)
     link.narrow(LINK_BYTES_PER_SECOND)
-    return [{ capacity: LINK.capacity, ...await measureAt(round.children, LINK, 3 * LINK.capacity) }]
+    return [{ capacity: rounded(trial.capacity), ...await measureAt(round.children, trial, 3 * trial.capacity) }]
   } finally {
     await round.end()
     link.close()

@@ -1,4 +1,4 @@
-/** A node of `bench/load.ts`, set up as docs/setup.md describes. */
+/** A node of `bench/load.ts`, set up as docs/setup.md describes. Its argument is the `idleTimeout` of sheets, in ms. */
 import { Effect, Layer, Logger, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Activity, Workflow } from "effect/workflow"
@@ -29,7 +29,8 @@ const cell = new Int32Array(new SharedArrayBuffer(4))
 /** Holds the event loop without using a core, so that the capacity is that of nodes with a core each. */
 const block = Effect.sync(() => Atomics.wait(cell, 0, 0, HANDLER_MS))
 
-const Sheet = Process.make("Sheet", { state: Schema.String, protocol: [Rpc.make("Compute")] })
+const idleTimeout = Number(process.argv[2] ?? 60_000)
+const Sheet = Process.make("Sheet", { state: Schema.String, protocol: [Rpc.make("Compute")], idleTimeout })
 class Sheets extends Sworm.Service<Sheets>()("Sheets", { processes: [Sheet], durable: true }) {}
 const sheetsThat = (work: Effect.Effect<unknown>, stateBytes: number) =>
   Sheets.layer.pipe(Layer.provide(Sheets.toLayer(Sheet, {

@@ -64,8 +64,11 @@ export class Patience {
         if (_tag === "Success") this.#answered(sinceMs, blockedMs)
       })
       const waitsOn = (why: string): boolean => {
-        onLate?.(why)
-        return onLate !== undefined && this.#parts.nowMs() - sinceMs < (store.isLong ? LONGEST_QUEUED_MS : LONGEST_MS)
+        const waitedMs = this.#parts.nowMs() - sinceMs
+        // a read keeps its place in a queue that moves, too
+        if (onLate === undefined) return record === undefined && store.isLong && waitedMs < LONGEST_MS
+        onLate(why)
+        return waitedMs < (store.isLong ? LONGEST_QUEUED_MS : LONGEST_MS)
       }
       return Effect.flatten(this.#inTime(fiber, () => this.#leave(fiber, sinceMs, record), waitsOn))
     })
@@ -110,8 +113,9 @@ export class Patience {
   #answered(sinceMs: number, blockedMs: number): void {
     const atMs = this.#parts.nowMs()
     const tookMs = atMs - sinceMs
-    // a busy node reads its answers late, which is not the fault of the store
-    this.#parts.workload.store.answered(tookMs - blockedMs, atMs)
+    const { store } = this.#parts.workload
+    // a busy node reads its answers late, which proves no overload of the store. Nor may it hide one that is proven
+    store.answered(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs)
     if (TIMES * tookMs > this.limitMs && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
     // an answer that is nearly as slow keeps the limit up
     else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs

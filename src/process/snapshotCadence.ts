@@ -7,14 +7,18 @@ import type { RowCursor } from "../model/rows/rowCursor.ts"
 import { warn } from "../util/log.ts"
 import { type CommitOutcome, FAILED, RETRY_MS, type StorageOwner, SUPERSEDED } from "./storage.ts"
 import type { CommittingProcess } from "./commits.ts"
+import type { Workload } from "./workload.ts"
 
 /** Delay after the snapshot store has refused a snapshot; longer, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
 /** Interval of snapshots for changes outside turns, which no message follows. For `eachCall`. */
 const RUN_LOOK_MS = 1000
+/** Delay of the first snapshot while the store is overloaded. The commit of the call that woke the process makes it needless. */
+const OVERLOADED_FIRST_MS = 10_000
 
 export interface ScheduledProcess extends CommittingProcess {
   readonly sworm: string
+  readonly workload: Workload
   readonly isFree: boolean
   readonly isYetToStart: boolean
   readonly isServing: boolean
@@ -25,6 +29,7 @@ export interface ScheduledProcess extends CommittingProcess {
 interface ScheduledSnapshots {
   readonly plan: SnapshotPlan
   readonly isEachCall: boolean
+  readonly isFirstDue: boolean
   readonly packed: PackedState | undefined
   readonly lastImage: Image | undefined
   readonly row: RowCursor
@@ -84,7 +89,8 @@ export class SnapshotCadence {
       this.#snapshots.packed !== undefined || agendaOf(this.#process) !== undefined ||
       this.#snapshots.row.orders.length > 0
     ) {
-      this.#snapshots.schedule(0)
+      const mayWait = this.#snapshots.isEachCall && this.#snapshots.isFirstDue && !this.#process.hasRun
+      this.#snapshots.schedule(mayWait && this.#process.workload.store.isOverloaded ? OVERLOADED_FIRST_MS : 0)
     } else if (this.#process.type.implementation?.run !== undefined) this.#snapshots.schedule(this.#lookMs)
   }
 

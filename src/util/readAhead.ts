@@ -6,25 +6,27 @@ const MAX_ENTRIES = 4096
 
 export class ReadAhead<A> {
   readonly #nowMs: () => number
+  readonly #maxAgeMs: number
   /** The oldest first. */
   readonly #entries = new Map<string, { readonly value: A; readonly atMs: number }>()
 
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, maxAgeMs: number = MAX_AGE_MS) {
     this.#nowMs = nowMs
+    this.#maxAgeMs = maxAgeMs
   }
 
   put(sworm: string, name: string, value: A): void {
     const atMs = this.#nowMs()
     this.take(sworm, name)
     for (const [key, entry] of this.#entries) {
-      if (atMs - entry.atMs < MAX_AGE_MS && this.#entries.size < MAX_ENTRIES) break
+      if (atMs - entry.atMs < this.#maxAgeMs && this.#entries.size < MAX_ENTRIES) break
       this.#entries.delete(key)
     }
     this.#entries.set(keyOf(sworm, name), { value, atMs })
   }
 
   has(sworm: string, name: string): boolean {
-    return this.#nowMs() - (this.#entries.get(keyOf(sworm, name))?.atMs ?? -Infinity) < MAX_AGE_MS
+    return this.#nowMs() - (this.#entries.get(keyOf(sworm, name))?.atMs ?? -Infinity) < this.#maxAgeMs
   }
 
   take(sworm: string, name: string): A | undefined {
@@ -32,6 +34,6 @@ export class ReadAhead<A> {
     const key = keyOf(sworm, name)
     const entry = this.#entries.get(key)
     this.#entries.delete(key)
-    return entry !== undefined && this.#nowMs() - entry.atMs < MAX_AGE_MS ? entry.value : undefined
+    return entry !== undefined && this.#nowMs() - entry.atMs < this.#maxAgeMs ? entry.value : undefined
   }
 }

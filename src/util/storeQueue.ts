@@ -33,6 +33,10 @@ export class StoreQueue {
   open = 0
   /** The number of wakes and registrations under way. Most of their requests are yet to come, or are those of other nodes. */
   starting = 0
+  /** The time of the last wake. Most of it passes in queues that `open` doesn't count, such as that of a strict backend. */
+  #wakeMs = 0
+  /** The most starts that were under way at the end of a wake. A burst, or a fixed number of callers, doesn't exceed it. */
+  #peak = 0
   readonly #nowMs: () => number
   readonly #onRefused: () => void
   /** Decaying sums over the slow answers: of the intervals between them, of their times, and of the squares of those. */
@@ -59,8 +63,16 @@ export class StoreQueue {
     if (this.#behind <= 0 && nowMs >= this.#overloadedUntilMs) this.#sumMs = 0
   }
 
+  /** Called while the wake still counts as `starting`. */
+  woke(tookMs: number): void {
+    const isLast = this.starting === 1
+    this.#wakeMs = isLast ? 0 : tookMs
+    this.#peak = isLast ? 0 : Math.max(this.#peak, this.starting)
+  }
+
   #measure(tookMs: number, nowMs: number): void {
     const isFirst = !this.isSlow
+    if (isFirst) this.#wakeMs = 0
     const intervalMs = isFirst ? 0 : nowMs - this.#answeredMs
     const kept = isFirst ? 0 : Math.exp(-intervalMs / MEMORY_MS)
     this.#spanMs = this.#spanMs * kept + intervalMs
@@ -81,6 +93,11 @@ export class StoreQueue {
   get isLong(): boolean {
     return this.isSlow && this.open > SPARE_REQUESTS &&
       Math.max(this.#tookMs, this.open * this.#paceMs) > 2 * this.#latencyMs
+  }
+
+  /** Whether calls were refused lately. Work for which nobody waits then gives way. */
+  get isOverloaded(): boolean {
+    return this.isSlow && this.#nowMs() < this.#overloadedUntilMs
   }
 
   /** The mean time of an answer. Each is weighted by its time, so that quick reads don't hide a queue of writes. */
@@ -104,14 +121,16 @@ export class StoreQueue {
     const nowMs = this.#nowMs()
     const limitMs = timeoutMs / requests
     const isOverloaded = nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
-    const size = this.open + (isOverloaded ? coming : 0)
+    const areWakesQueued = coming > this.#peak && this.#wakeMs > Math.max(limitMs / 2, START_REQUESTS * this.#latencyMs)
+    const size = this.open + (isOverloaded || areWakesQueued ? coming : 0)
     const waitMs = (size - SPARE_REQUESTS) * this.#paceMs
     const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)
     const isLate = waitMs - latencyMs > CALL_SHARE * (limitMs - latencyMs)
     if (!isOverloaded) {
       // the queue may be the reads of a paced wake, as for a multicall, which a commit doesn't wait for
       if (hasBegun) return undefined
-      if (waitMs <= limitMs || this.#tookMs - latencyMs <= Math.max(TARGET_MS, PROOF_SHARE * limitMs)) return undefined
+      const isQueued = areWakesQueued || this.#tookMs - latencyMs > Math.max(TARGET_MS, PROOF_SHARE * limitMs)
+      if (waitMs <= limitMs || !isQueued) return undefined
       this.#missedTimeoutMs = timeoutMs
     } else if (!isLate && (hasBegun || waitMs - latencyMs <= TARGET_MS)) return undefined
     // refusals that don't shorten the queue, and save no call from being late, must not keep each other going

@@ -50,7 +50,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     rule: "pacing",
     edits: edit(
       "src/util/storeQueue.ts",
-      " || this.#tookMs - latencyMs <= Math.max(TARGET_MS, PROOF_SHARE * limitMs)",
+      " || !isQueued",
       ""
     ),
     test: ["test/engine/load/storeQueue.test.ts", "slow at any load"]
@@ -61,6 +61,13 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     rule: "pacing",
     edits: edit("src/util/storeQueue.ts", "this.#behind <= 0 &&", "false &&"),
     test: ["test/engine/load/storeQueue.test.ts", "two slow commits"]
+  },
+  {
+    id: "slow-wakes-prove-nothing",
+    what: "wakes pile up while each single request is quick enough",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", "coming > this.#peak &&", "false &&"),
+    test: ["test/engine/load/storeQueue.test.ts", "wakes pile up"]
   },
   {
     id: "jitter-sheds",
@@ -96,5 +103,54 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     rule: "pacing",
     edits: edit("adapters/sql/BatchSize.ts", "(transferMs > TARGET_MS)", "(false)"),
     test: ["test/sql/narrowLink.test.ts", "keeps transactions short"]
+  },
+  {
+    id: "busy-watch-restarted",
+    what: "the watch of a busy store is restarted before each answer",
+    rule: "pacing",
+    edits: edit("src/membership/strict/session.ts", "watches++ === 0", "true"),
+    test: ["test/engine/load/busySleepers.test.ts", "calls that wake"]
+  },
+  {
+    id: "slow-wake-reads-twice",
+    what: "a slow wake reads its row again",
+    rule: "pacing",
+    edits: edit("src/storage/snapshots/recall.ts", ", ROW_AHEAD_MS)", ")"),
+    test: ["test/engine/load/busySleepers.test.ts", "calls that wake"]
+  },
+  {
+    id: "overloaded-wake-writes-twice",
+    what: "a wake writes its unchanged row to an overloaded store",
+    rule: "pacing",
+    edits: edit("src/process/snapshotCadence.ts", "mayWait &&", "false &&"),
+    test: ["test/engine/load/busySleepers.test.ts", "calls that wake"]
+  },
+  {
+    id: "queued-read-repeated",
+    what: "a read is given up in a queue that moves",
+    rule: "pacing",
+    edits: edit("src/node/patience.ts", "record === undefined && store", "false && store"),
+    test: ["test/engine/load/busySleepers.test.ts", "reads of a burst"]
+  },
+  {
+    id: "sleeps-fill-store",
+    what: "all idle names write their rows to an overloaded store at once",
+    rule: "pacing",
+    edits: edit("src/storage/names/leavingMemory.ts", "workload.store.isOverloaded ?", "false ?"),
+    test: ["test/engine/load/busySleepers.test.ts", "fall asleep"]
+  },
+  {
+    id: "read-fills-link",
+    what: "reads stay large on a narrow link",
+    rule: "pacing",
+    edits: edit("adapters/sql/GroupRead.ts", "bytes / sizes.length", "0"),
+    test: ["test/sql/narrowLink.test.ts", "keeps reads short"]
+  },
+  {
+    id: "congestion-ends-connection",
+    what: "slow answers of PostgreSQL extend no time limit",
+    rule: "pacing",
+    edits: edit("adapters/postgres/Congestion.ts", "TIMES * this.#slowMs", "0"),
+    test: ["test/postgres/congestion.test.ts", "a limit of 2 s"]
   }
 ]

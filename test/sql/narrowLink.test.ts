@@ -31,7 +31,7 @@ const start = Effect.fnUntraced(function* (msOf: (rows: number) => number, way =
     write: (all) => Effect.as(send(all), [])
   }, () => nowMs)
   yield* commits.run
-  const reads = new GroupRead<number, number>(send)
+  const reads = new GroupRead<number, number>(send, () => 1500, () => nowMs)
   const run = (count: number) =>
     way === "read"
       ? Effect.forEach(rowsOf(count), (row) => reads.get(row), { concurrency: "unbounded" })
@@ -71,6 +71,17 @@ describe("a store behind a narrow link", () => {
       rowMs = 0
       yield* run(2000)
       assert.isAbove(Math.max(...sizes), 500)
+    }))
+
+  it.effect("keeps reads short, and lets them grow with the link", () =>
+    Effect.gen(function* () {
+      let rowMs = 40
+      const { run, sizes } = yield* start((rows) => rowMs * rows, "read")
+      yield* run(200)
+      assert.isAtMost(Math.max(...sizes.splice(0).slice(1)), 30)
+      rowMs = 0
+      yield* run(200)
+      assert.include(sizes, 64)
     }))
 
   it.effect("keeps transactions large if small ones are as slow", () =>

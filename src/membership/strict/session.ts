@@ -48,6 +48,8 @@ export interface SessionParts {
 /** The lease is renewed after this share of its time. */
 const RENEW_SHARE = 0.2
 const LEAVE_MS = 1000
+/** A restarted watch runs at least this long. In the queue of a busy store it would otherwise be restarted before each answer. */
+const RESTARTED_WATCH_MS = 5000
 
 export class StoreSession {
   readonly #parts: SessionParts
@@ -198,12 +200,14 @@ export class StoreSession {
   /** Applies the changes of other nodes. If events were lost, the whole store is read again. */
   readonly #watch: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const { store, layout, mirror, onTrouble } = this.#parts
+    let watches = 0
     const follow = Effect.forever(
       Effect.suspend(() => {
         mirror.stalled.closeUnsafe()
         const told = store.watch(layout.watched, { from: mirror.delivered + 1 })
         const following = Stream.runForEach(told, (batch) => Effect.sync(() => mirror.apply(batch)))
-        return Effect.andThen(Effect.raceFirst(following, mirror.stalled.await), backOff(0))
+        const stalled = watches++ === 0 ? mirror.stalled.await : Effect.delay(mirror.stalled.await, RESTARTED_WATCH_MS)
+        return Effect.andThen(Effect.raceFirst(following, stalled), backOff(0))
       }),
       { disableYield: true }
     )

@@ -312,7 +312,7 @@ export class Caller {
     const refusable = { timeoutMs: Math.ceil(call.timeoutMs), refuse: (why: string) => shedCall(asked, why) }
     while (true) {
       // a call that was sent may have been executed, and a send would only come again
-      const mayRefuse = sentTo === undefined && looks === 0 && message.isOfSends !== true
+      const mayRefuse = sentTo === undefined && message.isOfSends !== true
       const at = directory.find(sworm, asked) ??
         (yield* directory.locate(sworm, asked, mayRefuse ? refusable : undefined))
       const name = at === "moving" || at === undefined ? asked : at.name

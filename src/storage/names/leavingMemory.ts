@@ -30,6 +30,8 @@ import { polling } from "../../util/loops.ts"
 const LOOK_MS = 250
 /** How many processes leave at a time. */
 const MAX_LEAVING = 500
+/** The same while the store is overloaded: each writes its row, and calls would wait behind all of them. */
+const MAX_LEAVING_OVERLOADED = 4
 /** A timer that is due sooner keeps its process in memory. */
 const SOON_MS = 30_000
 /** How long a passive process waits for members to drop dead sections. */
@@ -64,7 +66,7 @@ export class LeavingMemory {
   }
 
   #leaveAll(): Effect.Effect<void> {
-    const { authority, members, nowMs, sections } = this.#core.parts
+    const { authority, members, nowMs, sections, workload } = this.#core.parts
     for (const process of this.#passive.keys()) if (process.status !== "passive") this.#passive.delete(process)
     const away = authority !== undefined
       ? []
@@ -77,7 +79,7 @@ export class LeavingMemory {
     const leaving: Array<LocalProcess> = []
     const latestMs = sections.replica.hasBurialMarks ? nowMs() - BURIAL_MS : Infinity
     for (const [process, sinceMs] of this.#passive) {
-      if (leaving.length === MAX_LEAVING) break
+      if (leaving.length === (workload.store.isOverloaded ? MAX_LEAVING_OVERLOADED : MAX_LEAVING)) break
       const isSafe = away.length === 0 || this.#sharing.isCached(process)
       const hasClosed = process.code.endsAtOnce || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
       if (sinceMs <= latestMs && isSafe && hasClosed && this.#mayLeave(process)) leaving.push(process)

@@ -159,12 +159,13 @@ export class Waking {
         woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, undefined, true)
       return Effect.flatMap(Deferred.await(before), unlessOld)
     }
-    const { store } = this.#core.parts.workload
+    const { nowMs, workload: { store } } = this.#core.parts
     const trouble = timeoutMs && store.refusesStart(timeoutMs)
     if (trouble) return Exit.succeed({ trouble, isRefused: true })
     const result = Deferred.makeUnsafe<Woken>()
     this.#underWay.set(key, result)
     store.starting++
+    const sinceMs = nowMs()
     this.#recall.readAhead(sworm, name, false)
     const look = Effect.matchEffect(this.#readAndKeep(sworm, name), {
       onFailure: troubled,
@@ -173,6 +174,7 @@ export class Waking {
     // a caller that gives up does not stop it for the others
     this.#core.parts.fork(Effect.map(Effect.exit(look), (exit) => {
       this.#underWay.delete(key)
+      if (Exit.isSuccess(exit) && exit.value === "coming") store.woke(nowMs() - sinceMs)
       store.starting--
       Deferred.doneUnsafe(result, exit)
     }))

@@ -123,6 +123,9 @@ const ofLife = (
   return own !== undefined && isEmptyRow(own) ? [] : found.filter((one) => one === own || one.epoch >= life)
 }
 
+/** A wake takes many seconds on a busy store, and a second read of its row would add to the load. */
+const ROW_AHEAD_MS = 30_000
+
 const AFRESH = "It is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "To delete the state and start afresh, remove it from the snapshot store"
 
@@ -143,7 +146,7 @@ export class Recall {
     this.#sharing = sharing
     this.#rows = rows
     this.parked = new ParkedStates(core)
-    this.ahead = new ReadAhead(core.parts.nowMs)
+    this.ahead = new ReadAhead(core.parts.nowMs, ROW_AHEAD_MS)
   }
 
   /** Begins to load the row of a name beside its record, if a cached process is likely to start from it on this node. */

@@ -1,31 +1,11 @@
 // The store is the limit: what it can't do in time is refused, and the rest is answered.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { SwormError } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../support.ts"
+import { offer, type Request } from "./offer.ts"
 import { addStored, atOnce, computes, Durables, namesOf, Plant, Stored, stored } from "./plant.ts"
 
-type Request = (n: number) => Effect.Effect<unknown, unknown, Durables>
-
 const add = (name: string, timeout = 20_000) => Effect.flatMap(stored(name, timeout), (one) => one.Add())
-
-const isRefusal = (error: unknown): boolean =>
-  (error instanceof SwormError.Overloaded || error instanceof SwormError.Unavailable) &&
-  error.message.includes("the store is overloaded")
-
-/** Offers requests at a fixed rate. The counts go on rising until all have ended. */
-const offer = async (plant: Plant, perSecond: number, seconds: number, request: Request) => {
-  const seen = { answered: 0, refused: 0, failed: 0 }
-  for (let n = 0; n < perSecond * seconds; n++) {
-    const counted = Effect.match(request(n), {
-      onSuccess: () => seen.answered++,
-      onFailure: (error) => seen[isRefusal(error) ? "refused" : "failed"]++
-    })
-    plant.world.run(plant.ids[n % plant.ids.length]!, counted)
-    await plant.pass(1000 / perSecond)
-  }
-  return seen
-}
 
 describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
   it("answers most of its capacity to running names, and refused calls don't run", async () => {

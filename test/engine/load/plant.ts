@@ -18,9 +18,16 @@ const protocol = [Add, Get, Rpc.make("Plan"), Rpc.make("Tell", { payload: { to: 
 export const Plain = Process.make("Plain", { state: Schema.Int, protocol: [Add, Get] })
 export const Stored = Process.make("Stored", { state: Schema.Int, protocol, snapshot: "eachCall" })
 export const Runner = Process.make("Runner", { state: Schema.Int, protocol: [], snapshot: "eachCall" })
+export const IDLE_MS = 40_000
+export const Sleeper = Process.make("Sleeper", {
+  state: Schema.Int,
+  protocol: [Add, Get],
+  snapshot: "eachCall",
+  idleTimeout: IDLE_MS
+})
 export class Plains extends Sworm.Service<Plains>()("Plains", { processes: [Plain], durable: false }) {}
 export class Durables
-  extends Sworm.Service<Durables>()("Durables", { processes: [Stored, Runner], names: "durable" }) {}
+  extends Sworm.Service<Durables>()("Durables", { processes: [Stored, Runner, Sleeper], names: "durable" }) {}
 
 type Services = Plains | Durables | Memory.Services
 type Code = (machine: Simulation.Machine, name: string) => Effect.Effect<unknown>
@@ -45,10 +52,11 @@ export class Plant {
   deaths = 0
   readonly #machines: Array<Simulation.Machine> = []
 
-  private constructor(backend: Backend, ids: string) {
+  private constructor(backend: Backend, ids: string, transactions: boolean) {
     this.ids = [...ids]
     this.world = new Simulation.World<Services, unknown>({
       seed: 1,
+      transactions,
       promises: false,
       node: (id, seeds, machine, stores) => {
         this.#machines.push(machine)
@@ -63,8 +71,8 @@ export class Plant {
     })
   }
 
-  static async open(backend: Backend, ids = "abc"): Promise<Plant> {
-    const plant = new Plant(backend, ids)
+  static async open(backend: Backend, ids = "abc", { transactions = false } = {}): Promise<Plant> {
+    const plant = new Plant(backend, ids, transactions)
     for (const id of ids) plant.start(id)
     await plant.pass(5000)
     return plant
@@ -80,6 +88,7 @@ export class Plant {
     }
     return Layer.provide(Layer.merge(Plains.layer, Durables.layer), [
       Plains.toLayer(Plain, { init, handlers }),
+      Durables.toLayer(Sleeper, { init, handlers }),
       Durables.toLayer(Runner, {
         init: (context) => Effect.as(Process.markBusy(context, true), 0),
         run: ({ name }) => Effect.asVoid(this.onRun(machine, name)),

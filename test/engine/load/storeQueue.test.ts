@@ -44,6 +44,19 @@ describe("the queue of a store", () => {
     assert.isUndefined(queue.refuses(5000, 18, false))
   })
 
+  it.each([[300, true], [600, false]])(
+    "refuses if wakes pile up, and take longer than requests of %i ms explain: %s",
+    (tookMs, isRefused) => {
+      const { queue, refusesAfter } = start()
+      refusesAfter(2, 10, tookMs)
+      queue.starting = 50
+      queue.woke(3000)
+      assert.isUndefined(queue.refusesStart(20_000))
+      queue.starting++
+      assert.strictEqual(queue.refusesStart(20_000) !== undefined, isRefused)
+    }
+  )
+
   it("is kept short during an overload, except for patient calls and those of handlers", () => {
     const { overload, queue, refusesAfter } = start()
     overload()

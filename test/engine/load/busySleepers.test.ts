@@ -1,0 +1,54 @@
+// Wakes and sleeps don't waste the capacity of an overloaded store.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { TIMEOUT_MS } from "../support.ts"
+import { offer } from "./offer.ts"
+import { atOnce, Durables, IDLE_MS, namesOf, Plant, Sleeper } from "./plant.ts"
+
+const add = (name: string, timeout = 20_000) =>
+  Effect.flatMap(Durables, (all) => all.ensure(Sleeper, name, {}, { timeout }).Add())
+
+/** Calls so many names, and lets time pass. */
+const start = async (ids: string, count: number, thenMs: number) => {
+  const [plant, names] = [await Plant.open("strict", ids, { transactions: true }), namesOf(count)]
+  await plant.get(Effect.forEach(names, (name) => add(name), atOnce))
+  await plant.pass(thenMs)
+  const rows = { reads: 0, writes: 0 }
+  plant.world.stores.observe(({ args, method }) => {
+    if (method === "get" && args[0] === "Durables") rows.reads++
+    if (method === "commit") rows.writes++
+  })
+  return { names, plant, rows }
+}
+
+describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, () => {
+  it("answers the calls that wake, with about one read and one write each", async () => {
+    const { names, plant, rows } = await start("ab", 100, IDLE_MS + 2000)
+    plant.world.stores.change({ capacity: { requests: 15 } })
+    const { answered, failed } = await offer(plant, 5, 20, (n) => add(names[n]!)).finally(() => plant.pass(18_000))
+    console.log(answered, failed, rows)
+    assert.isAbove(answered, 30)
+    assert.isBelow(failed, 10)
+    assert.isBelow(rows.reads, 1.1 * (answered + failed))
+    assert.isBelow(rows.writes, 1.25 * (answered + failed))
+    assert.notMatch(plant.log, /fail|lease/)
+  })
+
+  it("doesn't repeat the reads of a burst", async () => {
+    const { names, plant, rows } = await start("a", 40, IDLE_MS + 2000)
+    plant.world.stores.change({ capacity: { requests: 8 } }, { store: "snapshots" })
+    await plant.get(Effect.forEach(names, (name) => add(name, 120_000), atOnce))
+    assert.strictEqual(rows.reads, 40)
+  })
+
+  it("goes on with calls while many names fall asleep", async () => {
+    const { names, plant } = await start("a", 90, IDLE_MS - 18_000)
+    plant.world.stores.change({ capacity: { requests: 8 } }, { store: "snapshots" })
+    const busy = (n: number) => add(names[n % 19]!)
+    await offer(plant, 24, 22, busy)
+    let runs = 0
+    plant.onAdd = () => Effect.sync(() => runs++)
+    await offer(plant, 24, 5, busy)
+    assert.isAbove(runs, 10)
+  })
+})
