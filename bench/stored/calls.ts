@@ -18,7 +18,18 @@ import { startIdeal } from "../yardsticks/ideal.ts"
 import { startStoredEntities } from "../yardsticks/storedEntities.ts"
 import { startUpserts } from "../yardsticks/upserts.ts"
 import { type Database, type Kind, openDatabases } from "./databases.ts"
-import { CALLERS, expectAnswer, FIRST_CALLERS, Load, NAMES, rate, type Round, timedRound } from "./load.ts"
+import {
+  afterWarmUp,
+  CALLERS,
+  expectAnswer,
+  FIRST_CALLERS,
+  Load,
+  NAMES,
+  rate,
+  type Round,
+  timedRound,
+  warmUpMsOf
+} from "./load.ts"
 import { startStored, storedLayer } from "./program.ts"
 import { roundTripsOf } from "./roundTrips.ts"
 import { COUNT, sleeperName, storeSleepers } from "./sleepers.ts"
@@ -42,7 +53,7 @@ const awaitQuiet = async ({ transactions }: Database): Promise<number> => {
 interface StoredFigure {
   readonly id: string
   readonly params: Params
-  readonly round: () => Promise<Round>
+  readonly round: (ms: number) => Promise<Round>
   readonly yardsticks: ReadonlyArray<Yardstick>
   /** Checks the states after the last round, before the figure is printed. */
   readonly check?: () => Promise<void>
@@ -51,14 +62,14 @@ interface StoredFigure {
 /** Measures a figure, with the transactions and the processor time of this program for each call. */
 const measureOn = async (database: Database, figure: StoredFigure, options: Options): Promise<void> => {
   const [transactions, cpuUs]: [Array<number>, Array<number>] = [[], []]
-  const round = async (): Promise<number> => {
+  const round = afterWarmUp(options, async (ms) => {
     const before = await awaitQuiet(database)
     let made: Round = { calls: 0, perSecond: 0 }
-    const cpu = await cpuSeconds(async () => made = await figure.round())
+    const cpu = await cpuSeconds(async () => made = await figure.round(ms))
     transactions.push((await awaitQuiet(database) - before) / made.calls)
     cpuUs.push(1e6 * cpu / made.calls)
     return made.perSecond
-  }
+  })
   const seen = (): Params => ({
     database: database.version,
     roundMs: roundMsOf(options),
@@ -75,11 +86,11 @@ export const storedCallFigures = (kind: Kind): Figures => async (wanted, options
   const ms = roundMsOf(options)
   const newDatabase = await openDatabases(kind)
   const database = newDatabase()
-  const wokenEach = WOKEN_PER_MS * ms
-  if (wanted(id("wake"))) await storeSleepers(database, wokenEach * (roundsOf(options) + 1), "plain")
+  const wakingMs = warmUpMsOf(options) + ms * roundsOf(options)
+  if (wanted(id("wake"))) await storeSleepers(database, WOKEN_PER_MS * wakingMs, "plain")
 
   const transfers = new TransferLoad()
-  const program = await startStored(storedLayer(database.stores, transfers))
+  const program = await startStored(storedLayer(database.place, transfers))
   const load = await new Load(program.increment).prepare()
   const upserts = await startUpserts(newDatabase())
   const hot = new Load(program.incrementHot)
@@ -88,16 +99,18 @@ export const storedCallFigures = (kind: Kind): Figures => async (wanted, options
     ? await startStoredEntities(newDatabase())
     : undefined
 
-  const entity = (round: (load: Load) => Promise<Round>): ReadonlyArray<Yardstick> =>
+  const warmed = (round: (ms: number) => Promise<Round>): Yardstick["round"] =>
+    afterWarmUp(options, (ms) => rate(round(ms)))
+  const entity = (round: (load: Load, ms: number) => Promise<Round>): ReadonlyArray<Yardstick> =>
     entities === undefined
       ? []
-      : [{ name: "an entity of effect/cluster", suffix: "entity", round: () => rate(round(entities)) }]
-  const ideal = (round: () => Promise<Round>): Yardstick => ({
+      : [{ name: "an entity of effect/cluster", suffix: "entity", round: warmed((ms) => round(entities, ms)) }]
+  const ideal = (round: (ms: number) => Promise<Round>): Yardstick => ({
     name: "the ideal",
     suffix: "ideal",
-    round: () => rate(round())
+    round: warmed(round)
   })
-  const storedCall: Yardstick = { name: "a stored call", round: () => rate(load.many(ms)) }
+  const storedCall: Yardstick = { name: "a stored call", round: warmed((ms) => load.many(ms)) }
   const figure = (name: string, rest: Omit<StoredFigure, "id">): Promise<void> =>
     measureOn(database, { id: id(name), ...rest }, options)
 
@@ -112,34 +125,34 @@ export const storedCallFigures = (kind: Kind): Figures => async (wanted, options
     [id("call.100")]: () =>
       figure("call.100", {
         params: { callers: CALLERS, names: NAMES },
-        round: () => load.many(ms),
+        round: (ms) => load.many(ms),
         yardsticks: [
           { name: "upserts, 100 to a transaction", round: () => upserts.inBatches(ms) },
-          ...entity((peer) => peer.many(ms)),
-          ideal(() => least.many(ms))
+          ...entity((peer, ms) => peer.many(ms)),
+          ideal((ms) => least.many(ms))
         ]
       }),
     [id("call")]: async () =>
       await figure("call", {
         params: { callers: 1, ...await roundTripsOf(newDatabase()) },
-        round: () => load.one(ms),
+        round: (ms) => load.one(ms),
         yardsticks: [
           { name: "one upsert", round: () => upserts.singly(ms) },
-          ...entity((peer) => peer.one(ms)),
-          ideal(() => least.one(ms))
+          ...entity((peer, ms) => peer.one(ms)),
+          ideal((ms) => least.one(ms))
         ]
       }),
     [id("hot")]: () =>
       figure("hot", {
         params: { callers: CALLERS, names: 1 },
-        round: () => hot.hot(ms),
-        yardsticks: entity((peer) => peer.hot(ms))
+        round: (ms) => hot.hot(ms),
+        yardsticks: entity((peer, ms) => peer.hot(ms))
       }),
     [id("send")]: async () => {
       await transfers.prepare(program)
       await figure("send", {
         params: { callers: CALLERS, names: NAMES },
-        round: () => transfers.round(program, ms),
+        round: (ms) => transfers.round(program, ms),
         yardsticks: [storedCall],
         check: () => transfers.check(program)
       })
@@ -147,13 +160,13 @@ export const storedCallFigures = (kind: Kind): Figures => async (wanted, options
     [id("first")]: () =>
       figure("first", {
         params: { callers: FIRST_CALLERS },
-        round: () => load.first(ms),
-        yardsticks: entity((peer) => peer.first(ms))
+        round: (ms) => load.first(ms),
+        yardsticks: entity((peer, ms) => peer.first(ms))
       }),
     [id("wake")]: () =>
       figure("wake", {
         params: { callers: CALLERS },
-        round: () => timedRound(CALLERS, ms, wakeNext, wokenEach),
+        round: (ms) => timedRound(CALLERS, ms, wakeNext, WOKEN_PER_MS * ms),
         yardsticks: [storedCall]
       })
   })

@@ -19,7 +19,7 @@ const wakeAll = async (database: Database, count: number, how: Sleeping): Promis
     if (answer !== COUNT + 1) Deferred.doneUnsafe(last, Effect.fail(new Error(`${name} has counted to ${answer}`)))
     if (rung.add(name).size === count) Deferred.doneUnsafe(last, Effect.succeed(name))
   }
-  const { end, increment, run, sworm } = await startStored(storedLayer(database.stores, { onRing }))
+  const { end, increment, run, sworm } = await startStored(storedLayer(database.place, { onRing }))
   try {
     if (how === "inGroup") {
       since = performance.now()

@@ -1,12 +1,9 @@
 /** The databases of the stored figures: SQLite files, and a PostgreSQL server that this starts. Each commit is flushed. */
 import { PgClient } from "@effect/sql-pg"
-import { Effect, Layer, Redacted, Scope } from "effect"
+import { Effect, type Layer, Redacted, Scope } from "effect"
 import { SqlClient } from "effect/sql"
 import { openSync, readSync } from "node:fs"
 import { join } from "node:path"
-import type { NameStore, SnapshotStore } from "@sworm/sworm"
-import * as Postgres from "@sworm/sworm/postgres"
-import * as Sql from "@sworm/sworm/sql"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { startServer } from "../../test/postgres/servers.ts"
 import { start } from "../counters.ts"
@@ -19,9 +16,13 @@ export type Row = Readonly<Record<string, unknown>>
 /** Runs a prepared statement, whose parameters are `?`. */
 export type Query = (sql: string, params?: ReadonlyArray<string>) => Promise<ReadonlyArray<Row>>
 
-export type Stores = Layer.Layer<SnapshotStore.SnapshotStore | NameStore.NameStore>
+/** The options by which `Setup.layer` finds its tables. */
+export interface Place {
+  readonly database: string
+  readonly schema?: string | undefined
+}
 
-/** An empty place for the tables of one program: a file, or a prefix of table names. */
+/** An empty place for the tables of one program. */
 export interface Database {
   readonly kind: Kind
   /** Like "PostgreSQL 15.4". */
@@ -29,9 +30,9 @@ export interface Database {
   /** The address of the server, if there is one. */
   readonly url?: string
   readonly file?: string
+  /** The prefix of a yardstick's tables. */
   readonly prefix: string
-  /** Sworm's stores. */
-  readonly stores: Stores
+  readonly place: Place
   /** Effect's client; `undefined` if its package is not installed. */
   readonly client: () => Layer.Layer<SqlClient.SqlClient, unknown> | undefined
   /** Runs statements by the driver that Sworm's stores use. */
@@ -80,11 +81,6 @@ interface SqliteClientPackage {
   readonly SqliteClient: { readonly layer: (options: { filename: string }) => Layer.Layer<SqlClient.SqlClient> }
 }
 
-export const sqliteStores = (file: string): Stores => Layer.orDie(Sql.layerSqlite({ file }))
-
-export const postgresStores = (url: string, prefix: string): Stores =>
-  Layer.orDie(Layer.provide(Sql.layer({ prefix }), Postgres.layerSqlClient({ url })))
-
 const sqliteDatabase = (file: string, version: string): Database => {
   let connected: Promise<Query> | undefined
   const clientPackage = `@effect/sql-sqlite-${currentRuntimeName === "bun" ? "bun" : "node"}`
@@ -93,7 +89,7 @@ const sqliteDatabase = (file: string, version: string): Database => {
     version,
     file,
     prefix: "sworm_",
-    stores: sqliteStores(file),
+    place: { database: file },
     client: () => load<SqliteClientPackage>(clientPackage)?.SqliteClient.layer({ filename: file }),
     query: async (sql, params) => (await (connected ??= connectSqlite(file)))(sql, params),
     transactions: sqliteTransactions(file)
@@ -128,8 +124,8 @@ const startPostgres = async (folder: string): Promise<(id: number) => Database> 
   const [row] = await query("SELECT split_part(current_setting('server_version'), ' ', 1) AS version")
   const version = `PostgreSQL ${row!["version"]}`
   return (id) => {
-    const prefix = `bench${id}_`
-    return { kind: "postgres", version, url, prefix, stores: postgresStores(url, prefix), client, query, transactions }
+    const place = { database: url, schema: `bench${id}` }
+    return { kind: "postgres", version, url, prefix: `bench${id}_`, place, client, query, transactions }
   }
 }
 

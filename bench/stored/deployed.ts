@@ -1,7 +1,7 @@
 /** Stored calls as they are deployed: three nodes, PostgreSQL with latency, and one hot name beside many. */
 import { fileURLToPath } from "node:url"
 import { Round, until } from "../cluster/nodes.ts"
-import { type Figures, lineOf, print, roundMsOf, roundsOf } from "../measure.ts"
+import { type Figures, lineOf, print, roundMsOf, roundsOf, seconds } from "../measure.ts"
 import { openDatabases } from "./databases.ts"
 import type { DeployedCommands, TimedCalls } from "./deployedNode.ts"
 import { CALLERS, expectEachOnce, NAMES } from "./load.ts"
@@ -18,26 +18,31 @@ const summed = (parts: ReadonlyArray<TimedCalls>) => {
   return { rate: parts.reduce((sum, part) => sum + part.perSecond, 0), p99: times[Math.ceil(0.99 * times.length) - 1]! }
 }
 
-const startNodes = async (url: string, prefix: string): Promise<Round<DeployedCommands>> => {
+const startNodes = async (url: string, schema: string): Promise<Round<DeployedCommands>> => {
   const nodes = new Round<DeployedCommands>(fileURLToPath(new URL("deployedNode.ts", import.meta.url)))
-  const seed = await nodes.spawn(["a", url, prefix]).heard<string>("address")
-  await Promise.all(["b", "c"].map((id) => nodes.spawn([id, url, prefix, seed]).heard("address")))
+  await Promise.all(["a", "b", "c"].map((id) => nodes.spawn([id, url, schema]).heard("address")))
   for (const node of nodes.children) {
     if (await until(async () => await node.ask("hosts", null) === SHARES.length, 30_000) === undefined) {
       throw new Error("the nodes have formed no cluster")
     }
   }
-  await Promise.all(nodes.children.map((node, at) => node.ask("prepare", SHARES[at]!)))
+  await Promise.all(nodes.children.map((node, at) => node.ask("callEach", SHARES[at]!)))
   return nodes
 }
 
+/** Kills a node, and returns the seconds until the others have called each of their names. A third of these ran on it. */
+const failOver = ({ children }: Round<DeployedCommands>): Promise<number> => {
+  children.at(-1)!.kill()
+  return seconds(() => Promise.all(children.slice(0, -1).map((node, at) => node.ask("callEach", SHARES[at]!))))
+}
+
 export const deployedFigures: Figures = async (_wanted, options) => {
-  const { prefix, url, version } = (await openDatabases("postgres"))()
+  const { place, url, version } = (await openDatabases("postgres"))()
   const distant = await startProxy(
     url!,
     (client, server) => server.on("data", (chunk) => setTimeout(() => client.write(chunk), LATENCY_MS))
   )
-  const nodes = await startNodes(distant, prefix)
+  const nodes = await startNodes(distant, place.schema!)
   const roundMs = LONGER * roundMsOf(options)
 
   const roundsWith = (groupCommit: boolean) => {
@@ -57,6 +62,7 @@ export const deployedFigures: Figures = async (_wanted, options) => {
   for (let round = 0; round < roundsOf(options); round++) {
     rounds.push({ ...await shared(roundMs), without: (await single(roundMs)).hot })
   }
+  const failover = await failOver(nodes)
   await nodes.end()
 
   const params = {
@@ -72,4 +78,5 @@ export const deployedFigures: Figures = async (_wanted, options) => {
     print(lineOf({ id: `deployed${suffix}`, unit, params }, rounds.map(({ hot }) => hot[of]), yardstick))
     print(lineOf({ id: `deployed.many${suffix}`, unit, params }, rounds.map(({ many }) => many[of])))
   }
+  print(lineOf({ id: "deployed.failover", unit: "s", params }, [failover]))
 }

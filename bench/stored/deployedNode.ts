@@ -1,12 +1,11 @@
-/** A node of `deployed.ts`, with its share of the callers. Arguments: its id, the database's address, the prefix, and seeds. */
-import { Context, type Effect, Layer } from "effect"
+/** A node of `deployed.ts`, with its share of the callers. Arguments: the prefix of its names, the database's address, and the schema. */
+import { Context, type Effect } from "effect"
 import process from "node:process"
 import { Membership, Supervisor, SwormError } from "@sworm/sworm"
 import { obey, pause, tell } from "../cluster/nodes.ts"
-import { nodeLayer, start } from "../counters.ts"
-import { postgresStores } from "./databases.ts"
+import { start } from "../counters.ts"
 import { CALLERS, expectAnswer, NAMES, takingTurns, timedRound } from "./load.ts"
-import { Counter, hostingStored, HotCounter, Stored } from "./program.ts"
+import { Counter, HotCounter, Stored, storedLayer } from "./program.ts"
 
 export interface TimedCalls {
   readonly perSecond: number
@@ -16,8 +15,8 @@ export interface TimedCalls {
 export interface DeployedCommands {
   /** Counts the nodes that host the sworm. */
   readonly hosts: { readonly takes: null; readonly answers: number }
-  /** Creates the names of this many callers. */
-  readonly prepare: { readonly takes: number; readonly answers: unknown }
+  /** Calls each name of this many callers once. */
+  readonly callEach: { readonly takes: number; readonly answers: unknown }
   readonly round: {
     readonly takes: { readonly callers: number; readonly ms: number; readonly groupCommit: boolean }
     readonly answers: {
@@ -28,10 +27,8 @@ export interface DeployedCommands {
   }
 }
 
-const [id, url, prefix, ...seeds] = process.argv.slice(2) as [string, string, string, ...Array<string>]
-const { context, run } = await start(
-  hostingStored().pipe(Layer.provideMerge(nodeLayer(id, seeds)), Layer.provide(postgresStores(url, prefix)))
-)
+const [id, database, schema] = process.argv.slice(2) as [string, string, string]
+const { context, run } = await start(storedLayer({ database, schema }))
 const sworm = Context.get(context, Stored)
 
 /** Repeats a call that an overloaded node has refused. The pauses count as its time. */
@@ -62,7 +59,7 @@ const timed = async (callers: number, ms: number, call: (caller: number) => Prom
 obey<DeployedCommands>({
   hosts: async () =>
     (await run(Context.get(context, Supervisor.Supervisor).explain(Stored.key, "hot"))).candidates.length,
-  prepare: (callers) => {
+  callEach: (callers) => {
     let at = 0
     return timedRound(callers, Infinity, () => callOwn(at++), callers * NAMES / CALLERS)
   },

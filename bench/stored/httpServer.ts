@@ -2,12 +2,11 @@
 import { once } from "node:events"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
-import { sqliteStores } from "./databases.ts"
 import { History, startStored, storedLayer } from "./program.ts"
 
 /** Returns the port. */
 export const serveStored = async (file: string): Promise<number> => {
-  const { increment, incrementHot, run, sworm } = await startStored(storedLayer(sqliteStores(file)))
+  const { increment, incrementHot, run, sworm } = await startStored(storedLayer({ database: file }))
   const routes: Readonly<Record<string, (given: string) => Promise<unknown>>> = {
     count: increment,
     hot: incrementHot,

@@ -1,4 +1,5 @@
 /** The load on counters, the same for Sworm and for each yardstick: rounds that end by time, with every answer checked. */
+import { type Options, roundMsOf } from "../measure.ts"
 
 /** Adds one to the counter of a name, which is created if it is new, and returns the count. */
 export type Increment = (name: string) => Promise<number>
@@ -36,6 +37,15 @@ export const timedRound = async (
     }
   }))
   return { calls, perSecond: 1000 * calls / (performance.now() - since) }
+}
+
+/** V8 still compiles the code of a stored call after 10,000 calls. */
+export const warmUpMsOf = ({ quick }: Options): number => quick ? 300 : 3000
+
+/** Lengthens the first round, which doesn't count, so that the compiler has finished before the others. */
+export const afterWarmUp = <A>(options: Options, round: (ms: number) => Promise<A>): () => Promise<A> => {
+  let rounds = 0
+  return () => round(rounds++ === 0 ? warmUpMsOf(options) : roundMsOf(options))
 }
 
 export const expectAnswer = (name: string, answer: unknown, expected: number): void => {

@@ -1,21 +1,25 @@
-/** The sworm of the stored figures: durable names, and each call stored before it is answered. */
-import { Context, Effect, Layer, Ref, Schema } from "effect"
+/** The sworm of the stored figures: `durable: true` on `Setup.layer`. */
+import { Context, Effect, Layer, Logger, Ref, References, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Collection, Memory, Process, Sends, Sworm } from "@sworm/sworm"
-import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
+import { Collection, Process, Sends, Sworm } from "@sworm/sworm"
+import * as Setup from "@sworm/sworm/setup"
 import { type Program, start } from "../counters.ts"
-import type { Stores } from "./databases.ts"
+import type { Place } from "./databases.ts"
 import { ENTRY_BYTES, type Increment, LATEST } from "./load.ts"
+
+/** Longer than a run, so that one figure's names don't go to sleep during the rounds of the next. */
+const idleTimeout = "1 hour"
 
 export const Counter = Process.make("Counter", {
   state: Schema.Int,
-  snapshot: "eachCall",
+  idleTimeout,
   protocol: [Rpc.make("Increment", { success: Schema.Int }), Rpc.make("SetTimer"), Rpc.make("Ring")]
 })
 
 export const HotCounter = Process.make("HotCounter", {
   state: Schema.Int,
   snapshot: { every: "call", groupCommit: true },
+  idleTimeout,
   protocol: [Rpc.make("Increment", { success: Schema.Int })]
 })
 
@@ -23,6 +27,7 @@ export const HotCounter = Process.make("HotCounter", {
 export const History = Process.make("History", {
   state: Schema.Int,
   snapshot: { every: "call", groupCommit: true },
+  idleTimeout,
   protocol: [
     Rpc.make("Append", { payload: { count: Schema.Int }, success: Schema.Int }),
     Rpc.make("Latest", { success: Schema.Array(Schema.String) }).annotate(Process.Reads, true)
@@ -35,7 +40,7 @@ const Transfers = Schema.Struct({ sent: Schema.Int, received: Schema.Int })
 
 export const Account = Process.make("Account", {
   state: Transfers,
-  snapshot: "eachCall",
+  idleTimeout,
   protocol: [
     Rpc.make("Transfer", { payload: { to: Schema.String }, success: Schema.Int }),
     Rpc.make("Credit"),
@@ -44,12 +49,7 @@ export const Account = Process.make("Account", {
 })
 
 export class Stored
-  extends Sworm.Service<Stored>()("Stored", { processes: [Counter, HotCounter, History, Account], names: "durable" }) {}
-
-/** The same as `Memory.layer`, which warns if a program builds it several times. */
-export const alone = Memory.layerNode({ id: "memory", formDelay: 0, redialInterval: "1 day" }).pipe(
-  Layer.provide(VirtualNetwork.layer())
-)
+  extends Sworm.Service<Stored>()("Stored", { processes: [Counter, HotCounter, History, Account], durable: true }) {}
 
 export const TIMER_MS = 3_600_000
 
@@ -77,7 +77,7 @@ const history = Stored.toLayer(History, {
   }
 })
 
-export const hostingStored = ({ onCredit, onRing }: Listeners = {}) => {
+const hostingStored = ({ onCredit, onRing }: Listeners = {}) => {
   const counter = Stored.toLayer(Counter, {
     init: () => Effect.succeed(0),
     handlers: {
@@ -106,9 +106,16 @@ export const hostingStored = ({ onCredit, onRing }: Listeners = {}) => {
   return Layer.provide(Stored.layer, [counter, hotCounter, history, account])
 }
 
+/** A node of the setup. It logs warnings only, and to stderr, since stdout has the results. */
+export const nodeAt = (place: Place): Layer.Layer<Setup.SetupServices, Setup.SetupError> =>
+  Layer.provideMerge(Setup.layer(place), [
+    Layer.succeed(References.MinimumLogLevel)("Warn"),
+    Layer.succeed(Logger.LogToStderr)(true)
+  ])
+
 /** The sworm on one node. */
-export const storedLayer = (stores: Stores, listeners?: Listeners): Layer.Layer<Stored, unknown> =>
-  hostingStored(listeners).pipe(Layer.provide(alone), Layer.provide(stores))
+export const storedLayer = (place: Place, listeners?: Listeners): Layer.Layer<Stored | Setup.SetupServices, unknown> =>
+  Layer.provideMerge(hostingStored(listeners), nodeAt(place))
 
 export interface StoredProgram extends Program<Stored> {
   readonly sworm: typeof Stored.Service

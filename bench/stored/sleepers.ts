@@ -27,8 +27,8 @@ const earlierClock = Layer.effect(Clock.Clock)(Effect.map(Clock.Clock, (clock): 
 
 export type Sleeping = "plain" | "withDueTimer" | "inGroup"
 
-const storeFirst = async ({ stores }: Database, how: Sleeping): Promise<void> => {
-  const { end, increment, run, sworm } = await startStored(Layer.provideMerge(storedLayer(stores), earlierClock))
+const storeFirst = async ({ place }: Database, how: Sleeping): Promise<void> => {
+  const { end, increment, run, sworm } = await startStored(Layer.provideMerge(storedLayer(place), earlierClock))
   const name = sleeperName(0)
   await increment(name)
   if (how === "withDueTimer") await run(sworm.client(Counter, name).SetTimer())
@@ -38,10 +38,12 @@ const storeFirst = async ({ stores }: Database, how: Sleeping): Promise<void> =>
 
 export const storeSleepers = async (database: Database, count: number, how: Sleeping): Promise<void> => {
   await storeFirst(database, how)
-  const { kind, prefix, query } = database
+  const { kind, place: { schema = "main" }, query } = database
   const bytes = (text: string): string => kind === "sqlite" ? `CAST(${text} AS BLOB)` : `convert_to(${text}, 'UTF8')`
   const isFirst = `name = ${bytes(`'${sleeperName(0)}'`)}`
-  for (const table of ["names", "snapshots", ...how === "inGroup" ? ["keys"] : []].map((name) => prefix + name)) {
+  for (
+    const table of ["names", "snapshots", ...how === "inGroup" ? ["keys"] : []].map((name) => `${schema}.sworm_${name}`)
+  ) {
     const [first] = await query(`SELECT * FROM ${table} WHERE ${isFirst}`)
     if (first === undefined) throw new Error(`${table} has no row of ${sleeperName(0)}`)
     const others = Object.keys(first).filter((column) => column !== "name").join()

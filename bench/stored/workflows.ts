@@ -1,4 +1,4 @@
-/** Steps of workflows a second, beside effect's `ClusterWorkflowEngine` on the same database. The activities do nothing. */
+/** Steps of workflows a second, beside effect's `ClusterWorkflowEngine` and Temporal. The activities do nothing. */
 import { Effect, Layer, Schema } from "effect"
 import { ClusterWorkflowEngine, SingleRunner } from "effect/cluster"
 import { Digest } from "effect/crypto"
@@ -6,10 +6,11 @@ import { SqlClient } from "effect/sql"
 import { Activity, Workflow, type WorkflowEngine } from "effect/workflow"
 import * as Workflows from "@sworm/sworm/workflow"
 import { start } from "../counters.ts"
-import { eachWanted, type Figures, measure, type Options } from "../measure.ts"
+import { eachWanted, type Figures, measure, type Options, type Yardstick } from "../measure.ts"
+import { type Execute, startTemporal } from "../yardsticks/temporal.ts"
 import { type Database, FLUSHED_SQLITE, type Kind, openDatabases } from "./databases.ts"
-import { CALLERS, expectAnswer, timedRound } from "./load.ts"
-import { alone } from "./program.ts"
+import { CALLERS, expectAnswer, timedRound, warmUpMsOf } from "./load.ts"
+import { nodeAt } from "./program.ts"
 
 const ROUNDS = 5
 
@@ -35,19 +36,20 @@ interface Shape {
   readonly roundMs: number
 }
 
-type StepRound = (shape: Shape) => Promise<number>
+let executions = 0
 
-const startEngine = async (engine: Layer.Layer<WorkflowEngine.WorkflowEngine, unknown>): Promise<StepRound> => {
-  const { run } = await start(Layer.provideMerge(StepsLive, engine))
-  let executions = 0
-  return async ({ bytes, callers, roundMs, steps }) => {
-    const execute = async (): Promise<void> =>
-      expectAnswer("an execution", await run(Steps.execute({ id: executions++, steps, bytes })), steps * bytes)
-    return steps * (await timedRound(callers, roundMs, execute)).perSecond
-  }
+const stepRate = async (execute: Execute, { bytes, callers, roundMs, steps }: Shape): Promise<number> => {
+  const checked = async (): Promise<void> =>
+    expectAnswer("an execution", await execute({ id: executions++, steps, bytes }), steps * bytes)
+  return steps * (await timedRound(callers, roundMs, checked)).perSecond
 }
 
-const startYardstick = ({ client, kind }: Database): Promise<StepRound> | undefined => {
+const startEngine = async (engine: Layer.Layer<WorkflowEngine.WorkflowEngine, unknown>): Promise<Execute> => {
+  const { run } = await start(Layer.provideMerge(StepsLive, engine))
+  return (payload) => run(Steps.execute(payload))
+}
+
+const startYardstick = ({ client, kind }: Database): Promise<Execute> | undefined => {
   const database = client()
   if (database === undefined) return undefined
   const flushing = SqlClient.SqlClient.use((sql) =>
@@ -68,17 +70,29 @@ const shapesOf = ({ quick }: Options): Readonly<Record<string, Shape>> => ({
 
 export const workflowFigures = (kind: Kind): Figures => async (wanted, options) => {
   const newDatabase = await openDatabases(kind)
-  const own = await startEngine(Workflows.layer().pipe(Layer.provide(alone), Layer.provide(newDatabase().stores)))
+  const own = await startEngine(Layer.provide(Workflows.layer(), nodeAt(newDatabase().place)))
   const database = newDatabase()
   const other = await startYardstick(database)
-  const figureOf = ([name, shape]: readonly [string, Shape]) => {
-    const id = `stored.${kind}.${name}`
-    const yardsticks = other === undefined ? [] : [{ name: "ClusterWorkflowEngine", round: () => other(shape) }]
+  // Temporal's development server stores in SQLite only
+  const temporal = kind === "sqlite" ? await startTemporal() : undefined
+  const figure = (id: string, shape: Shape): Promise<void> => {
+    const roundsOf = (execute: Execute): () => Promise<number> => {
+      const warmUp = { ...shape, roundMs: Math.max(shape.roundMs, warmUpMsOf(options)) }
+      let rounds = 0
+      return () => stepRate(execute, rounds++ === 0 ? warmUp : shape)
+    }
+    const beside = (name: string, suffix: string, execute: Execute | undefined): ReadonlyArray<Yardstick> =>
+      execute === undefined ? [] : [{ name, suffix, round: roundsOf(execute) }]
+    const yardsticks = [
+      ...beside("ClusterWorkflowEngine", "cluster", other),
+      ...beside("Temporal's development server", "temporal", temporal?.withActivities),
+      ...beside("the same with local activities", "temporal-local", temporal?.withLocalActivities)
+    ]
     const params = { ...shape, database: database.version }
-    return [
-      id,
-      () => measure({ id, unit: "ops/s", params, rounds: ROUNDS, round: () => own(shape), yardsticks }, options)
-    ] as const
+    return measure({ id, unit: "ops/s", params, rounds: ROUNDS, round: roundsOf(own), yardsticks }, options)
   }
-  await eachWanted(wanted, Object.fromEntries(Object.entries(shapesOf(options)).map(figureOf)))
+  for (const [name, shape] of Object.entries(shapesOf(options))) {
+    const id = `stored.${kind}.${name}`
+    await eachWanted(wanted, { [id]: () => figure(id, shape) })
+  }
 }

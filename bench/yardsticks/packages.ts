@@ -10,6 +10,8 @@ export const peers: ReadonlyArray<string> = [
   "moleculer",
   "nact",
   "workerd",
+  "@temporalio/client",
+  "@temporalio/worker",
   "@effect/sql-sqlite-node",
   "@effect/sql-sqlite-bun"
 ]
