@@ -2,8 +2,9 @@
 import { Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
-import type { Receipt, SendBatch } from "../protocol/rules/sends.ts"
+import { EMPTY_LEDGER, isRepeated, type Receipt, type SendBatch } from "../protocol/rules/sends.ts"
 import { callError, type Envelope } from "./envelope.ts"
+import { ledgerOf } from "./image/image.ts"
 import { ownEnvelope } from "./ownTurns.ts"
 
 /** How long messages wait for a `run` that is held back. Mostly it only waits for the claim to be stored. */
@@ -46,6 +47,8 @@ export const attemptOfSend = (
 ): Attempt | undefined => {
   const { message: { tag }, payload } = envelope
   if (tag !== "Deliver" && tag !== "TakeBack") return undefined
+  // a repeated delivery only fetches its receipt, without which a process in quarantine could not be ended
+  if (tag === "Deliver" && isRepeated(ledgerOf(process) ?? EMPTY_LEDGER, payload as SendBatch)) return undefined
   return {
     label: tag === "Deliver" ? `a send from "${(payload as SendBatch).from.name}"` : "the return of a send",
     begin: (ended) => {

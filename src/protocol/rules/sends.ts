@@ -183,6 +183,10 @@ export interface Proof {
 export const recordOf = ({ senders }: Ledger, series: string, to: string): KnownSender | undefined =>
   senders.find((record) => record.series === series && record.to === to)
 
+/** Whether a delivery begins with a send whose outcome is on record. */
+export const isRepeated = (ledger: Ledger, { sends, series, to }: SendBatch): boolean =>
+  sends[0]!.number <= (recordOf(ledger, series, to)?.number ?? -1)
+
 /** Whether a send from a sender without a record is known not to have come before. */
 export const isNew = (ledger: Ledger, continuity: number, number: number, proof: Proof | undefined): boolean =>
   proof?.continuity === continuity &&

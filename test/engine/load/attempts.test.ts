@@ -1,0 +1,19 @@
+// Which deliveries a quarantine holds back.
+import { assert, it } from "@effect/vitest"
+import { attemptOfSend } from "../../../src/process/attempts.ts"
+import type { Envelope } from "../../../src/process/envelope.ts"
+import { changeLedger } from "../../../src/process/image/image.ts"
+import { withRecord } from "../../../src/protocol/rules/sends.ts"
+
+it.each([
+  ["known", [7], false],
+  ["known", [6, 7, 8], false],
+  ["known", [8], true],
+  ["other", [7], true]
+])("after send 7, a delivery of the %s series with %j is an attempt: %s", (series, numbers, isAttempt) => {
+  const [process, from, to] = [{ name: "box" }, { sworm: "Boxes", name: "office" }, "box"]
+  changeLedger(process, (ledger) => withRecord(ledger, { ...from, to, series: "known", number: 7, refusal: undefined }))
+  const payload = { from, to, series, sends: numbers.map((number) => ({ number })) }
+  const envelope = { message: { tag: "Deliver" }, payload } as Envelope
+  assert.strictEqual(attemptOfSend(process, envelope, () => {}) !== undefined, isAttempt)
+})
