@@ -12,6 +12,7 @@ import { type Inside, lookInside } from "../../src/services/inspection/inside.ts
 import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
 import { CallCounter } from "./calls.ts"
 import { makeTimesMetrics } from "./callTimes.ts"
+import { type ExecutionScan, makeExecutionScan } from "./executionScan.ts"
 import { keepAnnounced } from "./health.ts"
 import { MissingNodes } from "./missingNodes.ts"
 
@@ -231,6 +232,7 @@ export interface MetricsRefresh {
   readonly now: Effect.Effect<void>
   /** Ids of dead members that have been replaced by other nodes. */
   readonly replaced: Effect.Effect<ReadonlyArray<string>>
+  readonly executions: ExecutionScan
 }
 export const MetricsRefresh: Context.Service<MetricsRefresh, MetricsRefresh> = Context.Service<MetricsRefresh>(
   "sworm/observe/Look"
@@ -243,6 +245,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
   Effect.gen(function* () {
     const membership = yield* Membership
     const inside = lookInside(membership)
+    const executions = yield* makeExecutionScan
     const calls = new CallCounter(yield* Effect.context<never>())
     inside?.observeCalls(calls)
     yield* Effect.addFinalizer(() => Effect.sync(() => inside?.observeCalls(undefined)))
@@ -279,6 +282,6 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
       missing,
       (members, ids) => members.filter(({ id, status }) => status === "dead" && !ids.includes(id)).map(({ id }) => id)
     )
-    return { now, replaced }
+    return { now, replaced, executions }
   })
 )

@@ -2,7 +2,7 @@
 import { Context, Effect, Option, Stream } from "effect"
 import type { Workflow } from "effect/workflow"
 import { SwormError } from "../../mod.ts"
-import { Execution, type ExecutionStatus, statuses } from "./execution.ts"
+import { Execution, type ExecutionStatus, type ListedExecution, statuses } from "./execution.ts"
 import { orAbsent } from "./retry.ts"
 import type { Clients } from "./sworms.ts"
 
@@ -75,6 +75,15 @@ export const Executions: Context.Service<Executions, Executions> = Context.Servi
 
 const tagOf = (workflow: Workflow.Any | string): string => typeof workflow === "string" ? workflow : workflow._tag
 
+export const executionEntryOf = (id: string, listed: ListedExecution | undefined): ExecutionEntry => ({
+  id,
+  status: listed?.status ?? "NotStarted",
+  startedMs: listed?.startedMs,
+  sinceMs: listed?.sinceMs,
+  reason: listed?.reason,
+  ...listed?.key === undefined ? {} : { key: listed.key }
+})
+
 export const makeExecutions = (clients: Clients): Executions => ({
   list: (workflow, { after, status } = {}) => {
     if (status !== undefined && !statuses.includes(status)) {
@@ -82,14 +91,7 @@ export const makeExecutions = (clients: Clients): Executions => ({
       return Stream.die(new SwormError.InvalidInput({ what: "status", detail }))
     }
     return Stream.unwrap(Effect.map(clients(tagOf(workflow)), (sworm) => sworm.stored({ after }))).pipe(
-      Stream.map(({ metadata, name }): ExecutionEntry => ({
-        id: name,
-        status: metadata?.status ?? "NotStarted",
-        startedMs: metadata?.startedMs,
-        sinceMs: metadata?.sinceMs,
-        reason: metadata?.reason,
-        ...metadata?.key === undefined ? {} : { key: metadata.key }
-      })),
+      Stream.map(({ metadata, name }) => executionEntryOf(name, metadata)),
       Stream.filter((entry) => status === undefined || entry.status === status)
     )
   },

@@ -1,0 +1,63 @@
+/** Counts the executions of one workflow by status, and keeps the newest of each status. Its memory is bounded. */
+import { type ExecutionStatus, statuses } from "../workflow/execution.ts"
+import type { ExecutionEntry } from "../workflow/Executions.ts"
+
+/** Executions that are listed for each status. Up to twice as many are kept, so that sorting is rare. */
+export const MAX_NEWEST = 500
+
+export type StatusCounts = Readonly<Record<ExecutionStatus, number>>
+
+const startOf = ({ startedMs = 0 }: ExecutionEntry): number => startedMs
+
+const newestFirst = (a: ExecutionEntry, b: ExecutionEntry): number => startOf(b) - startOf(a) || (a.id < b.id ? -1 : 1)
+
+const byStatus = <A>(make: (status: ExecutionStatus) => A): Record<ExecutionStatus, A> =>
+  Object.fromEntries(statuses.map((status) => [status, make(status)])) as Record<ExecutionStatus, A>
+
+/** The executions with one status. */
+class StatusGroup {
+  readonly kept: Map<string, ExecutionEntry> = new Map()
+  /** The number of those that are counted but not kept, and the latest start among them. */
+  readonly older = { count: 0, startedMs: -Infinity }
+
+  add(entry: ExecutionEntry): void {
+    const { kept, older } = this
+    kept.set(entry.id, entry)
+    if (kept.size < 2 * MAX_NEWEST) return
+    for (const dropped of [...kept.values()].sort(newestFirst).slice(MAX_NEWEST)) {
+      kept.delete(dropped.id)
+      older.count++
+      older.startedMs = Math.max(older.startedMs, startOf(dropped))
+    }
+  }
+}
+
+export class ExecutionTally {
+  readonly #groups = byStatus(() => new StatusGroup())
+
+  /** Counts an execution, in place of its entry if that is kept. */
+  add(entry: ExecutionEntry): void {
+    this.#removeKept(entry.id)
+    this.#groups[entry.status].add(entry)
+  }
+
+  /** Replaces or removes an execution. One that isn't kept is assumed to be counted, unless it is too new for that. */
+  change(before: ExecutionEntry, after: ExecutionEntry | undefined): void {
+    const { older } = this.#groups[before.status]
+    if (!this.#removeKept(before.id) && older.count > 0 && startOf(before) <= older.startedMs) older.count--
+    if (after !== undefined) this.#groups[after.status].add(after)
+  }
+
+  #removeKept(id: string): boolean {
+    return statuses.some((status) => this.#groups[status].kept.delete(id))
+  }
+
+  get counts(): StatusCounts {
+    return byStatus((status) => this.#groups[status].kept.size + this.#groups[status].older.count)
+  }
+
+  newest(status?: ExecutionStatus): ReadonlyArray<ExecutionEntry> {
+    const kept = (status === undefined ? statuses : [status]).flatMap((one) => [...this.#groups[one].kept.values()])
+    return kept.sort(newestFirst).slice(0, MAX_NEWEST)
+  }
+}
