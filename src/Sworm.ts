@@ -18,6 +18,7 @@ import { compileType, copyForNode } from "./process/compile.ts"
 import { withoutEffect } from "./process/annotations.ts"
 import { viewMessage } from "./process/views/viewMessages.ts"
 import { missingMiddleware } from "./process/middleware.ts"
+import { withoutSpan } from "./util/traceContext.ts"
 import { checkOptions } from "./process/options.ts"
 import { unusedOptions } from "./process/unusedOptions.ts"
 import { warnOfLookalikes } from "./model/schemas/lookalikes.ts"
@@ -308,7 +309,7 @@ export const Service = <Self>() =>
     const types = new Map<string, HostedType>()
     for (const type of options.processes) {
       const { context, implementation } = Context.getUnsafe(services, boundKey(id, type.name))
-      const provided = Context.add(context, tag, made) as Context.Context<never>
+      const provided = Context.add(withoutSpan(context), tag, made) as Context.Context<never>
       const compiled = compileType(type, defaults, implementation, provided)
       const views = [...type.views.values()].map((view) => viewMessage(type.name, view))
       for (const message of [...compiled.messages.values(), ...views]) yield* warnOfDeclaration(message, provided)

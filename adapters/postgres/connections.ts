@@ -154,6 +154,8 @@ const shared = (client: SqlClient.SqlClient): Effect.Effect<ServerConnections, n
       const answered = plain.unsafe<PgRow>(sql, params).pipe(
         Effect.mapError((error) => toError(operation, error)),
         Effect.timeoutOrElse({ duration: ABANDONED_MS_MAX, orElse: () => Effect.fail(timedOut(statement)) }),
+        // each poll and renewal would be a trace
+        Effect.withTracerEnabled(false),
         // a transaction of the caller's own doesn't include what the store does
         Effect.updateContext((context: Context.Context<never>) =>
           Context.omit(plain.transactionService)(context as Context.Context<SqlClient.TransactionConnection>)

@@ -1,6 +1,7 @@
 /** Runs a node for a program that uses promises. */
 import { Context, Effect, Exit, FiberSet, Layer, Scope, Stream } from "effect"
 import { type ConvertResult, mapClient } from "../../src/messaging/calls/mapClient.ts"
+import { hasTracer } from "../../src/util/traceContext.ts"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { CallError, InvalidInput } from "../../src/SwormError.ts"
@@ -64,12 +65,17 @@ export const start = async <Provided, E>(
         })
     })
   const [call, pull] = [promisingIn(calls), promisingIn(pulls)]
+  // a promise has no parent span in Effect; OpenTelemetry's tracer gives a new span the active one
+  const isTraced = hasTracer(services)
   const convert: ConvertResult = (result, what, args) => {
     const { signal } = Object(args.at(-1)) as AbortOptions
     const abort = signal instanceof AbortSignal ? { signal } : {}
-    return Stream.isStream(result)
-      ? iterableOf(pull, what, result as Stream.Stream<unknown, unknown>, abort)
-      : call(what, result as Effect.Effect<unknown, unknown>, abort)
+    if (Stream.isStream(result)) {
+      const stream = result as Stream.Stream<unknown, unknown>
+      return iterableOf(pull, what, isTraced ? Stream.withSpan(stream, `sworm.${what}`) : stream, abort)
+    }
+    const effect = result as Effect.Effect<unknown, unknown>
+    return call(what, isTraced ? Effect.withSpan(effect, `sworm.${what}`) : effect, abort)
   }
 
   const close = (): Promise<void> => {

@@ -60,14 +60,15 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
   // as in thread.ts: drivers on Node 22 make NULL of empty bytes
   const run = ({ params, sql: text }: Statement) =>
     sql.unsafe<SqlRows[number]>(text, params.map((one) => one instanceof Uint8Array && one.length === 0 ? "" : one))
+  // no spans, since each poll would be a trace
   return Effect.succeed({
     dialect,
-    read: (statement) => alone(run(statement)),
+    read: (statement) => Effect.withTracerEnabled(alone(run(statement)), false),
     write: (statements) => {
       const all = statements.map(run)
       // with libSQL a batch takes one round trip; releases before effect 4.2 have none
       const ran = "batch" in sql ? sql.batch(all) : Effect.all(all)
-      return alone(sql.withTransaction(ran))
+      return Effect.withTracerEnabled(alone(sql.withTransaction(ran)), false)
     }
   })
 }

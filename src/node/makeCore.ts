@@ -2,7 +2,8 @@
  * Builds the lower half of a node: directory, backend, requests, calls, and the core on top of them. These parts report to
  * rooms that are built on the core, so their listeners are connected afterwards.
  */
-import { Clock, Effect, Option, Random, type Scope, Tracer } from "effect"
+import { Clock, Effect, Option, Random, type Scope } from "effect"
+import { hasTracer } from "../util/traceContext.ts"
 import type { Backend, EngineEvents } from "../membership/backend.ts"
 import { type EngineOptions, type ResolvedOptions, resolveOptions } from "../membership/options.ts"
 import { isAlone } from "../membership/views.ts"
@@ -152,7 +153,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     events: yield* Topic.make<SupervisorEvent>(4096),
     moves: yield* Topic.make<Move>(4096),
     random: seededRandom(yield* Random.nextIntBetween(1, 0x7fffffff)),
-    isTraced: (yield* Tracer.Tracer) !== Tracer.Tracer.defaultValue(),
+    isTraced: hasTracer(context),
     fork
   })
   const connect = (listeners: CoreListeners): void => {

@@ -275,14 +275,12 @@ export class ProcessHandlers {
     callStack.depth++
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     try {
-      const { span } = envelope
-      const fiber = process.type.inLayer(() => {
-        const effect = span === undefined ? Effect.suspend(() => invoke(process, envelope)) : invoke(process, envelope)
-        return this.#fork(Effect.withFiber((own) => {
+      const fiber = process.type.inLayer(() =>
+        this.#fork(Effect.withFiber((own) => {
           nested.set(envelope, { envelope, run: ++lastRun, fiber: own })
-          return effect
+          return Effect.suspend(() => invoke(process, envelope))
         }))
-      })
+      )
       const exit = fiber.pollUnsafe()
       if (exit !== undefined) return this.#handledNested(envelope, exit)
       this.#await(envelope, fiber, this.#handledNested)

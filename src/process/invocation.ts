@@ -1,5 +1,5 @@
 /** Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order. */
-import { Context, Effect, Exit, type Ref, Scope, type Stream } from "effect"
+import { Context, Effect, Exit, type Ref, Scope, Stream, Tracer } from "effect"
 import type { Self } from "../Process.ts"
 import { hasCollections } from "../model/hosted/collections.ts"
 import type { Message } from "../model/hosted/hosted.ts"
@@ -12,6 +12,7 @@ import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
 import { asReader } from "./readers.ts"
 import { type StreamingProcess, StreamTurn } from "./streamTurn.ts"
+import { hasTracer } from "../util/traceContext.ts"
 import { handling } from "./tracing.ts"
 import { beginTurn, type TurningProcess } from "./turnBounds.ts"
 
@@ -30,7 +31,9 @@ export interface InvokedProcess
 
 /** Returns an exit if the handler is synchronous, otherwise the effect to run. */
 export const invoke = (process: InvokedProcess, envelope: Envelope): Invoked =>
-  envelope.span === undefined ? inTurn(process, envelope) : inSpan(process, envelope)
+  envelope.span !== undefined || (envelope.timer !== undefined && hasTracer(process.type.context))
+    ? inSpan(process, envelope)
+    : inTurn(process, envelope)
 
 /** Calls the handler of a stored send, in the turn of its delivery. */
 export const invokeSent = (process: InvokedProcess, batch: Envelope, message: Message, payload: unknown): Invoked => {
@@ -39,13 +42,11 @@ export const invokeSent = (process: InvokedProcess, batch: Envelope, message: Me
   return message.isUninterruptible === true ? Effect.uninterruptible(result) : result
 }
 
-const inSpan = (process: InvokedProcess, envelope: Envelope): Invoked => {
-  const sent = { span: envelope.span!, isAnswered: envelope.isAnswered !== false }
-  return handling(process, envelope.message, sent, () => inTurn(process, envelope))
-}
+const inSpan = (process: InvokedProcess, envelope: Envelope): Invoked =>
+  handling(process, envelope, () => inTurn(process, envelope))
 
 const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
-  const { message } = envelope
+  const { message, span } = envelope
   if (message.hasKey === true || process.isAtomic) {
     const refusal = beginTurn(process, envelope)
     if (refusal !== undefined) return refusal
@@ -56,8 +57,9 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
     return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
   }
   const turn = process.isAtomic && message.isRead !== true ? new StreamTurn(process, envelope) : undefined
-  const open = (stream: unknown) => process.code.openStream(stream as Stream.Stream<unknown, unknown>, turn)
-  return Effect.mapEager(result, open)
+  const open = (stream: Stream.Stream<unknown, unknown>) =>
+    process.code.openStream(span === undefined ? stream : Stream.provideService(stream, Tracer.ParentSpan, span), turn)
+  return Effect.mapEager(result as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>, open)
 }
 
 /** Calls a handler within the middleware of its message. */

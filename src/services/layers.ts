@@ -16,6 +16,7 @@ import { makeStoreBackend, type StoreHints } from "../membership/strict/storeBac
 import { Layout } from "../membership/strict/layout.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { Transport } from "../Transport.ts"
+import { withoutSpan } from "../util/traceContext.ts"
 import { warn } from "../util/log.ts"
 import { usable } from "../util/numericOptions.ts"
 import { onScheduler } from "../util/scheduler.ts"
@@ -35,7 +36,8 @@ export const layer = <E, R>(
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> =>
   Layer.effectContext(announced(Effect.gen(function* () {
     const checked = yield* Effect.orDie(usable("the backend", options, engineRules))
-    const services = makeServices(yield* onScheduler(makeEngine(checked, makeBackend)))
+    const engine = onScheduler(makeEngine(checked, makeBackend))
+    const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
   })))
 

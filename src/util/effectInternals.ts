@@ -11,7 +11,7 @@
  * | `countProcess`  | a loop of starts yields after a few dozen       | it yields after about a thousand           |
  * | `onExitOfBegun` | the finalizer always runs before the outer ones | it may run only when its fiber has ended   |
  */
-import { Context, Effect, Effectable, Exit, Fiber, Scheduler } from "effect"
+import { Context, Effect, Effectable, Exit, Fiber, Scheduler, type Tracer } from "effect"
 import type { Rpc, RpcMessage } from "effect/rpc"
 
 type AnyFiber = Fiber.Fiber<unknown, unknown>
@@ -223,3 +223,6 @@ export const WebCrypto: Context.Service<unknown, unknown> = Context.Service<unkn
 
 /** The id in the annotations of `Schema.Redacted`, which no public function recognizes. */
 export const REDACTED_SCHEMA_ID = "effect/schema/Redacted"
+
+/** The span in which a fiber runs, without a look-up in its context. */
+export const spanOf = (fiber: Fiber.Fiber<unknown, unknown>): Tracer.AnySpan | undefined => fiber.cache.span

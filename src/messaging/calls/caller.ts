@@ -174,8 +174,9 @@ export class Caller {
     return this.#asForwarded(seq, call, encoded, deadlineMs)
   }
 
-  #asForwarded(seq: number, { headers, message }: OutgoingCall, payload: unknown, deadlineMs: number): Forwarded {
-    return { caller: this.#parts.node.section, seq, type: message.type, tag: message.tag, payload, deadlineMs, headers }
+  #asForwarded(seq: number, call: OutgoingCall, payload: unknown, deadlineMs: number): Forwarded {
+    const { headers, message: { tag, type }, span } = call
+    return { caller: this.#parts.node.section, seq, type, tag, payload, deadlineMs, headers, span }
   }
 
   // ---- processes on other nodes

@@ -30,7 +30,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
 import { rareWarnings } from "../../util/log.ts"
 import { NO_CHAIN } from "../../process/envelope.ts"
-import { isTraced, sending } from "../../process/tracing.ts"
+import { borrowSpan, isTraced, sending } from "../../process/tracing.ts"
 import { unfitPayload } from "../../model/schemas/misfits.ts"
 import { CallReceiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
@@ -154,7 +154,7 @@ export const make = Effect.fnUntraced(function* (
   })
 
   const tracesHere = yield* TracesLocalCalls
-  /** Whether to trace a message. Local ones are faster than their spans would be. */
+  /** Whether a message gets spans of its own. Local ones are faster than their spans would be. */
   const needsSpan = (fiber: Fiber.Fiber<unknown, unknown>, here: LocalProcess | undefined): boolean =>
     (here === undefined || tracesHere) && isTraced(fiber)
 
@@ -201,8 +201,9 @@ export const make = Effect.fnUntraced(function* (
       )
       return from === undefined ? made : from.waits.calling(made)
     }
-    return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN) : from.waits.calling(
-      Effect.suspend(() => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!))
+    const span = borrowSpan(fiber)
+    return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN, span) : from.waits.calling(
+      Effect.suspend(() => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!, span))
     )
   }
   const direct = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({

@@ -4,7 +4,7 @@ import type { Message } from "../../model/hosted/hosted.ts"
 import { agendaOf, changeLedger, ledgerOf } from "../../process/image/image.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { decodeSpan, receiving } from "../../process/tracing.ts"
+import { decodeSpan, inOwnSpan } from "../../process/tracing.ts"
 import { invokeSent } from "../../process/invocation.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
@@ -96,7 +96,7 @@ const handleOne = (
   }
   const span = decodeSpan(send.span)
   const handle = (): Effect.Effect<unknown, unknown> => invokeSent(process, envelope, message, payload.value)
-  const traced = span === undefined ? handle : () => receiving(process, message, span, handle)
+  const traced = span === undefined ? handle : () => inOwnSpan(process, message, { parent: span }, handle)
   return steps.run(traced, (exit, isOverloaded) => {
     const full = isOverloaded ? Rules.whenFull(depths()) : undefined
     const obstacle = exit._tag === "Success"

@@ -2,6 +2,7 @@
  * The data of requests that carry the image of a process: in a move, in a conflict, or as a snapshot. Its state, deduplication
  * table (`handled`) and attachments stay encoded, since only `src/process/image` reads them, with the process type.
  */
+import { decodeSpan, encodeSpan } from "../../../process/tracing.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../../protocol/rules/snapshots.ts"
 import type { Forwarded } from "../../../protocol/wire/callFrames.ts"
 import type { Patch, SplitPatch } from "../../../protocol/wire/patches.ts"
@@ -85,7 +86,8 @@ const waitingMessage = fields({
   payload: plain,
   remainingMs: count,
   cast: maybe(fields({ series: count, number: count, first: count, isHanded: flag })),
-  headers: omissible(format<Forwarded["headers"]>("headers", decodeHeaders, (headers) => ({ ...headers })))
+  headers: omissible(format<Forwarded["headers"]>("headers", decodeHeaders, (headers) => ({ ...headers }))),
+  span: omissible(format<Forwarded["span"]>("span", decodeSpan, (span) => encodeSpan(span!)))
 })
 export type MovedMessage = ValueOf<typeof waitingMessage>
 
