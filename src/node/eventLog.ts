@@ -4,6 +4,7 @@
  */
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import { Signal } from "../util/signal.ts"
+import type { SentRecord } from "../messaging/requests/messages/reports.ts"
 
 /** Each of the two buffers has this many entries. */
 const MAX_ENTRIES = 300
@@ -14,23 +15,7 @@ const DAY_MS = 24 * 60 * 60_000
 /** Alike events are counted together for this long. */
 const GROUPED_MS = 60_000
 
-export interface LoggedEvent {
-  /** Number of the entry; those of one node rise. */
-  readonly id: number
-  /** Rises with each change of an entry. */
-  readonly version: number
-  /** A tag of `SupervisorEvent`, or one of those below. */
-  readonly kind: string
-  readonly atMs: number
-  readonly untilMs: number
-  readonly count: number
-  /** The sworm; empty for events of nodes. */
-  readonly sworm: string
-  /** The other node, of a move; the node, for events of nodes. */
-  readonly node: string
-  readonly names: ReadonlyArray<string>
-  readonly detail: string
-}
+export type LoggedEvent = SentRecord["events"][number]
 
 type LogEntry = { -readonly [Field in keyof LoggedEvent]: LoggedEvent[Field] } & { readonly names: Array<string> }
 

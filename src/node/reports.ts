@@ -17,33 +17,25 @@ export const statesLost = Metric.counter("sworm_states_lost", {
   incremental: true
 })
 
-export const statesDropped = Metric.counter("sworm_states_dropped", {
-  description: "States that were dropped on purpose: by a reset, by a conflict, or for their last snapshot",
-  incremental: true
-})
-
-export const timersFailed = Metric.counter("sworm_timers_failed", {
-  description: "Timers whose message could not be read, or whose handler died",
-  incremental: true
-})
-
-export const timersDropped = Metric.counter("sworm_timers_dropped", {
-  description: "Timers that the merge of two copies has dropped after a split",
-  incremental: true
-})
-
-export const sendsDropped = Metric.counter("sworm_sends_dropped", {
-  description:
-    "Times that the pending sends of a process were dropped: by a reset, or with a name that was ended by force",
-  incremental: true
-})
-
-const counters: Partial<Record<SupervisorEvent["_tag"], Metric.Counter<number>>> = {
+export const eventCounters: Partial<Record<SupervisorEvent["_tag"], Metric.Counter<number>>> = {
   StateLost: statesLost,
-  StateDropped: statesDropped,
-  TimerFailed: timersFailed,
-  TimerDropped: timersDropped,
-  SendsDropped: sendsDropped
+  StateDropped: Metric.counter("sworm_states_dropped", {
+    description: "States that were dropped on purpose: by a reset, by a conflict, or for their last snapshot",
+    incremental: true
+  }),
+  TimerDropped: Metric.counter("sworm_timers_dropped", {
+    description: "Timers that the merge of two copies has dropped after a split",
+    incremental: true
+  }),
+  TimerFailed: Metric.counter("sworm_timers_failed", {
+    description: "Timers whose message could not be read, or whose handler died",
+    incremental: true
+  }),
+  SendsDropped: Metric.counter("sworm_sends_dropped", {
+    description:
+      "Times that the pending sends of a process were dropped: by a reset, or with a name that was ended by force",
+    incremental: true
+  })
 }
 
 export class Reports {
@@ -107,7 +99,7 @@ export class Reports {
     this.#parts.events.publish(event)
     this.#log(event)
     this.#record(event)
-    const counter = counters[event._tag]
+    const counter = eventCounters[event._tag]
     if (counter !== undefined) this.#parts.fork(Metric.update(counter, 1))
     const line = lineOf(event, this.#parts.authority?.store)
     if (line !== undefined) this.warn(line.text, line.kind, cause)

@@ -59,22 +59,17 @@ export const whatIsLost = (
       `in memory, and gone after a restart. Provide a store that keeps both: ${SQL}`
   }
   if (wanted === "durable" && !isLasting(snapshots) && doNamesLast && kept.length > 0) {
-    return `The names of "${id}" are durable, but no store keeps the snapshots of ${
-      listed(kept)
-    }: after the loss of all nodes, ` +
-      `these processes start from their args. Provide a store to the backend, such as ${SQL}`
+    return `The names of "${id}" are durable, but no store keeps the snapshots of ${listed(kept)}: after the loss ` +
+      `of all nodes, these processes start from their args. Provide a store to the backend, such as ${SQL}`
   }
   const unkept = all.filter((type) => type.hasState && !takesSnapshots(type))
   const looksDurable = wanted === "durable" ? doNamesLast : isLasting(snapshots) && kept.length === 0
   if (looksDurable && unkept.length > 0) {
-    return `The store does not keep the states of ${
-      listed(unkept)
-    } of "${id}", which take no snapshots: a restart loses them. ${DECLARE}`
+    return `The store does not keep the states of ${listed(unkept)} of "${id}", which take no snapshots: ` +
+      `a restart loses them. ${DECLARE}`
   }
   const dropped = kept.filter(({ options }) => !options.handoff)
-  return durable === true && dropped.length > 0
-    ? `Option handoff: false drops the states of ${
-      listed(dropped)
-    } of "${id}" with each move, although they are durable. Leave it out`
-    : undefined
+  if (durable !== true || dropped.length === 0) return undefined
+  return `Option handoff: false drops the states of ${listed(dropped)} of "${id}" with each move, ` +
+    "although they are durable. Leave it out"
 }

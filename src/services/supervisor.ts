@@ -52,29 +52,25 @@ export const supervisorOf = (engine: Engine): Supervisor => {
   }
 }
 
-const host = Effect.fnUntraced(
-  function* (
-    { core: { parts }, lives, names, readiness, rows, sends, sharing, sweeper, unmet }: Engine,
-    hosted: Hosted
-  ) {
-    yield* unmet.require(hosted)
-    yield* sends.check(hosted)
-    const detail = whyCollectionsAreRefused(hosted, rows?.transactions !== undefined)
-    if (detail !== undefined) yield* Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
-    if ([...hosted.types.values()].some(takesSnapshots)) {
-      yield* sharing.announce
-      if (hosted.names === "durable") lives.announce()
-      sweeper?.begin(hosted)
-    }
-    yield* names.host(hosted)
-    parts.processes.host(hosted)
-    const { maxChildren, placement, types } = hosted
-    const marked = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
-    const offer: Offer = { types: [...types.keys(), ...marked], placement: placement.name, maxChildren }
-    readiness.hosts(parts.sections.write(swormKey(hosted.id), offer))
-    yield* unmet.check(hosted)
+const host = Effect.fnUntraced(function* (engine: Engine, hosted: Hosted) {
+  const { core: { parts }, lives, names, readiness, rows, sends, sharing, sweeper, unmet } = engine
+  yield* unmet.require(hosted)
+  yield* sends.check(hosted)
+  const detail = whyCollectionsAreRefused(hosted, rows?.transactions !== undefined)
+  if (detail !== undefined) yield* Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
+  if ([...hosted.types.values()].some(takesSnapshots)) {
+    yield* sharing.announce
+    if (hosted.names === "durable") lives.announce()
+    sweeper?.begin(hosted)
   }
-)
+  yield* names.host(hosted)
+  parts.processes.host(hosted)
+  const { maxChildren, placement, types } = hosted
+  const marked = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
+  const offer: Offer = { types: [...types.keys(), ...marked], placement: placement.name, maxChildren }
+  readiness.hosts(parts.sections.write(swormKey(hosted.id), offer))
+  yield* unmet.check(hosted)
+})
 
 const unhost = ({ core: { parts }, names, redistribution }: Engine, sworm: string): Effect.Effect<unknown> => {
   parts.sections.write(swormKey(sworm), undefined)

@@ -1,10 +1,9 @@
 /** Call times as nodes send them to each other and as they are shown: the JSON of `/times` and `/nodes`. */
-import { PARTS } from "../../process/recordedCalls.ts"
-import type { Parts, Recent, Sum } from "../../process/callLatency.ts"
+import { PARTS, type Parts } from "../../process/recordedCalls.ts"
+import type { Recent, Sum } from "../../process/callLatency.ts"
 import type { SentTimes } from "../../messaging/requests/messages/reports.ts"
 
-export { noParts, PARTS } from "../../process/recordedCalls.ts"
-export type { Parts } from "../../process/callLatency.ts"
+export { noParts, PARTS, type Parts } from "../../process/recordedCalls.ts"
 
 /** The calls of one message, or to one process. Times are averages in ms. */
 export interface CallTimes {

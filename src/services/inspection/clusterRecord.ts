@@ -5,11 +5,11 @@
 import { Effect } from "effect"
 import { isUsual, type LoggedEvent } from "../../node/eventLog.ts"
 import { RECORDED_MINUTES, type RecordedMessage } from "../../process/recordedCalls.ts"
-import type { MemberRecord } from "../../protocol/rules/members.ts"
+import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
 import type { Core } from "../../node/core.ts"
-import { type Point, POINT_MS, type Recorder } from "./recorder.ts"
+import { MAX_POINTS, type Point, POINT_MS, type Recorder } from "./recorder.ts"
 
 export type { LoggedEvent, Point, RecordedMessage }
 export { POINT_MS }
@@ -22,7 +22,6 @@ const MAX_NODES = 500
 const FRESH_MS = 1000
 /** Records are dropped when nobody has looked for this long. */
 const KEPT_MS = 60_000
-const MAX_POINTS = (RECORDED_MINUTES * 60_000) / POINT_MS
 const MAX_EVENTS = 600
 /** The nodes with the longest memory are asked for events of nodes, which all others have seen, too. */
 const OBSERVERS = 2
@@ -126,7 +125,7 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
     }))
   requests.answer(Method.recordedMessages, ({ minutes }) => Effect.sync(() => recorder.messages(minutes)))
   const present = (): ReadonlyArray<MemberRecord> =>
-    members.everyone().filter(({ status }) => status !== "dead" && status !== "left").slice(0, MAX_NODES)
+    members.everyone().filter(({ status }) => !isGone(status)).slice(0, MAX_NODES)
 
   const kept = new Map<string, KeptRecord>()
   let askedAtMs = 0

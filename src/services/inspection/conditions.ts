@@ -4,12 +4,13 @@
  */
 import { Duration, Effect } from "effect"
 import { sectionOf } from "../../membership/views.ts"
-import type { MemberRecord } from "../../protocol/rules/members.ts"
+import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { usage } from "../../util/environment.ts"
 import { type NodeTimes, nodeTimesOf, receivedTimes } from "./callTimes.ts"
 import type { InspectedParts } from "./parts.ts"
-import { type Problems, problemsOf } from "./problems.ts"
+import { problemsOf } from "./problems.ts"
+import type { SentCondition } from "../../messaging/requests/messages/reports.ts"
 
 const TIMEOUT_MS = 2000
 const ASKED_AT_A_TIME = 16
@@ -20,13 +21,9 @@ const BUSIEST = 5
 /** Number of slowest messages and processes in a response. */
 const SLOWEST = 5
 
-export interface Busy {
-  readonly sworm: string
-  readonly name: string
-  readonly waiting: number
-}
+export type Busy = SentCondition["busiest"][number]
 
-export interface Condition {
+export interface Condition extends Omit<SentCondition, "times"> {
   readonly node: string
   /** Round-trip time of the request, including delays on the node. */
   readonly answeredInMs: number
@@ -34,23 +31,8 @@ export interface Condition {
   readonly clockAheadMs: number
   /** Number of its changes that have not been replicated to this node. */
   readonly newsBehind: number
-  /** Processor time of its program since the start. */
-  readonly cpuMs: number
-  readonly memoryBytes: number
-  /**
-   * Memory use, relative to the limit: at 1 the node accepts no more processes.
-   */
-  readonly memoryFull?: number | undefined
-  readonly processes: number
-  /** Messages in the mailboxes of its processes. */
-  readonly waiting: number
-  readonly busiest: ReadonlyArray<Busy>
-  /** Member statuses in its view. */
-  readonly sees: Readonly<Record<string, string>>
   /** The node's slowest calls. */
   readonly times?: NodeTimes | undefined
-  /** Missing unless they were requested. */
-  readonly problems?: Problems | undefined
 }
 
 /** A node without health data. */
@@ -126,7 +108,7 @@ export const makeConditions = (engine: InspectedParts): ConditionRequests => {
   )
   const askAll = (withProblems: boolean): Effect.Effect<Conditions> => {
     const all = Effect.suspend(() => {
-      const here = members.everyone().filter(({ status }) => status !== "dead" && status !== "left")
+      const here = members.everyone().filter(({ status }) => !isGone(status))
       return Effect.forEach(here, (member) => ask(member, withProblems), { concurrency: ASKED_AT_A_TIME })
     })
     return Effect.runSync(Effect.cachedWithTTL(all, Duration.millis(FRESH_MS)))

@@ -2,7 +2,7 @@
 import type { Metric } from "effect"
 import { dropped, lost } from "../../messaging/calls/droppedCasts.ts"
 import { overloaded } from "../../process/workload.ts"
-import { sendsDropped, statesDropped, statesLost, timersDropped, timersFailed } from "../../node/reports.ts"
+import { eventCounters } from "../../node/reports.ts"
 import { notKept } from "../../storage/snapshots/replication.ts"
 import { settled } from "../../supervisor/merging.ts"
 import { refused } from "../../messaging/transport/refusing.ts"
@@ -11,11 +11,7 @@ export const counters: ReadonlyArray<Metric.Counter<number>> = [
   dropped,
   lost,
   overloaded,
-  statesLost,
-  statesDropped,
-  timersDropped,
-  timersFailed,
-  sendsDropped,
+  ...Object.values(eventCounters),
   notKept,
   settled,
   refused

@@ -7,7 +7,6 @@ import { historyOf } from "../../protocol/rules/history.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { stampMillis } from "../../protocol/rules/stamp.ts"
-import type { Hosted } from "../../model/hosted/hosted.ts"
 import { pickOf } from "../../util/withoutQuorum.ts"
 import type { Explanation, Plan, PlanChange } from "../../Supervisor.ts"
 import type { InspectedParts } from "./parts.ts"
@@ -127,9 +126,7 @@ export const known = (
   const pending = process === undefined
     ? holder !== undefined && home !== undefined && home !== holder.node && !stays ? home : undefined
     : redistribution.target(process)
-  const isFull = (id: string | undefined): boolean => id !== undefined && core.hosts.at(sworm, id)?.hasRoom === false
   const offered = type !== undefined && isMarked(directory, sworm, primary) ? markedType(type) : type
-  const next = home === holder?.node ? undefined : home
   return {
     name: primary,
     home,
@@ -139,11 +136,11 @@ export const known = (
       ? `"${holder!.node}" is cordoned and keeps what it has: it stays there until that is drained or uncordoned`
       : status === "waiting"
       ? whyWaiting(core, takeovers, sworm, primary)
-      : why(core, status, hosted, holder?.node, home, placement, sworm, isFull(next)),
+      : why(core, sworm, status, holder?.node, home),
     placement,
     candidates: core.hosts.candidates(sworm, offered).map(({ id, load }) => ({ node: id, load })),
     registrar: registrarOf(core.parts.members, name),
-    pendingMove: pending === (holder?.node ?? node.id) || isFull(pending) ? undefined : pending,
+    pendingMove: pending === (holder?.node ?? node.id) || isFull(core, sworm, pending) ? undefined : pending,
     keptBy: (top?.claim.extras?.replicas?.nodes ?? []).map(nodeOf),
     aliveSince: top === undefined ? undefined : stampMillis(top.claim.continuity)
   }
@@ -154,23 +151,19 @@ const placementElsewhere = (core: Core, sworm: string): string | undefined => {
   return host && core.parts.directory.offer(sworm, host.section)?.placement
 }
 
-const why = (
-  core: Core,
-  status: Explanation["status"],
-  hosted: Hosted | undefined,
-  holder: string | undefined,
-  home: string | undefined,
-  placement: string,
-  sworm: string,
-  isFull: boolean
-): string => {
+const isFull = ({ hosts }: Core, sworm: string, id: string | undefined): boolean =>
+  id !== undefined && hosts.at(sworm, id)?.hasRoom === false
+
+const why = (core: Core, sworm: string, status: Explanation["status"], holder?: string, home?: string): string => {
+  const hosted = core.parts.processes.hosted(sworm)
   if (status === "not registered") return "no registration of it is known here"
   if (status === "adopted") return "it was adopted on its node, and ends with it"
   if (status === "moving") return `it is being moved to "${holder}"`
   if (hosted === undefined) {
     return `it runs on "${holder}"; this node doesn't host "${sworm}", and no node that does has answered`
   }
-  if (hosted.placement.isSticky === true) return `${placement} put it on "${holder}", and leaves it there`
+  const { isSticky, name: placement } = hosted.placement
+  if (isSticky === true) return `${placement} put it on "${holder}", and leaves it there`
   if (home === undefined) return `${placement} accepts no node for it: it stays where it is`
   const wanted = placement.startsWith("rendezvous/")
     ? `its name hashes to "${home}"`
@@ -181,7 +174,7 @@ const why = (
       ? `"${home}" is the only node that hosts "${sworm}"`
       : `${wanted}, of ${hosts} that host "${sworm}"`
   }
-  if (isFull) return `${wanted}, which is full: it stays where it is while that has no room`
+  if (isFull(core, sworm, home)) return `${wanted}, which is full: it stays where it is while that has no room`
   return hosted.redistribution === "passive"
     ? `${wanted}, but redistribution is passive: it stays where it is`
     : `${wanted}: it is about to move, unless its process type keeps it`
@@ -204,13 +197,7 @@ const candidatesOf = (core: Core, sworm: string, change: PlanChange): Array<Plan
   const open = hosts.filter(({ isCordoned }) => !isCordoned)
   const kept = open.length > 0 || (change.with ?? []).length > 0 ? open : hosts
   const max = core.parts.processes.hosted(sworm)?.maxChildren ?? Infinity
-  const added = (change.with ?? []).map(({ id, labels }) => ({
-    id,
-    labels: labels ?? {},
-    hash: hash32(id),
-    load: 0,
-    max
-  }))
+  const added = (change.with ?? []).map(({ id, labels = {} }) => ({ id, labels, hash: hash32(id), load: 0, max }))
   return [...kept.map(({ hash, id, labels, load, max }) => ({ hash, id, labels, load, max })), ...added]
 }
 

@@ -1,32 +1,20 @@
 /** Pending sends as the page, the command and the metrics show them: without payloads, which are as private as states. */
 import { ledgerOf } from "../../process/image/image.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { type SendAddress, sentMs, type StoredSend } from "../../protocol/rules/sends.ts"
+import { sentMs, type StoredSend } from "../../protocol/rules/sends.ts"
 import type { SendsOfProcess, StoredSends } from "../../storage/sends/storedSends.ts"
 import { keyOf } from "../../util/keyOf.ts"
+import type { Inspection } from "./inspecting.ts"
 
 /** Limit of the sends, and of the senders, that are listed for one process. */
 const MAX_LISTED = 50
 /** A send that is pending for this long needs an operator. */
 const LONG_MS = 10_000
 
-/** A pending send, with the address of its receiver. */
-export interface SeenSend extends SendAddress {
-  readonly message: string
-  readonly ageMs: number
-  readonly why: string
-}
+export type SeenSends = NonNullable<Inspection["sends"]>
 
-export interface SeenSends {
-  /** The number of pending sends, and the oldest of them. */
-  readonly pending: number
-  readonly oldest: ReadonlyArray<SeenSend>
-  /** The number of senders on record, and the first of them. */
-  readonly senders: number
-  readonly firstSenders: ReadonlyArray<SendAddress>
-  /** Whether the process stays only for these. */
-  readonly isEnding: boolean
-}
+/** A pending send, with the address of its receiver. */
+export type SeenSend = SeenSends["oldest"][number]
 
 /** The pending sends of this node's processes of one sworm. */
 export interface SendTotals {

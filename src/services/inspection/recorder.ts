@@ -6,28 +6,16 @@ import { Effect, Latch } from "effect"
 import type { Core } from "../../node/core.ts"
 import { RECORDED_MINUTES, type RecordedMessage } from "../../process/recordedCalls.ts"
 import { usage } from "../../util/environment.ts"
-import type { SparseLatencies } from "../../util/latencies.ts"
+import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
 
 export const POINT_MS = 5000
-const MAX_POINTS = (RECORDED_MINUTES * 60_000) / POINT_MS
+export const MAX_POINTS: number = (RECORDED_MINUTES * 60_000) / POINT_MS
 /** Interval at which the delay of the event loop is measured. */
 const LAG_EVERY_MS = 1000
 const IDLE_AFTER_MS = 10_000
 
 /** What has happened in `POINT_MS`. */
-export interface Point {
-  /** The time of its begin since 1970, in units of `POINT_MS`. */
-  readonly slot: number
-  readonly calls: number
-  readonly errors: number
-  readonly latencies: SparseLatencies
-  readonly processes: number
-  /** Processes that came from other nodes, and that went there. */
-  readonly arrived: number
-  readonly departed: number
-  readonly memoryBytes: number
-  readonly lagMs: number
-}
+export type Point = SentRecord["points"][number]
 
 export class Recorder {
   readonly #core: Core

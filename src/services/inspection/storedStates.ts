@@ -125,14 +125,8 @@ export const makeStateReading = ({ core: { parts }, rows }: InspectedParts): Sta
       if (found === undefined) return yield* Effect.fail(NO_STATE)
       const { data, row, type } = yield* plainStateOf(hosted, found.row)
       const masked = mask(type.state, data)
-      return {
-        sworm,
-        name,
-        type: type.name,
-        revision: revisionOf(row, masked),
-        unreadable: masked.unreadable,
-        state: masked.shown
-      }
+      const { shown: state, unreadable } = masked
+      return { sworm, name, type: type.name, revision: revisionOf(row, masked), unreadable, state }
     }),
     export: (sworm, prefix) =>
       Stream.unwrap(Effect.map(sourceOf(sworm), ({ hosted, store }) =>

@@ -1,7 +1,7 @@
-/** The data of requests for the page and the command. Its fields are explained at the types that these show. */
+/** The data of requests for the page and the command. Its fields are explained here, or at the types that these show. */
 import { type Account, MAX_HAPPENED } from "../../../protocol/rules/history.ts"
 import { asArray, asMillis } from "../../../protocol/wire/reading.ts"
-import type { Parts } from "../../../process/callLatency.ts"
+import type { Parts } from "../../../process/recordedCalls.ts"
 import type { Child } from "../../../Supervisor.ts"
 import {
   count,
@@ -57,23 +57,30 @@ export type SentTimes = ValueOf<typeof nodeTimes>
 export const MAX_WARNINGS = 10
 
 export const condition = fields({
+  /** Processor time of its program since the start. */
   cpuMs: count,
   memoryBytes: count,
   processes: count,
+  /** Messages in the mailboxes of its processes. */
   waiting: count,
   busiest: list(fields({ ...named, waiting: count })),
+  /** Member statuses in its view. */
   sees: mapped(
     list(pair(text, text)),
     (all): Readonly<Record<string, string>> => Object.fromEntries(all),
     Object.entries
   ),
+  /** Memory use, relative to the limit: at 1 the node accepts no more processes. */
   memoryFull: omissible(millis),
   times: omissible(nodeTimes),
+  /** Missing unless they were requested. */
   problems: omissible(fields({
     obstacles: list(fields({ kind: text, count, text })),
     warnings: mapped(texts, (all): ReadonlyArray<string> => all.slice(-MAX_WARNINGS), (all) => all)
   }))
 })
+
+export type SentCondition = ValueOf<typeof condition>
 
 // ---- processes
 
@@ -102,10 +109,13 @@ export const inspection = fields({
   mailbox: list(fields({ message: text, from: nullable(text) })),
   views: texts,
   sends: omissible(fields({
+    /** The number of pending sends, and the oldest of them. */
     pending: count,
     oldest: list(fields({ ...named, message: text, ageMs: count, why: text })),
+    /** The number of senders on record, and the first of them. */
     senders: count,
     firstSenders: list(fields(named)),
+    /** Whether the process stays only for these. */
     isEnding: flag
   }))
 })
@@ -124,11 +134,13 @@ export const claimSummary = fields({
 const latencies = list(millis)
 
 const point = fields({
+  /** The time of its begin since 1970, in units of `POINT_MS`. */
   slot: count,
   calls: count,
   errors: count,
   latencies,
   processes: count,
+  /** Processes that came from other nodes, and that went there. */
   arrived: count,
   departed: count,
   memoryBytes: count,
@@ -136,13 +148,18 @@ const point = fields({
 })
 
 const event = fields({
+  /** Number of the entry; those of one node rise. */
   id: count,
+  /** Rises with each change of an entry. */
   version: count,
+  /** A tag of `SupervisorEvent`, or one of those of `node/eventLog.ts`. */
   kind: text,
   atMs: millis,
   untilMs: millis,
   count,
+  /** The sworm; empty for events of nodes. */
   sworm: text,
+  /** The other node, of a move; the node, for events of nodes. */
   node: text,
   names: texts,
   detail: text
