@@ -17,7 +17,6 @@ import { beginTiming, refuse } from "./replies.ts"
 import type { Restarts } from "./restarts.ts"
 import { shedsForStore, type StoringProcess } from "./shedding.ts"
 import type { WaitGraph } from "./waitGraph.ts"
-import type { ProcessStatus } from "./status.ts"
 
 interface AdmittingProcess extends StoringProcess {
   readonly probation: Probation | undefined
@@ -27,9 +26,6 @@ interface AdmittingProcess extends StoringProcess {
   readonly code: { readonly isResident: boolean }
   readonly restarts: Pick<Restarts<never>, "refusal" | "wake">
   readonly existing: { readonly waits: WaitGraph | undefined }
-  become(status: ProcessStatus): void
-  pump(): void
-  mayHandle(envelope: Envelope): boolean
 }
 
 export const admit = (process: AdmittingProcess, envelope: Envelope): void => {

@@ -6,7 +6,7 @@ import type { Effect } from "effect"
 import type { StartFailed } from "../SwormError.ts"
 import type { GivenState } from "./image/image.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
-import type { ProcessStatus } from "./status.ts"
+import type { ProcessBasics } from "./basics.ts"
 
 /** Time to wait for the next part of a commit, while the copy already serves because the source has released its claim. */
 const COMMIT_MS = 2000
@@ -21,11 +21,8 @@ export interface Late {
   readonly untilMs?: number
 }
 
-interface ArrivingProcess {
-  readonly status: ProcessStatus
+interface ArrivingProcess extends ProcessBasics {
   readonly code: { rest(state: GivenState | undefined): Effect.Effect<void, StartFailed> }
-  become(status: ProcessStatus): void
-  nowMs(): number
 }
 
 export class Arrival {

@@ -6,6 +6,7 @@ import { EMPTY_LEDGER, isRepeated, type Receipt, type SendBatch } from "../proto
 import { callError, type Envelope } from "./envelope.ts"
 import { ledgerOf } from "./image/image.ts"
 import { ownEnvelope } from "./ownTurns.ts"
+import type { ProcessBasics } from "./basics.ts"
 
 /** How long messages wait for a `run` that is held back. Mostly it only waits for the claim to be stored. */
 const RUN_FIRST_MS = 500
@@ -63,10 +64,9 @@ export const attemptOfSend = (
   }
 }
 
-export interface RunningProcess {
+export interface RunningProcess extends ProcessBasics {
   readonly self: Self<unknown, never>
   readonly timetable: { readonly isBusy: boolean }
-  receive(envelope: Envelope): void
 }
 
 /** Returns the `run` of a process on probation. */

@@ -11,8 +11,8 @@ import { isKeyed, isRead, isUninterruptible, keyCallerOf, needsSamePayload } fro
 import { resolveOptions } from "./options.ts"
 import { versionedCodec } from "../model/schemas/versionedCodec.ts"
 
-const compileMessage = (type: string, rpc: Rpc.Any): Message => {
-  const { _tag, errorSchema, middlewares, payloadSchema, successSchema } = rpc as Rpc.AnyWithProps
+const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
+  const { _tag, errorSchema, middlewares, payloadSchema, successSchema } = rpc
   const isStream = RpcSchema.isStreamSchema(successSchema)
   const payload = compiled(orderedSchema(payloadSchema))
   const hasFields = "fields" in payloadSchema
@@ -30,12 +30,12 @@ const compileMessage = (type: string, rpc: Rpc.Any): Message => {
     error: plainCodec(errors.length === 1 ? errors[0]! : Schema.Union(errors), `error of "${_tag}": `),
     isStream,
     middleware: middleware.length === 0 ? undefined : middleware,
-    isRead: isRead(rpc as Rpc.AnyWithProps),
-    hasKey: isKeyed(rpc as Rpc.AnyWithProps),
-    keyCaller: keyCallerOf(rpc as Rpc.AnyWithProps),
-    needsSamePayload: needsSamePayload(rpc as Rpc.AnyWithProps),
-    isUninterruptible: isUninterruptible(rpc as Rpc.AnyWithProps),
-    rpc: rpc as Rpc.AnyWithProps,
+    isRead: isRead(rpc),
+    hasKey: isKeyed(rpc),
+    keyCaller: keyCallerOf(rpc),
+    needsSamePayload: needsSamePayload(rpc),
+    isUninterruptible: isUninterruptible(rpc),
+    rpc,
     unchecked: 100,
     untimed: 0,
     untimedFrom: 0,
@@ -66,7 +66,7 @@ export const compileType = (
   implementation: ErasedImplementation | undefined,
   context: Context.Context<never> = Context.empty()
 ): HostedType => {
-  const messages = new Map(type.protocol.map((rpc) => [rpc._tag, compileMessage(type.name, rpc)]))
+  const messages = new Map(type.protocol.map((rpc) => [rpc._tag, compileMessage(type.name, rpc as Rpc.AnyWithProps)]))
   const hasState = type.state !== (Schema.Void as Schema.Top)
   const hasKeys = [...messages.values()].some(({ hasKey }) => hasKey === true)
   const ofDurable: Process.ProcessOptions = durable !== true ? {} : {

@@ -17,7 +17,6 @@ interface EndingProcess<P> extends ProcessBasics {
   readonly code: { stopRun(): Effect.Effect<void> }
   readonly timetable: { noteStop(): void }
   readonly restarts: { afterStop(): void; wake(): void }
-  pump(): void
 }
 
 export class OwnEnd<P extends EndingProcess<P>> {

@@ -13,10 +13,7 @@ import { callError, type Envelope } from "./envelope.ts"
 import { protectView } from "./middleware.ts"
 
 interface FollowedProcess extends ProcessBasics {
-  readonly state: Ref.Ref<unknown>
   readonly code: { readonly isActive: boolean }
-  nowMs(): number
-  warn(text: string, kind: string): void
 }
 
 export class Followers {

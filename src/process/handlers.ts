@@ -22,7 +22,6 @@ import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
 import { isInterrupted, type Turn } from "./turn.ts"
 import { endTurn } from "./turnBounds.ts"
 import type { RunningHandler } from "./waitGraph.ts"
-import type { Workload } from "./workload.ts"
 
 type HandlerFiber = Fiber.Fiber<unknown, unknown>
 type HandlerEnd = Exit.Exit<unknown, unknown>
@@ -31,11 +30,7 @@ type AfterHandler = (envelope: Envelope, exit: HandlerEnd) => void
 interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProcess {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "timings">
   readonly ending: InvokedProcess["ending"] & ReplyingProcess["ending"]
-  readonly workload: Workload
   readonly existing: { readonly followers: Pick<Followers, "handled"> | undefined }
-  receive(envelope: Envelope): void
-  touch(): void
-  pump(): void
 }
 
 let lastRun = 0

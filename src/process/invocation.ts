@@ -18,8 +18,7 @@ import { beginTurn, type TurningProcess } from "./turnBounds.ts"
 
 type Invoked = Effect.Effect<unknown, unknown>
 
-export interface InvokedProcess
-  extends TurningProcess, Remembering, Pick<StreamingProcess, "cancel" | "mailbox" | "queued" | "receive"> {
+export interface InvokedProcess extends TurningProcess, Remembering, Pick<StreamingProcess, "mailbox"> {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends">
   readonly self: Self<unknown, never>
   readonly code: Pick<ProcessCode, "context" | "isResident" | "openStream">

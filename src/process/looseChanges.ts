@@ -10,9 +10,7 @@ import { StreamTurn } from "./streamTurn.ts"
 import { CurrentTurn } from "./turn.ts"
 
 interface ChangedProcess extends ProcessBasics {
-  readonly state: Ref.Ref<unknown>
   readonly code: { readonly isResident: boolean }
-  warn(text: string, kind: string): void
 }
 
 const closedFor = new WeakMap<ChangedProcess, StopReason>()

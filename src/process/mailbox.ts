@@ -10,12 +10,11 @@ import { callError, type Envelope, isRead, NO_CHAIN, type WaitingProcess } from 
 import type { ProcessHandlers } from "./handlers.ts"
 import { OwnTurn } from "./ownTurns.ts"
 import { endTiming, refuse, type RefusingProcess } from "./replies.ts"
-import { type BusyProcess, Shedding } from "./shedding.ts"
+import { Shedding } from "./shedding.ts"
 
-interface QueueingProcess extends RefusingProcess, BusyProcess, WaitingProcess {
+interface QueueingProcess extends RefusingProcess, WaitingProcess {
   readonly handlers: Pick<ProcessHandlers, "begin" | "mayBegin" | "mayRead" | "read">
   readonly ending: { stop(): void }
-  mayHandle(envelope?: Envelope): boolean
 }
 
 export class Mailbox {

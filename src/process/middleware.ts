@@ -11,23 +11,15 @@
 import { Cause, Context, Duration, Effect, Exit, Scope, Stream } from "effect"
 import { Headers } from "effect/http"
 import { Rpc, RpcMessage, type RpcMiddleware } from "effect/rpc"
-import type { HostedType, Message } from "../model/hosted/hosted.ts"
+import type { Message } from "../model/hosted/hosted.ts"
 import type { StateView } from "../Process.ts"
 import { describe } from "../util/describe.ts"
 import { warn } from "../util/log.ts"
 import { callError, type Envelope } from "./envelope.ts"
+import type { ProcessBasics } from "./basics.ts"
 
 type Middleware = RpcMiddleware.RpcMiddleware<unknown, unknown, unknown>
 type HandlerEffect = Effect.Effect<unknown, unknown>
-
-/** The process whose handler is protected. */
-interface Protected {
-  readonly sworm: string
-  readonly name: string
-  readonly type: HostedType
-  /** Logs a warning, rate-limited by kind. */
-  warn(text: string, kind: string): void
-}
 
 const serviceOf = (context: Context.Context<never>, service: RpcMiddleware.AnyService): Middleware | undefined =>
   Context.getOrUndefined(context, service) as Middleware | undefined
@@ -41,7 +33,7 @@ export const missingMiddleware = (
 
 /** Runs a handler within the middleware of its message. */
 export const protect = (
-  process: Protected,
+  process: ProcessBasics,
   envelope: Envelope,
   scope: Scope.Scope,
   handle: () => HandlerEffect
@@ -99,7 +91,7 @@ const RECHECK_TIMEOUT_MS = 30_000
 
 /** Gives the frames of a view to one follower, for as long as the view's middleware admits it. */
 export const protectView = (
-  process: Protected,
+  process: ProcessBasics,
   envelope: Envelope,
   { recheckEvery = Infinity }: StateView,
   frames: Elements

@@ -8,8 +8,8 @@ import { type CallError, InvalidInput } from "../SwormError.ts"
 import type { Alarms } from "../util/alarms.ts"
 import { within } from "../util/timeLimit.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
-import type { ProcessStatus } from "./status.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
+import type { ProcessBasics } from "./basics.ts"
 
 /** How often a commit looks whether its process serves again. */
 const LOOK_MS = 10
@@ -28,15 +28,7 @@ export const OwnTurn: Message = {
   untimed: Infinity
 }
 
-export interface TurnTaker {
-  readonly name: string
-  readonly status: ProcessStatus
-  readonly queued: ReadonlyArray<Envelope>
-  receive(envelope: Envelope): void
-  cancel(envelope: Envelope): boolean
-  readonly snapshots: { readonly isEachCall: boolean } | undefined
-  readonly isServing: boolean
-  readonly hasRun: boolean
+export interface TurnTaker extends ProcessBasics {
   readonly handlers: { isInTurn(turn: Turn): boolean }
 }
 

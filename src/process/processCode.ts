@@ -21,10 +21,8 @@ import { reportMistake } from "../util/mistakes.ts"
 import { UNMEASURED } from "../util/pacer.ts"
 import { type Probation, type RunningProcess, runOnProbation } from "./attempts.ts"
 import type { CallingProcess } from "./currentProcess.ts"
-import type { Failed } from "./envelope.ts"
 import { closedInTime, closeInTime, Resources } from "./resources.ts"
 import type { StreamTurn } from "./streamTurn.ts"
-import type { Workload } from "./workload.ts"
 
 type Init = ErasedImplementation["init"]
 type Started = ReturnType<Init>
@@ -38,12 +36,9 @@ const HANDLER_END_MS = 1000
 interface StartingProcess extends CallingProcess, Carrier, RunningProcess {
   readonly node: string
   readonly timers: Timers<never>
-  readonly workload: Workload
   readonly probation: Probation | undefined
   readonly handlerFibers: ReadonlyArray<Fiber.Fiber<unknown, unknown>>
   beginWith(state: unknown): void
-  crash(exit: Failed): void
-  warn(text: string, kind: string): void
 }
 
 export class ProcessCode {

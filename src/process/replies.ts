@@ -16,12 +16,10 @@ type ReplyExit = Exit.Exit<unknown, unknown>
 
 export interface RefusingProcess extends ProcessBasics {
   readonly owner: { readonly timings: Timings }
-  readonly isDraining: boolean
 }
 
 export interface ReplyingProcess extends RefusingProcess {
   readonly ending: Pick<OwnEnd<never>, "awaitStored" | "holdAnswer" | "stop">
-  crash(exit: Failed, envelope: Envelope): void
 }
 
 /** Begins to time a call, or the message of a timer. Casts are not timed: they may queue for long by design. */

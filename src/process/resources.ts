@@ -15,7 +15,7 @@ import { CurrentTurn } from "./turn.ts"
 /** How long a stream that has stopped its own process may go on, for its last elements. */
 const AFTER_STOP_MS = 1000
 
-type StreamOwner = { readonly name: string; readonly type: HostedType }
+type ReplyStream = Stream.Stream<unknown, unknown>
 
 /** Created when the process's code first needs a fiber: for most processes it never does. */
 export class Resources {
@@ -25,7 +25,8 @@ export class Resources {
   readonly inLayer: HostedType["inLayer"]
   /** Fiber of `run`. */
   #run: Fiber.Fiber<unknown, unknown> | undefined
-  #streams: OpenStreams | undefined
+  #streamsEnded: Deferred.Deferred<never, CallError> | undefined
+  #readStreams = 0
 
   constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
     this.inLayer = inLayer
@@ -43,12 +44,12 @@ export class Resources {
 
   /** Number of reply streams that are being read. */
   get readStreams(): number {
-    return this.#streams?.count ?? 0
+    return this.#readStreams
   }
 
   /** Whether it has ever answered with a stream, which may begin later. */
   get hasStreamed(): boolean {
-    return this.#streams !== undefined
+    return this.#streamsEnded !== undefined
   }
 
   /** Starts `run`, unless it is active. `failed` is called if it ends with a failure by itself. */
@@ -70,13 +71,45 @@ export class Resources {
     })
   }
 
-  open(of: StreamOwner, stream: Stream.Stream<unknown, unknown>, turn?: StreamTurn): Stream.Stream<unknown, unknown> {
-    return (this.#streams ??= new OpenStreams()).open(of, Context.add(this.context, CurrentTurn, turn), stream, turn)
+  /** Ties a reply stream to the resources: it fails with `Stopped` when they are closed. */
+  open({ name, type }: CallingProcess, stream: ReplyStream, turn?: StreamTurn): ReplyStream {
+    const context = Context.add(this.context, CurrentTurn, turn)
+    const closed = this.#streamsEnded ??= Deferred.makeUnsafe()
+    return openStream((onEnd) => {
+      const reader: EntryReader | undefined = hasCollections(type) ? Deferred.makeUnsafe() : undefined
+      this.#readStreams++
+      onEnd(() => {
+        this.#readStreams--
+        if (reader !== undefined) Deferred.doneUnsafe(reader, Exit.void)
+        turn?.end()
+      })
+      const fail = (cause: Cause.Cause<unknown>): Effect.Effect<never, unknown> => {
+        const reason = cause.reasons[0]
+        // a stream that dies fails for its reader; the process continues
+        return reason?._tag === "Die"
+          ? Exit.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
+          : Exit.failCause(turn === undefined ? cause : Cause.map(cause, (error) => turn.errorOf(error)))
+      }
+      const elements = afterSteps(stream, (exit) => {
+        // a fallback after a failed read can be faster than `interruptWhen`
+        if (reader !== undefined && Deferred.isDoneUnsafe(reader)) return Effect.never
+        const outcome = turn?.stored(exit) ?? exit
+        return outcome === exit && exit._tag === "Success" ? exit : Effect.catchCause(outcome, fail)
+      })
+      const grace = () => turn?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
+      const ended = Effect.tapError(Deferred.await(closed), grace)
+      const cut = reader === undefined ? ended : Effect.raceFirst(ended, Deferred.await(reader))
+      return elements.pipe(
+        Stream.provideContext(reader === undefined ? context : Context.add(context, CurrentReader, reader)),
+        Stream.interruptWhen(Effect.catchCause(cut, fail))
+      )
+    })
   }
 
   endStreams(name: string, reason: StopReason): void {
-    this.#streams?.end(name, reason)
-    this.#streams = undefined
+    if (this.#streamsEnded === undefined) return
+    const detail = `the stream's process was closed (${reason}): call again`
+    Deferred.doneUnsafe(this.#streamsEnded, Exit.fail(new CallError({ name, reason: "Stopped", detail })))
   }
 }
 
@@ -102,52 +135,3 @@ export const closedInTime = (closed: Deferred.Deferred<void>, timeoutMs: number)
     : timeoutMs === Infinity
     ? Deferred.await(closed)
     : Effect.timeoutOrElse(Deferred.await(closed), { duration: timeoutMs, orElse: () => Effect.void })
-
-/** The reply streams of one process. They fail with `Stopped` when its resources are closed. */
-class OpenStreams {
-  readonly #ended = Deferred.makeUnsafe<never, CallError>()
-  /** Number of streams that are being read. */
-  count = 0
-
-  open(
-    { name, type }: StreamOwner,
-    context: Context.Context<never>,
-    stream: Stream.Stream<unknown, unknown>,
-    turn: StreamTurn | undefined
-  ): Stream.Stream<unknown, unknown> {
-    return openStream((onEnd) => {
-      const reader: EntryReader | undefined = hasCollections(type) ? Deferred.makeUnsafe() : undefined
-      this.count++
-      onEnd(() => {
-        this.count--
-        if (reader !== undefined) Deferred.doneUnsafe(reader, Exit.void)
-        turn?.end()
-      })
-      const fail = (cause: Cause.Cause<unknown>): Effect.Effect<never, unknown> => {
-        const reason = cause.reasons[0]
-        // a stream that dies fails for its reader; the process continues
-        return reason?._tag === "Die"
-          ? Exit.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
-          : Exit.failCause(turn === undefined ? cause : Cause.map(cause, (error) => turn.errorOf(error)))
-      }
-      const elements = afterSteps(stream, (exit) => {
-        // a fallback after a failed read can be faster than `interruptWhen`
-        if (reader !== undefined && Deferred.isDoneUnsafe(reader)) return Effect.never
-        const outcome = turn?.stored(exit) ?? exit
-        return outcome === exit && exit._tag === "Success" ? exit : Effect.catchCause(outcome, fail)
-      })
-      const grace = () => turn?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
-      const ended = Effect.tapError(Deferred.await(this.#ended), grace)
-      const cut = reader === undefined ? ended : Effect.raceFirst(ended, Deferred.await(reader))
-      return elements.pipe(
-        Stream.provideContext(reader === undefined ? context : Context.add(context, CurrentReader, reader)),
-        Stream.interruptWhen(Effect.catchCause(cut, fail))
-      )
-    })
-  }
-
-  end(name: string, reason: StopReason): void {
-    const detail = `the stream's process was closed (${reason}): call again`
-    Deferred.doneUnsafe(this.#ended, Exit.fail(new CallError({ name, reason: "Stopped", detail })))
-  }
-}

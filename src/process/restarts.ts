@@ -26,7 +26,6 @@ import type { ProcessHandlers } from "./handlers.ts"
 import type { OwnerOf } from "./owner.ts"
 import type { ProcessCode } from "./processCode.ts"
 import { RestartBudget } from "./restartBudget.ts"
-import type { ProcessStatus } from "./status.ts"
 import type { Timetable } from "./timers/timetable.ts"
 
 type RestartReason = "Ended" | "Crashed" | "Followed"
@@ -39,7 +38,6 @@ interface RestartingProcess<P> extends ProcessBasics, Carrier {
   readonly ending: Pick<OwnEnd<never>, "commit" | "dropSends" | "isUnconfirmed" | "setDue" | "staysForSends" | "stop">
   readonly timetable: Pick<Timetable<never>, "retryTimers" | "timerDied">
   readonly arrival: Pick<Arrival, "endLate" | "startLate">
-  become(status: ProcessStatus): void
   rise(epoch: number): void
   beginServing(epoch: number): void
   cease(): void

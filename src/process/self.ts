@@ -5,19 +5,15 @@ import { InvalidInput } from "../SwormError.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
 import { INTERNALS } from "../model/hosted/ownCode.ts"
 import type { CollectingInternals } from "../model/hosted/collections.ts"
-import type { Spec } from "../protocol/rules/claims.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
 import { type CollectingProcess, ProcessEntries } from "./processEntries.ts"
-import type { ProcessSnapshots } from "./processSnapshots.ts"
 import { StreamTurn } from "./streamTurn.ts"
 import { CurrentTurn } from "./turn.ts"
 
 interface OwnProcess extends TurnTaker, CollectingProcess, Omit<Self<unknown, never>, "args" | "held" | "stop"> {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "sends">
-  readonly spec: Spec
-  readonly snapshots: ProcessSnapshots | undefined
   readonly self: { readonly args: unknown }
   readonly code: { readonly held: unknown; readonly isResident: boolean }
   readonly handlers: Pick<ProcessHandlers, "changeFor" | "isInTurn">

@@ -4,16 +4,7 @@ import { Backlog, type Deadline } from "../util/backlog.ts"
 import { type Envelope, isRead } from "./envelope.ts"
 import type { RefusingProcess } from "./replies.ts"
 import { shedCall } from "./untaken.ts"
-import type { Workload } from "./workload.ts"
-
-export interface BusyProcess {
-  readonly sworm: string
-  readonly name: string
-  readonly workload: Workload
-  readonly queued: ReadonlyArray<Envelope>
-  nowMs(): number
-  cancel(envelope: Envelope): boolean
-}
+import type { ProcessBasics } from "./basics.ts"
 
 /** Timers and casts have no deadline, and a send would only come again. */
 const deadlineOf = (envelope: Envelope): Deadline | undefined =>
@@ -22,11 +13,8 @@ const deadlineOf = (envelope: Envelope): Deadline | undefined =>
     : envelope as Deadline
 
 export interface StoringProcess extends RefusingProcess {
-  readonly workload: Workload
   readonly waiting: number
   readonly handlers: { readonly hasBegunAny: boolean }
-  touch(): void
-  nowMs(): number
 }
 
 /** Refuses a call that the store would make late; returns whether it has. */
@@ -53,11 +41,11 @@ const tagOf = ({ message }: Envelope): string => message.tag
 
 /** Exists while messages wait in a mailbox. */
 export class Shedding {
-  readonly #process: BusyProcess
+  readonly #process: ProcessBasics
   readonly #backlog: Backlog
   readonly #nowMs = (): number => this.#process.nowMs()
 
-  constructor(process: BusyProcess) {
+  constructor(process: ProcessBasics) {
     this.#process = process
     this.#backlog = new Backlog(process.nowMs())
   }

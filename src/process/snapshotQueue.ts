@@ -2,14 +2,12 @@
 import { Clock, Effect, type Scope, Semaphore } from "effect"
 import { afterInScope, type Alarm, Alarms } from "../util/alarms.ts"
 import { steadyMs } from "../util/clocks.ts"
-import type { ProcessSnapshots } from "./processSnapshots.ts"
+import type { ProcessBasics } from "./basics.ts"
 
 /** Maximum number of scheduled snapshots that are taken concurrently. */
 const CONCURRENCY = 1024
 
-interface DueProcess {
-  readonly snapshots: ProcessSnapshots | undefined
-}
+type DueProcess = Pick<ProcessBasics, "snapshots">
 
 interface DueSnapshot extends Alarm {
   readonly process: DueProcess

@@ -6,21 +6,14 @@ import { Effect } from "effect"
 import { expiringAt, isExpiring, MAX_PAGE_ENTRIES } from "../protocol/rules/collections.ts"
 import { scopedId } from "../protocol/rules/keyedAnswers.ts"
 import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
-import type { Envelope } from "./envelope.ts"
 import { idOfKeyed, momentOf, type SpilledAnswers } from "./keyedCalls.ts"
 import { type CollectingProcess, ProcessEntries } from "./processEntries.ts"
 import { decodeSpilled } from "./image/formats.ts"
+import type { ProcessBasics } from "./basics.ts"
 
 /** Limit of the queued messages whose keys a read includes. */
 const READ_AHEAD = 128
 const MAX_KEY_LENGTH = 200
-
-interface SpillingProcess extends CollectingProcess {
-  readonly epoch: number
-  readonly queued: ReadonlyArray<Envelope>
-  nowMs(): number
-  wallMs(): number
-}
 
 /** The keys that the last read of a process has not found. */
 const absences = new WeakMap<object, { readonly epoch: number; readonly keys: Set<string> }>()
@@ -33,7 +26,7 @@ const entryKeysOf = (id: string, caller: string | undefined): ReadonlyArray<stri
       : `${key.slice(0, MAX_KEY_LENGTH).toWellFormed()} ${payloadFingerprint(key)}`
   )
 
-export const spilledAnswersOf = (process: SpillingProcess): SpilledAnswers | undefined => {
+export const spilledAnswersOf = (process: CollectingProcess & ProcessBasics): SpilledAnswers | undefined => {
   const access = process.snapshots?.items
   if (access === undefined) return undefined
   const entries = new ProcessEntries(process)

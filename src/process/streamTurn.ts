@@ -12,7 +12,6 @@ import { callError, type Envelope } from "./envelope.ts"
 import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
-import type { ProcessSnapshots } from "./processSnapshots.ts"
 import { Turn, type TurnOwner } from "./turn.ts"
 
 /** How long a stream waits for the commit of its changes. */
@@ -20,12 +19,9 @@ const COMMIT_MS = 30_000
 
 export interface StreamingProcess extends TurnOwner, TurnTaker {
   readonly owner: Pick<OwnerOf<this>, "deadlines">
-  readonly snapshots: ProcessSnapshots | undefined
-  readonly isFree: boolean
-  readonly atHand: Envelope | undefined
+  readonly snapshots: TurnTaker["snapshots"]
   readonly handlers: TurnTaker["handlers"] & { beginNested(envelope: Envelope): void }
   readonly mailbox: { addCommit(envelope: Envelope, isFirst: boolean): void }
-  warn(text: string, kind: string): void
 }
 
 const isSame = (a: Image, b: Image | undefined): boolean =>
