@@ -2,6 +2,7 @@
 import { Effect, Semaphore } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
+import { later } from "../util/alarms.ts"
 
 export class Budget {
   readonly #core: Core
@@ -34,11 +35,8 @@ export class Budget {
   /** Waits until the rate limit allows the next move. An interrupted wait does not count. */
   readonly turn: Effect.Effect<void> = this.#one.withPermits(1)(Effect.suspend(() => {
     const { nowMs, options } = this.#core.parts
-    return Effect.andThen(
-      Effect.sleep(Math.max(0, this.#nextMs - nowMs())),
-      Effect.sync(() => {
-        this.#nextMs = Math.max(nowMs(), this.#nextMs) + 1000 / options.movesPerSecond
-      })
-    )
+    return later(Math.max(0, this.#nextMs - nowMs()), () => {
+      this.#nextMs = Math.max(nowMs(), this.#nextMs) + 1000 / options.movesPerSecond
+    })
   }))
 }

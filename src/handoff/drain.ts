@@ -6,6 +6,7 @@ import type { Core } from "../node/core.ts"
 import { whyHostsDropSends } from "../node/placement/sendHosts.ts"
 import { GROUP, inGroupsOf, moveGrouped } from "./grouping.ts"
 import type { Mover } from "./source.ts"
+import { later } from "../util/alarms.ts"
 
 /** Backoff between rounds in which nothing could be moved. */
 const RETRY_MIN_MS = 50
@@ -38,10 +39,7 @@ export class Draining {
     if (this.#last !== undefined && this.#last.final === undefined) return
     const drain = this.#last = new Drain()
     // reported at once, even while running moves are being undone
-    const late = Effect.andThen(
-      Effect.sleep(deadlineMs),
-      Effect.sync(() => this.#end(drain, "no time was left for it"))
-    )
+    const late = later(deadlineMs, () => this.#end(drain, "no time was left for it"))
     fork(Effect.ensuring(
       Effect.raceFirst(this.#run(drain), Effect.raceFirst(late, Deferred.await(drain.ended))),
       Effect.sync(() => this.#end(drain, "the drain was interrupted"))

@@ -4,7 +4,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import { partWith, warnOfUnfit } from "./unreadableStates.ts"
-import { endsHere, endWithCluster, reportStaying } from "./losses.ts"
+import { countEnded, endsHere, reportStaying } from "./losses.ts"
 import type { Mover } from "./source.ts"
 import { closeInOrder, SETTLE_MS } from "./stopping.ts"
 import type { Moving } from "./pacing.ts"
@@ -119,9 +119,9 @@ export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next 
         const lost = left.filter((process) => !core.staying.has(process))
         if (stayingMembers(core).length > 0) reportStaying(core, left)
         if (lost.length === 0) return close
-        const parting = stayingMembers(core).length > 0
+        const parting: Effect.Effect<unknown> = stayingMembers(core).length > 0
           ? partWith(core, mover.refusals, lost, hopeless)
-          : Effect.andThen(warnOfUnfit(lost), endWithCluster(core, lost))
+          : Effect.andThen(warnOfUnfit(lost), countEnded(core, lost))
         return Effect.andThen(parting, close)
       })),
       Effect.map(() => total)

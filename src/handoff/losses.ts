@@ -30,8 +30,8 @@ const replicasOf = ({ names, parts }: Core, { name, sworm }: LocalProcess): Read
 export const isLost = (core: Core, process: LocalProcess): boolean =>
   endsHere(core, process) && !replicasOf(core, process).some((section) => mayReturn(core.parts.members, section))
 
-/** Counts processes that end with this node. Returns those whose state is lost. */
-const count = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<ReadonlyArray<LocalProcess>> =>
+/** Counts processes that end with this node, which logs the number when it has left. Returns those whose state is lost. */
+export const countEnded = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<Array<LocalProcess>> =>
   Effect.suspend(() => {
     const stateful = processes.filter((process) => isLost(core, process))
     core.ended.processes += processes.length
@@ -39,15 +39,11 @@ const count = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effec
     return Effect.as(Metric.update(statesLost, stateful.length), stateful)
   })
 
-/** Counts the processes that end with the last node of a cluster, which logs the number when it has left. */
-export const endWithCluster = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-  Effect.asVoid(count(core, processes))
-
 /** Reports the states that are lost although other nodes start these processes again. */
 export const reportLosses = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
   Effect.gen(function* () {
     if (processes.length === 0) return
-    const lost = yield* count(core, processes)
+    const lost = yield* countEnded(core, processes)
     for (const [at, { epoch, name, node, sworm }] of lost.entries()) {
       const detail = "its node left before another node had taken it; elsewhere it starts from its args"
       core.parts.events.publish({ _tag: "StateLost", ref: { sworm, name, node, epoch }, detail })

@@ -166,8 +166,6 @@ const asked = ({ code, late, type: { implementation: hooks } }: LocalProcess): E
 
 /** The answer for types without `beginHandoff`. */
 const usualAnswer = ({ late, options, state, type }: LocalProcess): HandoffAnswer<unknown> =>
-  late !== undefined && late.state === undefined
-    ? { _tag: "Restart" }
-    : type.hasState && options.handoff
+  type.hasState && options.handoff && (late === undefined || late.state !== undefined)
     ? { _tag: "Resume", state: Ref.getUnsafe(state) }
     : { _tag: "Restart" }

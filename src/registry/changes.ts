@@ -116,12 +116,10 @@ export class Changes {
       const metadata = update(claim.metadata)
       const invalid = checkMetadata(at.name, metadata, options.deltaBytes)
       if (invalid !== undefined) return yield* Effect.fail(invalid)
-      const version = core.names.attempt(sworm, at.name, {
-        _tag: "Change",
-        change: { _tag: "Metadata", metadata }
-      })
+      const change = { _tag: "Metadata", metadata } as const
+      const version = core.names.attempt(sworm, at.name, { _tag: "Change", change })
       if (version === undefined) return AGAIN
-      yield* this.#commit(sworm, at.name, { _tag: "Metadata", metadata })
+      yield* this.#commit(sworm, at.name, change)
       return { section: node.section, version, metadata }
     })
     return Effect.map(

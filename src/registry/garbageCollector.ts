@@ -62,8 +62,8 @@ export class GarbageCollector {
   #round: Round | undefined
   /** Whether many tombstones are being looked at or dropped, in the background. */
   #isCollecting = false
-  /** Searches of large sections, which are under way. */
   readonly #orphaned = new WeakSet<object>()
+  /** Searches of large sections, which are under way. */
   readonly #searches = new Map<SectionId, SectionSearch>()
   /** Whether a search makes the changes itself. */
   #isLooking = false
@@ -190,8 +190,7 @@ export class GarbageCollector {
       case "Meta":
       case "GivenUp": {
         const { directory } = this.#core.parts
-        const records: { of: (sworm: string, name: string) => ReadonlyMap<SectionId, MetaEntry | GivenUpEntry> } =
-          parsed._tag === "Meta" ? directory.metas : directory.givenUp
+        const records = parsed._tag === "Meta" ? directory.metas : directory.givenUp
         const { stamp } = value as MetaEntry | GivenUpEntry
         for (const [other, entry] of records.of(parsed.sworm, parsed.name)) {
           if (other !== section && entry.stamp >= stamp && !this.#deadSections.isGone(other)) return undefined

@@ -220,7 +220,10 @@ export class Reconciler {
 
   /** Treats a process that waits for the external store as live: deciding again would never end. */
   #running(process: LocalProcess): LocalState["running"] {
-    return this.#core.parts.authority?.awaits(process) === true ? "live" : running(process)
+    if (this.#core.parts.authority?.awaits(process) === true) return "live"
+    const { isServing, status } = process
+    if (isServing || status === "restarting") return "live"
+    return status === "frozen" || status === "prepared" ? status : "no"
   }
 
   #isHome({ name, sworm, view }: Slot): boolean {
@@ -361,18 +364,3 @@ export class Reconciler {
  * cheaper than `decide`, which would return nothing.
  */
 const isOthersOnly = ({ top }: Slot, isGone: LocalState["isGone"]): boolean => top !== undefined && !isGone(top.section)
-
-const running = (process: LocalProcess): LocalState["running"] => {
-  switch (process.status) {
-    case "running":
-    case "restarting":
-    case "passive":
-    case "waking":
-      return "live"
-    case "frozen":
-    case "prepared":
-      return process.status
-    default:
-      return "no"
-  }
-}

@@ -77,7 +77,7 @@ export class Resetting {
         } else if (core.parts.processes.hosted(sworm) === undefined) {
           return yield* unavailable({ detail: `only a node that hosts "${sworm}" can drop a state` })
         }
-        this.#reportDrop({ sworm, name, node: this.#parts.core.parts.node.id, epoch })
+        this.#reportDrop({ sworm, name, node: core.parts.node.id, epoch })
       }
       const ref = yield* registering.register({ sworm, name, spec, metadata })
       for (const group of groups) yield* changes.change(sworm, name, { _tag: "Join", group })

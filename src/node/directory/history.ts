@@ -10,10 +10,7 @@ import {
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { stampMillis } from "../../protocol/rules/stamp.ts"
 import type { Slot } from "./nameEntries.ts"
-import { type NotedProcess, ProcessNotes } from "./processNotes.ts"
-
-/** Limit for all names together. */
-const SIZE = 2048
+import { HISTORY_SIZE, type NotedProcess, ProcessNotes } from "./processNotes.ts"
 
 /** Longer lines are cut: the detail of a crash may be of any size. */
 const MAX_CHARACTERS = 300
@@ -36,9 +33,9 @@ export class History {
   readonly #changes: Array<RecordedChange> = []
   #next = 0
   /** The three are limited apart, so that frequent timers or a mass failover push out no crash. */
-  readonly #events = new ProcessNotes(SIZE)
-  readonly #timers = new ProcessNotes(SIZE)
-  readonly #restores = new ProcessNotes(SIZE)
+  readonly #events = new ProcessNotes()
+  readonly #timers = new ProcessNotes()
+  readonly #restores = new ProcessNotes()
 
   constructor(options: HistoryOptions) {
     this.#options = options
@@ -76,7 +73,7 @@ export class History {
 
   #add(change: RecordedChange): void {
     this.#changes[this.#next] = change
-    this.#next = (this.#next + 1) % SIZE
+    this.#next = (this.#next + 1) % HISTORY_SIZE
   }
 
   /** Returns the changes of a name, oldest first; `own` is this node's section. */

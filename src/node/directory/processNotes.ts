@@ -3,6 +3,9 @@ import type { ProcessNote } from "../../protocol/rules/history.ts"
 import { setRecent } from "../../util/setRecent.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 
+/** Limit of each table of the history, for all names together. */
+export const HISTORY_SIZE = 2048
+
 export type NotedProcess = Omit<ProcessRef, "node">
 
 type NoteEntry = ProcessNote & NotedProcess
@@ -11,18 +14,13 @@ type NoteEntry = ProcessNote & NotedProcess
 let lastId = 0
 
 export class ProcessNotes {
-  readonly #size: number
   /** The least recent first. */
   readonly #entries = new Map<string, NoteEntry>()
-
-  constructor(size: number) {
-    this.#size = size
-  }
 
   add({ epoch, name, sworm }: NotedProcess, what: string, atMs: number): void {
     const key = `${sworm}\n${epoch}\n${what}\n${name}`
     const count = (this.#entries.get(key)?.count ?? 0) + 1
-    setRecent(this.#entries, key, { id: ++lastId, sworm, name, epoch, atMs, count, what }, this.#size)
+    setRecent(this.#entries, key, { id: ++lastId, sworm, name, epoch, atMs, count, what }, HISTORY_SIZE)
   }
 
   of(sworm: string, name: string): ReadonlyArray<ProcessNote> {

@@ -139,18 +139,13 @@ export class Watches {
   #stateOf(sworm: string, name: string, last: MonitorState | undefined): MonitorState {
     const slot = this.#names.resolve(sworm, name)
     const top = slot?.top
-    const down = (reason: DownReason, isFinal: boolean): MonitorState => ({
-      up: undefined,
-      was: undefined,
-      reason,
-      isFinal
-    })
+    const down = (reason: DownReason, isFinal: boolean): MonitorState => ({ up: undefined, reason, isFinal })
     if (slot !== undefined && top !== undefined) {
       if (this.#names.isGone(top.section)) return down(top.claim.mode === "adopted" ? "OwnerGone" : "NodeLost", false)
       if (extrasOf(top.claim).isDown) return down("Crashed", false)
       const before = last?.up ?? last?.was
       const reason = before === undefined ? "NotRegistered" : this.#whyElsewhere(before, top, slot)
-      return { up: { ref: slot.ref!, held: top }, was: undefined, reason, isFinal: false }
+      return { up: { ref: slot.ref!, held: top }, reason, isFinal: false }
     }
     if (slot?.view.claims[0] !== undefined) return down("Stopped", false)
     const ended = slot?.view.endReason
@@ -196,7 +191,7 @@ interface Up {
 interface MonitorState {
   readonly up: Up | undefined
   /** The last known process, while nobody runs it. */
-  readonly was: Up | undefined
+  readonly was?: Up | undefined
   readonly reason: Why
   readonly isFinal: boolean
 }

@@ -61,14 +61,10 @@ export interface HostsOfSworm {
 }
 
 interface CachedHosts extends HostsOfSworm {
-  readonly view: View
-  readonly generation: number
-}
-
-interface LastHosts {
   readonly sworm: string
   readonly type: string | undefined
-  readonly hosts: CachedHosts
+  readonly view: View
+  readonly generation: number
 }
 
 export interface HostsParts {
@@ -82,8 +78,8 @@ export class Hosts {
   readonly #parts: HostsParts
   readonly #known = new Map<string, CachedHosts>()
   /** Caches the host lists of the last sworm and type: batches ask for the same thousands of times. */
-  #lastOfSworm: LastHosts | undefined
-  #lastOfType: LastHosts | undefined
+  #lastOfSworm: CachedHosts | undefined
+  #lastOfType: CachedHosts | undefined
   readonly #starting = new Map<string, number>()
 
   constructor(parts: HostsParts) {
@@ -117,12 +113,10 @@ export class Hosts {
     const view = this.#parts.members.view()
     const generation = this.#parts.directory.generation(sworm)
     const last = type === undefined ? this.#lastOfSworm : this.#lastOfType
-    if (
-      last?.sworm === sworm && last.type === type && last.hosts.view === view && last.hosts.generation === generation
-    ) return last.hosts
+    if (last?.sworm === sworm && last.type === type && last.view === view && last.generation === generation) return last
     const hosts = this.#look(sworm, type, view, generation)
-    if (type === undefined) this.#lastOfSworm = { sworm, type, hosts }
-    else this.#lastOfType = { sworm, type, hosts }
+    if (type === undefined) this.#lastOfSworm = hosts
+    else this.#lastOfType = hosts
     return hosts
   }
 
@@ -141,7 +135,7 @@ export class Hosts {
       return [new Host(member, section, offer.maxChildren, loads)]
     })
     const open = all.some(({ isCordoned }) => isCordoned) ? all.filter(({ isCordoned }) => !isCordoned) : all
-    const hosts = { view, generation, all, open }
+    const hosts = { sworm, type, view, generation, all, open }
     // bounded, since peers name the types
     if (this.#known.size > MAX_KNOWN) this.#known.clear()
     this.#known.set(key, hosts)

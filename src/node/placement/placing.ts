@@ -3,22 +3,15 @@ import { textOf } from "../../protocol/wire/failures.ts"
 import type { Candidate, PlacementContext } from "../../Placement.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
-import type { LocalProcesses } from "../../process/localProcesses.ts"
 import { pickOf } from "../../util/withoutQuorum.ts"
-import type { Members } from "../../membership/backend.ts"
 import { markedType } from "../../protocol/rules/claimExtras.ts"
 import type { Directory } from "../directory/directory.ts"
-import type { Host, Hosts, HostsOfSworm } from "./hosts.ts"
-import type { Quorum } from "./quorum.ts"
+import type { Host, HostsOfSworm } from "./hosts.ts"
+import type { Quorum, QuorumParts } from "./quorum.ts"
 
 const NOBODY: ReadonlyArray<string> = []
 
-export interface PlacingParts {
-  /** Id of this node. */
-  readonly self: string
-  readonly members: Members
-  readonly processes: LocalProcesses
-  readonly hosts: Hosts
+export interface PlacingParts extends Pick<QuorumParts, "hosts" | "members" | "processes" | "self"> {
   readonly directory: Pick<Directory, "view">
   readonly quorum: Quorum
   readonly random: () => number

@@ -10,9 +10,8 @@
 import { Effect, type Scope } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
-import type { LocalProcesses } from "../../process/localProcesses.ts"
-import type { Authority, Members } from "../../membership/backend.ts"
-import type { Hosts } from "./hosts.ts"
+import type { Authority } from "../../membership/backend.ts"
+import type { Hosts, HostsParts } from "./hosts.ts"
 import type { Signal } from "../../util/signal.ts"
 import { ticking } from "../../util/ticking.ts"
 import type { Requests } from "../../messaging/requests/requests.ts"
@@ -25,13 +24,11 @@ const MARGIN = 1.25
 /** A member that has confirmed the silence of another accepts no contact with it for this many times `stopWithin`. */
 const BARRED = 2
 
-export interface QuorumParts {
+export interface QuorumParts extends Pick<HostsParts, "members" | "processes"> {
   /** Id of this node. */
   readonly self: string
   readonly stopWithinMs: number
-  readonly members: Members
   readonly hosts: Hosts
-  readonly processes: LocalProcesses
   readonly requests: Requests
   readonly authority: Authority | undefined
   /** Emitted when a sworm gains or loses its quorum, or when more names may be started. */

@@ -1,6 +1,6 @@
 /** What the services offer for sworms with durable names. */
 import { Effect, Stream } from "effect"
-import { Audit } from "./audit.ts"
+import { auditSworm } from "./audit.ts"
 import { BesideAuthority } from "./besideAuthority.ts"
 import { DueNames, type EraseRow } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -94,7 +94,7 @@ export class NamesInStore implements Registry.StoredNames {
       if (authority !== undefined) return this.besideAuthority!.host(id, authority.letsSleep)
       this.#durable.host(id)
       this.#core.parts.fork(this.#due.watch(id))
-      this.#core.parts.fork(new Audit(this.#core, this.#durable).watch(id))
+      this.#core.parts.fork(auditSworm(this.#core, this.#durable, id))
       return Effect.void
     })
   }
