@@ -24,6 +24,8 @@ export interface Callee {
   readonly timeoutMs: number
   /** Headers of the caller, for a message with middleware. */
   readonly headers?: Headers.Headers | undefined
+  /** Runs if the name turns out not to exist. The call goes on afterwards, unless this returns `false`. @internal */
+  readonly register?: Effect.Effect<boolean> | undefined
 }
 
 /** Registers the name if nobody has it; `true` if that was necessary. */

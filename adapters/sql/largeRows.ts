@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database, SqlRow, SqlRows, Statement } from "./database.ts"
 
-const SLICE_BYTES = 1024 * 1024
+export const SLICE_BYTES: number = 1024 * 1024
 
 export interface DataQuery {
   /** The columns beside `data`, with their table if that is needed: `n.name`. */

@@ -124,7 +124,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
 // ---- rows
 
 /** The first character of a key says what it is. */
-const ALIAS = "a"
+export const ALIAS = "a"
 const GROUP = "g"
 
 interface EncodedName {
@@ -152,7 +152,7 @@ const integerOrNull = (ms: number | undefined): number | null => ms === undefine
 const keysOf = ({ aliases, groups }: StoredName): string | null =>
   aliases.length + groups.length === 0 ? null : toAsciiJson([aliases, groups])
 
-const recordOf = (sworm: string, row: SqlRow): StoredName => {
+export const recordOf = (sworm: string, row: SqlRow): StoredName => {
   const [aliases, groups] = row["keys"] === null
     ? [[], []]
     : JSON.parse(String(row["keys"])) as [ReadonlyArray<string>, ReadonlyArray<string>]

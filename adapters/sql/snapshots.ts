@@ -16,6 +16,7 @@ import {
   valuesOf
 } from "./database.ts"
 import { type DataQuery, selectWithData } from "./largeRows.ts"
+import { makeLookUp } from "./lookUps.ts"
 import type { Tables } from "./tables.ts"
 import { areWritten, compareBytes, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
@@ -94,6 +95,7 @@ export const makeSnapshots = (
   }
   return withTransactions(store, {
     names,
+    lookUp: makeLookUp(database, tables),
     commit: (commit) => {
       const { key, name, sworm } = at(commit.sworm, commit.name)
       return Effect.map(queue.write(committing, [{ sworm, name, key, id: toBytes(commit.id), commit }]), first)

@@ -177,21 +177,19 @@ export class Registering {
     const request = this.#firstRequest(wanted)
     if (request !== undefined) return this.#ask(wanted, request)
     const first = this.#attempt(wanted, undefined)
-    return isDone(first) && first.value !== AGAIN
-      ? this.#keep(wanted, first.value)
-      : this.#retry(wanted, undefined, first)
+    return isDone(first) && first.value !== AGAIN ? this.#keep(wanted, first.value) : this.#retry(wanted, first)
   }
 
   #ask(wanted: Wanted, request: Single<RegisterRequest>): Effect.Effect<ProcessRef, RegisterError> {
     const { nowMs, requests } = this.#core.parts
     wanted.sinceMs = nowMs()
+    const retry = (response: FirstResponse["response"]) =>
+      this.#retry(wanted, this.#attempt(wanted, { ...request, response }))
     return Effect.matchEffect(requests.ask(request.node, Method.register, request.body, request.timeoutMs), {
-      onFailure: (error) => this.#retry(wanted, { ...request, response: Exit.fail(error) }),
+      onFailure: (error) => retry(Exit.fail(error)),
       onSuccess: (response) => {
         const made = madeIn(response)
-        return made === undefined
-          ? this.#retry(wanted, { ...request, response: Exit.succeed(response) })
-          : this.#keep(wanted, made)
+        return made === undefined ? retry(Exit.succeed(response)) : this.#keep(wanted, made)
       }
     })
   }
@@ -202,17 +200,13 @@ export class Registering {
     if (!isDone(kept)) wanted.sinceMs ??= this.#core.parts.nowMs()
     return Effect.flatMapEager(
       kept,
-      (made) => made === AGAIN ? this.#retry(wanted, undefined, again) : this.#confirm(wanted.registration, made)
+      (made) => made === AGAIN ? this.#retry(wanted, again) : this.#confirm(wanted.registration, made)
     )
   }
 
-  /** Registers a name, with as many attempts as it takes. The other arguments are those of `#attempts`. */
-  #retry(
-    wanted: Wanted,
-    responded?: FirstResponse,
-    begun?: StartAttempt
-  ): Effect.Effect<ProcessRef, RegisterError> {
-    const kept = this.#attempts(retryingUntilKept, wanted, responded, begun)
+  /** Registers a name, with as many attempts as it takes. `begun`: the first, if it has begun. */
+  #retry(wanted: Wanted, begun?: StartAttempt): Effect.Effect<ProcessRef, RegisterError> {
+    const kept = this.#attempts(retryingUntilKept, wanted, begun)
     return Effect.flatMapEager(kept, (made) => this.#confirm(wanted.registration, made))
   }
 
@@ -220,7 +214,7 @@ export class Registering {
   #make(wanted: Wanted, responded: FirstResponse | undefined): Effect.Effect<Registered, RegisterError> {
     const first = this.#attempt(wanted, responded)
     if (isDone(first) && first.value !== AGAIN) return first as Exit.Success<Registered>
-    return this.#attempts(retrying, wanted, undefined, first)
+    return this.#attempts(retrying, wanted, first)
   }
 
   /** Waits once for the replication of all names that a node has started. Names that it lost are registered again. */
@@ -248,29 +242,23 @@ export class Registering {
     })
   }
 
-  /**
-   * Makes the attempts of a registration with `retry`. `responded`: the response to the first request, if that was sent.
-   * `begun`: the first attempt, if it has begun.
-   */
+  /** Makes the attempts of a registration with `retry`. */
   #attempts(
     retry: typeof retryingUntilKept,
     wanted: Wanted,
-    responded?: FirstResponse,
     begun?: StartAttempt
   ): Effect.Effect<Registered, RegisterError> {
     const { name, spec, sworm } = wanted.registration
     const { members, node, nowMs } = this.#core.parts
     let first = begun
-    let response = responded
     // a repeated attempt may only find the claim of an earlier one, whose record is still being written
     const stored = (made: Registered | typeof AGAIN): StartAttempt =>
       made === AGAIN
         ? again
         : Effect.mapEager(this.#stored.isKeptBy(made.section, sworm, name), (is) => is ? made : AGAIN)
     const attempt = (): StartAttempt => {
-      const made = first ?? this.#attempt(wanted, response)
+      const made = first ?? this.#attempt(wanted, undefined)
       first = undefined
-      response = undefined
       const checked: StartAttempt = isDone(made)
         ? made
         : Effect.catchTag(made, "NameTaken", (error) => this.#lostAnswers(wanted).refused(error))

@@ -183,16 +183,15 @@ export class Starter {
     const { reg, registration: { name, sworm } } = asked
     const taken = known(this.#core, sworm, name, reg)
     if (taken !== undefined) return Effect.andThen(this.#core.launcher.abandon(process), taken)
-    return asked.isLife === true
-      ? this.#beginLife(asked, process, stored!)
-      : Exit.succeed(this.#claim(asked, process, stored, process.epoch))
+    const claim = this.#claimOf(asked, process.epoch, process, stored)
+    if (asked.isLife === true) return this.#beginLife(asked, process, stored!, claim)
+    return Exit.succeed(this.#write(asked, claim, process, stored))
   }
 
   /** Stores the registration, and then writes its claim: also beside that of an earlier life, which has arrived meanwhile. */
-  #beginLife(asked: StartCommand, process: LocalProcess, stored: StoredState): StartAttempt {
+  #beginLife(asked: StartCommand, process: LocalProcess, stored: StoredState, made: Claim): StartAttempt {
     const { launcher, names, parts: { processes } } = this.#core
     const { name, sworm } = process
-    const made = this.#claimOf(asked, process, stored, process.epoch)
     const claim = names.withEarly(process, { ...made, registrations: withLife(made.registrations, made.epoch) })
     const abandon = Effect.suspend(() => launcher.abandon(process))
     return this.#storage.lives.begin(process, claim, stored).pipe(
@@ -203,7 +202,7 @@ export class Starter {
         // if the life has begun without this process, the next attempt wakes it
         const isClosed = process.status !== "starting" || processes.get(sworm, name) !== process
         if (base === "refused" || isClosed) return Effect.andThen(abandon, again)
-        return Exit.succeed(this.#write(asked, process, { ...stored, base }, claim))
+        return Exit.succeed(this.#write(asked, claim, process, { ...stored, base }))
       })
     )
   }
@@ -224,7 +223,7 @@ export class Starter {
   #claimAdopted(asked: StartCommand, epoch: number): StartAttempt {
     const { reg, registration: { name, sworm } } = asked
     const isWanted = this.#core.adopted.get(keyOf(sworm, name))?.accept(reg) === true
-    if (isWanted) return Exit.succeed(this.#claim(asked, undefined, undefined, epoch))
+    if (isWanted) return Exit.succeed(this.#write(asked, this.#claimOf(asked, epoch)))
     this.#core.parts.authority?.release(sworm, name)
     return Exit.fail(new Unregistered({ sworm, name }))
   }
@@ -238,21 +237,7 @@ export class Starter {
     return Math.max(epoch, this.#core.names.nextEpoch(sworm, name))
   }
 
-  #claim(
-    asked: StartCommand,
-    process: LocalProcess | undefined,
-    stored: StoredState | undefined,
-    least: number
-  ): Registered {
-    return this.#write(asked, process, stored, this.#claimOf(asked, process, stored, least))
-  }
-
-  #claimOf(
-    asked: StartCommand,
-    process: LocalProcess | undefined,
-    stored: StoredState | undefined,
-    least: number
-  ): Claim {
+  #claimOf(asked: StartCommand, least: number, process?: LocalProcess, stored?: StoredState): Claim {
     const { reg, registration: { leaseMs, metadata, name, spec, sworm }, start } = asked
     const core = this.#core
     const { stamps, wallMs } = core.parts
@@ -274,12 +259,8 @@ export class Starter {
     }
   }
 
-  #write(
-    { registration: { name, sworm } }: StartCommand,
-    process: LocalProcess | undefined,
-    stored: StoredState | undefined,
-    claim: Claim
-  ): Registered {
+  #write(asked: StartCommand, claim: Claim, process?: LocalProcess, stored?: StoredState): Registered {
+    const { name, sworm } = asked.registration
     const core = this.#core
     const { node, wallMs } = core.parts
     const { epoch } = claim

@@ -114,8 +114,8 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     rule: "durable names",
     edits: edit(
       "src/storage/names/waking.ts",
-      "return stored === undefined ? undefined",
-      'return stored === undefined || access.decode(stored) === "undecodable" ? undefined'
+      "yield* this.#durable.decode(aliased)",
+      "yield* Effect.orElseSucceed(this.#durable.decode(aliased), () => undefined)"
     ),
     test: ["test/engine/storage/names/unreadable.test.ts", "whose record does not decode is reported and kept"]
   },

@@ -87,8 +87,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H12",
     edits: edit(
       "src/registry/register.ts",
-      "this.#attempt(wanted, response)",
-      "this.#attempt({ ...wanted, reg: `${++this.#lastSeq}${wanted.reg}` }, response)"
+      "first ?? this.#attempt(wanted, undefined)",
+      "first ?? this.#attempt({ ...wanted, reg: `${++this.#lastSeq}${wanted.reg}` }, undefined)"
     ),
     seeds: [63],
     test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H12]"]

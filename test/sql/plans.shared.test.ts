@@ -40,7 +40,7 @@ it.live("all statements of a store in SQLite search by an index, whatever the nu
 
     yield* names.write(records)
     yield* names.write(records.map((record) => ({ ...record, revision: 2 })))
-    const { commit, range, removeRange, removeRow } = transactionsOf(snapshots)!
+    const { commit, lookUp, range, removeRange, removeRow } = transactionsOf(snapshots)!
     const data = Uint8Array.of(1)
     yield* each((name) => {
       const record = { ...records[Number(name)]!, revision: 3 }
@@ -51,6 +51,8 @@ it.live("all statements of a store in SQLite search by an index, whatever the nu
     yield* removeRange({ sworm: ITEMS, from: "new", to: "o", limit: 10 })
     yield* removeRow(records[0]!.sworm, "0", "0")
     yield* names.read("S", all)
+    yield* lookUp!("S", "a1", true)
+    yield* each((name) => lookUp!("S", name, true))
     yield* names.withAlias("S", "a1")
     yield* each((name) => names.withAlias("S", `a${name}`))
     for (const group of [undefined, "g"]) {

@@ -67,6 +67,7 @@ const costsIn = Effect.fnUntraced(function* (store: Store, first: number, count:
     get: each((name) => snapshots.get("S", name)),
     read: names.read("S", some),
     withAlias: each((name) => names.withAlias("S", name)),
+    lookUp: each((name) => store.lookUp!("S", name, true)),
     list: names.list("S", { limit: 500 }),
     listAfter: names.list("S", { prefix: "0", after: "000050", limit: 50 }),
     group: names.list("S", { group: "all", limit: 50 }),

@@ -94,14 +94,14 @@ describe.for([1, 32])("%i callers at once", (callers) => {
   const each = <A, E>(call: (name: string) => Effect.Effect<A, E>) =>
     Effect.forEach(names, (name) => call(name), { concurrency: "unbounded" })
 
-  it.effect("of new names share three reads and two transactions", () =>
+  it.effect("of new names share one read and two transactions", () =>
     Effect.gen(function* () {
       const { add, countsOf } = yield* start(["first"])
       // record, alias and row; then row and record, as the life begins and with its first call
-      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 3, transactions: 2, statements: 4 })
+      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 1, transactions: 2, statements: 4 })
     }))
 
-  it.effect("of sleeping names share three reads and two statements, whatever their groups", () =>
+  it.effect("of sleeping names share one read and two statements, whatever their groups", () =>
     Effect.gen(function* () {
       const sqlite = new DatabaseSync(":memory:")
       yield* Effect.scoped(Effect.flatMap(
@@ -110,7 +110,7 @@ describe.for([1, 32])("%i callers at once", (callers) => {
       ))
       const { add, countsOf } = yield* start(["first"], sqlite)
       // record, alias and row; then record and row
-      assert.deepInclude(yield* countsOf(each(add)), { reads: 3, statements: 2 })
+      assert.deepInclude(yield* countsOf(each(add)), { reads: 1, statements: 2 })
       assert.deepStrictEqual(yield* each((name) => add(name, 0)), names.map(() => 2))
     }))
 })

@@ -9,6 +9,7 @@ import {
   type Transactions,
   transactionsOf
 } from "../../src/model/rows/transactions.ts"
+import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import { nameOf, type Open, type Stores } from "./suite.ts"
 
 export const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -81,6 +82,34 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       ]
       for (const more of refused) assert.isFalse(yield* two.commit(whole(two, 3, more)))
       yield* assertWhole(two, "w.2", ["w.1", "w.3"])
+    })
+
+    given("look up what the single reads find", function* ({ hasRecords, lookUp, names, snapshots }) {
+      if (!hasRecords) return assert.isUndefined(lookUp)
+      const aliases = ["a", "ü\0"]
+      yield* names.write([nameOf("c", 1, { aliases }), nameOf("b", 1, { aliases, groups: ["group"], dueMs: 7 })])
+      yield* names.write([nameOf("ended", 1, { aliases: ["gone"], endedMs: 1 })])
+      for (const name of ["a", "row"]) yield* snapshots.put("S", name, bytesOf(name))
+      const compare = Effect.fnUntraced(function* (sworm: string, name: string, withRow: boolean) {
+        assert.deepStrictEqual(yield* lookUp!(sworm, name, withRow), {
+          own: (yield* names.read(sworm, [name]))[0],
+          aliased: yield* names.withAlias(sworm, name),
+          row: withRow ? { data: yield* snapshots.get(sworm, name) } : undefined
+        })
+      })
+      const all = [...aliases, "b", "group", "ended", "gone", "row", "none"].flatMap((
+        name
+      ) => [compare("S", name, true), compare("S", name, false), compare("T", name, true)])
+      for (const concurrency of [1, all.length]) yield* Effect.all(all, { concurrency })
+    })
+
+    given("leave out the rows that would make a look-up too large", function* ({ hasRecords, lookUp, snapshots }) {
+      if (!hasRecords) return
+      const data = new Uint8Array(MAX_REQUEST_BYTES / 8)
+      yield* snapshots.put("S", "a", data)
+      const many = yield* Effect.replicateEffect(lookUp!("S", "a", true), 9, { concurrency: "unbounded" })
+      for (const { own, row } of many) assert.deepStrictEqual([own?.name, row === undefined], ["a", true])
+      assert.strictEqual((yield* lookUp!("S", "a", true)).row?.data?.length, data.length)
     })
 
     given("let one of several racing writers win", function* (one, two) {

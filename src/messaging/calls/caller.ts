@@ -52,6 +52,8 @@ const MAX_LOST = 2
 const DEADLY = "two nodes were lost with this call under way. It is not repeated, since it may be the cause"
 /** The lineage of a process whose holder is unknown: it equals no other, so a call to it is not repeated. */
 const UNKNOWN_LINEAGE = NaN
+/** Ends the search for a name that does not exist. */
+const ABSENT = Symbol("absent")
 const BY_HAND = "the name is adopted, and has no process that answers calls"
 
 export interface CallerParts extends RoutingParts {
@@ -133,7 +135,7 @@ export class Caller {
 
   /** `process`: the process of that name on this node, if there is one. */
   call(
-    { headers, name, sworm, timeoutMs }: Callee,
+    { headers, name, register, sworm, timeoutMs }: Callee,
     process: LocalProcess | undefined,
     message: Message,
     payload: unknown,
@@ -143,7 +145,7 @@ export class Caller {
   ): Effect.Effect<unknown, unknown> {
     const called = process !== undefined && isOpen(process)
       ? new LocalCall(this.#detours, process, timeoutMs, message, payload, from, chain, span, headers).begin()
-      : this.#remote({ sworm, name, message, payload, from, chain, timeoutMs, span, headers })
+      : this.#remote({ sworm, name, message, payload, from, chain, timeoutMs, span, headers, register })
     return message.hasKey === true ? Effect.mapErrorEager(called, asRepeatable) : called
   }
 
@@ -265,17 +267,27 @@ export class Caller {
     // registered before it is sent: otherwise another call could report this number as settled
     this.#pending.reserve(seq, tried?.name ?? call.name)
     const { name, timeoutMs } = call
-    const answered = Effect.timeoutOrElse(this.#attempts(seq, call, encoded, deadlineMs, tried), {
-      duration: Math.max(0, deadlineMs - this.#parts.nowMs()),
-      orElse: () => {
-        const { directory } = this.#parts
-        const trouble = directory.trouble?.(call.sworm, name)
-        return trouble === undefined
-          ? timedOut(name, timeoutMs, directory.whyNot?.(call.sworm, name))
-          : Effect.fail(new StoreUnavailable({ name, reason: "Timeout", detail: trouble }))
-      }
+    const { directory, nowMs } = this.#parts
+    const late = Effect.suspend(() => {
+      const trouble = directory.trouble?.(call.sworm, name)
+      return trouble === undefined
+        ? timedOut(name, timeoutMs, directory.whyNot?.(call.sworm, name))
+        : Effect.fail(new StoreUnavailable({ name, reason: "Timeout", detail: trouble }))
     })
-    return onExitOfBegun(answered, (exit) => this.#settle(seq, call.message, exit))
+    const attempts = this.#attempts(seq, call, encoded, deadlineMs, tried)
+    const answered = within(this.#deadlines, Math.max(0, deadlineMs - nowMs()), attempts, late)
+    const settled = onExitOfBegun(answered, (exit) => this.#settle(seq, call.message, exit))
+    return Effect.catchIf(settled, (error) => error === ABSENT, () => this.#afterAbsence(call, deadlineMs - nowMs()))
+  }
+
+  /** Registers the name for a call of `ensure`, whose timeout pauses meanwhile. Other calls fail. */
+  #afterAbsence(call: OutgoingCall, timeoutMs: number): Effect.Effect<unknown, unknown> {
+    const { chain, from, headers, message, name, payload, register = Exit.succeed(false), span, sworm } = call
+    return Effect.flatMap(register, (isRegistered) => {
+      if (!isRegistered) return Effect.fail(failedCall(name, "NotRegistered", ""))
+      const here = this.#parts.processes.answering(sworm, name)
+      return this.call({ sworm, name, timeoutMs, headers }, here, message, payload, from, chain, span)
+    })
   }
 
   #settle(seq: number, message: Message, exit: Exit.Exit<unknown, unknown>): void {
@@ -341,7 +353,7 @@ export class Caller {
       if (at !== "moving" && at !== undefined && !holders.has(at.section) && this.#lostAmong(holders) >= MAX_LOST) {
         return yield* Effect.fail(callError(name, "OutcomeUnknown", DEADLY))
       }
-      if (at === undefined) return yield* Effect.fail(failedCall(name, "NotRegistered", ""))
+      if (at === undefined) return yield* Effect.fail(ABSENT)
       if (at !== "moving" && at.isAdopted) return yield* Effect.fail(callError(name, "NotRegistered", BY_HAND))
       const isHere = at !== "moving" && at.section === node.section
       if (isHere && process?.status === "starting" && !isServing) {
@@ -360,7 +372,8 @@ export class Caller {
         // an alias: the watermark of its process may have passed this number
         if (message.isStream) this.streams.close(seq)
         this.#pending.delete(seq)
-        return yield* this.#lookAndSend(this.#number(call), call, encoded, deadline, { name, sentTo })
+        const plain = { ...call, register: undefined }
+        return yield* this.#lookAndSend(this.#number(call), plain, encoded, deadline, { name, sentTo })
       }
       tried = true
       const transmit = (): boolean => {

@@ -232,10 +232,10 @@ export const make = Effect.fnUntraced(function* (
   // observes `ensure` as one call, not its attempts
   const { call: attempt } = sendingAs(localMessages, direct(begin), { isHere, warn })
   const beginEnsured = observing.of((callee: EnsuredCallee, message, input) => {
-    const first = begun(attempt(callee, message, input))
-    if (isDone(first)) return first
-    const again = (timeoutMs: number) => attempt({ ...callee, timeoutMs }, message, input)
-    return ensured({ ...callee, first, again, nowMs })
+    const again = (to: Callee) => attempt(to, message, input)
+    if (!isHere(callee.sworm, callee.name)) return ensured(callee, again, nowMs)
+    const first = begun(again(callee))
+    return isDone(first) ? first : ensured(callee, again, nowMs, first)
   })
 
   return {

@@ -1,5 +1,6 @@
-/** Calls by `ensure`: if no handler has begun, the process is registered, and the call repeated. */
-import { Context, Effect, Random } from "effect"
+/** Calls by `ensure`: they register a name that they don't find, and are repeated if its process ends before a handler has begun. */
+import { Context, Effect, Exit, Random } from "effect"
+import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
 import { CallError } from "../../SwormError.ts"
 import { isUntaken } from "../../process/untaken.ts"
 
@@ -11,46 +12,47 @@ export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/I
   defaultValue: () => false
 })
 
-export interface Ensured {
-  readonly name: string
-  /** The first attempt, already begun. */
-  readonly first: Effect.Effect<unknown, unknown>
-  /** Registers the name if nobody has it; `true` if that was necessary. */
-  readonly start: Effect.Effect<boolean, unknown>
-  readonly again: (timeoutMs: number) => Effect.Effect<unknown, unknown>
-  readonly timeoutMs: number
-  readonly nowMs: () => number
-}
+type EnsuredCall = Effect.Effect<unknown, unknown>
 
 /**
  * Repeats the call until a handler has begun, or the timeout. The first start does not count against the timeout, as with
- * `register`. A process that ends after each message is started again for each of its callers.
+ * `register`. A process that ends after each message is started again for each of its callers. `first`: an attempt that has begun.
  */
-export const ensured = ({ again, first, name, nowMs, start, timeoutMs }: Ensured): Effect.Effect<unknown, unknown> => {
+export const ensured = (
+  { name, start, sworm, timeoutMs }: EnsuredCallee,
+  call: (callee: Callee) => EnsuredCall,
+  nowMs: () => number,
+  first?: EnsuredCall
+): EnsuredCall => {
   let deadlineMs = nowMs() + timeoutMs
-  let isStarted = false
+  /** The outcome of the first start. Its error goes past the call, which would take it for that of a handler. */
+  let started: Exit.Exit<boolean, unknown> | undefined
+  const register = Effect.suspend(() => {
+    const sinceMs = nowMs()
+    return Effect.map(Effect.exit(Effect.provideService(start, IsAdmitted, true)), (exit) => {
+      started = exit
+      deadlineMs += nowMs() - sinceMs
+      return Exit.isSuccess(exit)
+    })
+  })
   const late = (tries: number): Effect.Effect<never, CallError> => {
     const detail = `its process ended each time: ${tries} attempts within ${timeoutMs} ms`
     return Effect.fail(new CallError({ name, reason: "Stopped", detail }))
   }
-  const startAgain = (tries: number): Effect.Effect<unknown, unknown> =>
+  const startAgain = (tries: number): EnsuredCall =>
     Effect.gen(function* () {
+      const isStarted = started !== undefined && (yield* started)
       if (tries > 0) {
         const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MS * 2 ** Math.min(tries, 8))
         yield* Effect.sleep(yield* Random.nextIntBetween(1, pauseMs))
       }
-      const sinceMs = nowMs()
       if (isStarted) {
-        yield* Effect.timeoutOrElse(start, { duration: Math.max(0, deadlineMs - sinceMs), orElse: () => late(tries) })
-      } else {
-        isStarted = yield* Effect.provideService(start, IsAdmitted, true)
-        deadlineMs += nowMs() - sinceMs
-      }
+        yield* Effect.timeoutOrElse(start, { duration: Math.max(0, deadlineMs - nowMs()), orElse: () => late(tries) })
+      } else if (!(yield* register)) return yield* started!
       const leftMs = deadlineMs - nowMs()
       if (leftMs <= 0) return yield* late(tries + 1)
-      return yield* attempt(again(leftMs), tries + 1)
+      return yield* attempt(call({ sworm, name, timeoutMs: leftMs }), tries + 1)
     })
-  const attempt = (call: Effect.Effect<unknown, unknown>, tries: number): Effect.Effect<unknown, unknown> =>
-    Effect.catchIf(call, isUntaken, () => startAgain(tries))
-  return attempt(first, 0)
+  const attempt = (one: EnsuredCall, tries: number) => Effect.catchIf(one, isUntaken, () => startAgain(tries))
+  return attempt(first ?? call({ sworm, name, timeoutMs, register }), 0)
 }

@@ -29,6 +29,8 @@ export interface OutgoingCall {
   readonly span: Tracer.AnySpan | undefined
   /** Set for a message with middleware. */
   readonly headers: Headers.Headers | undefined
+  /** See `Callee.register`. */
+  readonly register?: Effect.Effect<boolean> | undefined
 }
 
 /** Alternatives for a call whose process goes away before it has answered. */

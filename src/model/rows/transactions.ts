@@ -3,7 +3,7 @@
  * one, as in `{ ...store, put }`, expects every write to pass through its methods.
  */
 import type { Effect } from "effect"
-import type { NameStore, WrittenName } from "../../NameStore.ts"
+import type { NameStore, StoredName, WrittenName } from "../../NameStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
 
 /** The sworm of items: records in the snapshot store that belong to a row, such as older answers and the parts of logs. */
@@ -46,9 +46,22 @@ export interface FoundItems {
   readonly items: ReadonlyArray<RangeEntry>
 }
 
+export interface StoredParts {
+  readonly own: StoredName | undefined
+  /** The record that has the name as an alias. */
+  readonly aliased: StoredName | undefined
+  /** What `get` returns. A store may leave it out, as it does for a large one. */
+  readonly row?: { readonly data: Uint8Array | undefined } | undefined
+}
+
+/** Reads what the start of a name needs by one request. */
+export type LookUp = (sworm: string, name: string, withRow: boolean) => Effect.Effect<StoredParts, SnapshotStoreError>
+
 export interface Transactions {
   /** The store whose records a commit can include. */
   readonly names: NameStore | undefined
+  /** Only with `names`. */
+  readonly lookUp?: LookUp | undefined
   /** Writes all of a commit, or returns `false` and writes nothing. Repeating it does no harm, however late. */
   readonly commit: (commit: RowCommit) => Effect.Effect<boolean, SnapshotStoreError>
   /** Like `items`, it answers in the order of the names, and ends early at a limit in bytes (`pages.ts`). */

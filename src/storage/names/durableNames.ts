@@ -284,10 +284,14 @@ export class DurableNames {
   /** Reads the record of a name. What this node has written before is in it. */
   read(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
     const stored = Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.read(sworm, name))
-    return Effect.flatMap(stored, (found) => this.#decode(found))
+    return Effect.flatMap(stored, (found) => this.decode(found))
   }
 
-  #decode(stored: StoredName | undefined): Effect.Effect<DurableName | undefined, string> {
+  /** Like `read`, for `NameReader.find`. */
+  readonly find: NameReader["find"] = (sworm, name, lookUp, withRow) =>
+    Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.find(sworm, name, lookUp, withRow))
+
+  decode(stored: StoredName | undefined): Effect.Effect<DurableName | undefined, string> {
     return stored === undefined ? Exit.succeed(undefined) : this.access.decodeFound(stored)
   }
 
@@ -299,7 +303,7 @@ export class DurableNames {
       const { stored } = this.#recent.take(sworm, name) ?? { stored: yield* this.#reader!.read(sworm, name) }
       // the reader has noted it
       this.#recent.take(sworm, name)
-      const known = yield* this.#decode(stored)
+      const known = yield* this.decode(stored)
       const after: RecordDraft["after"] = ({ claim, ...end }) => {
         const write = {
           ...end,

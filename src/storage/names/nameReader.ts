@@ -1,6 +1,7 @@
 /** Reads records of durable names: those that are asked for at the same time are read together. */
 import { Deferred, Effect, Exit } from "effect"
 import type { StoredName } from "../../NameStore.ts"
+import type { LookUp, StoredParts } from "../../model/rows/transactions.ts"
 import { inGroups } from "../../util/slices.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
@@ -32,6 +33,16 @@ export class NameReader {
       if (answer === undefined) names.set(name, answer = Deferred.makeUnsafe())
       return Deferred.await(answer)
     })
+  }
+
+  /** Reads the records with this name and with this alias: by `lookUp` if the store has one, which can add the row. */
+  find(sworm: string, name: string, lookUp: LookUp | undefined, withRow: boolean): Effect.Effect<StoredParts, string> {
+    if (lookUp === undefined) {
+      const aliased = this.#access.use("read names", (store) => store.withAlias(sworm, name))
+      return Effect.all({ own: this.read(sworm, name), aliased }, { concurrency: 2 })
+    }
+    const found = this.#access.use("read names", () => lookUp(sworm, name, withRow))
+    return Effect.tap(found, ({ own }) => Exit.succeed(this.#recent.note(sworm, name, own)))
   }
 
   readonly #readAll = Effect.suspend(() => {

@@ -22,7 +22,7 @@ export const makeDurable = (
   { recall, rows, sharing }: Pick<SnapshotParts, "recall" | "rows" | "sharing">
 ): DurableParts => {
   const durable = new DurableNames(core, store)
-  const waking = new Waking(core, durable, recall)
+  const waking = new Waking(core, durable, recall, rows)
   return {
     durable,
     lives: new Lives(core, durable, { rows, sharing }),

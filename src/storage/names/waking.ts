@@ -29,6 +29,8 @@ import { UNREADABLE_RECORD } from "./storeAccess.ts"
 import type { RowEnd } from "../../protocol/rules/rows.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 import type { Recall } from "../snapshots/recall.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
+import type { LookUp, StoredParts } from "../../model/rows/transactions.ts"
 import { ReadAhead } from "../../util/readAhead.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 
@@ -52,7 +54,7 @@ export interface Sleeping {
   readonly claim: Claim
 }
 
-interface LookedUp {
+interface LookedUp extends Pick<StoredParts, "row"> {
   /** The record under the name itself, which may have ended. */
   readonly record: DurableName | undefined
   /** The process with that name or alias. */
@@ -71,10 +73,12 @@ export class Waking {
   readonly #unreadable = new Set<string>()
 
   readonly #recall: Recall
+  readonly #rows: RowStore | undefined
   /** Look-ups that have just begun. If one finds nothing, a registration is likely to follow, as that of `ensure`. */
   readonly #ahead: ReadAhead<Effect.Effect<LookedUp, string>>
 
-  constructor(core: Core, durable: DurableNames, recall: Recall) {
+  constructor(core: Core, durable: DurableNames, recall: Recall, rows: RowStore | undefined) {
+    this.#rows = rows
     this.#recall = recall
     this.#ahead = new ReadAhead(core.parts.nowMs)
     this.#core = core
@@ -166,8 +170,7 @@ export class Waking {
     this.#underWay.set(key, result)
     store.starting++
     const sinceMs = nowMs()
-    this.#recall.readAhead(sworm, name, false)
-    const look = Effect.matchEffect(this.#readAndKeep(sworm, name), {
+    const look = Effect.matchEffect(this.#readAndKeep(sworm, name, false), {
       onFailure: troubled,
       onSuccess: ({ found }) => found === undefined ? absent : this.#begin(sworm, found)
     })
@@ -188,32 +191,30 @@ export class Waking {
 
   /** Begins the reads of a registration, unless a look-up has. On a strict backend they run while the name is acquired. */
   readAhead(sworm: string, name: string): void {
-    if (this.#ahead.has(sworm, name)) return
-    this.#recall.readAhead(sworm, name, true)
-    this.#core.parts.fork(Effect.ignore(this.#readAndKeep(sworm, name)))
+    if (!this.#ahead.has(sworm, name)) this.#core.parts.fork(Effect.ignore(this.#readAndKeep(sworm, name, true)))
   }
 
-  #readAndKeep(sworm: string, name: string): Effect.Effect<LookedUp, string> {
+  /** Keeps the row for the start that may follow, and the records unless that has begun. `isHere`: it is on this node. */
+  #readAndKeep(sworm: string, name: string, isHere: boolean, hasBegun = false): Effect.Effect<LookedUp, string> {
     const result = Deferred.makeUnsafe<LookedUp, string>()
-    this.#ahead.put(sworm, name, Deferred.await(result))
-    return Effect.onExit(this.#read(sworm, name), (exit) => Deferred.done(result, exit))
+    if (!hasBegun) this.#ahead.put(sworm, name, Deferred.await(result))
+    const transactions = this.#rows?.transactions
+    const lookUp = this.#durable.isIn(transactions?.names) ? transactions!.lookUp : undefined
+    const withRow = lookUp !== undefined && this.#recall.needsRow(sworm, name, isHere)
+    const load = (exit: Exit.Exit<LookedUp, string>) =>
+      this.#rows!.load({ sworm, name }, Exit.isSuccess(exit) ? exit.value.row : undefined)
+    if (withRow) this.#recall.ahead.put(sworm, name, Effect.flatMap(Effect.exit(Deferred.await(result)), load))
+    else this.#recall.readAhead(sworm, name, isHere)
+    return Effect.onExit(this.#read(sworm, name, lookUp, withRow), (exit) => Deferred.done(result, exit))
   }
 
-  #read(sworm: string, name: string): Effect.Effect<LookedUp, string> {
-    const both = Effect.zip(this.#durable.read(sworm, name), Effect.exit(this.#findByAlias(sworm, name)), {
-      concurrent: true
-    })
-    return Effect.flatMap(both, ([record, byAlias]) => {
-      const own = this.#living(sworm, name, record)
-      return Effect.map(own === undefined ? byAlias : Exit.succeed(own), (found) => ({ record, found }))
-    })
-  }
-
-  #findByAlias(sworm: string, name: string): Effect.Effect<Sleeping | undefined, string> {
-    const { access } = this.#durable
+  #read(sworm: string, name: string, lookUp?: LookUp, withRow = false): Effect.Effect<LookedUp, string> {
     return Effect.gen({ self: this }, function* () {
-      const stored = yield* access.use("read names", (store) => store.withAlias(sworm, name))
-      return stored === undefined ? undefined : this.#living(sworm, stored.name, yield* access.decodeFound(stored))
+      const { aliased, own, row } = yield* this.#durable.find(sworm, name, lookUp, withRow)
+      const record = yield* this.#durable.decode(own)
+      const found = this.#living(sworm, name, record) ??
+        (aliased && this.#living(sworm, aliased.name, yield* this.#durable.decode(aliased)))
+      return { record, found, row }
     })
   }
 
@@ -292,19 +293,22 @@ export class Waking {
   }
 
   #readBeforeStart(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
-    this.#recall.readAhead(sworm, name, true)
     return Effect.flatMap(
-      Effect.zip(this.#restoreIfStored(sworm, name), this.#findByAlias(sworm, name), { concurrent: true }),
-      ([before, owner]) =>
-        before === "woken" || owner === undefined
-          ? Exit.succeed(before)
-          : Effect.as(this.#begin(sworm, owner), "woken" as const)
+      this.#readAndKeep(sworm, name, true, true),
+      ({ found, record }) =>
+        found === undefined || found.name === name
+          ? this.#restoreIfStored(sworm, name, Exit.succeed(record))
+          : Effect.as(this.#begin(sworm, found), "woken" as const)
     )
   }
 
-  #restoreIfStored(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
+  #restoreIfStored(
+    sworm: string,
+    name: string,
+    read = this.#durable.read(sworm, name)
+  ): Effect.Effect<"woken" | RowEnd | undefined, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
-    return Effect.flatMap(this.#durable.read(sworm, name), (record): Effect.Effect<"woken" | RowEnd | undefined> => {
+    return Effect.flatMap(read, (record): Effect.Effect<"woken" | RowEnd | undefined> => {
       const found = this.#living(sworm, name, record)
       if (found === undefined) return Exit.succeed(record && endOf(record))
       this.restore(sworm, found)

@@ -149,15 +149,20 @@ export class Recall {
     this.ahead = new ReadAhead(core.parts.nowMs, ROW_AHEAD_MS)
   }
 
-  /** Begins to load the row of a name beside its record, if a cached process is likely to start from it on this node. */
-  readAhead(sworm: string, name: string, isHere: boolean): void {
-    const { placing, parts: { fork, node, processes } } = this.#core
+  /** Whether a cached process is likely to start from the row of a name on this node. */
+  needsRow(sworm: string, name: string, isHere: boolean): boolean {
+    const { placing, parts: { node, processes } } = this.#core
     const hosted = processes.hosted(sworm)
     const type = [...hosted?.types.values() ?? []].find((one) => this.#sharing.canCache(one))
-    if (type === undefined || !(isHere || placing.home(hosted!, name, type.name)?.id === node.id)) return
+    return type !== undefined && (isHere || placing.home(hosted!, name, type.name)?.id === node.id)
+  }
+
+  /** Begins to load such a row, beside its record. */
+  readAhead(sworm: string, name: string, isHere: boolean): void {
+    if (!this.needsRow(sworm, name, isHere)) return
     const loaded = Deferred.makeUnsafe<LoadedRow | undefined, Unstored>()
     this.ahead.put(sworm, name, Deferred.await(loaded))
-    fork(Deferred.into(this.#rows!.load({ sworm, name }), loaded))
+    this.#core.parts.fork(Deferred.into(this.#rows!.load({ sworm, name }), loaded))
   }
 
   #isCached(sworm: string, spec: Spec, held?: ReadonlyArray<Held>): boolean {

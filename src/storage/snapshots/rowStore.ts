@@ -31,6 +31,7 @@ import {
   ITEMS,
   type ItemWrite,
   type RangeEntry,
+  type StoredParts,
   type Transactions,
   transactionsOf
 } from "../../model/rows/transactions.ts"
@@ -73,6 +74,8 @@ export interface LoadedRow extends ProcessRow {
   readonly blocks: ReadonlyArray<string>
 }
 
+type RowRead<Row> = Effect.Effect<Row | undefined, Unstored>
+
 /** A damaged state refers to nothing. */
 const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefined(read) ?? NONE
 
@@ -113,13 +116,13 @@ export class RowStore {
 
   // ---- reading
 
-  /** Reads a row without its older answers, and sets the fence that `over` demands. */
-  read({ name, sworm }: NamedProcess, over?: Precondition): Effect.Effect<ProcessRow | undefined, Unstored> {
+  /** Reads a row without its older answers, and sets the fence that `over` demands. `given` stands for the store's answer. */
+  read({ name, sworm }: NamedProcess, over?: Precondition, given?: StoredParts["row"]): RowRead<ProcessRow> {
     const { requests } = this
     const ask = (store: SnapshotStore) =>
       (over?.fence === "due" ? store.fenced?.fence(sworm, name, over.version) : undefined) ?? store.get(sworm, name)
     return Effect.flatMap(
-      requests.unlessRefused(requests.run(`read "${name}"`, ask)),
+      requests.unlessRefused(given === undefined ? requests.run(`read "${name}"`, ask) : Exit.succeed(given.data)),
       (bytes) =>
         Effect.flatMapEager(
           requests.decoded(`a snapshot of "${name}"`, () => bytes && decodeRow(bytes)),
@@ -141,9 +144,9 @@ export class RowStore {
   }
 
   /** Reads a row with all its answers. */
-  load(process: NamedProcess, reads = READS): Effect.Effect<LoadedRow | undefined, Unstored> {
+  load(process: NamedProcess, given?: StoredParts["row"], reads = READS): RowRead<LoadedRow> {
     return Effect.flatMap(
-      this.read(process),
+      this.read(process, undefined, given),
       (row) =>
         row === undefined
           ? Effect.undefined
@@ -164,7 +167,7 @@ export class RowStore {
     const items = yield* Effect.forEach(blocks, (key) => this.item(key), CONCURRENCY)
     const found = yield* this.requests.decoded(what, () => refs.flatMap((ref, at) => decodeBlock(ref, items[at]) ?? []))
     if (found.length < refs.length) {
-      if (reads > 1) return yield* this.load(process, reads - 1)
+      if (reads > 1) return yield* this.load(process, undefined, reads - 1)
       this.#core.reports.warn(
         `The snapshot store lacks answers to messages with a key to "${process.name}", or replaces them while they are read`
       )

@@ -8,7 +8,13 @@ import type { Machine } from "./Machine.ts"
 import { type StoreArrival, type StoreCondition, type StoreKind, StoreLinks, type StoreScope } from "./StoreLinks.ts"
 import { StrictStore } from "./StrictStore.ts"
 import type { Timeline } from "./Timeline.ts"
-import { type RowCommit, type Transactions, transactionsOf, withTransactions } from "../../model/rows/transactions.ts"
+import {
+  type LookUp,
+  type RowCommit,
+  type Transactions,
+  transactionsOf,
+  withTransactions
+} from "../../model/rows/transactions.ts"
 
 /** The stores of a world, as one run of a node reaches them. */
 export interface NodeStores {
@@ -102,7 +108,13 @@ export class Stores {
   #transactionsOf(machine: Machine, names: NameStore.NameStore): Transactions {
     const remote = this.#remote(machine, "snapshots", snapshotStoreError)
     const { commit, items, range, removeRange, removeRow } = transactionsOf(this.#snapshots)!
-    const { read, write } = this.#names
+    const { read, withAlias, write } = this.#names
+    const lookUp: LookUp = (sworm, name, withRow) =>
+      Effect.all({
+        own: Effect.map(read(sworm, [name]), ([own]) => own),
+        aliased: withAlias(sworm, name),
+        row: withRow ? Effect.all({ data: this.#snapshots.get(sworm, name) }) : Effect.undefined
+      })
     const commitWithRecord = Effect.fnUntraced(function* (change: RowCommit) {
       const { name, record, sworm } = change
       const isRepeated = record !== undefined && (yield* items(sworm, name, { keys: [] })).id === change.id
@@ -112,6 +124,7 @@ export class Stores {
     })
     return {
       names,
+      lookUp: this.#remote(machine, "names", snapshotStoreError)("lookUp", lookUp),
       commit: remote("commit", commitWithRecord),
       range: remote("range", range),
       items: remote("items", items),

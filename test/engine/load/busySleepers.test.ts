@@ -15,7 +15,7 @@ const start = async (ids: string, count: number, thenMs: number) => {
   await plant.pass(thenMs)
   const rows = { reads: 0, writes: 0 }
   plant.world.stores.observe(({ args, method }) => {
-    if (method === "get" && args[0] === "Durables") rows.reads++
+    if ((method === "get" || (method === "lookUp" && args[2] === true)) && args[0] === "Durables") rows.reads++
     if (method === "commit") rows.writes++
   })
   return { names, plant, rows }
@@ -26,7 +26,6 @@ describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, (
     const { names, plant, rows } = await start("ab", 100, IDLE_MS + 2000)
     plant.world.stores.change({ capacity: { requests: 15 } })
     const { answered, failed } = await offer(plant, 5, 20, (n) => add(names[n]!)).finally(() => plant.pass(18_000))
-    console.log(answered, failed, rows)
     assert.isAbove(answered, 30)
     assert.isBelow(failed, 10)
     assert.isBelow(rows.reads, 1.1 * (answered + failed))
@@ -36,7 +35,9 @@ describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, (
 
   it("doesn't repeat the reads of a burst", async () => {
     const { names, plant, rows } = await start("a", 40, IDLE_MS + 2000)
-    plant.world.stores.change({ capacity: { requests: 8 } }, { store: "snapshots" })
+    for (const store of ["names", "snapshots"] as const) {
+      plant.world.stores.change({ capacity: { requests: 8 } }, { store })
+    }
     await plant.get(Effect.forEach(names, (name) => add(name, 120_000), atOnce))
     assert.strictEqual(rows.reads, 40)
   })

@@ -317,7 +317,7 @@ it("A call doesn't share a look-up that has read the record before the name was 
   await carts.cluster.part(["a"], ["b"])
   carts.stores.change({ delay: { minMs: 500, maxMs: 500 } }, { node: "a" })
   carts.cluster.begin("a", (all) => all.client(carts.Cart, NAME).Show())
-  await carts.arrival(({ method, node }) => node === "a" && method === "read")
+  await carts.arrival(({ method, node }) => node === "a" && method === "lookUp")
   assert.strictEqual(await carts.register("b", "first"), "ok")
   assert.notStrictEqual(await carts.call("a", "Show"), "NotRegistered")
 })

@@ -1,0 +1,42 @@
+// A call by `ensure` registers a new name on its way.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Tracer } from "effect"
+import { backends, NAME, openCarts } from "./carts.ts"
+
+describe.each(backends)("a new name on the %s backend", (backend) => {
+  it("takes one call, and one read", async () => {
+    const { Cart, on, stores } = await openCarts({ backend, ids: ["a"] })
+    const spans: Array<Tracer.NativeSpan> = []
+    const tracer = Tracer.make({ span: (options) => spans[spans.push(new Tracer.NativeSpan(options)) - 1]! })
+    const requests: Array<string> = []
+    stores.observe(({ args, method }) => void (args.flat().includes(NAME) && requests.push(method)))
+    const answer = await on(
+      "a",
+      (all) =>
+        all.ensure(Cart, NAME, { owner: "first" }).Mark().pipe(Effect.withSpan("request"), Effect.withTracer(tracer))
+    )
+    assert.strictEqual(answer, "ok")
+    const calls = spans.filter(({ kind, name }) => kind === "client" && name.includes("Mark"))
+    assert.deepStrictEqual(calls.map(({ status }) => status._tag === "Ended" && status.exit._tag), ["Success"])
+    assert.deepStrictEqual(requests, ["lookUp"])
+  })
+
+  it("fails the call with the error of its registration", async () => {
+    const { Cart, on } = await openCarts({ backend, ids: ["a"] })
+    assert.strictEqual(await on("a", (all) => all.ensure(Cart, NAME, { owner: 1 as never }).Mark()), "InvalidInput")
+  })
+
+  it("has its first call repeated if its node is lost before the commit", async () => {
+    const { Cart, cluster, on, register, sides, stores } = await openCarts({ backend, hasRun: false })
+    await register("a", "first")
+    await cluster.pass(100)
+    const [holder, other] = sides()
+    stores.change({ away: "refusing" }, { node: holder })
+    const crash = Effect.delay(Effect.sync(() => cluster.world.crash(holder)), 100)
+    const answer = await on(
+      other,
+      (all) => Effect.andThen(Effect.forkChild(crash), all.client(Cart, NAME, { timeout: "1 minute" }).Add({ item: 1 }))
+    )
+    assert.strictEqual(answer, "first [1]")
+  })
+})
