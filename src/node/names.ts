@@ -28,6 +28,8 @@ export class Names {
   readonly #parts: CoreParts
   /** Names with a tombstone in this node's section, oldest first. */
   readonly tombs: OrderedMap<Aging> = new OrderedMap()
+  /** Entries with timers that the section lacks, by sworm and name. This node reads them instead, and writes them with the next event. */
+  readonly #deferred = new Map<string, Map<string, NameEntry>>()
   #latestEpoch = 0
 
   constructor(parts: CoreParts) {
@@ -36,7 +38,7 @@ export class Names {
 
   entry(sworm: string, name: string): NameEntry | undefined {
     const { directory, sections } = this.#parts
-    return directory.entryAt(sections.replica.own, sworm, name)
+    return this.#deferred.get(sworm)?.get(name) ?? directory.entryAt(sections.replica.own, sworm, name)
   }
 
   /** The claim under which a process serves; `undefined` if it has lost its name, or is about to get another epoch. */
@@ -50,7 +52,19 @@ export class Names {
   /** The extras of this node's claim. Faster than `entry`: names in cold storage have none, and are not read. */
   extras(sworm: string, name: string): Extras | undefined {
     const { directory, sections } = this.#parts
-    return directory.warmSlot(sworm, name)?.entryOf(sections.replica.own)?.claim?.extras
+    const entry = this.#deferred.get(sworm)?.get(name) ?? directory.warmSlot(sworm, name)?.entryOf(sections.replica.own)
+    return entry?.claim?.extras
+  }
+
+  /** Changes the timers of a claim for this node alone. Other nodes must find them in the row. */
+  deferTimers(sworm: string, name: string, timers: Extras["timers"]): void {
+    const entry = transition(this.entry(sworm, name), { _tag: "Change", change: { _tag: "Timers", timers } })
+    if (entry !== undefined) this.#deferred.set(sworm, (this.#deferred.get(sworm) ?? new Map()).set(name, entry))
+  }
+
+  /** Writes the claims of a sworm whose timers are deferred. */
+  writeDeferred(sworm: string): void {
+    for (const [name, entry] of this.#deferred.get(sworm) ?? []) this.#write(sworm, name, entry, entry)
   }
 
   /** Applies an event that must be valid; returns the version of this node's section that contains the result. */
@@ -106,6 +120,7 @@ export class Names {
       if (parseKey(key)?._tag === "Name") sections.write(key, undefined)
     }
     this.tombs.clear()
+    this.#deferred.clear()
   }
 
   get #version(): number {
@@ -134,6 +149,7 @@ export class Names {
       }
     }
     this.#parts.listener.part.claimed(sworm, name, claim, before?.claim)
+    this.#deferred.get(sworm)?.delete(name)
     const version = before === undefined ? this.#writeCold(sworm, name, entry) : undefined
     return version ?? this.#parts.sections.write(nameKey(sworm, name), value)
   }

@@ -69,8 +69,8 @@ export interface OwnerOf<P> {
   readonly droppedState?: ((process: P) => void) | undefined
   /** The timers in its claim; `undefined` while it has none. */
   readonly timersOf: (process: P) => TimerList | undefined
-  /** Writes timers into its claim. */
-  readonly listTimers: (process: P, timers: TimerList) => void
+  /** Writes timers into its claim. `isStored`: a commit has them, so other nodes may not need them. */
+  readonly listTimers: (process: P, timers: TimerList, isStored: boolean) => void
   /** Arms the timers of its claim. */
   readonly armTimers: (process: P) => void
   /** Records in the history that a timer has sent its message. Absent: there is no history. */

@@ -268,7 +268,8 @@ export class ProcessEntries implements EntryAccess {
     })
   }
 
-  #read({ access, generations }: EntryView, query: ItemQuery, collection = ""): Attempted<ReadonlyArray<RangeEntry>> {
+  #read(view: EntryView, query: ItemQuery, collection = ""): Attempted<ReadonlyArray<RangeEntry>> {
+    const { access, generations, lastWrite } = view
     const cursor = this.#process.snapshots!.row
     // before its first commit a process has only the entries that are pending
     if (cursor.isAnew) return Exit.succeed([])
@@ -276,7 +277,10 @@ export class ProcessEntries implements EntryAccess {
     // the sweeper may have deleted entries of a generation that a commit has dropped, even before the answer to that is here
     const isKeptIn = (others: Generations | undefined): boolean =>
       others?.get(collection) === generations.get(collection)
-    return Effect.flatMap(this.#readPages(access, query), ({ id, items }) => {
+    // code beside the turns may have seen a commit in the store whose answer is not here yet, and must not go back behind that
+    const mayBeAhead = "keys" in query && lastWrite === undefined && isPending(lastWriteOf(this.#process))
+    const known = head === undefined || mayBeAhead ? undefined : access.cache.get(head, query)
+    return Effect.flatMap(known ? Exit.succeed(known) : this.#readPages(access, query), ({ id, items }) => {
       if (id === undefined) return OVERTAKEN
       const isWhole = (id === head?.id && isKeptIn(head.collections)) ||
         (isAmong(cursor.included, { id }) && isKeptIn(this.generations))
@@ -289,6 +293,7 @@ export class ProcessEntries implements EntryAccess {
     return Effect.matchEffect(access.read(query), {
       onFailure: ({ detail }) => this.#unavailable(detail),
       onSuccess: ({ id, items }) => {
+        access.cache.put(this.#process.snapshots!.row.base?.head, query, { id, items })
         if (before !== undefined && before.id !== id) return OVERTAKEN
         const [found, rest] = [{ id, items: before?.items.concat(items) ?? items }, queryAfter(query, items)]
         if (rest === undefined) return Exit.succeed(found)

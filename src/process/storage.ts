@@ -5,6 +5,7 @@ import type { Agenda, Image } from "./image/image.ts"
 import type { PackedState } from "./image/packedState.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { SnapshotId } from "../protocol/rules/snapshots.ts"
+import type { PageCache } from "../model/rows/pageCache.ts"
 import type { FoundItems, ItemQuery } from "../model/rows/transactions.ts"
 import { earliestMs } from "../protocol/rules/timers.ts"
 
@@ -53,6 +54,7 @@ export interface ItemAccess {
   readonly isShared: boolean
   readonly newId: () => string
   readonly memory: { isFull(moreBytes: number): boolean }
+  readonly cache: PageCache
   readonly read: (query: ItemQuery) => Effect.Effect<FoundItems, { readonly detail: string }>
 }
 

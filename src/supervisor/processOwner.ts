@@ -22,11 +22,12 @@ import type { HandoffParts } from "../handoff/parts.ts"
 import type { RegistrationParts } from "../registry/parts.ts"
 import { makeProbations } from "./probations.ts"
 import type { StorageOwner } from "../process/storage.ts"
+import { keepsTimersInRow, movesRecord } from "../storage/commit/rowTimers.ts"
 
 /** The parts that a process reaches through its owner. */
 export type OwnerParts =
   & { readonly core: Core; readonly sends: StoredSends; readonly committer: StorageOwner<LocalProcess> }
-  & Pick<DurableParts, "durable" | "storedEnds">
+  & Pick<DurableParts, "durable" | "lives" | "storedEnds">
   & Pick<RegistrationParts, "ends">
   & Pick<HandoffParts, "mover" | "redistribution">
   & Pick<SupervisionParts, "givenUps" | "links" | "residency" | "snapshotQueue" | "timers">
@@ -43,7 +44,7 @@ const acceptedEnds = new WeakMap<LocalProcess, Deferred.Deferred<boolean>>()
 
 export const ownerOf = (parts: OwnerParts): ProcessOwner => {
   const { core, durable, ends, givenUps, links, mover, redistribution, residency } = parts
-  const { sends, snapshotQueue, storedEnds, timers } = parts
+  const { lives, sends, snapshotQueue, storedEnds, timers } = parts
   const { closings, forked, linkedFailures, names, operations, quorum, reports } = core
   const { authority, directory, fork, node, nowMs, options, processes, stamps, timings, wallMs } = core.parts
 
@@ -149,17 +150,18 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         detail: `it has called stop, and is "permanent": it starts from its args`
       }),
     timersOf: (process) => {
-      const { name, sworm } = process
       // a fiber may have outlived its process: the name belongs to another, or to nobody
       if (process.status === "closed") return []
-      return names.extras(sworm, name)?.timers ?? (claimOf(process) === undefined ? undefined : [])
+      return names.extras(process.sworm, process.name)?.timers ?? (claimOf(process) === undefined ? undefined : [])
     },
-    listTimers: (process, timers) => {
+    listTimers: (process, timers, isStored) => {
       const { name, sworm } = process
-      if (processes.get(sworm, name) !== process || areSameTimers(timers, names.extras(sworm, name)?.timers ?? [])) {
-        return
-      }
-      names.attempt(sworm, name, { _tag: "Change", change: { _tag: "Timers", timers } })
+      const before = names.extras(sworm, name)?.timers ?? []
+      if (processes.get(sworm, name) !== process || areSameTimers(timers, before)) return
+      if (isStored && keepsTimersInRow(lives, process)) {
+        names.deferTimers(sworm, name, timers)
+        if (movesRecord(process, before, timers)) durable.claimed(sworm, name, claimOf(process))
+      } else names.attempt(sworm, name, { _tag: "Change", change: { _tag: "Timers", timers } })
     },
     armTimers,
     probationOf: makeProbations(core, durable),

@@ -7,7 +7,7 @@
  * all names that it knew, whatever `onReturn` says.
  */
 import { Effect } from "effect"
-import { asEnded, type Claim, type Held, type NameEntry, registrationsOf, union } from "../protocol/rules/claims.ts"
+import { asEnded, type Claim, type Held, registrationsOf, union } from "../protocol/rules/claims.ts"
 import { isLapse, lapsedIn, registrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { areApart, hasLife } from "../protocol/rules/lives.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
@@ -76,7 +76,7 @@ const ownOf = (core: Core): ReadonlyArray<OwnName> => {
     const parsed = parseKey(key)
     if (parsed?._tag !== "Name") continue
     const { name, sworm } = parsed
-    const { claim } = replica.get(replica.own, key) as NameEntry
+    const claim = core.names.entry(sworm, name)?.claim
     if (claim === undefined) continue
     const process = processes.get(sworm, name)
     if (isServing(claim)) own.push({ sworm, name, claim, process, adopted: core.adopted.get(keyOf(sworm, name)) })

@@ -44,6 +44,7 @@ import { storeTrouble, UndecodableNames } from "./unreadable.ts"
 import { countTakeover } from "./probations.ts"
 import { overlap } from "../protocol/rules/lives.ts"
 import { hasEndOf, withDetails } from "../protocol/rules/rows.ts"
+import { withTimersOf } from "../storage/commit/rowTimers.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
 
 const RETRY_MIN_MS = 200
@@ -311,7 +312,10 @@ export class Takeovers {
         if (stored?.base !== undefined) process.snapshots?.row.advance(stored.base)
         // a reset doesn't undo a `stop`, which may have been answered
         if (isAnew && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) process.timetable.noteStop()
-        const from = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
+        // a reset keeps the timers. The claim of a lost node may have earlier ones, which would make the record overdue
+        const needsTimers = recalled === undefined || extrasOf(latest.from).timers.length > 0
+        const timed = needsTimers ? withTimersOf(stored?.row, latest.from) : latest.from
+        const from = stored?.details === undefined ? timed : withDetails(timed, stored.details, [])
         this.#taken(process, { ...latest, from, epoch: least }, recalled, { missing, isAnew })
         const isDropped = dropsState || (missing !== undefined && "undecodable" in missing)
         if (isDropped && latest.from.extras?.hasSends === true) {

@@ -11,6 +11,45 @@ const unreadStore = "test/engine/process/turns/unreadStore.test.ts"
 
 export const storedMutants: ReadonlyArray<Mutant> = [
   {
+    id: "row-timers-lost-by-reset",
+    what: "a reset takes the timers of a lost node's claim",
+    rule: "timers",
+    edits: edit(
+      "src/supervisor/takeover.ts",
+      "needsTimers ? withTimersOf(stored?.row, latest.from) : latest.from",
+      "latest.from"
+    ),
+    test: ["test/engine/storage/lives/timers.test.ts", "the reset of an unreadable state"]
+  },
+  {
+    id: "row-timers-record-overdue",
+    what: "the record of a postponed timer stays overdue",
+    rule: "timers",
+    edits: edit("src/storage/commit/rowTimers.ts", "recordedMs < dueMs", "false"),
+    test: ["test/engine/storage/lives/timers.test.ts", "change the record only"]
+  },
+  {
+    id: "row-timers-beside-old-host",
+    what: "claims lack their timers after a host of 0.1.3 has joined",
+    rule: "timers",
+    edits: edit("src/services/listeners.ts", "!rooms.lives.areKeptByAll(sworm)", "false"),
+    test: ["test/engine/storage/lives/timers.test.ts", "announces no lives"]
+  },
+  {
+    id: "remembered-entry-stale",
+    what: "a commit leaves the remembered entries as they were",
+    rule: "collections",
+    edits: edit("src/storage/commit/rowWriter.ts", "committed.head, items)", "committed.head, [])"),
+    test: ["test/engine/storage/data/remembered.test.ts", "share their writes"]
+  },
+  {
+    id: "remembered-entry-goes-back",
+    what: "a reader gets a remembered entry after a newer one from the store",
+    rule: "collections",
+    edits: edit("src/process/processEntries.ts", " || mayBeAhead", ""),
+    test: ["test/engine/storage/data/remembered.test.ts", "takes no reader back"]
+  },
+  {
     id: "later-run-known",
     what: "a node that has restarted behind a partition counts as its earlier run, which has left",
     rule: "rule 1",

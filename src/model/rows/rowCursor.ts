@@ -56,6 +56,8 @@ export class RowCursor {
   otherChangedMs = -Infinity
   /** The fence for its next refusal, if an outdated copy has won the last race; otherwise 0. */
   fence = 0
+  /** The time of the earliest timer that it last gave to the record of its name. */
+  recordedMs = Infinity
   #writer: string | undefined
   #lastSeq = 0
   #answered = 0

@@ -17,6 +17,7 @@ import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unk
 import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
 import { type AttachedBytes, bytesOf, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 import { ownTimers } from "../../protocol/wire/suspicion.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { caught } from "../../util/done.ts"
@@ -139,17 +140,17 @@ export const withoutAnswers = (packed: Uint8Array): Uint8Array => {
   return bytesOf(packImage(state, { agenda, ledger }))
 }
 
-/** Whether a snapshot has a `stop` that ends the registration of this spec. Its state may be one that this node can't decode. */
-export const hasFinalStop = (packed: Uint8Array, spec: Spec | undefined): boolean => {
-  try {
+/** The agenda of a snapshot, whose state may be one that this node can't decode. An empty or damaged snapshot has none. */
+export const agendaIn = (packed: Uint8Array): Agenda | undefined =>
+  orUndefined(() => {
     const { answers } = unpack(packed)
     const [id, , , agenda] = answers === undefined ? [] : asArray(msgpack.decodePart(answers, 0)[0])
-    return id === AGENDA_ID && decodeAgenda(agenda).isStopping && spec?.restart !== "permanent"
-  } catch {
-    // an empty or damaged snapshot has no agenda
-    return false
-  }
-}
+    return id === AGENDA_ID ? decodeAgenda(agenda) : undefined
+  })
+
+/** Whether a snapshot has a `stop` that ends the registration of this spec. */
+export const hasFinalStop = (packed: Uint8Array, spec: Spec | undefined): boolean =>
+  agendaIn(packed)?.isStopping === true && spec?.restart !== "permanent"
 
 /** Decodes answers that were stored one by one; `undefined` if there are none. */
 export const decodeSpilled = (

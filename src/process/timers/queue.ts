@@ -35,10 +35,8 @@ export class TimerQueue {
     let timers = this.#of.get(process)
     if (timers === undefined) this.#of.set(process, timers = new Map())
     const before = timers.get(timer.id)
-    if (before !== undefined) {
-      if (isSame(before.timer, timer)) return
-      this.#alarms.cancel(before)
-    }
+    if (before !== undefined && isSame(before.timer, timer)) return
+    if (before !== undefined) this.#alarms.cancel(before)
     const atMs = timer.everyMs === undefined ? timer.atMs : nextAt(timer.atMs, timer.everyMs, this.#nowMs())
     const armed: Armed = { process, timer, atMs, isCancelled: false, ring: this.#ring }
     timers.set(timer.id, armed)
@@ -55,14 +53,11 @@ export class TimerQueue {
 
   /** Disarms one timer of a process, or all without `id`. */
   clear(process: LocalProcess, id?: string): void {
-    const timers = this.#of.get(process)
-    if (timers === undefined) return
-    for (const [key, armed] of timers) {
+    for (const [key, armed] of this.#of.get(process) ?? []) {
       if (id !== undefined && key !== id) continue
       this.#alarms.cancel(armed)
-      timers.delete(key)
+      this.#forget(process, key)
     }
-    if (timers.size === 0) this.#of.delete(process)
   }
 
   readonly #ring = (armed: Armed, now: number): void => {

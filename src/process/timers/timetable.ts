@@ -2,7 +2,8 @@
  * The timers of a process. They are kept in its claim and its image, so this part has no state of its own.
  *
  * The claim lists the timers that may fire. An `"eachCall"` process changes its agenda instead, which is part of its image: the
- * claim follows once that is stored. Other processes change the claim at once.
+ * claim follows once that is stored, for a life only on its own node (`storage/commit/rowTimers.ts`).
+ * Other processes change the claim at once.
  *
  * A timer that fires stays in the list until its handler has ended, or with `"eachCall"` until its turn commits. So its
  * message is not forwarded by a move, and not kept over a restart: the timer fires again.
@@ -63,8 +64,8 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   /** Writes timers into the claim, and arms them. */
-  listTimers(timers: List.TimerList): void {
-    this.#process.owner.listTimers(this.#process, timers)
+  listTimers(timers: List.TimerList, isStored = false): void {
+    this.#process.owner.listTimers(this.#process, timers, isStored)
     this.#arm()
   }
 
@@ -169,7 +170,7 @@ export class Timetable<P extends TimedProcess<P>> {
   /** Called when a new image is stored. */
   stored(): void {
     const agenda = this.#process.isAtomic ? this.#process.snapshots!.lastAgenda : undefined
-    if (agenda !== undefined) this.listTimers(agenda.timers)
+    if (agenda !== undefined) this.listTimers(agenda.timers, true)
   }
 
   // ---- firing

@@ -69,6 +69,8 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
       : yield* inspectAt(core, ref.node, sworm, slot.name)
     const waiting = found?.waiting ?? (yield* witnesses.waiting(sworm, slot.name, ref.node))
     const { mailbox, sends, views } = found ?? {}
-    return { ...summary, waiting, mailbox, views, sends }
+    // only the holder of a life has its present timers
+    const held = waiting !== undefined && directory.isStored(sworm) && (yield* findAsleep(engine, sworm, slot.name))
+    return { ...held || summary, waiting, mailbox, views, sends }
   })
 }

@@ -1,9 +1,10 @@
-/** Reads what the name store has of a sleeping name or alias, without waking it. */
+/** Reads the claim of a durable name or alias from its holder or from the stores, without waking it. */
 import { Effect } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { withoutBusy } from "../../protocol/rules/timers.ts"
 import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
+import { withTimersOf } from "../../storage/commit/rowTimers.ts"
 import type { InspectedParts } from "./parts.ts"
 
 const ASK_MS = 3000
@@ -23,30 +24,30 @@ export const summaryOf = (name: string, claim: Claim): ClaimSummary => {
 }
 
 /** A text says why the store can't be read. */
-export const readAsleep = (
-  { durable, waking }: InspectedParts,
-  sworm: string,
-  name: string
-): Effect.Effect<ReplyOf<typeof Method.asleep>> =>
-  durable.keeps(sworm)
-    ? Effect.match(waking.find(sworm, name), {
-      onFailure: (why) => why,
-      onSuccess: (found) => found && summaryOf(found.name, found.claim)
-    })
-    : Effect.succeed(`the node has stopped hosting "${sworm}"`)
+type ReadAsleep = (engine: InspectedParts, sworm: string, name: string) => Effect.Effect<ReplyOf<typeof Method.asleep>>
+
+/** The holder of a name answers from its claim. A record may lack the latest changes of timers, which the row has. */
+export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durable, rows, waking }, sworm, name) {
+  if (!durable.keeps(sworm)) return `the node has stopped hosting "${sworm}"`
+  const own = core.names.entry(sworm, name)?.claim
+  if (own?.mode === "live") return summaryOf(name, own)
+  const found = yield* waking.find(sworm, name)
+  const row = found && rows && (yield* Effect.orElseSucceed(rows.read({ sworm, name: found.name }), () => undefined))
+  return found && summaryOf(found.name, withTimersOf(row, found.claim))
+}, Effect.catch(Effect.succeed))
 
 /** `undefined` if there is no such name, or nobody can tell. */
 export const findAsleep = (...asked: Parameters<typeof askAsleep>): Effect.Effect<ClaimSummary | undefined> =>
   Effect.map(askAsleep(...asked), (found) => typeof found === "object" ? found : undefined)
 
 /** Like `readAsleep`, on any node. A caller that can't wait (`Effect.runSync`) finds nothing. */
-export const askAsleep: typeof readAsleep = (engine, sworm, name) =>
+export const askAsleep: ReadAsleep = (engine, sworm, name) =>
   Effect.withFiber(({ cache: { scheduler } }) => {
-    const { core: { parts: { requests } }, durable } = engine
-    const [host] = durable.keepers(sworm)
+    const { core: { parts: { directory, node, requests } }, durable } = engine
+    const host = directory.ref(sworm, name)?.node ?? (durable.keeps(sworm) ? node : durable.keepers(sworm)[0])?.id
     if (host === undefined || scheduler.executionMode === "sync") return Effect.undefined
-    return durable.keeps(sworm) ? readAsleep(engine, sworm, name) : Effect.catch(
-      requests.ask(host.id, Method.asleep, { sworm, name }, ASK_MS),
+    return host === node.id ? readAsleep(engine, sworm, name) : Effect.catch(
+      requests.ask(host, Method.asleep, { sworm, name }, ASK_MS),
       ({ detail }) => Effect.succeed(detail)
     )
   })

@@ -15,6 +15,7 @@ import type { StoredSend } from "../../protocol/rules/sends.ts"
 import { ownId } from "../../protocol/rules/timers.ts"
 import { CALL_ERROR, SUCCESS } from "../../protocol/wire/callFrames.ts"
 import { textOf } from "../../protocol/wire/failures.ts"
+import { withTimersOf } from "../../storage/commit/rowTimers.ts"
 import { fromBytes } from "../../storage/sends/payloads.ts"
 import { blockKey, blockRefsIn, decodeBlock } from "../../storage/snapshots/storedAnswers.ts"
 import { findRow, scanEntries, type ScannedRow, stateIn } from "../../storage/snapshots/storeScan.ts"
@@ -87,7 +88,11 @@ export const unreadableInRow = (
     Effect.succeed(["its snapshot is damaged"])
   ))
 
-const inRecord = ({ keyOf, metadata, types }: CheckedSworm, { data, name }: StoredName): Failures => {
+const inRecord = (
+  { keyOf, metadata, types }: CheckedSworm,
+  { data, name }: StoredName,
+  found?: ScannedRow
+): Failures => {
   try {
     keyOf(name)
     const { claim } = decodeDurableName(data)
@@ -97,7 +102,7 @@ const inRecord = ({ keyOf, metadata, types }: CheckedSworm, { data, name }: Stor
     return [
       ...failureOf("its args", type.args.decode(claim.spec.args)),
       ...metadata && claim.metadata !== undefined ? failureOf("its metadata", metadata.decode(claim.metadata)) : [],
-      ...claim.extras?.timers.flatMap((timer) => inTimer(type, timer)) ?? []
+      ...withTimersOf(found?.row, claim).extras?.timers.flatMap((timer) => inTimer(type, timer)) ?? []
     ]
   } catch (error) {
     return [`its record: ${textOf(error)}`]
@@ -117,9 +122,10 @@ export const unreadableInRecords = (
       const page = names === undefined ? [] : yield* names.list(id, { after, prefix, limit: RECORDS, isBounded: true })
       const found = []
       for (const record of page) {
-        const failures = inRecord(sworm, record)
-        const row = failures.length === 0 ? undefined : yield* findRow(store, id, record.name)
+        if (inRecord(sworm, record).length === 0) continue
+        const row = yield* findRow(store, id, record.name)
         const listed = row === undefined ? [] : yield* unreadableInRow(sworm, row)
+        const failures = inRecord(sworm, record, row)
         for (const detail of failures) if (!listed.includes(detail)) found.push({ name: record.name, detail })
       }
       return [found, Option.fromNullishOr(page.at(-1)?.name)] as const

@@ -24,7 +24,6 @@ import { floorsFor } from "../snapshots/retaining.ts"
 import { RecordWriter, type RefusedCopies } from "./recordWriter.ts"
 import { logPartsIn } from "./rowItems.ts"
 import { RowWriter } from "./rowWriter.ts"
-import { PageCache } from "../../model/rows/pageCache.ts"
 
 const NOTHING = new Uint8Array()
 
@@ -39,7 +38,6 @@ export class Committer implements StorageOwner<LocalProcess> {
   readonly logParts: LogParts | undefined
   readonly #parts: CommitterParts
   readonly #records: RecordWriter
-  readonly #pages = new PageCache()
   readonly #row: RowWriter | undefined
 
   constructor(parts: CommitterParts) {
@@ -135,12 +133,8 @@ export class Committer implements StorageOwner<LocalProcess> {
       isShared: sharing.takesEntries(process),
       newId: () => rows.newId(),
       memory: this.#parts.core.parts.memory,
-      read: (query) => {
-        const page = this.#pages.get(process.snapshots!.row.base?.head.id, query)
-        if (page !== undefined) return Effect.succeed(page)
-        const read = rows.requests.run(`read entries of "${name}"`, () => transactions.items(sworm, name, query))
-        return Effect.tap(read, (found) => Effect.sync(() => this.#pages.put(query, found)))
-      }
+      cache: rows.cache,
+      read: (query) => rows.requests.run(`read entries of "${name}"`, () => transactions.items(sworm, name, query))
     }
   }
 

@@ -17,6 +17,7 @@ import { isInUse } from "../../protocol/rules/sends.ts"
 import { areSameTimers, type TimerList } from "../../protocol/rules/timers.ts"
 import { hasLife } from "../../protocol/rules/lives.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
+import { keepsTimersInRow, movesRecord } from "./rowTimers.ts"
 
 /** The copies whose writes a store has refused. The supervisor keeps them: see `supervisor/outdatedCopies.ts`. */
 export interface RefusedCopies {
@@ -27,7 +28,7 @@ export interface RefusedCopies {
 
 export type RecordWriterParts =
   & { readonly core: Core }
-  & Pick<DurableParts, "durable">
+  & Pick<DurableParts, "durable" | "lives">
   & Pick<SnapshotParts, "replication" | "rows">
   & { readonly outdated: RefusedCopies }
 
@@ -51,13 +52,15 @@ export class RecordWriter {
 
   /** Whether the record changes, and can be written in the transaction of the row. */
   goesWithRow(process: LocalProcess, taken: Taken): boolean {
-    const { core, durable, replication, rows } = this.#parts
+    const { core, durable, lives, replication, rows } = this.#parts
     const { name, snapshots, sworm } = process
     if (!durable.isIn(rows?.transactions?.names) || !durable.keeps(sworm) || !snapshots!.isEachCall) return false
     const claim = core.names.claimOf(process)
     if (claim === undefined || snapshots!.row.base?.over.fence !== "none") return false
     if (taken.image.agenda?.isStopping === true) return false
-    const isChanged = isUnstored(claim) || !areSameTimers(timersOf(claim, taken), extrasOf(claim).timers)
+    const [before, after] = [extrasOf(claim).timers, timersOf(claim, taken)]
+    const isChanged = isUnstored(claim) ||
+      (!areSameTimers(before, after) && (movesRecord(process, before, after) || !keepsTimersInRow(lives, process)))
     return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0
   }
 
@@ -72,7 +75,7 @@ export class RecordWriter {
     const { core: { names, parts }, durable } = this.#parts
     if (names.claimOf(process) !== before || taken.isVoid()) return list()
     return durable.withoutWrites(process, () => {
-      parts.owner.part.listTimers(process, timersOf(before, taken))
+      parts.owner.part.listTimers(process, timersOf(before, taken), true)
       return list()
     })
   }

@@ -116,6 +116,7 @@ export class RowWriter {
       if (!isAmong(cursor.included, head)) return true
       cursor.isReset = cursor.isAnew = false
       if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
+      if (collections.size > 0) rows.cache.advance(base.head, committed.head, items)
       const { blocks, expiry, logs } = owned
       const over = preconditionAfter(committed.head)
       cursor.advance({

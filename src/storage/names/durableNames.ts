@@ -28,7 +28,8 @@ import { type LentRecord, NameWriter, type NameWriterParts, recordOf } from "./n
 import { RecentRecords } from "./recentRecords.ts"
 import { StoreAccess } from "./storeAccess.ts"
 import { isInMemory } from "../../util/storesInMemory.ts"
-import { withExtras } from "../../protocol/rules/claimExtras.ts"
+import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
+import { earliestMs } from "../../protocol/rules/timers.ts"
 import type { RegistrationId } from "../../protocol/rules/ids.ts"
 import { stampMillis } from "../../protocol/rules/stamp.ts"
 import { mayHaveRow } from "../snapshots/rowEnds.ts"
@@ -165,6 +166,8 @@ export class DurableNames {
   claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
     if (claim?.mode !== "live" || !this.keeps(sworm)) return
     this.#changed()
+    const cursor = this.#core.parts.processes.get(sworm, name)?.snapshots?.row
+    if (cursor !== undefined) cursor.recordedMs = earliestMs(extrasOf(claim).timers)
     if (this.#written.delete(claim)) return
     if (this.#following?.name === name && this.#following.sworm === sworm) return
     this.#writer!.put(sworm, name, this.#writeOf(sworm, name, claim, renewedMs))

@@ -108,9 +108,8 @@ export class LeavingMemory {
 
   /** The claim of the process, if no other node has an entry of the name. */
   #onlyClaim({ epoch, name, sworm }: LocalProcess): Claim | undefined {
-    const { directory, node } = this.#core.parts
-    const slot = directory.slot(sworm, name)
-    const claim = slot?.only === undefined ? undefined : slot.entryOf(node.section)?.claim
+    const slot = this.#core.parts.directory.slot(sworm, name)
+    const claim = slot?.only === undefined ? undefined : this.#core.names.entry(sworm, name)?.claim
     return claim?.mode === "live" && claim.epoch === epoch && slot?.only?.tombstone === undefined ? claim : undefined
   }
 

@@ -79,11 +79,16 @@ export class Lives {
     return hasLife(claim) && this.#durable.keeps(sworm) && this.#hasStore
   }
 
-  /** Whether a registration of this type gets a life now. On gossip a dead host counts, too: it may be behind a split. */
+  /** Whether a registration of this type gets a life now. */
   mayBegin(sworm: string, type: HostedType | undefined): boolean {
     if (type === undefined || !this.#durable.keeps(sworm) || !this.#hasStore) return false
+    return hasImage(type) && this.#sharing.canCache(type) && this.areKeptByAll(sworm)
+  }
+
+  /** Whether all hosts of a sworm keep lives. On gossip a dead host counts, too: it may be behind a split. */
+  areKeptByAll(sworm: string): boolean {
     const { authority, directory, members } = this.#core.parts
-    return hasImage(type) && this.#sharing.canCache(type) && members.everyone().every((member) => {
+    return members.everyone().every((member) => {
       const section = sectionOf(member)
       const isGone = authority === undefined ? member.status === "left" : members.isGone(section)
       const isHost = (directory.offer(sworm, section) ?? directory.storeOf(sworm, section)) !== undefined

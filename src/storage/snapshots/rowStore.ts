@@ -41,6 +41,7 @@ import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedA
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
+import { PageCache } from "../../model/rows/pageCache.ts"
 
 /** How often a row is read, if others replace it meanwhile. */
 const READS = 3
@@ -83,6 +84,7 @@ const TRASH_MAX = 10_000
 
 export class RowStore {
   readonly requests: StoreRequests
+  readonly cache: PageCache = new PageCache()
   /** The tasks that commits of this node have stored for the sweeper, which so needn't search for them. */
   readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(TRASH_MAX))
   /** Opens when the store may have tasks for the sweeper that are not in `trash`. */

@@ -18,12 +18,12 @@ const COSTS = {
   "a call": { gossip: [1, 1], strict: [1, 1] },
   "a keyed call": { gossip: [1, 1], strict: [1, 1] },
   "calls to five names, begun during each other's writes": { gossip: [1, 5], strict: [1, 5] },
-  "a call that sets a timer": { gossip: [1, 1], strict: [1, 2] },
-  "a call that postpones it": { gossip: [1, 1], strict: [1, 2] },
+  "a call that sets a timer": { gossip: [1, 1], strict: [1, 1] },
+  "a call that postpones it": { gossip: [1, 1], strict: [1, 1] },
   "a new name and its first call": { gossip: [3, 2], strict: [6, 5] },
   "a call that wakes a name": { gossip: [3, 2], strict: [9, 7] },
   "a send after a pause": { gossip: [2, 2], strict: [4, 6] },
-  "a workflow of three steps": { gossip: [8, 7], strict: [11, 12] }
+  "a workflow of three steps": { gossip: [8, 7], strict: [11, 11] }
 } satisfies Record<string, Record<typeof backends[number], Cost>>
 
 const Order = Workflow.make("Order", { payload: { id: Schema.Int }, idempotencyKey: ({ id }) => `${id}` })

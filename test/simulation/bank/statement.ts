@@ -12,6 +12,7 @@ export const statementOf = (type: Process.Any) => {
   const statement = Collection.of(type, "statement", Schema.String, {
     keys: "integer"
   }) as unknown as Collection.Collection<Books, number, string>
+  let unknownKey = 1_000_000
 
   /** Records the last entry of the state. It also moves a bookmark behind it, so that entries are removed. */
   const record = Effect.fnUntraced(function* (self: Owner) {
@@ -35,13 +36,20 @@ export const statementOf = (type: Process.Any) => {
       books.length === 0 ? "" : `bookmark${books.join("")}`
     ]
     if (found !== expected) mismatches.push(`statement: that of ${self.name} is ${found}, and not ${expected}`)
+    if (before.length < 2) return
+    // the process may remember these: the last entry, and the bookmark that was removed for it
+    const recent = (yield* statement.getAll(self, [before.length - 1, 1 - before.length])).flatMap(Option.toArray).join(
+      ""
+    )
+    if (recent !== before.at(-1)) mismatches.push(`statement: ${self.name} remembers ${recent}, not ${before.at(-1)}`)
   })
 
-  /** Reads outside a turn, with a fallback. It reads by keys, which no cache answers, and several times, so that it meets faults. */
+  /** Reads outside a turn, with a fallback. It reads several times, and mostly also a key that no cache has, so that it meets faults. */
   const look = Effect.fnUntraced(function* (self: Owner, mismatches: Array<string>) {
-    const keys = [...(yield* Ref.get(self.state)).keys()].slice(0, 1000)
+    const keys = [...(yield* Ref.get(self.state)).keys()].slice(0, 999)
     for (const pauseMs of [50, 150, 300, 0]) {
-      const found = (yield* Effect.orElseSucceed(statement.getAll(self, keys), () => [])).filter(Option.isSome)
+      const asked = pauseMs === 0 ? keys : [...keys, ++unknownKey]
+      const found = (yield* Effect.orElseSucceed(statement.getAll(self, asked), () => [])).filter(Option.isSome)
       if (found.length < keys.length) {
         mismatches.push(`statement: a reader of ${self.name} has found ${found.length} of ${keys.length} entries`)
       }

@@ -43,7 +43,7 @@ const openCron = async (fault: typeof faults[number] | "reads" | undefined) => {
         yield* Ref.update(self.state, (runs) => job.fault === "leaves an invalid state" ? 0.5 : runs + 1)
         if (job.fault === "dies") yield* Effect.die("the mail server is down")
         if (job.fault === "interrupts itself") yield* Effect.interrupt
-        if (job.fault === "reads") yield* texts.get(self, "1")
+        if (job.fault === "reads") yield* texts.get(self, "unknown")
         if (job.fault === "writes too large a value") yield* texts.set(self, "1", "x".repeat(200_000))
         if (job.fault === "makes too many sends") {
           yield* Effect.replicateEffect(self.send(Report, "other", "Send"), 1001)

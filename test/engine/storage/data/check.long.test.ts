@@ -45,7 +45,7 @@ const release = (changed = "") => {
       handlers: {
         Begin: (_, self) =>
           Effect.andThen(self.timers.after("End", "1 day", OLD), self.send(Book, "book", "Note", OLD, { start: OLD })),
-        End: () => Effect.void,
+        End: (_, { timers }) => timers.cancel("End"),
         Echo: ({ key }) => key === "fail" ? Effect.fail(key) : Effect.succeed(key)
       },
       returned: () => Effect.void
@@ -91,6 +91,13 @@ it("States.check lists each unreadable part of a name once", async () => {
     error: "till: a remembered answer"
   }
   for (const [part, failure] of Object.entries(expected)) same(await depot.run(failuresOf(part)), [failure])
+})
+
+it("States.check passes over a cancelled timer that the record still has", async () => {
+  const depot = await openDepot(program)
+  const till = await depot.run(Effect.map(Shelves, (all) => all.ensure(Till, "till", OLD)))
+  await depot.run(Effect.andThen(till.Begin(), Effect.delay(till.End(OLD), 1000)))
+  same(await depot.run(failuresOf("timer")), [])
 })
 
 it("States.check reads answers wherever they are stored, until they expire", async () => {

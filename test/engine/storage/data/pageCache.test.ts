@@ -1,25 +1,48 @@
 import { assert, it } from "@effect/vitest"
 import { PageCache } from "../../../../src/model/rows/pageCache.ts"
+import { MAX_REQUEST_BYTES } from "../../../../src/model/rows/pages.ts"
 import type { FoundItems } from "../../../../src/model/rows/transactions.ts"
+import { NO_HEAD, type RowHead } from "../../../../src/protocol/rules/rows.ts"
 
 const query = { from: "a", to: "bc", limit: 50 }
+const byKeys = { keys: ["a", "b"] }
+const headOf = (id: string): RowHead => ({ ...NO_HEAD, id })
 const pageOf = (id: string, bytes: number): FoundItems => ({ id, items: [["a", new Uint8Array(bytes)]] })
 
 it("A cached page is found only by its commit and its query", () => {
-  const [cache, page] = [new PageCache(), pageOf("w.1", 1)]
-  cache.put(query, page)
-  assert.strictEqual(cache.get("w.1", query), page)
-  assert.isUndefined(cache.get("w.2", query))
+  const [cache, head, page] = [new PageCache(), headOf("w.1"), pageOf("w.1", 1)]
+  cache.put(head, query, page)
+  assert.deepStrictEqual(cache.get(head, query), page)
+  assert.isUndefined(cache.get(headOf("w.2"), query))
   for (const change of [{ limit: 5 }, { isReversed: true }, { from: "ab", to: "c" }, { to: "b" }]) {
-    assert.isUndefined(cache.get("w.1", { ...query, ...change }))
+    assert.isUndefined(cache.get(head, { ...query, ...change }))
   }
 })
 
-it.each([100, 1000])("The cache keeps the latest of %i pages, within 4 MiB", (length) => {
-  const cache = new PageCache()
-  const ids = Array.from({ length }, (_, at) => `w.${at}`)
-  for (const id of ids) cache.put(query, pageOf(id, 128 * 1024))
-  const cached = ids.filter((id) => cache.get(id, query) !== undefined)
-  assert.closeTo(cached.length, 23, 9)
-  assert.deepStrictEqual(cached, ids.slice(-cached.length))
+it("A cached entry follows the commits of its copy, and no late answer replaces it", () => {
+  const [cache, first, second] = [new PageCache(), headOf("w.1"), headOf("w.2")]
+  cache.put(first, byKeys, pageOf("w.1", 1))
+  cache.advance(first, second, pageOf("w.2", 2).items)
+  cache.put(second, byKeys, pageOf("w.1", 1))
+  assert.deepStrictEqual(cache.get(second, byKeys), pageOf("w.2", 2))
+  for (const other of [first, headOf("x.1")]) assert.isUndefined(cache.get(other, byKeys))
+  cache.advance(second, second, pageOf("w.2", 1024 * 1024).items)
+  assert.isUndefined(cache.get(second, byKeys))
+})
+
+it("An entry that a full answer has left out is not taken for missing", () => {
+  const [cache, head] = [new PageCache(), headOf("w.1")]
+  cache.put(head, byKeys, pageOf("w.1", MAX_REQUEST_BYTES))
+  assert.isUndefined(cache.get(head, { keys: ["b"] }))
+})
+
+it.each([100, 1000])("The cache keeps the latest pages or entries of %i processes, within 4 MiB", (length) => {
+  for (const asked of [query, byKeys]) {
+    const cache = new PageCache()
+    const heads = Array.from({ length }, (_, at) => headOf(`w${at}.1`))
+    for (const head of heads) cache.put(head, asked, pageOf(head.id, 128 * 1024))
+    const cached = heads.filter((head) => cache.get(head, asked) !== undefined)
+    assert.closeTo(cached.length, 23, 9)
+    assert.deepStrictEqual(cached, heads.slice(-cached.length))
+  }
 })

@@ -30,7 +30,9 @@ const CALLS = ["Run", "Keyed", "Look", "Flow", "Watch"] as const
 const replaceBy = (keys: ReadonlyArray<number>): Code => (self) =>
   Effect.andThen(numbers.clear(self), Effect.forEach(keys, (key) => numbers.set(self, key, key), { discard: true }))
 const count: Code = (self) => Effect.map(numbers.list(self), ({ entries }) => entries.length)
-const readOne = (self: Self) => Effect.map(numbers.get(self, 1), Option.getOrNull)
+let unknownKey = 0
+/** Also asks for a key that the process can't remember, so that it needs the store. */
+const readOne = (self: Self) => Effect.map(numbers.getAll(self, [1, --unknownKey]), ([one]) => Option.getOrNull(one!))
 
 /** A process with the entries 0, 1 and 2, whose handlers run the code that they are given. */
 const open = async (ids = ["a"], run?: Code) => {

@@ -69,6 +69,9 @@ describe("answers that have no room in memory", () => {
 
   it("are not taken for missing while the store is away", async () => {
     const { answers, count, depot } = await openFull(GROUPED)
+    // the node would remember the entry that it has just written
+    await depot.restart()
+    await depot.run(count([0]))
     depot.world.stores.change({ away: "refusing" })
     assert.match(await depot.failure(count([599])), /has changed nothing/)
     depot.world.stores.heal()

@@ -1,0 +1,71 @@
+/** Simulated nodes with one durable process, which sets, postpones and cancels timers on request. */
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Membership, Process, Sworm } from "@sworm/sworm"
+import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { steer } from "../../support.ts"
+import { TestCluster } from "../../testCluster.ts"
+import type { backends } from "./carts.ts"
+
+export const DOG = "dog@a"
+
+export const openWatchdog = async (backend: typeof backends[number], ids = ["a", "b"]) => {
+  /** `isReadable`: whether a state that has had a turn fits its schema. */
+  const program = { isReadable: true }
+  const Dog = Process.make("Dog", {
+    state: Schema.Int.check(Schema.makeFilter((turns) => turns === 0 || program.isReadable)),
+    idleTimeout: "20 seconds",
+    protocol: [
+      Rpc.make("Set", { payload: { id: Schema.String, inMs: Schema.NullOr(Schema.Int) } }),
+      Rpc.make("Bark", { payload: { text: Schema.String } })
+    ]
+  })
+  class Dogs extends Sworm.Service<Dogs>()("Dogs", {
+    processes: [Dog],
+    durable: true,
+    placement: steer,
+    redistribution: "passive"
+  }) {}
+  /** The id and the delay of each timer that has fired. */
+  const barks: Array<string> = []
+  const layer = Dogs.toLayer(Dog, {
+    init: () => Effect.succeed(0),
+    handlers: {
+      Set: ({ id, inMs }, { state, timers }) =>
+        Effect.andThen(
+          Ref.update(state, (turns) => turns + 1),
+          inMs === null ? timers.cancel(id) : timers.after("Bark", inMs, { text: `${id} ${inMs}` }, { id })
+        ),
+      Bark: ({ text }) => Effect.sync(() => void barks.push(text))
+    }
+  })
+  const cluster = new TestCluster({ service: Dogs, layer: Layer.provide(Dogs.layer, layer) }, {
+    transactions: true,
+    // with two stores the node "old" announces no lives, like one of 0.1.3
+    stores: ({ names, snapshots }, id) => ({ snapshots, names: id === "old" ? { ...names } : names }),
+    strict: () => backend === "strict" ? { sleepingNames: true } : undefined
+  })
+  await cluster.form(...ids)
+  const { world } = cluster
+  const last = (): string => world.running.at(-1)!.id
+  return {
+    ...{ barks, cluster, program },
+    set: (id: string, inMs: number | null) =>
+      cluster.get(last(), (dogs) => dogs.ensure(Dog, DOG, {}).Set({ id, inMs })),
+    /** The ids of the timers that inspection shows. */
+    shown: async (): Promise<ReadonlyArray<string>> => {
+      const details = Effect.flatMap(Membership.Membership, (node) => lookInside(node)!.details("Dogs", DOG))
+      return (await cluster.get(last(), () => details))!.timers.map(({ id }) => id).sort()
+    },
+    record: async () => {
+      const { names } = world.stores.of(world.nodes.get(last())!.machine)
+      return (await cluster.get(last(), () => names.read("Dogs", [DOG])))[0]!
+    },
+    restart: async (): Promise<void> => {
+      for (const { id } of [...world.running]) world.crash(id)
+      await cluster.form(...ids)
+    }
+  }
+}
+
+export type Watchdog = Awaited<ReturnType<typeof openWatchdog>>
