@@ -10,6 +10,7 @@ import { Membership } from "../../src/Membership.ts"
 import { Registry } from "../../src/Registry.ts"
 import type { Message } from "../../src/model/hosted/hosted.ts"
 import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
+import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import { json, refuse, streamed } from "./routes.ts"
 
 const text = Schema.String.check(Schema.isMaxLength(512))
@@ -54,9 +55,11 @@ const call = (inside: Inside | undefined, dispatch: Dispatch) =>
 const callWith = (
   dispatch: Dispatch,
   message: Message,
-  { name, payload, sworm }: typeof CallBody.Type
+  { message: tag, name, payload, sworm }: typeof CallBody.Type
 ): ResponseEffect => {
   if (message.isStream) return Effect.succeed(refuse("the reply is a stream, which only a program can read"))
+  // a call could ask for values that `states` keeps private
+  if (sworm.startsWith(SWORM_PREFIX) && tag === "Timeline") return Effect.succeed(refuse("use /timeline", 403))
   const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
   if (Exit.isFailure(decoded)) return Effect.succeed(refuse(String(decoded.cause)))
   const answer = Effect.flatMap(

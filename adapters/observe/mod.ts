@@ -71,8 +71,9 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
     const context = yield* Effect.context<Observed>()
     const look = yield* Layer.build(Metrics.layer)
     const services = Layer.succeedContext(Context.merge(context, look))
+    const showsStates = options.states === true
     const all = Layer.provide(
-      Layer.mergeAll(routes, dashboard, find, stored, workflows, views, actions, states(options.states === true)),
+      Layer.mergeAll(routes, dashboard, find, stored, workflows(showsStates), views, actions, states(showsStates)),
       services
     )
     return { address: yield* serve(all, reportOptions("Observe.layer", Known.observe, options)) }

@@ -2,6 +2,8 @@
 import type { Difference, Member } from "../../src/Membership.ts"
 import type { Parts } from "../../src/services/inspection/callTimes.ts"
 import type { ExecutionDetails, ExecutionEntry } from "../workflow/Executions.ts"
+import type { TimelinePage } from "../workflow/timelineSchema.ts"
+import type { StatusCounts } from "./executionTally.ts"
 import type { Finding } from "./finding.ts"
 
 export interface MembersResponse {
@@ -66,6 +68,35 @@ export interface ExecutionsResponse {
 }
 
 export type ExecutionResponse = ExecutionDetails
+
+export interface NewestResponse {
+  readonly counts: StatusCounts
+  /** Whether a scan has ended, and why it waits. */
+  readonly isComplete: boolean
+  readonly error?: string | undefined
+  readonly executions: ReadonlyArray<ExecutionEntry>
+  /** The number of executions on all pages. */
+  readonly listed: number
+  readonly pageSize: number
+}
+
+export interface TimelineResponse extends ExecutionEntry, TimelinePage {
+  readonly showsValues: boolean
+  readonly pageSize: number
+  readonly nowMs: number
+}
+
+export interface ContentsResponse {
+  readonly state: unknown
+  readonly unreadable?: string | undefined
+  readonly collections: ReadonlyArray<string>
+  /** The collection that the entries belong to. */
+  readonly collection?: string | undefined
+  readonly entries: ReadonlyArray<
+    { readonly key?: string | number; readonly value?: unknown; readonly unreadable?: string | undefined }
+  >
+  readonly hasMore: boolean
+}
 
 /** Columns of equal length, oldest first; `null` where nothing is known. */
 export interface Series {

@@ -23,7 +23,7 @@ export interface ServeOptions {
    * `/started` and `/ready` never need it. Default: none.
    */
   readonly token?: string | Redacted.Redacted | undefined
-  /** Whether operators may read, export, correct and reset stored states. Needs `token`. Default `false`. */
+  /** Whether operators may read, export, correct and reset stored states, and see workflows' values. Needs `token`. Default `false`. */
   readonly states?: boolean | undefined
 }
 

@@ -6,6 +6,7 @@ import { Membership } from "../../src/Membership.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 import { lookInside } from "../../src/services/inspection/inside.ts"
 import { withBody } from "./actions.ts"
+import { contents } from "./contents.ts"
 
 const OFF = "states are private: give Observe.layer the options states: true and token"
 const named = { sworm: text, name: text }
@@ -22,7 +23,7 @@ export const states = (isOn: boolean): Layer.Layer<never, never, HttpRouter.Http
     const [inside, supervisor] = [lookInside(yield* Membership), yield* Supervisor]
     if (!isOn || inside === undefined) {
       for (const path of ["/state", "/export", "/reset"] as const) yield* add("*", path, refuse(OFF, 403))
-      return
+      return yield* add("GET", "/contents", json({ whyNot: OFF }))
     }
     const { correct, states } = inside
     const get = withQuery(
@@ -55,6 +56,7 @@ export const states = (isOn: boolean): Layer.Layer<never, never, HttpRouter.Http
     )
     yield* Effect.all([
       add("GET", "/state", get),
+      add("GET", "/contents", contents(states)),
       add("POST", "/state", set),
       add("POST", "/reset", reset),
       add("GET", "/export", exported)

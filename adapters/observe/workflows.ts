@@ -8,11 +8,18 @@ import type { Unavailable } from "../../src/SwormError.ts"
 import { Execution, type ExecutionStatus, hasEnded, statuses } from "../workflow/execution.ts"
 import { type ExecutionEntry, makeExecutions } from "../workflow/Executions.ts"
 import { makeClients, type WorkflowClient, workflowsIn } from "../workflow/sworms.ts"
-import type { ExecutionsResponse } from "./responses.ts"
+import type { ExecutionsResponse, NewestResponse } from "./responses.ts"
 import { count, json, refuse, text, withQuery } from "./routes.ts"
 import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
 import { withBody } from "./actions.ts"
 import { findExecution } from "./executionKeys.ts"
+import type { ExecutionScan } from "./executionScan.ts"
+import { askTimeline } from "./executionTimeline.ts"
+import { MetricsRefresh } from "./metrics.ts"
+
+const NEWEST_PER_PAGE = 50
+/** A short wait for the first scan, so that a small cluster shows its whole list at once. */
+const FIRST_SCAN_MS = 100
 
 const ListQuery = Schema.Struct({
   workflow: text,
@@ -54,7 +61,27 @@ const poke = (sworm: WorkflowClient, id: string, interrupt: "no" | "safe"): Resp
   )
 }
 
-export const workflows = Layer.effectDiscard(Effect.gen(function* () {
+const NewestQuery = Schema.Struct({ workflow: text, status: ListQuery.fields.status, from: Schema.optionalKey(count) })
+
+const newestOf = (scan: ExecutionScan, { from = 0, status, workflow }: typeof NewestQuery.Type): Responding =>
+  Effect.map(scan.awaitFirst(FIRST_SCAN_MS), () => {
+    const summary = scan.summaries().find((one) => one.workflow === workflow)
+    if (summary === undefined) return refuse(`this node can't list the executions of "${workflow}"`, 503)
+    const { counts, error, isComplete } = summary
+    const newest = summary.newest(status)
+    const executions = newest.slice(from, from + NEWEST_PER_PAGE)
+    const response: NewestResponse = {
+      counts,
+      isComplete,
+      error,
+      executions,
+      listed: newest.length,
+      pageSize: NEWEST_PER_PAGE
+    }
+    return json(response)
+  })
+
+const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   const { add } = yield* HttpRouter.HttpRouter
   const inside = lookInside(yield* Membership)
   const clients = makeClients(yield* Effect.context<Backend>())
@@ -64,13 +91,17 @@ export const workflows = Layer.effectDiscard(Effect.gen(function* () {
     known().includes(workflow)
       ? Effect.catch(respond(), ({ message }) => Effect.succeed(refuse(message, 503)))
       : Effect.succeed(refuse(`no node runs a workflow "${workflow}"`, 404))
-  const ifFound = (workflow: string, idOrKey: string, respond: (id: string, sworm: WorkflowClient) => Responding) =>
+  const ifFound = (
+    workflow: string,
+    idOrKey: string,
+    respond: (entry: ExecutionEntry, sworm: WorkflowClient) => Responding
+  ) =>
     ifKnown(
       workflow,
       Effect.fnUntraced(function* () {
         const sworm = yield* clients(workflow)
-        const id = yield* findExecution(sworm, workflow, idOrKey)
-        return Option.isNone(id) ? absent(workflow, idOrKey) : yield* respond(id.value, sworm)
+        const entry = yield* findExecution(sworm, workflow, idOrKey)
+        return entry === undefined ? absent(workflow, idOrKey) : yield* respond(entry, sworm)
       })
     )
   const Named = Schema.Struct({ workflow: text, id: text })
@@ -78,7 +109,7 @@ export const workflows = Layer.effectDiscard(Effect.gen(function* () {
     yield* add(
       "POST",
       path,
-      withBody(Named, ({ id, workflow }) => ifFound(workflow, id, (id, sworm) => poke(sworm, id, interrupt)))
+      withBody(Named, ({ id, workflow }) => ifFound(workflow, id, ({ id }, sworm) => poke(sworm, id, interrupt)))
     )
   }
   yield* add("GET", "/workflows", Effect.sync(() => json(known())))
@@ -103,7 +134,7 @@ export const workflows = Layer.effectDiscard(Effect.gen(function* () {
         ifFound(
           workflow,
           id,
-          (id) =>
+          ({ id }) =>
             Effect.map(
               describe(workflow, id, { from }),
               Option.match({ onNone: () => absent(workflow, id), onSome: json })
@@ -111,4 +142,24 @@ export const workflows = Layer.effectDiscard(Effect.gen(function* () {
         )
     )
   )
-}))
+  const { executions: scan } = yield* MetricsRefresh
+  yield* add("GET", "/newest", withQuery(NewestQuery, (query) => ifKnown(query.workflow, () => newestOf(scan, query))))
+  yield* add(
+    "GET",
+    "/timeline",
+    withQuery(
+      Schema.Struct({ ...Named.fields, from: Schema.optionalKey(count), whole: Schema.optionalKey(Schema.String) }),
+      ({ from = 0, id, whole, workflow }) =>
+        ifFound(
+          workflow,
+          id,
+          (entry, sworm) => Effect.map(askTimeline(sworm, entry, { from, whole, showsValues }), json)
+        )
+    )
+  )
+})
+
+export const workflows = (
+  showsValues: boolean
+): Layer.Layer<never, never, HttpRouter.HttpRouter | MetricsRefresh | Membership | Backend> =>
+  Layer.effectDiscard(addRoutes(showsValues))

@@ -13,7 +13,7 @@ export interface ExecutionEntry {
   readonly startedMs: number | undefined
   /** When it got its status. */
   readonly sinceMs: number | undefined
-  /** Why it is stuck. */
+  /** Why it is stuck; after its end, its defect or its failed compensation. */
   readonly reason: string | undefined
   /** The first 200 characters of its idempotency key, if its workflow has `ShowsKey`. */
   readonly key?: string
@@ -44,7 +44,7 @@ export interface FinishedStep extends Pick<PendingStep, "kind" | "name"> {
 
 export interface ExecutionDetails {
   readonly status: ExecutionStatus
-  /** Why it is stuck; otherwise empty. */
+  /** Why it is stuck; after its end, its defect or its failed compensation; otherwise empty. */
   readonly reason: string
   /** The number of finished steps. */
   readonly count: number

@@ -1,5 +1,5 @@
 /** Executions that a workflow starts. A parent keeps their results, since they may expire before it ends. */
-import { Cause, Effect } from "effect"
+import { Cause, Clock, Effect } from "effect"
 import { Workflow } from "effect/workflow"
 import { begunKey, childKey, discardedKey, markedChildren } from "./entries.ts"
 import { hasEnded, type Parent } from "./execution.ts"
@@ -50,7 +50,8 @@ export const executeChild = Effect.fnUntraced(function* (
   const isLinked = options.detached !== true && !pass.isFinalizing
   if (isLinked) pass.children.set(key, at)
   const markKey = options.discard ? discardedKey(at.workflow, at.id) : begunKey(key)
-  const mark = journal.record(markKey, JSON.stringify(isLinked ? at : null))
+  const step = { startMs: yield* Clock.currentTimeMillis, isCompensation: pass.isUndoing }
+  const mark = journal.record(markKey, JSON.stringify(isLinked ? at : null), step)
   const isBegun = journal.get(markKey) !== undefined || (!options.discard && journal.get(key) !== undefined)
   if (options.discard) {
     if (isBegun) return undefined
@@ -66,19 +67,21 @@ export const executeChild = Effect.fnUntraced(function* (
   const parent = { workflow: pass.registered.workflow._tag, id: pass.self.name }
   const start = messenger.start(workflow, options, parent)
   const begin = Effect.gen(function* () {
+    pass.self.held.running.set(key, step)
     const started = yield* start
     // a quick child costs its parent no suspension, and no mark
     const settled = Effect.raceFirst(messenger.settled(at, started), Effect.as(pass.untilStopping, started))
-    const { result, status } = yield* Effect.onInterrupt(settled, () => pass.isAbandoned ? Effect.void : mark)
-    yield* hasEnded(status) ? journal.record(key, result) : mark
+    const { result, secrets, status } = yield* Effect.onInterrupt(settled, () => pass.isAbandoned ? Effect.void : mark)
+    yield* hasEnded(status) ? journal.record(key, result, { ...step, secrets }) : mark
     if (status === "NotStarted") yield* messenger.check(parent)
-  })
+  }).pipe(Effect.ensuring(Effect.sync(() => pass.self.held.running.delete(key))))
   const removed = `its child "${at.id}" of "${at.workflow}" was removed. A resume starts it again`
   const whyLost = Effect.map(messenger.exists(at), (exists) => exists ? undefined : removed)
   pass.sources.set(key, { begin, whyLost, pokes: isBegun ? -1 : journal.state.pokes })
   if (!isBegun && !pass.isStopping) yield* branches.step(begin, key)
   if (!(yield* pass.awaitResult(key))) return new Workflow.Suspended({})
   const result = forParent(pass, yield* orStuck(pass, key, codecsOf(workflow).result.read(journal.get(key)!)))
+  if (result._tag === "Complete") pass.failures.seeStep(key, result.exit, pass.isCompensating)
   // no such entry comes: it suspends together with the other branches
   if (result._tag === "Suspended") yield* pass.awaitResult(`${key}/interrupted`)
   return result

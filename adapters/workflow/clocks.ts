@@ -6,7 +6,7 @@ export type Clocks = ExecutionState["clocks"]
 
 export const NEXT_CLOCKS = 8
 
-type EntryTexts = Iterable<readonly [key: string, text: string]>
+type EntryTexts = Iterable<readonly [key: string, text: string, notes?: unknown]>
 
 /** The clocks that these entries set. */
 export const clocksIn = (entries: EntryTexts): Clocks =>

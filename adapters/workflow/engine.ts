@@ -13,6 +13,7 @@ import { type ExecuteOptions, Messenger } from "./messenger.ts"
 import type { Pass, RegisteredWorkflow } from "./pass.ts"
 import { RunningExecution } from "./running.ts"
 import { jobsOn } from "./runningJobs.ts"
+import { type SecretPaths, secretsOfResult } from "./secrets.ts"
 import { activityExecute, currentPass, deferredResult, scheduleClock, settling } from "./steps.ts"
 import { type Clients, swormOf } from "./sworms.ts"
 import { ResidentExecution } from "./turns.ts"
@@ -64,18 +65,23 @@ const once = ({ branches, journal }: Pass, target: string, signal: Effect.Effect
     Effect.tap(signal, (isStored) => isStored ? journal.record(signalledKey(target), "null") : Effect.void)
   )
 
+/** The secrets of the deferred that is being completed: effect passes its exit on without the schema. */
+const DeferredSecrets = Context.Reference<SecretPaths>("sworm/workflow/DeferredSecrets", {
+  defaultValue: () => [["value"], ["error"]]
+})
+
 const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferredDone"] =>
   Effect.fnUntraced(function* ({ deferredName, executionId: id, exit, workflowName: workflow }) {
     const key = deferredKey(deferredName)
     const what = wordsFor(key).replace(/^the /, "")
     const text = yield* Effect.catch(deferredExits.write(exit), (why) => refuse(what, why))
-    const pass = yield* currentPass
+    const [pass, secrets] = [yield* currentPass, yield* DeferredSecrets]
     if (pass?.self.name === id && pass.registered.workflow._tag === workflow) {
       pass.branches.owed.owe(yield* Effect.fiber)
       // the end of a race may decide one around it
-      return void (yield* pass.branches.hold(pass.journal.record(key, text)))
+      return void (yield* pass.branches.hold(pass.journal.record(key, text, { secrets })))
     }
-    const signal = messenger.signal({ workflow, id }, key, text)
+    const signal = messenger.signal({ workflow, id }, key, text, secrets)
     if (!(yield* pass === undefined ? signal : once(pass, `${workflow}/${id}/${deferredName}`, signal))) {
       yield* refuse(what, `has no room: ${JOURNAL_FULL}`)
     }
@@ -171,7 +177,8 @@ export const makeEngine = Effect.fnUntraced(function* (
     ...made,
     activityExecute: (activity, attempt) => settling(made.activityExecute(activity, attempt)),
     deferredResult: (deferred) => settling(made.deferredResult(deferred)),
-    deferredDone: (deferred, options) => settling(made.deferredDone(deferred, options)),
+    deferredDone: (deferred, options) =>
+      Effect.provideService(settling(made.deferredDone(deferred, options)), DeferredSecrets, secretsOfResult(deferred)),
     // drops effect's finalizer that interrupts a child: it misses those in races, and hits those of compensations
     execute: (workflow, options) =>
       Effect.suspend(() => Effect.provideService(made.execute(workflow, options), Scope.Scope, Scope.makeUnsafe()))

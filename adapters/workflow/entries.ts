@@ -1,6 +1,14 @@
-/** The entries of a journal: a line with a key and a time, and then a value as JSON. A stored format. */
+/** The entries of a journal: a line with a key, a time and notes, and then a value as JSON. A stored format. */
+import type { SecretPaths } from "./secrets.ts"
 
-export interface JournalEntry {
+/** What only timelines need. Earlier releases ignore these, and write none. */
+export interface EntryNotes {
+  readonly secrets?: SecretPaths | undefined
+  readonly startMs?: number | undefined
+  readonly isCompensation?: boolean | undefined
+}
+
+export interface JournalEntry extends EntryNotes {
   readonly key: string
   readonly atMs: number
   readonly text: string
@@ -49,13 +57,36 @@ export const isReceived = (key: string): boolean => key.startsWith("d/") || key.
 
 export const deferredOf = (key: string): string | undefined => key.startsWith("d/") ? key.slice(2) : undefined
 
-export const encodeEntry = ({ atMs, key, text }: JournalEntry): string => `${JSON.stringify([key, atMs])}\n${text}`
+type EntryHead = [
+  key: string,
+  atMs: number,
+  secrets?: SecretPaths | null,
+  tookMs?: number | null,
+  compensates?: 1 | null
+]
+
+export const encodeEntry = ({ atMs, isCompensation, key, secrets, startMs, text }: JournalEntry): string => {
+  const tookMs = startMs === undefined ? null : Math.max(0, Math.round(atMs - startMs))
+  const head: EntryHead = [key, atMs, secrets ?? null, tookMs, isCompensation === true ? 1 : null]
+  while (head.at(-1) === null) head.pop()
+  return `${JSON.stringify(head)}\n${text}`
+}
 
 export const decodeEntry = (entry: string): JournalEntry => {
   const end = entry.indexOf("\n")
-  const [key, atMs] = JSON.parse(entry.slice(0, end)) as [string, number]
-  return { key, atMs, text: entry.slice(end + 1) }
+  const [key, atMs, secrets, tookMs, compensates] = JSON.parse(entry.slice(0, end)) as EntryHead
+  return {
+    key,
+    atMs,
+    text: entry.slice(end + 1),
+    secrets: secrets ?? undefined,
+    startMs: typeof tookMs === "number" ? atMs - tookMs : undefined,
+    isCompensation: compensates === 1
+  }
 }
+
+/** The beginning of the names of the steps by which `Activity.retry` reads the time, and pauses. */
+export const RETRY = "Activity.retry/"
 
 /** The beginning of the names of effect's durable clocks, both as deferreds and as activities. */
 export const CLOCK = "DurableClock/"

@@ -6,6 +6,8 @@ import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, View } from "../../mod.ts"
 import { HiddenText, JournalLog } from "./hidden.ts"
+import { SecretPaths } from "./secrets.ts"
+import { TimelinePage, TimelineQuery } from "./timelineSchema.ts"
 
 /** The statuses of executions, as lists filter by them. */
 export const statuses = ["NotStarted", "Running", "Suspended", "Stuck", "Succeeded", "Failed", "Interrupted"] as const
@@ -27,8 +29,11 @@ export type Parent = typeof Parent.Type
 
 const Span = Schema.Struct({ traceId: Schema.String, spanId: Schema.String, sampled: Schema.Boolean })
 
+/** The places of the secrets in the value beside this field. Earlier releases leave it out. */
+const secrets = Schema.optionalKey(SecretPaths)
+
 /** `result` is empty while it runs. */
-const ExecutionOutcome = Schema.Struct({ status: StatusSchema, result: HiddenText })
+const ExecutionOutcome = Schema.Struct({ status: StatusSchema, result: HiddenText, secrets })
 export type ExecutionOutcome = typeof ExecutionOutcome.Type
 
 const Interrupt = Schema.Literals(["no", "safe", "unsafe"])
@@ -36,8 +41,10 @@ export type Interrupt = typeof Interrupt.Type
 
 const ExecutionState = Schema.Struct({
   ...ExecutionOutcome.fields,
-  /** Why it is stuck. */
+  /** Why it is stuck; after its end, its defect or its failed compensation. */
   reason: Schema.String,
+  /** The attempt at which it is stuck, as an entry. The journal must not have that, since a resume repeats it. */
+  stuckAt: Schema.optionalKey(HiddenText),
   /** The payload, and the results of steps (`entries.ts`). Of two entries with one key, the first counts. */
   journal: JournalLog,
   /** Length of all entries. */
@@ -115,12 +122,12 @@ export const Execution = Process.make("Execution", {
   state: ExecutionState,
   protocol: [
     Rpc.make("Start", {
-      payload: { payload: Schema.String, parent: Schema.NullOr(Parent), span: Schema.NullOr(Span) },
+      payload: { payload: Schema.String, secrets, parent: Schema.NullOr(Parent), span: Schema.NullOr(Span) },
       success: ExecutionOutcome
     }),
     // answers `false` if the journal is full
     Rpc.make("Signal", {
-      payload: { key: Schema.String, text: Schema.String },
+      payload: { key: Schema.String, text: Schema.String, secrets },
       success: Schema.Boolean,
       error: Unreadable
     }),
@@ -133,7 +140,12 @@ export const Execution = Process.make("Execution", {
     // the children that an interrupt has to reach past this execution, since it has ended
     Rpc.make("Orphans", { success: Schema.Array(Parent), error: Unreadable }).annotate(Process.Reads, true),
     Rpc.make("Describe", { payload: { from: Schema.Int }, success: Details, error: Unreadable })
-      .annotate(Process.Reads, true)
+      .annotate(Process.Reads, true),
+    Rpc.make("Timeline", {
+      payload: TimelineQuery,
+      success: Schema.Struct({ ...TimelinePage.fields, status: StatusSchema, reason: Schema.String }),
+      error: Unreadable
+    }).annotate(Process.Reads, true)
   ],
   snapshot: "eachCall",
   idleTimeout: "5 seconds"
@@ -146,4 +158,8 @@ export const Entries = Log.of(Execution, "journal")
 
 export const HasEnded = View.of(Execution, "HasEnded", Schema.Boolean, ({ status }) => hasEnded(status))
 
-export const outcomeOf = ({ result, status }: ExecutionState): ExecutionOutcome => ({ status, result })
+export const outcomeOf = ({ result, secrets, status }: ExecutionState): ExecutionOutcome => ({
+  status,
+  result,
+  ...secrets && { secrets }
+})

@@ -2,11 +2,13 @@
 import { Deferred, Effect, Ref } from "effect"
 import type { Process } from "../../mod.ts"
 import { clocksIn } from "./clocks.ts"
-import { begunOf, decodeEntry, hasFailed, isMark, markedChildren, PAYLOAD_KEY, stepOf } from "./entries.ts"
+import { begunOf, decodeEntry, isMark, type JournalEntry, markedChildren, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
+import { outcomeOfEntry, timelineOf } from "./timeline.ts"
 import {
   append,
   change,
+  type ExecutionSelf,
   hasRoom,
   keysInTurn,
   MAX_MISSED,
@@ -25,6 +27,20 @@ const RING_AGAIN_MS = 5000
 
 const unreadable = ({ message }: Error) => ({ _tag: "Unreadable", message }) as const
 
+/** The activities that run and the keys for which an execution waits, each with its time if it is a clock. */
+const pendingOf = (
+  { held }: ExecutionSelf,
+  { clocks, missed }: ExecutionState,
+  entries: ReadonlyArray<JournalEntry>
+): ReadonlyMap<string, number | undefined> => {
+  const texts = new Map(entries.map(({ key, text }) => [key, text]))
+  const begun = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunOf(key) ?? [])
+  const activities = [...held.running.keys()].filter((key) => stepOf(key).kind !== "child")
+  const keys = [...activities, ...held.awaited(), ...missed, ...begun.filter((key) => !texts.has(key))]
+  const times = new Map([...clocksIn(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
+  return new Map(keys.map((key) => [key, times.get(key)]))
+}
+
 type ExecutionHandlers = Process.Handlers<
   ExecutionState,
   typeof Execution.protocol[number],
@@ -34,26 +50,26 @@ type ExecutionHandlers = Process.Handlers<
 >
 
 export const handlers: ExecutionHandlers = {
-  Start: Effect.fnUntraced(function* ({ parent, payload, span }, self) {
+  Start: Effect.fnUntraced(function* ({ parent, payload, secrets, span }, self) {
     const { isExpired, parents, status } = Ref.getUnsafe(self.state)
     const isKnown = parent === null ||
       parents.some(({ id, workflow }) => id === parent.id && workflow === parent.workflow)
     const joined = { parents: isKnown ? parents : [...parents, parent] }
     // `execute` asks again, and finds the name free
     if (status === "NotStarted" && !isExpired) {
-      yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload]], { ...RUNNING, ...joined, span }))
+      yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload, { secrets }]], { ...RUNNING, ...joined, span }))
       yield* self.held.changed.open
     } else if (!isKnown && !hasEnded(status) && !isExpired) yield* change(self, joined)
     return outcomeOf(shownState(self))
   }),
 
-  Signal: Effect.fnUntraced(function* ({ key, text }, self) {
+  Signal: Effect.fnUntraced(function* ({ key, secrets, text }, self) {
     const state = Ref.getUnsafe(self.state)
     if (hasEnded(state.status) || state.isExpired) return true
     if ((yield* Effect.mapError(keysInTurn(self), unreadable))(key)) return true
     // the result of a child has nowhere else to go
     if (!hasRoom(state) && stepOf(key).kind !== "child") return false
-    yield* Effect.mapError(append(self, [[key, text]]), unreadable)
+    yield* Effect.mapError(append(self, [[key, text, { secrets }]]), unreadable)
     yield* self.held.changed.open
     return true
   }),
@@ -64,7 +80,14 @@ export const handlers: ExecutionHandlers = {
     const review = interrupt !== "no" ? state.review ?? "no" : isCheck ? "check" : "retry"
     const stronger = interrupt === "no" || state.interrupt === "unsafe" ? state.interrupt : interrupt
     const wasRunning = state.status === "Running" && (state.interrupt === "no" || state.wasRunning)
-    yield* change(self, { ...RUNNING, pokes: state.pokes + 1, interrupt: stronger, wasRunning, review })
+    yield* change(self, {
+      ...RUNNING,
+      pokes: state.pokes + 1,
+      interrupt: stronger,
+      wasRunning,
+      review,
+      ...state.stuckAt ? { stuckAt: "" } : {}
+    })
     yield* self.held.changed.open
   }),
 
@@ -101,32 +124,25 @@ export const handlers: ExecutionHandlers = {
   }),
 
   Describe: Effect.fnUntraced(function* ({ from }, self) {
-    const { clocks, missed, reason, status } = shownState(self)
+    const state = shownState(self)
     const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
-    const texts = new Map(entries.map(({ key, text }) => [key, text]))
     const all = entries.filter(({ key }) => key !== PAYLOAD_KEY && !isMark(key))
     const steps = all.slice(from, from + MAX_DESCRIBED).map((entry) => ({
       ...stepOf(entry.key),
-      outcome: entry.key.startsWith("s/")
-        ? "started" as const
-        : hasFailed(entry)
-        ? "failed" as const
-        : "succeeded" as const,
+      outcome: outcomeOfEntry(entry),
       atMs: entry.atMs
     }))
-    const begun = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunOf(key) ?? [])
-    const keys = new Set([
-      ...self.held.running,
-      ...self.held.awaited(),
-      ...missed,
-      ...begun.filter((key) => !texts.has(key))
-    ])
-    const times = new Map([...clocksIn(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
-    const pending = [...keys].slice(0, MAX_DESCRIBED).map((key) => {
+    const pending = [...pendingOf(self, state, entries)].slice(0, MAX_DESCRIBED).map(([key, untilMs]) => {
       const { kind, name } = stepOf(key)
-      const untilMs = times.get(key)
       return untilMs === undefined ? { kind, name } : { kind, name, untilMs }
     })
-    return { status, reason, count: all.length, steps, pending }
+    return { status: state.status, reason: state.reason, count: all.length, steps, pending }
+  }),
+
+  Timeline: Effect.fnUntraced(function* (query, self) {
+    const state = shownState(self)
+    const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
+    const source = { state, entries, running: self.held.running, pending: pendingOf(self, state, entries) }
+    return { ...timelineOf(source, query), status: state.status, reason: state.reason }
   })
 }

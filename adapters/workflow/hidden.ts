@@ -10,8 +10,8 @@ export const HiddenText: Schema.String = Schema.String.annotate({ "sworm/hidden"
 
 /** An entry keeps its step and its time. A mark has no value of the program. */
 const maskEntry = (stored: string, placeholder: string): string => {
-  const entry = decodeEntry(stored)
-  return isMark(entry.key) ? stored : encodeEntry({ ...entry, text: placeholder })
+  const { atMs, key } = decodeEntry(stored)
+  return isMark(key) ? stored : encodeEntry({ key, atMs, text: placeholder })
 }
 
 export const JournalLog: Schema.Codec<Log.Log> = Log.schema.annotate({ "sworm/maskEntry": maskEntry })

@@ -4,10 +4,10 @@
  */
 import { Clock, Effect, Ref, Semaphore } from "effect"
 import { Process, type SwormError } from "../../mod.ts"
-import { decodeEntry } from "./entries.ts"
+import { decodeEntry, type EntryNotes } from "./entries.ts"
 import { Entries, type ExecutionState } from "./execution.ts"
 import type { Insisting } from "./retry.ts"
-import { append, change, type ExecutionSelf, keysInTurn, KnownEntries } from "./turns.ts"
+import { append, change, type ExecutionSelf, keysInTurn, KnownEntries, type Texts } from "./turns.ts"
 
 /** How long a stored write counts as proof that no other copy has taken over. */
 const CONFIRMED_MS = 100
@@ -24,7 +24,7 @@ export class Journal {
   readonly #known = new KnownEntries()
   readonly #onSeen: (keys: ReadonlyArray<string>) => void
   readonly #writing = Semaphore.makeUnsafe(1)
-  readonly #unwritten = new Map<string, string>()
+  readonly #unwritten = new Map<string, Texts[number]>()
   #state: ExecutionState | undefined
   #confirmedMs = -Infinity
 
@@ -107,21 +107,21 @@ export class Journal {
   })
 
   /** Stores a result, and returns the one that counts. Results of concurrent steps share a turn, and so a flush. */
-  record(key: string, text: string): Effect.Effect<string> {
+  record(key: string, text: string, notes?: EntryNotes): Effect.Effect<string> {
     const writeUntilStored: Effect.Effect<string> = Effect.suspend(() => {
       const stored = this.get(key)
       return stored === undefined ? Effect.andThen(this.#writeBatch(), writeUntilStored) : Effect.succeed(stored)
     })
     return Effect.suspend(() => {
-      if (this.get(key) === undefined && !this.#unwritten.has(key)) this.#unwritten.set(key, text)
+      if (this.get(key) === undefined && !this.#unwritten.has(key)) this.#unwritten.set(key, [key, text, notes])
       return this.#writing.withPermits(1)(writeUntilStored)
     })
   }
 
   #writeBatch(): Effect.Effect<void> {
-    const batch: Array<readonly [string, string]> = []
+    const batch: Array<Texts[number]> = []
     let length = 0
-    for (const entry of this.#unwritten) {
+    for (const entry of this.#unwritten.values()) {
       batch.push(entry)
       if ((length += entry[1].length) > MAX_BATCH_LENGTH) break
     }

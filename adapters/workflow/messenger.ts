@@ -13,6 +13,7 @@ import {
 } from "./execution.ts"
 import { AWAIT_MS } from "./handlers.ts"
 import { type Insisting, orAbsent, refuse, type Trouble } from "./retry.ts"
+import { type SecretPaths, secretsOfPayload } from "./secrets.ts"
 import type { Clients, WorkflowClient } from "./sworms.ts"
 import { codecsOf } from "./values.ts"
 import { SwormError } from "../../mod.ts"
@@ -67,7 +68,7 @@ export class Messenger {
       codecsOf(workflow).payload.write(given),
       (why) => refuse(`payload of "${tag}"`, why)
     )
-    const start = { payload, parent, span: yield* spanOfCaller }
+    const start = { payload, secrets: secretsOfPayload(workflow.payloadSchema), parent, span: yield* spanOfCaller }
     const startedMs = yield* Clock.currentTimeMillis
     const metadata = { status: "Running", startedMs, sinceMs: startedMs, ...shownKeyOf(workflow, given) } as const
     const line = this.#starts.get(tag) ?? Semaphore.makeUnsafe(CONCURRENT_STARTS)
@@ -130,8 +131,8 @@ export class Messenger {
   }
 
   /** Returns `false` if the journal is full. */
-  signal(at: Parent, key: string, text: string): Effect.Effect<boolean> {
-    return this.#send("signal", at, (sworm) => sworm.ensure(Execution, at.id, {}).Signal({ key, text }))
+  signal(at: Parent, key: string, text: string, secrets: SecretPaths): Effect.Effect<boolean> {
+    return this.#send("signal", at, (sworm) => sworm.ensure(Execution, at.id, {}).Signal({ key, text, secrets }))
   }
 
   /** Effect asks again by its schedule, so this may fail to notice the end. */

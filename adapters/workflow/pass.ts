@@ -6,8 +6,10 @@
  */
 import { Cause, Context, Deferred, Effect, Fiber, Latch, Ref, type Semaphore, Tracer } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
-import { deferredOf, PAYLOAD_KEY, stepOf } from "./entries.ts"
+import { deferredOf, encodeEntry, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import type { ExecutionOutcome, Parent } from "./execution.ts"
+import { PassFailures } from "./failures.ts"
+import { secretsOfResult } from "./secrets.ts"
 import { type CallingPass, CurrentPass } from "./retry.ts"
 import type { Journal } from "./journal.ts"
 import type { RunningActivities } from "./leaving.ts"
@@ -39,27 +41,35 @@ export interface ResultSource {
 
 export interface PassOutcome extends ExecutionOutcome {
   readonly reason: string
+  readonly stuckAt?: string
 }
 
 /** Limit of a reason, which every node keeps with the name. */
 const MAX_REASON = 500
 
+const shortened = (why: string): string => why.slice(0, MAX_REASON).toWellFormed()
+
 export const stuckBy = (why: string, result?: string): PassOutcome => {
-  const reason = why.slice(0, MAX_REASON).toWellFormed()
+  const reason = shortened(why)
   return { status: "Stuck", reason, result: result ?? stuckResult(reason) }
 }
 
-export const whySuspended = ({ cause = Cause.empty }: Workflow.Suspended): string =>
-  `it has failed, and has SuspendOnFailure: ${messageOf(Cause.squash(cause))}`
+export const whySuspended = ({ cause = Cause.empty }: Workflow.Suspended, { stuckAt }: PassFailures): string =>
+  `it has failed, and has SuspendOnFailure: ${stuckAt?.words ?? messageOf(Cause.squash(cause))}`
 
-const outcomeWith = (result: AnyResult, text: string): PassOutcome => {
+const outcomeWith = ({ failures, registered }: Pass, result: AnyResult, text: string): PassOutcome => {
   if (result._tag === "Suspended") {
     if (result.failed !== true) return { status: "Suspended", result: text, reason: "" }
-    return stuckBy(whySuspended(result), text)
+    return stuckBy(whySuspended(result, failures), text)
   }
   const { exit } = result
   const status = exit._tag === "Success" ? "Succeeded" : Cause.hasInterruptsOnly(exit.cause) ? "Interrupted" : "Failed"
-  return { status, result: text, reason: "" }
+  return {
+    status,
+    result: text,
+    secrets: secretsOfResult(registered.workflow),
+    reason: shortened(failures.reasonFor(exit))
+  }
 }
 
 export class Pass implements CallingPass {
@@ -68,6 +78,7 @@ export class Pass implements CallingPass {
   readonly registered: RegisteredWorkflow
   readonly instance: Instance
   readonly branches: Branches
+  readonly failures: PassFailures = new PassFailures()
   /** The keys for which branches have suspended, and the instance of each branch: a race has one of its own. */
   readonly missed: Map<string, Instance> = new Map()
   /** The instance of each activity that runs, and that of its branch. */
@@ -132,6 +143,11 @@ export class Pass implements CallingPass {
   /** Whether its finalizers run because the workflow ends. */
   get isCompensating(): boolean {
     return this.#isFinalizing && !this.instance.suspended && !this.isOver
+  }
+
+  /** Whether its finalizers run because the body has failed, or was interrupted. */
+  get isUndoing(): boolean {
+    return this.isCompensating && this.failures.body._tag === "Failure"
   }
 
   /** Waits for an interrupt that concerns the calling code. */
@@ -315,7 +331,9 @@ export class Pass implements CallingPass {
     const traced = span === null ? provided : Effect.withParentSpan(provided, Tracer.externalSpan(span))
     this.#fiber = yield* Effect.forkDetach(traced)
     this.#fiber.addObserver((exit) => exit._tag === "Failure" && this.#getStuck("a finalizer has interrupted itself"))
-    return yield* Deferred.await(this.#outcome)
+    const outcome = yield* Deferred.await(this.#outcome)
+    const { stuckAt } = this.failures
+    return outcome.status === "Stuck" ? { ...outcome, stuckAt: stuckAt ? encodeEntry(stuckAt.entry) : "" } : outcome
   })
 
   #outcomeOfBody(): Effect.Effect<PassOutcome, never, WorkflowEngine.WorkflowEngine | WorkflowEngine.WorkflowInstance> {
@@ -342,7 +360,7 @@ export class Pass implements CallingPass {
       const result = exit._tag === "Success" ? exit.value : new Workflow.Complete({ exit })
       return yield* Effect.match(results.write(result), {
         onFailure: (why) => stuckBy(`the result of the workflow ${why}`),
-        onSuccess: (text) => outcomeWith(result, text)
+        onSuccess: (text) => outcomeWith(this, result, text)
       })
     })
   }
@@ -352,6 +370,7 @@ export class Pass implements CallingPass {
     const { instance, journal, self } = this
     this.#body = undefined
     this.#isFinalizing = true
+    this.failures.body = exit
     const halts = instance.suspended ||
       (exit._tag === "Failure" && Context.get(instance.workflow.annotations, Workflow.SuspendOnFailure))
     const { interrupt } = journal.state

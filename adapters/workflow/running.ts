@@ -58,10 +58,11 @@ export class RunningExecution {
     }).pipe(Effect.ensuring(Effect.sync(() => held.quarantine = undefined)))
   }
 
-  #warn({ reason }: PassOutcome): Effect.Effect<void> {
-    return warn(
-      `The execution "${this.#self.name}" of "${this.#workflow}" is stuck until it is resumed: ${reason}`
-    )
+  #warn({ reason, status }: PassOutcome, { failures }: Pass): Effect.Effect<void> {
+    const what = status === "Stuck"
+      ? `is stuck until it is resumed: ${reason}`
+      : `has ended as ${status}: ${reason}${failures.place}`
+    return warn(`The execution "${this.#self.name}" of "${this.#workflow}" ${what}`)
   }
 
   get #workflow(): string {
@@ -107,7 +108,7 @@ export class RunningExecution {
     if (hasEnded(outcome.status)) yield* this.#closeScopes()
     // first, since nothing would correct the list after a crash once the busy mark is gone
     yield* this.#list(outcome)
-    if (outcome.status === "Stuck") yield* this.#warn(outcome)
+    if (outcome.reason !== "") yield* this.#warn(outcome, pass)
     const missed = outcome.status === "Suspended" ? [...pass.missed.keys()] : []
     const finish = Effect.flatMap(keysInTurn(self), (has) => {
       const isOvertaken = Ref.getUnsafe(self.state).pokes !== loaded.pokes || missed.some(has)
@@ -158,8 +159,8 @@ export class RunningExecution {
     return yield* this.#commit()
   })
 
-  #tellParents({ parents, result }: ExecutionState): Effect.Effect<void> {
-    const signal = { key: childKey(this.#workflow, this.#self.name), text: result }
+  #tellParents({ parents, result, secrets }: ExecutionState): Effect.Effect<void> {
+    const signal = { key: childKey(this.#workflow, this.#self.name), text: result, ...secrets && { secrets } }
     return Effect.forEach(parents, ({ id, workflow }) =>
       Effect.flatMap(
         this.#parts.clients(workflow),

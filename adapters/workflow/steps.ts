@@ -1,12 +1,14 @@
 /** The steps of a workflow: each returns the result that the journal has, or gets one and stores it first. */
-import { Clock, Context, Duration, Effect, Option, Schema, type Semaphore } from "effect"
+import { Cause, Clock, Context, Duration, Effect, Exit, Option, Schema, type Semaphore } from "effect"
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
 import { markOf, NEXT_CLOCKS } from "./clocks.ts"
-import { activityKey, begunKey, CLOCK, deferredKey, JOURNAL_FULL, wordsFor } from "./entries.ts"
+import { activityKey, begunKey, CLOCK, deferredKey, type EntryNotes, JOURNAL_FULL, RETRY, wordsFor } from "./entries.ts"
+import { defectsOf, nameError, placeOf } from "./failures.ts"
 import { holdingSuspension } from "./holding.ts"
 import type { BranchFiber } from "./owedResults.ts"
 import { CurrentPass } from "./retry.ts"
 import { type Instance, Pass, whySuspended } from "./pass.ts"
+import { secretsOfResult, withoutSecrets } from "./secrets.ts"
 import { append, hasRoom } from "./turns.ts"
 import {
   activityExits,
@@ -17,9 +19,8 @@ import {
   isSuccess,
   type JsonCodec
 } from "./values.ts"
+import { warn } from "./warn.ts"
 
-/** The beginning of the names of the activities by which `Activity.retry` reads the time. */
-const RETRY = "Activity.retry/"
 /** The beginning of the names of the deferreds in which races store their winners. */
 const RACE = "raceAll/"
 
@@ -43,8 +44,14 @@ export const settling = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<
 export const orStuck = <A, R>(
   pass: Pass,
   key: string,
-  value: Effect.Effect<A, string, R>
-): Effect.Effect<A, never, R> => Effect.catch(value, (why) => pass.stuck(`${wordsFor(key)} ${why}`))
+  value: Effect.Effect<A, string, R>,
+  notes?: EntryNotes
+): Effect.Effect<A, never, R> =>
+  Effect.catch(value, (why) =>
+    Effect.flatMap(Clock.currentTimeMillis, (atMs) => {
+      pass.failures.stuckAt = { entry: { ...notes, key, atMs, text: "null" } }
+      return pass.stuck(`${wordsFor(key)} ${why}`)
+    }))
 
 /** Reads an exit that another release may have stored. Effect decodes it again, and a defect there would fail the workflow. */
 const readChecked = (
@@ -63,6 +70,23 @@ interface ActivityCall {
   readonly caller: BranchFiber
 }
 
+/** Keeps a failure that the journal doesn't get, under `SuspendOnFailure` or without `CaptureDefects`. */
+const keepUnstored = Effect.fnUntraced(
+  function* (pass: Pass, key: string, notes: EntryNotes, cause: Cause.Cause<unknown>) {
+    const text = yield* Effect.orElseSucceed(activityExits.write(Exit.failCause(cause)), () => "null")
+    // the error is encoded already, so its secrets are plain
+    const failure = cause.reasons.find(Cause.isFailReason)
+    const words = failure && nameError(withoutSecrets("error", failure.error, notes.secrets!))
+    pass.failures.stuckAt ??= { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, words }
+  }
+)
+
+const warnOfDefect = ({ registered, self }: Pass, { name }: Activity.Any, defect: unknown): Effect.Effect<void> =>
+  warn(
+    `The activity "${name}" of the execution "${self.name}" of "${registered.workflow._tag}" has died: ` +
+      nameError(defect) + placeOf(defect)
+  )
+
 const runActivity = (
   pass: Pass,
   { activity, caller, key }: ActivityCall,
@@ -72,19 +96,39 @@ const runActivity = (
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (restore): Effect.fn.Return<AnyResult> {
     inner.interrupted = outer.interrupted
     pass.inner.set(inner, outer)
-    pass.self.held.running.add(key)
-    const exit = yield* restore(Workflow.intoResult(activity.executeEncoded as Effect.Effect<unknown, unknown>)).pipe(
+    const notes = {
+      secrets: secretsOfResult(activity as unknown as Activity.AnyWithProps),
+      startMs: yield* Clock.currentTimeMillis,
+      isCompensation: pass.isUndoing
+    }
+    pass.self.held.running.set(key, notes)
+    let failure: Cause.Cause<unknown> | undefined
+    const execute = Effect.tapCause(
+      activity.executeEncoded as Effect.Effect<unknown, unknown>,
+      (cause) => Effect.sync(() => failure = Cause.hasInterruptsOnly(cause) ? undefined : cause)
+    )
+    const exit = yield* restore(Workflow.intoResult(execute)).pipe(
       Effect.provideService(WorkflowEngine.WorkflowInstance, inner),
       Effect.provideService(IsInActivity, true),
       Effect.exit
     )
     pass.self.held.running.delete(key)
+    if (failure !== undefined && !pass.isAbandoned) {
+      for (const defect of defectsOf(Exit.failCause(failure)).slice(0, 1)) yield* warnOfDefect(pass, activity, defect)
+      if (exit._tag === "Failure" || exit.value._tag === "Suspended") yield* keepUnstored(pass, key, notes, failure)
+    }
     const result = yield* exit
-    if (result._tag === "Suspended") return pass.isCompensating ? yield* pass.stuck(whySuspended(result)) : result
+    if (result._tag === "Suspended") {
+      return pass.isCompensating ? yield* pass.stuck(whySuspended(result, pass.failures)) : result
+    }
     // the interruption of a compensation by a move is no result
     if (pass.isAbandoned) return yield* Effect.interrupt
     if (result.exit._tag === "Success") pass.branches.owed.owe(caller)
-    const text = yield* pass.journal.record(key, yield* orStuck(pass, key, activityExits.write(result.exit)))
+    const text = yield* pass.journal.record(
+      key,
+      yield* orStuck(pass, key, activityExits.write(result.exit), notes),
+      notes
+    )
     // read back also the first time, so that a replay sees exactly the same
     return new Workflow.Complete({ exit: yield* orStuck(pass, key, activityExits.read(text)) })
   })).pipe(Effect.ensuring(Effect.sync(() => pass.inner.delete(inner) && pass.replayIfOvertaken())))
@@ -122,11 +166,14 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
     const { branches, journal, registered: { slots } } = pass
     const key = activityKey(activity.name, attempt)
     const caller = yield* Effect.fiber
+    const isCompensation = pass.isCompensating && !(yield* IsInActivity)
     if (journal.get(key) !== undefined) {
       if (isSuccess(journal.get(key))) branches.owed.owe(caller)
       const { exitSchemaPartial } = activity as unknown as Activity.Activity
       yield* pass.awaitResult(key)
-      return new Workflow.Complete({ exit: yield* readChecked(pass, key, activityExits, exitSchemaPartial) })
+      const exit = yield* readChecked(pass, key, activityExits, exitSchemaPartial)
+      pass.failures.seeStep(key, exit, isCompensation)
+      return new Workflow.Complete({ exit })
     }
     const isAlone = pass.isOnBody
     const begin = beginActivity(pass, { key, activity, caller }, pass.isPastReplay)
@@ -136,6 +183,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       [CLOCK, RETRY].some((own) => activity.name.startsWith(own))
     const result = yield* branches.step(isFree ? begin : inSlot(pass, slots, begin), key)
     if (result._tag === "Complete" ? !isAlone || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
+    if (result._tag === "Complete") pass.failures.seeStep(key, result.exit, isCompensation)
     return result
   }))
 
@@ -148,9 +196,9 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
     // a replay gets the result of the winning activity from its race
     if (deferred.name.startsWith(RACE) && isSuccess(pass.journal.get(key))) pass.branches.owed.owe(yield* Effect.fiber)
     if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
-    return Option.some(
-      yield* readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema)
-    )
+    const exit = yield* readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema)
+    pass.failures.seeStep(key, exit, pass.isCompensating)
+    return Option.some(exit)
   }))
 
 export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock): Effect.Effect<void> =>

@@ -1,7 +1,16 @@
 /** Changes of an execution's state. Each runs in a turn, and sets the busy mark and the timers that the new state needs. */
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"
-import { begunKey, decodeEntry, encodeEntry, isMark, isReceived, MAX_ENTRIES, MAX_SIZE } from "./entries.ts"
+import {
+  begunKey,
+  decodeEntry,
+  encodeEntry,
+  type EntryNotes,
+  isMark,
+  isReceived,
+  MAX_ENTRIES,
+  MAX_SIZE
+} from "./entries.ts"
 import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
 import { type Clocks, clocksIn, inOrder, markOf, NEXT_CLOCKS } from "./clocks.ts"
 import { VOID_EXIT } from "./values.ts"
@@ -17,12 +26,17 @@ export class KnownEntries {
   count = 0
 }
 
+export interface BegunStep {
+  readonly startMs: number
+  readonly isCompensation: boolean
+}
+
 /** The parts of an execution that exist on its node only. */
 export class ResidentExecution {
   /** Opened by the messages that change the state. */
   readonly changed: Latch.Latch = Latch.makeUnsafe(false)
-  /** Keys of the activities that run. */
-  readonly running: Set<string> = new Set()
+  /** The activities and children that run, by key. */
+  readonly running: Map<string, BegunStep> = new Map()
   /** Keys for which branches wait in memory. */
   awaited: () => Iterable<string> = () => []
   /** How long it is kept after its end. */
@@ -48,7 +62,7 @@ export const shownState = ({ held: { quarantine }, state }: ExecutionSelf): Exec
   return quarantine?.pokes === stored.pokes ? { ...stored, ...quarantine } : stored
 }
 
-export type Texts = ReadonlyArray<readonly [key: string, text: string]>
+export type Texts = ReadonlyArray<readonly [key: string, text: string, notes?: EntryNotes | undefined]>
 
 const isBusy = ({ isExpired, parents, status }: ExecutionState): boolean =>
   status === "Running" || isExpired || (hasEnded(status) && parents.length > 0)
@@ -115,7 +129,7 @@ export const append = Effect.fnUntraced(function* (
   const hasClocks = before.length > 0 || added.length === 0 || added.some(([key]) => isMark(key))
   const { clocks, first } = hasClocks ? yield* advanceClocks(self, added, atMs) : { clocks: before, first: [] }
   const texts = [...first, ...added]
-  const entries = texts.map(([key, text]) => encodeEntry({ key, atMs, text }))
+  const entries = texts.map(([key, text, notes]) => encodeEntry({ ...notes, key, atMs, text }))
   yield* Entries.append(self, entries)
   const isWoken = status === "Suspended" && texts.some(([key]) => missed.length >= MAX_MISSED || missed.includes(key))
   yield* change(self, {

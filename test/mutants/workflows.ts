@@ -5,9 +5,31 @@ const ownTurns = "test/engine/process/turns/ownTurns.test.ts"
 const cluster = "test/workflow/cluster.test.ts"
 const compensations = "test/workflow/compensations.test.ts"
 const innocents = "test/workflow/innocents.test.ts"
+const reasons = "test/workflow/reasons.test.ts"
 const engine = "test/workflow/engine.test.ts"
 
 export const workflowMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "replay-forgets-failed-compensation",
+    what: "a compensation that failed before a crash is missing from the reason",
+    rule: "workflows",
+    edits: edit("adapters/workflow/steps.ts", "pass.failures.seeStep(key, exit, isCompensation)", ""),
+    test: [reasons, "say why an execution has failed"]
+  },
+  {
+    id: "unrecorded-secrets-shown",
+    what: "a value that an earlier release has stored is shown",
+    rule: "workflows",
+    edits: edit("adapters/workflow/entries.ts", "secrets ?? undefined", "secrets ?? []"),
+    test: [reasons, "without a record of its secrets"]
+  },
+  {
+    id: "moved-secret-shown",
+    what: "a secret is looked for in its decoded place, although a transformation has moved it",
+    rule: "workflows",
+    edits: edit("adapters/workflow/secrets.ts", "if (ast.encoding !== undefined) return WHOLE", ""),
+    test: [reasons, "a secret in"]
+  },
   {
     id: "part-of-unstored-log",
     what: "a part of a log gets entries of a turn whose commit is refused",

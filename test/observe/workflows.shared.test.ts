@@ -116,7 +116,9 @@ needing(withChromium).live(
         const page = await browser.open(`http://${address}/#/workflows`)
         const shows = async (name: string, ...texts: ReadonlyArray<string>): Promise<void> => {
           await page.until(
-            `${JSON.stringify(texts)}.every((text) => document.querySelector("main table")?.textContent.includes(text))`
+            `${
+              JSON.stringify(texts)
+            }.every((text) => document.querySelector("main :is(table, .steps)")?.textContent.includes(text))`
           )
           assert.strictEqual(await page.evaluate("document.querySelectorAll('main img').length"), 0)
           await page.screenshot(join(tmpdir(), "sworm-page", `${name}.png`))
@@ -128,16 +130,16 @@ needing(withChromium).live(
         const click = (text: string) =>
           page.evaluate(`[...document.links].find((link) => link.textContent === "${text}").click()`)
         await shows("executions", "done", ids.stuck, ids.waiting, EVIL)
-        await click("Suspended")
+        await click("1 Suspended")
         await page.until(`document.querySelectorAll("main tbody tr").length === 1`)
         await click(ids.waiting)
-        await shows("execution", EVIL, "succeeded", "Approval", "pending")
+        await shows("execution", EVIL, "succeeded", "Approval", "waiting")
         await page.evaluate("history.back()")
         await page.until(`document.querySelector("input[name=key]") !== null`)
         await page.evaluate(
           `Object.assign(document.querySelector("input[name=key]"), { value: "waiting" }).form.requestSubmit()`
         )
-        await shows("execution", "Approval", "pending")
+        await shows("execution", "Approval", "waiting")
         assert.deepStrictEqual(page.errors, [])
       })
     }),

@@ -61,7 +61,28 @@ width:min-content}.u-title{text-align:center;font-size:18px;font-weight:700}.u-w
 position:absolute;left:0;top:0;pointer-events:none;will-change:transform}.u-hz .u-cursor-x,.u-vt .u-cursor-y{height:100%;
 border-right:1px dashed #607D8B}.u-hz .u-cursor-y,.u-vt .u-cursor-x{width:100%;border-bottom:1px dashed #607D8B}.u-cursor-pt{
 position:absolute;top:0;left:0;border-radius:50%;border:0 solid;pointer-events:none;will-change:transform;background-clip:padding-box!important}
-.u-axis.u-off,.u-select.u-off,.u-cursor-x.u-off,.u-cursor-y.u-off,.u-cursor-pt.u-off{display:none}:root{color-scheme:light;--page: #f5f6f8;--card: #fff;--text: #1c2128;--faint: #5c6573;--line: #dce0e6;--grid: #eceef2;--accent:
+.u-axis.u-off,.u-select.u-off,.u-cursor-x.u-off,.u-cursor-y.u-off,.u-cursor-pt.u-off{display:none}.code{padding:.35rem .6rem;border-radius:6px;background:var(--page);max-height:26rem;overflow-y:auto}.failure .code,.reason{
+color:var(--critical);background:var(--critical-back)}.entries dd,.steps dd{flex:1;min-width:0}.entries div,.steps .facts
+div{align-items:baseline}.sentence:first-letter{text-transform:uppercase}.find{display:flex;gap:.25rem;margin-left:auto}
+.find input{flex:1;min-width:0}.find button{flex:none}.counts{display:grid;grid-template-columns:repeat(auto-fit,minmax(6.5rem,1fr));
+gap:.5rem;margin:.75rem 0}.counts a{padding:.4rem .6rem;border:1px solid var(--line);border-radius:8px;color:var(--faint);
+white-space:nowrap}.counts a:hover,.counts a[aria-current]{border-color:var(--accent);text-decoration:none}.counts a[aria-current]{
+box-shadow:0 0 0 1px var(--accent)}.counts b{display:block;font-size:1.3rem;color:var(--text)}.counts b.none{color:var(--faint);
+font-weight:400}.counts b.warning{color:var(--warning)}.counts b.critical{color:var(--critical)}.status.active{color:var(--accent);
+background:color-mix(in srgb,var(--accent) 12%,var(--card))}.execution .actions{margin:0 0 0 auto}.execution h3 small{font-weight:400}
+.summary{display:flex;flex-wrap:wrap;gap:.5rem 2.5rem}.summary dt{color:var(--faint);font-size:.9em}.reason{margin-top:.75rem;
+padding:.5rem .75rem;border-radius:6px}.steps li{border-top:1px solid var(--line)}.step{position:relative;display:grid;grid-template:"\\
+name outcome track took" / minmax(0,1fr) 6rem 2fr 7rem;align-items:center;gap:.25rem 1rem;padding:.45rem 0 .45rem 1.1rem}
+summary.step{cursor:pointer}summary.step:hover{background:var(--page)}summary.step:before{content:"▸";position:absolute;
+top:.45rem;left:.1rem;color:var(--faint)}[open]>summary.step:before{content:"▾"}.step .name{grid-area:name}.step .outcome{
+grid-area:outcome;white-space:nowrap}.step .took{grid-area:took;white-space:nowrap}.step.axis{padding-block:0 .2rem;row-gap:0}
+.axis small{grid-area:track;display:flex;justify-content:space-between}.track{grid-area:track;position:relative;height:.8rem;
+border-radius:3px;background:var(--grid)}.track i{position:absolute;height:100%;min-width:3px;border-radius:3px;background:currentcolor}
+.track .waiting{background:repeating-linear-gradient(120deg,currentcolor 0 4px,transparent 4px 8px)}.step :is(.succeeded,
+.started){color:var(--ok)}.step :is(.running,.waiting){color:var(--accent)}.step .failed{color:var(--critical)}.step .abandoned{
+color:var(--faint)}.steps .facts{padding:0 0 .4rem 1.1rem}.steps .facts div{border:0;padding:.15rem 0}.steps .facts dt{flex-basis:5rem}
+@media(max-width:45rem){.step{grid-template:"name outcome" "track took" / minmax(0,1fr) 6rem}.step .outcome{text-align:right}
+.steps .facts div,.facts.entries div{display:block}.find,.execution .actions{flex-basis:100%}}:root{color-scheme:light;--page: #f5f6f8;--card: #fff;--text: #1c2128;--faint: #5c6573;--line: #dce0e6;--grid: #eceef2;--accent:
 #2457c5;--ok: #17753a;--ok-back: #e3f4e8;--warning: #8a5300;--warning-back: #fff0d4;--critical: #b3261e;--critical-back:
 #fde7e5;--line-1: #2f6fdf;--line-2: #d9541e;font:14px/1.5 system-ui,sans-serif}@media(prefers-color-scheme:dark){:root{color-scheme:dark;
 --page: #12151a;--card: #1b1f27;--text: #e6e9ef;--faint: #9ba5b5;--line: #313845;--grid: #282e39;--accent: #8ab4ff;--ok:

@@ -5,7 +5,7 @@ import type { SnapshotStoreError } from "../../SwormError.ts"
 import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
 import { collectionsOf } from "../../model/hosted/collections.ts"
 import { unpackState } from "../../process/image/packedState.ts"
-import { decodeKey, type EntryKey } from "../../protocol/rules/collections.ts"
+import { decodeKey, encodeKey, type EntryKey, justAfter } from "../../protocol/rules/collections.ts"
 import { type LogValue, partKeysOf } from "../../protocol/rules/logs.ts"
 import { payloadFingerprint } from "../../protocol/rules/payloadFingerprint.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
@@ -36,7 +36,15 @@ export type ExportLine =
     | { readonly log: string; readonly key: number; readonly value: string }
   )
 
+/** A state with its collections. */
+export interface OpenedState {
+  readonly shown: ShownState
+  readonly collections: ReadonlyArray<string>
+  readonly entries: (collection: string, after: EntryKey | undefined) => Stream.Stream<ExportLine, string>
+}
+
 export interface StateReading {
+  readonly open: (sworm: string, name: string) => Effect.Effect<OpenedState, string>
   readonly get: (sworm: string, name: string) => Effect.Effect<ShownState, string>
   readonly export: (sworm: string, prefix: string | undefined) => Stream.Stream<ExportLine, string>
 }
@@ -64,13 +72,15 @@ const entryLines = (
   sworm: string,
   { name, row }: ScannedRow,
   type: HostedType,
-  collection: string
+  collection: string,
+  after?: EntryKey
 ) => {
   const codec = collectionsOf(type.declared).get(collection)?.codec
   if (codec === undefined) {
     return Stream.succeed<ExportLine>({ name, collection, unreadable: "this program doesn't declare it" })
   }
-  return Stream.map(scanEntries(store, sworm, { name, row }, collection), ([key, bytes]): ExportLine => {
+  const first = after === undefined ? "" : justAfter(encodeKey(after))
+  return Stream.map(scanEntries(store, sworm, { name, row }, collection, first), ([key, bytes]): ExportLine => {
     const { shown, unreadable } = orUndefined(() => mask(codec, msgpack.decode(bytes))) ??
       { shown: undefined, unreadable: "it is damaged" }
     return { name, collection, key: decodeKey(key), value: shown, unreadable }
@@ -117,17 +127,24 @@ export const makeStateReading = ({ core: { parts }, rows }: InspectedParts): Sta
         ? Effect.fail("this node has no snapshot store")
         : Effect.succeed({ hosted, store: rows.store })
     })
+  const open: StateReading["open"] = Effect.fnUntraced(function* (sworm, asked) {
+    const { hosted, store } = yield* sourceOf(sworm)
+    const name = parts.directory.resolve(sworm, asked)?.name ?? asked
+    const found = yield* Effect.mapError(findRow(store, sworm, name), ({ message }) => message)
+    if (found === undefined) return yield* Effect.fail(NO_STATE)
+    const { data, row, type } = yield* plainStateOf(hosted, found.row)
+    const masked = mask(type.state, data)
+    const { shown: state, unreadable } = masked
+    return {
+      shown: { sworm, name, type: type.name, revision: revisionOf(row, masked), unreadable, state },
+      collections: collectionsIn(row),
+      entries: (collection, after) =>
+        Stream.mapError(entryLines(store, sworm, found, type, collection, after), ({ message }) => message)
+    }
+  })
   return {
-    get: Effect.fnUntraced(function* (sworm, asked) {
-      const { hosted, store } = yield* sourceOf(sworm)
-      const name = parts.directory.resolve(sworm, asked)?.name ?? asked
-      const found = yield* Effect.mapError(findRow(store, sworm, name), ({ message }) => message)
-      if (found === undefined) return yield* Effect.fail(NO_STATE)
-      const { data, row, type } = yield* plainStateOf(hosted, found.row)
-      const masked = mask(type.state, data)
-      const { shown: state, unreadable } = masked
-      return { sworm, name, type: type.name, revision: revisionOf(row, masked), unreadable, state }
-    }),
+    open,
+    get: (sworm, name) => Effect.map(open(sworm, name), ({ shown }) => shown),
     export: (sworm, prefix) =>
       Stream.unwrap(Effect.map(sourceOf(sworm), ({ hosted, store }) =>
         scanRows(store, sworm, prefix).pipe(

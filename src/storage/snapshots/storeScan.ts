@@ -72,19 +72,20 @@ export const findRow = (
   })
 
 /**
- * The entries of a collection, with their encoded keys. If it is cleared before the first page, they are the new ones; later the
- * stream fails, since the sweeper deletes the rest.
+ * The entries of a collection, with their encoded keys from `first` on. If it is cleared before the first page, they are the new ones;
+ * later the stream fails, since the sweeper deletes the rest.
  */
 export const scanEntries = (
   store: SnapshotStore,
   sworm: string,
   { name, row }: ScannedRow,
-  collection: string
+  collection: string,
+  first = ""
 ): Stream.Stream<RangeEntry, SnapshotStoreError> => {
   const transactions = transactionsOf(store)
   if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
   return Stream.paginate(
-    { head: row?.head, from: "", restarts: 0 },
+    { head: row?.head, from: first, restarts: 0 },
     Effect.fnUntraced(function* ({ from, head, restarts }) {
       const generation = head?.collections.get(collection)
       if (generation === undefined) return [[], Option.none()]
@@ -96,7 +97,7 @@ export const scanEntries = (
       })
       if (id !== head!.id) head = (yield* findRow(store, sworm, name))?.row?.head
       if (head?.collections.get(collection) !== generation) {
-        if (from === "" && restarts < MAX_RESTARTS) return [[], Option.some({ head, from, restarts: restarts + 1 })]
+        if (from === first && restarts < MAX_RESTARTS) return [[], Option.some({ head, from, restarts: restarts + 1 })]
         const detail = `"${collection}" of "${name}" in "${sworm}" was cleared while it was read: read it again`
         return yield* new SnapshotStoreError({ detail })
       }

@@ -24,6 +24,15 @@ export const formatMs: Format = known((ms) =>
     : `${whole.format(ms / 60_000)} min`
 )
 
+/** A duration that may last for days, in its two largest units. */
+export const formatDuration = (ms: number): string => {
+  if (ms < 60_000) return formatMs(Math.max(0, ms))
+  const count = (unitMs: number): number => Math.floor(ms / unitMs)
+  const [seconds, minutes, hours] = [count(1000), count(60_000), count(3_600_000)]
+  if (hours === 0) return `${minutes} min ${seconds % 60} s`
+  return hours < 24 ? `${hours} h ${minutes % 60} min` : `${count(86_400_000)} d ${hours % 24} h`
+}
+
 export const formatBytes: Format = known((bytes) =>
   bytes < 2 ** 30 ? `${formatNumber(bytes / 2 ** 20)} MiB` : `${short.format(bytes / 2 ** 30)} GiB`
 )

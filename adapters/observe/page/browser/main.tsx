@@ -3,6 +3,7 @@ import { type ComponentChild, type RefObject, render } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
 import type { OverviewResponse } from "../../responses.ts"
 import { Events } from "./events.tsx"
+import { Execution } from "./execution.tsx"
 import { Health } from "./health.tsx"
 import { type Live, useLive } from "./live.ts"
 import { Messages } from "./messages.tsx"
@@ -13,7 +14,7 @@ import { Process } from "./process.tsx"
 import { setToken } from "./requests.ts"
 import { hrefOf, type Route, useRoute } from "./routing.ts"
 import { Processes, SearchField } from "./search.tsx"
-import { Execution, Workflows } from "./workflows.tsx"
+import { Workflows } from "./workflows.tsx"
 
 const REFRESH_MS = 3000
 

@@ -5,6 +5,7 @@ import { compareNames } from "../../../../src/util/compareNames.ts"
 import type { ComponentChildren } from "preact"
 import { useState } from "preact/hooks"
 import { Action } from "./confirm.tsx"
+import { Contents } from "./contents.tsx"
 import { countOf, formatMs } from "./format.ts"
 import { useLive, useView } from "./live.ts"
 import type { Level } from "./nodes.ts"
@@ -180,6 +181,7 @@ export const Process = ({ name, sworm }: Name) => {
                 <View name={name} sworm={sworm} view={view} />
               </div>
             ))}
+            <Contents name={name} sworm={sworm} />
           </>
         )}
       </Loaded>

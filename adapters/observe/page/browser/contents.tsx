@@ -1,0 +1,66 @@
+/** The stored state of a process, and its collections. */
+import type { ContentsResponse } from "../../responses.ts"
+import { useLive } from "./live.ts"
+import { Loaded } from "./parts.tsx"
+import { hrefOf, useRoute } from "./routing.ts"
+import { Code, formatJson } from "./values.tsx"
+
+const REFRESH_MS = 10_000
+
+const StoredValue = ({ unreadable, value }: ContentsResponse["entries"][number]) => (
+  <>
+    {unreadable === undefined ? null : <p class="error">Unreadable: {unreadable}</p>}
+    {value === undefined ? null : <Code text={formatJson(value)} />}
+  </>
+)
+
+const Collections = ({ collection, collections, entries, hasMore }: ContentsResponse) => {
+  const { path, query } = useRoute()
+  const after = JSON.stringify(entries.at(-1)?.key)
+  return (
+    <>
+      <h3>Collections</h3>
+      <nav class="choices" aria-label="Collections">
+        {collections.map((one) => (
+          <a key={one} href={hrefOf(path, { collection: one })} aria-current={one === collection ? "true" : undefined}>
+            {one}
+          </a>
+        ))}
+      </nav>
+      {entries.length === 0 ? <p class="empty">No entries</p> : null}
+      <dl class="facts entries">
+        {entries.map(({ key, ...entry }) => (
+          <div key={JSON.stringify(key)}>
+            <dt>{key}</dt>
+            <dd>
+              <StoredValue {...entry} />
+            </dd>
+          </div>
+        ))}
+      </dl>
+      <p class="pages">
+        <span>{query["after"] === undefined ? null : <a href={hrefOf(path, { collection })}>First page</a>}</span>
+        {hasMore ? <a href={hrefOf(path, { collection, after })}>Next page</a> : null}
+      </p>
+    </>
+  )
+}
+
+export const Contents = ({ name, sworm }: { readonly sworm: string; readonly name: string }) => {
+  const { after, collection } = useRoute().query
+  const query = { sworm, name, collection, after }
+  return (
+    <>
+      <h3>Stored state</h3>
+      <Loaded live={useLive<ContentsResponse | { readonly whyNot: string }>("contents", query, REFRESH_MS)}>
+        {(found) =>
+          "whyNot" in found ? <p class="hint sentence">{found.whyNot}</p> : (
+            <>
+              <StoredValue value={found.state} unreadable={found.unreadable} />
+              {found.collection === undefined ? null : <Collections {...found} />}
+            </>
+          )}
+      </Loaded>
+    </>
+  )
+}

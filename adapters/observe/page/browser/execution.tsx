@@ -1,0 +1,126 @@
+/** One execution: its status, its timeline and its values. */
+import { useState } from "preact/hooks"
+import type { TimelineResponse } from "../../responses.ts"
+import { Action } from "./confirm.tsx"
+import { countOf, formatDuration } from "./format.ts"
+import { useLive } from "./live.ts"
+import { Loaded, Time } from "./parts.tsx"
+import { request } from "./requests.ts"
+import { hrefOf, useRoute } from "./routing.ts"
+import { labelOf, Steps, Value } from "./steps.tsx"
+import { Pages } from "./values.tsx"
+import { StatusOf } from "./workflows.tsx"
+
+const REFRESH_MS = 3000
+
+interface TimelineProps {
+  readonly found: TimelineResponse
+}
+
+const isOpen = ({ status }: TimelineResponse): boolean => ["Running", "Suspended", "Stuck"].includes(status)
+
+const Summary = ({ found }: TimelineProps) => {
+  const { count, current, nowMs, pageSize, sinceMs = nowMs, startedMs, status } = found
+  const { path } = useRoute()
+  return (
+    <dl class="summary">
+      <div>
+        <dt>Status</dt>
+        <dd>
+          <StatusOf status={status} />
+        </dd>
+      </div>
+      {startedMs === undefined ? null : (
+        <>
+          <div>
+            <dt>Started</dt>
+            <dd>
+              <Time ms={startedMs} />
+            </dd>
+          </div>
+          <div>
+            <dt>Duration</dt>
+            <dd>{formatDuration((isOpen(found) ? nowMs : sinceMs) - startedMs)}</dd>
+          </div>
+        </>
+      )}
+      {current.map((step) => {
+        const { kind, name } = labelOf(step)
+        const href = hrefOf(path, { from: step.index - step.index % pageSize })
+        return (
+          <div key={step.index}>
+            <dt class="sentence">{step.outcome === "waiting" ? "waits for" : step.outcome} {kind}</dt>
+            <dd>{count > pageSize ? <a href={href}>{name}</a> : name}</dd>
+          </div>
+        )
+      })}
+    </dl>
+  )
+}
+
+const Values = ({ found: { error, payload, result, showsValues } }: TimelineProps) =>
+  showsValues
+    ? (
+      <div class="columns">
+        {Object.entries({ Payload: payload, Result: result, Error: error }).map(([label, value]) =>
+          value && (
+            <div key={label} class={value === error ? "failure" : undefined}>
+              <h3>{label}</h3>
+              <Value {...value} />
+            </div>
+          )
+        )}
+      </div>
+    )
+    : <p class="empty">To see payloads, results and errors, give Observe.layer the options states: true and token</p>
+
+export const Execution = ({ id, workflow }: { readonly workflow: string; readonly id: string }) => {
+  const { from, whole } = useRoute().query
+  const [version, setVersion] = useState(0)
+  const live = useLive<TimelineResponse>("timeline", { workflow, id, from, whole }, REFRESH_MS, version)
+  const name = live.data?.key || id
+  const act = (path: string) => async (): Promise<void> => {
+    await request(path, { body: { workflow, id } })
+    setVersion((last) => last + 1)
+  }
+  return (
+    <section class="execution">
+      <header>
+        <h2>
+          <a href={hrefOf(["workflows", workflow])}>{workflow}</a> / {name}
+        </h2>
+        {live.data?.id === name ? null : <span class="hint">{live.data?.id}</span>}
+        {live.data === undefined || !isOpen(live.data) ? null : (
+          <div class="actions">
+            <Action
+              label="Resume"
+              question={`Resume ${name}? A step at which it is stuck runs again.`}
+              act={act("resume")}
+              disabled={live.data.status === "Running"}
+            />
+            <Action
+              label="Interrupt"
+              question={`Interrupt ${name} and its children for good? Its compensations will run.`}
+              act={act("interrupt")}
+              isDangerous
+            />
+          </div>
+        )}
+      </header>
+      <Loaded live={live}>
+        {(found) => (
+          <>
+            <Summary found={found} />
+            {found.reason ? <p class="reason sentence">{found.reason}</p> : null}
+            <h3>
+              Timeline <small>{countOf(found.count, "step")}</small>
+            </h3>
+            <Steps steps={found.steps} nowMs={found.nowMs} />
+            <Pages count={found.count} size={found.pageSize} />
+            <Values found={found} />
+          </>
+        )}
+      </Loaded>
+    </section>
+  )
+}

@@ -1,0 +1,39 @@
+/** Stored payloads and results as operators see them. The execution's node removes the secrets, so they don't leave it. */
+import { Predicate } from "effect"
+import { type JournalEntry, PAYLOAD_KEY } from "./entries.ts"
+import { nameError } from "./failures.ts"
+import { type SecretPaths, withoutSecrets } from "./secrets.ts"
+import type { ShownValue, TimelineQuery } from "./timelineSchema.ts"
+
+/** Longer texts are cut, so that a page of steps fits into a frame. */
+const MAX_SHOWN = 1000
+
+interface StoredExit {
+  readonly value?: unknown
+  readonly cause?: ReadonlyArray<{ readonly _tag: string; readonly error?: unknown; readonly defect?: unknown }>
+  /** In the result of a workflow. */
+  readonly exit?: StoredExit
+}
+
+const textOf = ({ cause, exit, value = null }: StoredExit, secrets: SecretPaths): string => {
+  if (exit !== undefined) return textOf(exit, secrets)
+  if (cause === undefined) return JSON.stringify(withoutSecrets("value", value, secrets))
+  return cause.map(({ _tag, defect, error = null }) => {
+    if (_tag === "Fail") return JSON.stringify(withoutSecrets("error", error, secrets))
+    if (_tag !== "Die") return "interrupted"
+    return Predicate.hasProperty(defect, "message") ? nameError(defect) : JSON.stringify(defect)
+  }).join("\n")
+}
+
+/** Returns nothing for the result of a step that has none. */
+export const showValue = (
+  { key: id, secrets, text: stored }: Omit<JournalEntry, "atMs">,
+  { showsValues, whole }: TimelineQuery
+): ShownValue | undefined => {
+  if (!showsValues || stored === "null") return undefined
+  if (secrets === undefined) return { id, isCut: false }
+  const json = JSON.parse(stored)
+  const text = textOf(id === PAYLOAD_KEY ? { value: json } : json, secrets)
+  const isCut = text.length > MAX_SHOWN && id !== whole
+  return text === "null" ? undefined : { id, text: (isCut ? text.slice(0, MAX_SHOWN) : text).toWellFormed(), isCut }
+}

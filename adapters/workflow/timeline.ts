@@ -1,0 +1,128 @@
+/** Makes a timeline of a journal: one row for each step, with all its attempts. */
+import { begunOf, decodeEntry, hasFailed, isMark, type JournalEntry, PAYLOAD_KEY, RETRY, stepOf } from "./entries.ts"
+import { type ExecutionState, hasEnded } from "./execution.ts"
+import { showValue } from "./shownValues.ts"
+import {
+  type StepAttempt,
+  STEPS_PER_PAGE,
+  type TimelinePage,
+  type TimelineQuery,
+  type TimelineStep
+} from "./timelineSchema.ts"
+import type { BegunStep } from "./turns.ts"
+
+const MAX_ATTEMPTS = 20
+const MAX_CURRENT = 3
+
+export interface TimelineSource {
+  readonly state: ExecutionState
+  readonly entries: ReadonlyArray<JournalEntry>
+  readonly running: ReadonlyMap<string, BegunStep>
+  /** The keys for which it waits, each with its time if it is a clock. */
+  readonly pending: ReadonlyMap<string, number | undefined>
+}
+
+interface KeyedAttempt extends StepAttempt {
+  readonly key: string
+  readonly isEstimated: boolean
+  readonly isCompensation: boolean
+  readonly entry: JournalEntry | undefined
+}
+
+export const outcomeOfEntry = (entry: JournalEntry): "started" | "failed" | "succeeded" =>
+  entry.key.startsWith("s/") ? "started" : hasFailed(entry) ? "failed" : "succeeded"
+
+const attemptsOf = ({ entries, pending, running, state }: TimelineSource): Iterable<KeyedAttempt> => {
+  const attempts = new Map<string, KeyedAttempt>()
+  let previousMs = 0
+  const note = (key: string, outcome: StepAttempt["outcome"], begun: Partial<JournalEntry>, entry?: JournalEntry) => {
+    const known = attempts.get(key)
+    if (known?.entry !== undefined) return
+    attempts.set(key, {
+      key,
+      startMs: begun.startMs ?? previousMs,
+      isEstimated: begun.startMs === undefined,
+      isCompensation: begun.isCompensation === true,
+      ...known,
+      outcome,
+      entry,
+      endMs: entry?.atMs
+    })
+  }
+  for (const entry of entries) {
+    const { atMs, key, startMs = atMs } = entry
+    previousMs ||= atMs
+    const marked = begunOf(key)
+    if (marked !== undefined) note(marked, "abandoned", { ...entry, startMs })
+    else if (key !== PAYLOAD_KEY && !isMark(key)) note(key, outcomeOfEntry(entry), entry, entry)
+    previousMs = atMs
+  }
+  if (state.status === "Stuck") {
+    // a resume waits for them again
+    for (const { key } of attempts.values()) note(key, "waiting", {})
+    const stuck = state.stuckAt ? decodeEntry(state.stuckAt) : undefined
+    if (stuck !== undefined) note(stuck.key, "failed", stuck, stuck)
+  } else if (!hasEnded(state.status)) {
+    for (const [key, step] of running) note(key, stepOf(key).kind === "clock" ? "waiting" : "running", step)
+    for (const key of pending.keys()) if (!running.has(key)) note(key, "waiting", {})
+  }
+  return attempts.values()
+}
+
+/** Groups attempts by step. The pauses of `Activity.retry` are left out once they are over: they are the gaps between attempts. */
+const bySteps = (attempts: Iterable<KeyedAttempt>): ReadonlyArray<ReadonlyArray<KeyedAttempt>> => {
+  const steps = new Map<string, Array<KeyedAttempt>>()
+  for (const attempt of attempts) {
+    const { kind, name } = stepOf(attempt.key)
+    if (name.startsWith(RETRY) && attempt.outcome !== "waiting") continue
+    const id = kind === "activity" ? `a/${name}` : attempt.key
+    if (!steps.has(id)) steps.set(id, [])
+    steps.get(id)!.push(attempt)
+  }
+  return [...steps.values()].sort(([a], [b]) => a!.startMs - b!.startMs)
+}
+
+export const timelineOf = (source: TimelineSource, query: TimelineQuery): TimelinePage => {
+  const { entries, pending, state: { result, secrets, status } } = source
+  const steps = bySteps(attemptsOf(source))
+  const rowAt = (index: number, showsValues: boolean): TimelineStep => {
+    const attempts = steps[index]!
+    const [{ isCompensation, isEstimated, startMs }, { endMs, key, outcome }] = [attempts[0]!, attempts.at(-1)!]
+    const { kind, name } = stepOf(key)
+    const lastValue = (wanted: StepAttempt["outcome"]) => {
+      const entry = attempts.findLast((attempt) => attempt.outcome === wanted)?.entry
+      return showsValues && kind !== "clock" && entry !== undefined ? showValue(entry, query) : undefined
+    }
+    return {
+      index,
+      kind,
+      name,
+      outcome,
+      startMs,
+      endMs,
+      isEstimated,
+      isCompensation,
+      attempts: attempts.length,
+      lastAttempts: attempts.slice(-MAX_ATTEMPTS).map(({ endMs, outcome, startMs }) => ({ outcome, startMs, endMs })),
+      untilMs: pending.get(key),
+      result: lastValue("succeeded"),
+      error: lastValue("failed")
+    }
+  }
+  const indexes = [...steps.keys()]
+  const having = (...outcomes: ReadonlyArray<StepAttempt["outcome"]>) =>
+    indexes.filter((index) => outcomes.includes(steps[index]!.at(-1)!.outcome))
+  const current = status === "Stuck" || status === "Failed"
+    ? having("failed").slice(-MAX_CURRENT)
+    : having("running", "waiting").slice(0, MAX_CURRENT)
+  const payload = entries.find(({ key }) => key === PAYLOAD_KEY)
+  const showResult = () => showValue({ key: "result", text: result, secrets }, query)
+  return {
+    count: steps.length,
+    steps: indexes.slice(query.from, query.from + STEPS_PER_PAGE).map((index) => rowAt(index, true)),
+    current: current.map((index) => rowAt(index, false)),
+    payload: payload && showValue(payload, query),
+    result: status === "Succeeded" ? showResult() : undefined,
+    error: status === "Failed" ? showResult() : undefined
+  }
+}
