@@ -11,12 +11,12 @@ import { makeHello, parseProven, readHello } from "../../adapters/websocket/hand
 import { signing } from "../../adapters/websocket/signing.ts"
 import { decodeHandled } from "../../src/process/image/handled.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
-import { checkPatch, decodePatch, encodePatch } from "../../src/protocol/wire/patches.ts"
-import { decodeRelay, encodeRelay } from "../../src/protocol/wire/relayFrames.ts"
+import { checkPatch, patchFormat } from "../../src/protocol/wire/patches.ts"
+import { relayFrame } from "../../src/protocol/wire/relayFrames.ts"
 import * as Sends from "../../src/protocol/wire/sends.ts"
 import { decodeSettings, encodeSettings } from "../../src/protocol/rules/settings.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
-import { asArray, decodeChange, encodeChange } from "../../src/protocol/wire/wire.ts"
+import { asArray, changeFormat } from "../../src/protocol/wire/wire.ts"
 import { decodeEntry, decodeMember, decodeName, decodeState } from "../../src/membership/strict/layout.ts"
 import { delivery, ledger, receipts } from "../protocol/sendSamples.ts"
 import { claim, entry, tombstone } from "../protocol/support.ts"
@@ -129,14 +129,14 @@ export const decoders: Readonly<Record<string, Decoder>> = {
     })
   ),
   "ways round": frame(
-    decodeRelay,
-    encodeRelay({ _tag: "From", from: { id: "a", boot: 5, address: "" }, session: 1, message: [0] }),
-    encodeRelay({ _tag: "Pass", to: "a", session: 1, lane: "user", message: [4, 1, 2, true, new Uint8Array(3)] })
+    relayFrame.decode,
+    relayFrame.encode({ _tag: "From", id: "a", boot: 5, address: "", session: 1, message: [0] }),
+    relayFrame.encode({ _tag: "Pass", to: "a", session: 1, lane: "user", message: [4, 1, 2, true, new Uint8Array(3)] })
   ),
   "a change": frame(
-    decodeChange,
-    encodeChange({ _tag: "SetTimer", timer: extras.timers[0] }),
-    encodeChange({ _tag: "Link", link: extras.link })
+    changeFormat.decode,
+    changeFormat.encode({ _tag: "SetTimer", timer: extras.timers[0] }),
+    changeFormat.encode({ _tag: "Link", link: extras.link })
   ),
   "what was handled": frame((u) => decodeHandled(u, 0), [[["5/a", 1, 100, [0, 7]]], [["5/a", 1, 2]], [["5/a", 3]]]),
   "a snapshot": frame(
@@ -155,8 +155,8 @@ export const decoders: Readonly<Record<string, Decoder>> = {
     })
   ),
   "a patch": frame(
-    (u) => checkPatch(decodePatch(u), 10, 100),
-    encodePatch({ length: 12, tail: 3, parts: [[2, new Uint8Array(4)]] })
+    (u) => checkPatch(patchFormat.decode(u), 10, 100),
+    patchFormat.encode({ length: 12, tail: 3, parts: [[2, new Uint8Array(4)]] })
   ),
   "settings": frame(
     decodeSettings,
@@ -215,7 +215,7 @@ export const decoders: Readonly<Record<string, Decoder>> = {
   ),
   "a name in a store": bytes(decodeName, msgpack.encode(["5/a", 3, true]), msgpack.encode(["name"])),
   "a state in a store": bytes(decodeState, msgpack.encode([3, { count: 1 }])),
-  "a ledger of sends": frame(Sends.decodeLedger, Sends.encodeLedger(ledger)),
+  "a ledger of sends": frame(Sends.ledgerFormat.decode, Sends.ledgerFormat.encode(ledger)),
   "a delivery of sends": frame(Sends.delivery.decode, Sends.delivery.encode(delivery)),
   "a receipt of sends": frame(Sends.receipt.decode, ...receipts.map(Sends.receipt.encode)),
   "a file of a snapshot": bytes((given) => decodeFile("S", "name", given), encodeFile("S", "name", new Uint8Array(20))),

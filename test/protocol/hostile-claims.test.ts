@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Timer } from "../../src/protocol/rules/claims.ts"
 import { nextAt, SHORTEST_PERIOD_MS } from "../../src/protocol/rules/claimExtras.ts"
-import { decodeChange, decodeClaim, encodeChange, encodeClaim } from "../../src/protocol/wire/wire.ts"
+import { changeFormat, decodeClaim, encodeClaim } from "../../src/protocol/wire/wire.ts"
 import { claim } from "./support.ts"
 
 const timer = (everyMs: number | undefined, atMs = 1000): Timer => ({
@@ -18,7 +18,7 @@ const NO_EXTRAS = { aliases: [], leaseMs: undefined, link: undefined, isDown: fa
 /** Through everything that carries a timer. */
 const roundTrips = (timer: Timer): ReadonlyArray<() => Timer | undefined> => [
   () => {
-    const change = decodeChange(encodeChange({ _tag: "SetTimer", timer }))
+    const change = changeFormat.decode(changeFormat.encode({ _tag: "SetTimer", timer }))
     return change._tag === "SetTimer" ? change.timer : undefined
   },
   () => decodeClaim(encodeClaim(claim(1, ["1/a"], { extras: { ...NO_EXTRAS, timers: [timer] } }))).extras?.timers[0]

@@ -3,12 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { packImage } from "../../src/process/image/formats.ts"
 import { KeyedAnswers, MAX_ANSWERS, type Moment, REMEMBER_MS } from "../../src/protocol/rules/keyedAnswers.ts"
-import {
-  checkSplitPatch,
-  decodeSplitPatch,
-  encodeSplitPatch,
-  type SplitPatch
-} from "../../src/protocol/wire/patches.ts"
+import { checkSplitPatch, splitFormat, type SplitPatch } from "../../src/protocol/wire/patches.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { PatchedBytes } from "../../src/protocol/wire/patchedBytes.ts"
 import {
@@ -129,10 +124,10 @@ describe("a packed state with answers", () => {
       const whole = bytesOf(packed)
       const patch = diffOf(last, packed, whole.byteLength / 2)
       if (nth > 0) {
-        const body = msgpack.encode(encodeSplitPatch(patch as SplitPatch))
+        const body = msgpack.encode(splitFormat.encode(patch as SplitPatch))
         sent += body.byteLength
         const old = bytesOf(last)
-        const read = checkSplitPatch(decodeSplitPatch(msgpack.decode(body)), old.byteLength, whole.byteLength)
+        const read = checkSplitPatch(splitFormat.decode(msgpack.decode(body)), old.byteLength, whole.byteLength)
         if (nth % 100 < 2) assert.deepStrictEqual(new PatchedBytes([old]).patchSplit(read).join(), whole)
       }
       last = packed

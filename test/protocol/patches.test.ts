@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { PatchedBytes } from "../../src/protocol/wire/patchedBytes.ts"
-import { areSame, checkPatch, decodePatch, diff, encodePatch } from "../../src/protocol/wire/patches.ts"
+import { areSame, checkPatch, diff, patchFormat } from "../../src/protocol/wire/patches.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { BadFrame } from "../../src/protocol/wire/wire.ts"
 
@@ -14,8 +14,8 @@ const sizeOf = (parts: ReadonlyArray<readonly [number, Uint8Array]>): number =>
 const through = (before: Uint8Array, after: Uint8Array, maxBytes = Infinity): Uint8Array | undefined => {
   const patch = diff(before, after, maxBytes)
   if (patch === undefined) return undefined
-  const sent = msgpack.decode(msgpack.encode(encodePatch(patch)))
-  return new PatchedBytes([before]).patch(checkPatch(decodePatch(sent), before.length, after.length)).join()
+  const sent = msgpack.decode(msgpack.encode(patchFormat.encode(patch)))
+  return new PatchedBytes([before]).patch(checkPatch(patchFormat.decode(sent), before.length, after.length)).join()
 }
 
 describe("a patch between two states", () => {
@@ -84,7 +84,7 @@ describe("a patch between two states", () => {
         []
       ], "x"]
     ) {
-      assert.throws(() => checkPatch(decodePatch(bad), 10, 100), BadFrame)
+      assert.throws(() => checkPatch(patchFormat.decode(bad), 10, 100), BadFrame)
     }
   })
 })

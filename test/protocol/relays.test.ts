@@ -1,7 +1,7 @@
 // Relays: nodes that can't connect reach each other through a third one, and no message arrives twice.
 import { assert, describe, it } from "@effect/vitest"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import { encodeRelay } from "../../src/protocol/wire/relayFrames.ts"
+import { relayFrame } from "../../src/protocol/wire/relayFrames.ts"
 import { type RelayOutput, Relays } from "../../src/protocol/rules/relays.ts"
 
 const CHANNEL = 4
@@ -81,7 +81,7 @@ class TestCluster {
           }
           this.#frames.push(() => {
             if (!this.isConnected(id, to) || !this.isWell(id, to)) return
-            if (this.old.has(to)) this.unreadable += frame[0] === 0 ? 0 : 1
+            if (this.old.has(to)) this.unreadable += (frame as ReadonlyArray<unknown>)[0] === 0 ? 0 : 1
             else this.#perform(to, this.at(to).relays.receive(id, structuredClone(frame), this.now))
           })
           break
@@ -237,7 +237,7 @@ describe("a relay", () => {
     cluster.cut("a", "b")
     cluster.pass(1000)
     const { relays } = cluster.at("a")
-    const broken = encodeRelay({ _tag: "From", from: cluster.at("b").peer, session: 2, message: [4, "no lane"] })
+    const broken = relayFrame.encode({ _tag: "From", ...cluster.at("b").peer, session: 2, message: [4, "no lane"] })
     assert.deepStrictEqual(relays.receive("c", broken, cluster.now).map(({ _tag }) => _tag), ["Send", "Down"])
     assert.isTrue(relays.isConnected("c"))
   })

@@ -61,7 +61,7 @@ describe("on the wire", () => {
     ["an unknown obstacle", () => Wire.receipt.decode([0, [99, null]])],
     ["an unknown reason", () => Wire.refusal.decode([99, "", null])],
     ["a negative count", () => Wire.receipt.decode([-1, null])],
-    ["half a ledger", () => Wire.decodeLedger(Wire.encodeLedger(ledger).slice(0, 3))]
+    ["half a ledger", () => Wire.ledgerFormat.decode((Wire.ledgerFormat.encode(ledger) as Array<unknown>).slice(0, 3))]
   ])("%s is refused", (_, decode) => assert.throws(decode))
 
   it("the claim of a process with sends has a type that earlier releases don't host", () => {
@@ -103,8 +103,8 @@ it("random ledgers arrive unchanged, and share no bytes with their frame", () =>
       forgottenNumber: count(),
       forgottenSerial: count()
     }
-    const frame = new Uint8Array(msgpack.encode(Wire.encodeLedger(one)))
-    const decoded = Wire.decodeLedger(msgpack.decode(frame))
+    const frame = new Uint8Array(msgpack.encode(Wire.ledgerFormat.encode(one)))
+    const decoded = Wire.ledgerFormat.decode(msgpack.decode(frame))
     frame.fill(0)
     assert.deepStrictEqual(decoded, one, `round ${round}`)
   }

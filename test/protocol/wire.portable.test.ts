@@ -8,10 +8,9 @@ import type { SwimMessage } from "../../adapters/gossip/swim/swim.ts"
 import { decodeSwim, decodeSync, encodeSwim, encodeSync, type SyncMessage } from "../../adapters/gossip/frames.ts"
 import {
   BadFrame,
-  decodeChange,
+  changeFormat,
   decodeClaim,
   decodeSpec,
-  encodeChange,
   encodeClaim,
   encodeSpec,
   givenUpKey,
@@ -262,7 +261,7 @@ describe("encoded and decoded unchanged", () => {
   })
 
   it.prop("every change that a holder is requested to make", [anyChange], ([change]) => {
-    assert.deepStrictEqual(decodeChange(throughBytes(encodeChange(change))), change)
+    assert.deepStrictEqual(changeFormat.decode(throughBytes(changeFormat.encode(change))), change)
   })
 
   it("a wait without a limit", () => {

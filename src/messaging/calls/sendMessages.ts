@@ -4,10 +4,10 @@
  */
 import { Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
-import type { Receipt, Refusal, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
+import type { Receipt, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
 import { delivery, receipt, refusal } from "../../protocol/wire/sends.ts"
 import { caught } from "../../util/done.ts"
-import { count, fields, flag, mapped, maybe, text, type WireFormat } from "../../protocol/wire/formats.ts"
+import { count, fields, flag, mapped, maybe, text, type ValueOf, type WireFormat } from "../../protocol/wire/formats.ts"
 
 /** Asks a sender whether it is done with its sends to a name, up to this one. */
 export interface DoneQuery extends SendId {
@@ -15,15 +15,10 @@ export interface DoneQuery extends SendId {
 }
 
 /** A send that comes back. That holds only for the copy of the sender that has found it out, at its epoch then. */
-export interface Return extends SendId {
-  readonly refusal: Refusal
-  readonly copy: string
-}
+export type Return = ValueOf<typeof returned>
 
 /** The process that an alias stands for. */
-export interface Pin extends SendAddress {
-  readonly pinned: string
-}
+export type Pin = ValueOf<typeof pin>
 
 /** A message with the types of its payload and its reply. */
 export interface LedgerMessage<Payload, Reply> extends Message {
@@ -66,9 +61,9 @@ const doneQuery: WireFormat<DoneQuery> = mapped(
   ({ number, series, to }) => ({ ...to, series, number })
 )
 
-const returned: WireFormat<Return> = fields({ ...sendId, refusal, copy: text })
+const returned = fields({ ...sendId, refusal, copy: text })
 
-const pin: WireFormat<Pin> = fields({ ...address, pinned: text })
+const pin = fields({ ...address, pinned: text })
 
 /** Why a process could not do what it has asked of itself; `undefined` if it has. */
 const trouble: WireFormat<string | undefined> = maybe(text)

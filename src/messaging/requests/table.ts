@@ -6,8 +6,8 @@
  * protocol from this file.
  */
 import { decodeSettings, encodeSettings } from "../../protocol/rules/settings.ts"
-import { decodePatch, decodeSplitPatch, encodePatch, encodeSplitPatch } from "../../protocol/wire/patches.ts"
-import { decodeChange, encodeChange } from "../../protocol/wire/wire.ts"
+import { patchFormat, splitFormat } from "../../protocol/wire/patches.ts"
+import { changeFormat } from "../../protocol/wire/wire.ts"
 import {
   constant,
   count,
@@ -113,7 +113,7 @@ export const Method = {
   /** any node → holder: do you still have it, and at which epoch? */
   confirm: request(7, name, maybe(count), allowed),
   /** any node → holder: change metadata, groups, aliases or the lease */
-  change: request(6, fields({ ...named, change: format("change", decodeChange, encodeChange) }), maybe(count)),
+  change: request(6, fields({ ...named, change: changeFormat }), maybe(count)),
   /** any node → holder: end this registration */
   unregister: request(5, Names.toEnd, Names.holderAnswer),
   /** any node → holder of many names: `unregister`, for each */
@@ -177,17 +177,9 @@ export const Method = {
   /** holder → replicas: keep this state */
   keep: request(19, fields({ ...named, snapshot: Images.snapshot }), Images.kept),
   /** holder → replicas: keep the last state with these changes */
-  patch: request(
-    24,
-    fields({ ...Images.patched, patch: format("patch", decodePatch, encodePatch) }),
-    Images.kept
-  ),
+  patch: request(24, fields({ ...Images.patched, patch: patchFormat }), Images.kept),
   /** holder → replicas: as `patch`, for a state that has changed in two places */
-  patchParts: request(
-    37,
-    fields({ ...Images.patched, patch: format("patches", decodeSplitPatch, encodeSplitPatch) }),
-    Images.kept
-  ),
+  patchParts: request(37, fields({ ...Images.patched, patch: splitFormat }), Images.kept),
   /** next holder → every member: which snapshots of it do you have? Accept none below this epoch */
   recall: request(20, fields({ ...named, epoch: count }), list(Images.snapshot)),
   /** next holder → a holder that has lost its lease: do you still have the state of your claim with this epoch? */

@@ -3,9 +3,7 @@
  */
 import { Clock, Effect, type Scope } from "effect"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { asArray } from "../../protocol/wire/reading.ts"
-import type { RelayOutput } from "../../protocol/rules/relays.ts"
-import { Relays } from "../../protocol/rules/relays.ts"
+import { type RelayOutput, Relays } from "../../protocol/rules/relays.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import type { Peer, Transport, TransportEvents } from "../../Transport.ts"
 import { steadyMs } from "../../util/clocks.ts"
@@ -94,7 +92,7 @@ export const make = Effect.fnUntraced(
     const endReceive = direct.receive(Channel.relay, (from, body) => {
       // a relayed visitor could not be recognised as one
       if (from.visitor !== undefined) return
-      perform(relays.receive(from.id, asArray(msgpack.decode(body)), nowMs()))
+      perform(relays.receive(from.id, msgpack.decode(body), nowMs()))
     })
     const endEvents = direct.subscribe({
       up: (peer) => perform(relays.up(peer, nowMs())),

@@ -12,7 +12,7 @@ import { decodeTimer, encodeTimer } from "../../protocol/wire/entries.ts"
 import { joined, KeyedAnswers, type Moment } from "../../protocol/rules/keyedAnswers.ts"
 import type { Spec } from "../../protocol/rules/claims.ts"
 import { asArray, asFlag, asTexts } from "../../protocol/wire/reading.ts"
-import { decodeLedger, encodeLedger } from "../../protocol/wire/sends.ts"
+import { ledgerFormat } from "../../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
 import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
@@ -86,7 +86,7 @@ export const attachedBytes = (
   const { blocks, bytes, recent } = known ?? NO_ANSWERS
   const first = [
     ...agenda === undefined ? [] : [entryOf(AGENDA_ID, agenda, encodeAgenda)],
-    ...ledger === undefined ? [] : [entryOf(LEDGER_ID, ledger, encodeLedger)]
+    ...ledger === undefined ? [] : [entryOf(LEDGER_ID, ledger, ledgerFormat.encode)]
   ]
   const added = first.reduce((sum, { byteLength }) => sum + byteLength, 0)
   return { recent: joined([...first, recent], added + recent.byteLength), blocks, bytes: bytes + added }
@@ -117,7 +117,7 @@ export const decodeAttachments = (
     return decode(value)
   }
   const agenda = take(AGENDA_ID, decodeAgenda)
-  const ledger = take(LEDGER_ID, decodeLedger)
+  const ledger = take(LEDGER_ID, ledgerFormat.decode)
   return { agenda, ledger, answers: KeyedAnswers.decode(rest, now, type?.options.rememberKeysMs) }
 }
 

@@ -16,44 +16,41 @@ const FRAME_BYTES = 64
 
 type Data = RelayedMessage & { readonly _tag: "Data" }
 
+type SendRelayed = (message: RelayedMessage, lane?: Lane) => void
+
+export interface RelayLimits {
+  readonly maxFrameBytes: number
+  readonly maxQueuedBytes: number
+}
+
 export class RelayedConnection {
   readonly peer: RelayPeer
   readonly via: string
   readonly session: number
-  readonly #maxFrameBytes: number
-  readonly #partBytes: number
-  readonly #maxQueuedBytes: number
-  readonly #send: (message: RelayedMessage, lane?: Lane) => void
+  readonly #limits: RelayLimits
+  readonly #send: SendRelayed
   readonly #queues: Record<Lane, Array<Data>> = { protocol: [], user: [] }
   readonly #parts: Record<Lane, Array<Uint8Array>> = { protocol: [], user: [] }
   #queuedBytes = 0
   #inFlightBytes = 0
   #unconfirmedBytes = 0
 
-  constructor(
-    peer: RelayPeer,
-    via: string,
-    session: number,
-    maxFrameBytes: number,
-    maxQueuedBytes: number,
-    send: (message: RelayedMessage, lane?: Lane) => void
-  ) {
+  constructor(peer: RelayPeer, via: string, session: number, limits: RelayLimits, send: SendRelayed) {
     this.peer = peer
     this.via = via
     this.session = session
-    this.#maxFrameBytes = maxFrameBytes
-    this.#partBytes = Math.max(MIN_PART_BYTES, maxFrameBytes - HEADER_BYTES)
-    this.#maxQueuedBytes = maxQueuedBytes
+    this.#limits = limits
     this.#send = send
   }
 
   /** Queues a frame. Returns `false` if too much is queued already. */
   send(channel: number, body: Uint8Array, lane: Lane): boolean {
-    if (this.#queuedBytes + body.byteLength > this.#maxQueuedBytes) return false
+    if (this.#queuedBytes + body.byteLength > this.#limits.maxQueuedBytes) return false
+    const partBytes = Math.max(MIN_PART_BYTES, this.#limits.maxFrameBytes - HEADER_BYTES)
     let at = 0
     do {
-      const part = body.subarray(at, at + this.#partBytes)
-      at += this.#partBytes
+      const part = body.subarray(at, at + partBytes)
+      at += partBytes
       this.#queues[lane].push({ _tag: "Data", lane, channel, hasMore: at < body.byteLength, body: part })
       this.#queuedBytes += part.byteLength + FRAME_BYTES
     } while (at < body.byteLength)
@@ -87,7 +84,7 @@ export class RelayedConnection {
     const parts = this.#parts[lane]
     if (!hasMore && parts.length === 0) return body
     parts.push(body)
-    const isTooLarge = sizeOf(parts) > this.#maxFrameBytes
+    const isTooLarge = sizeOf(parts) > this.#limits.maxFrameBytes
     if (hasMore && !isTooLarge) return undefined
     const whole = parts.splice(0)
     return isTooLarge ? undefined : joined(whole)

@@ -8,20 +8,19 @@
  */
 import { hash32 } from "./hash.ts"
 import {
-  decodeRelay,
-  decodeRelayed,
-  encodeRelay,
-  encodeRelayed,
   type Lane,
   type RelayedMessage,
+  relayedMessage,
+  type RelayFrame,
+  relayFrame,
   type RelayPeer
 } from "../wire/relayFrames.ts"
 import { Trial, Trials } from "./trials.ts"
-import { RelayedConnection } from "./relayedConnection.ts"
+import { RelayedConnection, type RelayLimits } from "./relayedConnection.ts"
 
 export type RelayOutput =
   /** Sends a frame to a connected node. If it can't be queued, `refused` is to be called. */
-  | { readonly _tag: "Send"; readonly to: string; readonly frame: ReadonlyArray<unknown>; readonly lane: Lane }
+  | { readonly _tag: "Send"; readonly to: string; readonly frame: unknown; readonly lane: Lane }
   | { readonly _tag: "Up"; readonly peer: RelayPeer; readonly via: string | undefined }
   | { readonly _tag: "Down"; readonly peer: RelayPeer; readonly detail: string }
   | { readonly _tag: "Unreachable"; readonly id: string; readonly refused: boolean }
@@ -67,8 +66,7 @@ interface Search {
 
 export class Relays {
   readonly #self: string
-  readonly #maxFrameBytes: number
-  readonly #maxQueuedBytes: number
+  readonly #limits: RelayLimits
   readonly #connected = new Map<string, Connected>()
   /**
    * Direct connections on trial, to nodes with a relayed connection. Of the two ends, the one with the lower id decides
@@ -83,10 +81,9 @@ export class Relays {
   #sessions = 0
   #out: Array<RelayOutput> = []
 
-  constructor(self: string, limits: { readonly maxFrameBytes: number; readonly maxQueuedBytes: number }) {
+  constructor(self: string, limits: RelayLimits) {
     this.#self = self
-    this.#maxFrameBytes = limits.maxFrameBytes
-    this.#maxQueuedBytes = limits.maxQueuedBytes
+    this.#limits = limits
   }
 
   isConnected(id: string): boolean {
@@ -137,7 +134,7 @@ export class Relays {
     this.#end(id, "it is connected directly again")
     this.#connected.set(id, { peer, sinceMs, supportsRelaying: false, partners: new Set() })
     // sent first, since the other end may have the connection on trial
-    this.#send(id, encodeRelay({ _tag: "Knows" }))
+    this.#send(id, { _tag: "Knows" })
     this.#out.push({ _tag: "Up", peer, via: undefined })
   }
 
@@ -218,8 +215,8 @@ export class Relays {
     const { peer, sinceMs } = trial
     if (trial.isAnswered && this.#trials.hasPassed(peer.id, now - sinceMs, now)) return this.#use(peer, sinceMs)
     if (!trial.startTest(now)) return
-    const body = new Uint8Array(Math.min(TRY_BYTES, this.#maxFrameBytes / 2))
-    this.#send(peer.id, encodeRelay({ _tag: "Try", isAnswer: false, body }))
+    const body = new Uint8Array(Math.min(TRY_BYTES, this.#limits.maxFrameBytes / 2))
+    this.#send(peer.id, { _tag: "Try", isAnswer: false, body })
   }
 
   /** Asks the next relay. */
@@ -271,34 +268,33 @@ export class Relays {
   }
 
   /** A frame could not be forwarded, because the queue is full: its sender is told. */
-  refused(to: string, frame: ReadonlyArray<unknown>): Array<RelayOutput> {
-    const read = decodeRelay(frame)
-    if (read?._tag === "From") this.#sendLost(read.from.id, to, read.session)
+  refused(to: string, frame: unknown): Array<RelayOutput> {
+    const read = relayFrame.decode(frame)
+    if (read?._tag === "From") this.#sendLost(read.id, to, read.session)
     return this.#take()
   }
 
-  receive(from: string, frame: ReadonlyArray<unknown>, now: number): Array<RelayOutput> {
-    const received = decodeRelay(frame)
+  receive(from: string, frame: unknown, now: number): Array<RelayOutput> {
+    const received = relayFrame.decode(frame)
     const connected = this.#connected.get(from)
     const tried = this.#onTrial.get(from)
     if (received === undefined || (connected === undefined && tried === undefined)) return []
     if (connected !== undefined) connected.supportsRelaying = true
     if (received._tag === "Knows" && tried !== undefined) this.#use(tried.peer, tried.sinceMs)
     else if (received._tag === "Try" && !received.isAnswer) {
-      this.#send(from, encodeRelay({ ...received, isAnswer: true }))
+      this.#send(from, { ...received, isAnswer: true })
     } else if (received._tag === "Try" && tried !== undefined) tried.endTest()
     else if (received._tag === "Pass") {
       this.#forward(from, received.to, received.session, received.lane, received.message)
-    } else if (received._tag === "From") {
-      this.#receiveRelayed(from, received.from, received.session, this.#read(received.from, received.message), now)
-    } else if (received._tag === "Lost") this.#relayFailed(from, received.to, received.session, now)
+    } else if (received._tag === "From") this.#receiveRelayed(from, received, now)
+    else if (received._tag === "Lost") this.#relayFailed(from, received.to, received.session, now)
     return this.#take()
   }
 
   /** Decodes a message. One that breaks the protocol ends the relayed connection, not that to the relay. */
   #read(from: RelayPeer, message: unknown): RelayedMessage | undefined {
     try {
-      return decodeRelayed(message)
+      return relayedMessage.decode(message)
     } catch (error) {
       this.#close(from.id, `it broke the protocol: ${String(error)}`)
       return undefined
@@ -312,16 +308,14 @@ export class Relays {
     if (source === undefined || !target?.supportsRelaying || to === from) return this.#sendLost(from, to, session)
     source.partners.add(to)
     target.partners.add(from)
-    this.#send(to, encodeRelay({ _tag: "From", from: source.peer, session, message }), lane)
+    const { address, boot, id } = source.peer
+    this.#send(to, { _tag: "From", id, boot, address, session, message }, lane)
   }
 
-  #receiveRelayed(
-    via: string,
-    from: RelayPeer,
-    session: number,
-    message: RelayedMessage | undefined,
-    now: number
-  ): void {
+  #receiveRelayed(via: string, frame: RelayFrame & { readonly _tag: "From" }, now: number): void {
+    const { address, boot, id, session } = frame
+    const from = { id, boot, address }
+    const message = this.#read(from, frame.message)
     if (message === undefined || from.id === this.#self) return
     if (message._tag === "Open") return this.#opened(via, from, session, message.isBeside, now)
     const search = this.#searches.get(from.id)
@@ -369,10 +363,7 @@ export class Relays {
     this.#searches.delete(peer.id)
     this.#held.delete(peer.id)
     const send = (message: RelayedMessage, lane?: Lane): void => this.#sendRelayed(via, peer.id, session, message, lane)
-    this.#relayed.set(
-      peer.id,
-      new RelayedConnection(peer, via, session, this.#maxFrameBytes, this.#maxQueuedBytes, send)
-    )
+    this.#relayed.set(peer.id, new RelayedConnection(peer, via, session, this.#limits, send))
     this.#out.push({ _tag: "Up", peer, via })
   }
 
@@ -398,17 +389,17 @@ export class Relays {
   }
 
   #sendRelayed(via: string, to: string, session: number, message: RelayedMessage, lane: Lane = "protocol"): void {
-    this.#send(via, encodeRelay({ _tag: "Pass", to, session, lane, message: encodeRelayed(message) }), lane)
+    this.#send(via, { _tag: "Pass", to, session, lane, message: relayedMessage.encode(message) }, lane)
   }
 
   #sendLost(sender: string, id: string, session: number): void {
     if (this.#connected.has(sender) || this.#onTrial.has(sender)) {
-      this.#send(sender, encodeRelay({ _tag: "Lost", to: id, session }))
+      this.#send(sender, { _tag: "Lost", to: id, session })
     }
   }
 
-  #send(to: string, frame: ReadonlyArray<unknown>, lane: Lane = "protocol"): void {
-    this.#out.push({ _tag: "Send", to, frame, lane })
+  #send(to: string, frame: RelayFrame, lane: Lane = "protocol"): void {
+    this.#out.push({ _tag: "Send", to, frame: relayFrame.encode(frame), lane })
   }
 
   #take(): Array<RelayOutput> {

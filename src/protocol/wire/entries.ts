@@ -30,47 +30,35 @@ import {
   optional
 } from "./reading.ts"
 import { splitSuspicion, withSuspicion } from "./suspicion.ts"
+import * as Wire from "./formats.ts"
 
-// ---- claims
+// ---- claims; their frequent parts are written by hand, for speed
 
 const MODES: ReadonlyArray<Mode> = ["live", "prepared", "released", "adopted"]
-const RESTARTS = ["permanent", "transient", "temporary"] as const
+export const RESTARTS = ["permanent", "transient", "temporary"] as const
 
-const encodeOptions = (options: SpecOptions): ReadonlyArray<unknown> => [
-  options.restartLimit === undefined ? null : [options.restartLimit.max, options.restartLimit.withinMs],
-  options.startTimeoutMs ?? null,
-  options.shutdownTimeoutMs ?? null,
-  options.idleTimeoutMs ?? null,
-  options.mailboxCapacity ?? null,
-  options.handoff ?? null
-]
+const limit = Wire.format("limit", asLimit)
 
-const decodeOptions = (u: unknown): SpecOptions => {
-  const [limit, start, shutdown, idle, mailbox, handoff] = asArray(u, 6)
-  return {
-    restartLimit: optional(limit, (pair) => {
-      const [max, withinMs] = asArray(pair, 2)
-      return { max: asLimit(max), withinMs: asMillis(withinMs) }
-    }),
-    startTimeoutMs: optional(start, asMillis),
-    shutdownTimeoutMs: optional(shutdown, asMillis),
-    idleTimeoutMs: optional(idle, asMillis),
-    mailboxCapacity: optional(mailbox, asLimit),
-    handoff: optional(handoff, asFlag)
-  }
-}
+const specOptions: Wire.WireFormat<SpecOptions> = Wire.exactFields({
+  restartLimit: Wire.nullable(Wire.exactFields({ max: limit, withinMs: Wire.millis })),
+  startTimeoutMs: Wire.nullable(Wire.millis),
+  shutdownTimeoutMs: Wire.nullable(Wire.millis),
+  idleTimeoutMs: Wire.nullable(Wire.millis),
+  mailboxCapacity: Wire.nullable(limit),
+  handoff: Wire.nullable(Wire.flag)
+})
 
 export const encodeSpec = ({ args, options, restart, type }: Spec): ReadonlyArray<unknown> => [
   type,
   args,
   RESTARTS.indexOf(restart),
-  options === undefined ? null : encodeOptions(options)
+  options === undefined ? null : specOptions.encode(options)
 ]
 
 export const decodeSpec = (u: unknown): Spec => {
   const [type, args, restart, options] = asArray(u, 4)
   const spec = { type: asText(type), args, restart: asIndexOf(RESTARTS, restart) }
-  return options === null ? spec : { ...spec, options: decodeOptions(options) }
+  return options === null ? spec : { ...spec, options: specOptions.decode(options) }
 }
 
 export const encodeTimer = ({ atMs, everyMs, id, payload, tag }: Timer): ReadonlyArray<unknown> => [
@@ -88,24 +76,12 @@ export const decodeTimer = (u: unknown): Timer => {
   return { id: asText(id), atMs: asMillis(atMs), everyMs: period, tag: asText(tag), payload }
 }
 
-const STRATEGIES = ["one_for_all", "rest_for_one"] as const
-
-const encodeLink = ({ answered, failed, names, strategy }: Link): ReadonlyArray<unknown> => [
-  STRATEGIES.indexOf(strategy),
-  names,
-  failed,
-  answered
-]
-
-const decodeLink = (u: unknown): Link => {
-  const [strategy, names, failed, answered] = asArray(u, 4)
-  return {
-    strategy: asIndexOf(STRATEGIES, strategy),
-    names: asTexts(names),
-    failed: asCount(failed),
-    answered: asCount(answered)
-  }
-}
+const maybeLink: Wire.WireFormat<Link | undefined> = Wire.maybe(Wire.exactFields({
+  strategy: Wire.indexed("one_for_all", "rest_for_one"),
+  names: Wire.texts,
+  failed: Wire.count,
+  answered: Wire.count
+}))
 
 const encodeReplicas = ({ after, epoch, nodes, seq }: Replicas): ReadonlyArray<unknown> => [epoch, seq, nodes, after]
 
@@ -125,7 +101,7 @@ const encodeExtras = (
   aliases,
   withSuspicion(timers, suspicion).map(encodeTimer),
   leaseMs ?? null,
-  link === undefined ? null : encodeLink(link),
+  maybeLink.encode(link),
   isDown,
   replicas === undefined ? null : encodeReplicas(replicas)
 ]
@@ -136,7 +112,7 @@ const decodeExtras = (u: unknown): Extras => {
     aliases: asTexts(aliases),
     ...splitSuspicion(asArray(timers).map(decodeTimer)),
     leaseMs: optional(leaseMs, asMillis),
-    link: optional(link, decodeLink),
+    link: maybeLink.decode(link),
     isDown: asFlag(isDown),
     replicas: optional(replicas, decodeReplicas)
   }
@@ -203,56 +179,34 @@ const decodeTomb = (u: unknown): Tombstone => {
   return { registrations: asTexts(registrations), epoch: asCount(epoch), reason: asIndexOf(REASONS, reason) }
 }
 
+const encodeEntry = ({ claim, tombstone }: NameEntry): ReadonlyArray<unknown> => [
+  claim === undefined ? null : encodeClaim(claim),
+  tombstone === undefined ? null : encodeTomb(tombstone)
+]
+
+const decodeEntry = (u: unknown): NameEntry => {
+  const [claim, tombstone] = asArray(u, 2)
+  return {
+    claim: claim === null ? undefined : decodeClaim(claim),
+    tombstone: tombstone === null ? undefined : decodeTomb(tombstone)
+  }
+}
+
 // ---- changes requested from a holder
 
-export const encodeChange = (change: Change): ReadonlyArray<unknown> => {
-  switch (change._tag) {
-    case "Join":
-      return [0, change.group]
-    case "Leave":
-      return [1, change.group]
-    case "Alias":
-      return [2, change.alias]
-    case "Unalias":
-      return [3, change.alias]
-    case "Metadata":
-      return [4, change.metadata ?? null]
-    case "SetTimer":
-      return [5, encodeTimer(change.timer)]
-    case "ClearTimer":
-      return [6, change.id]
-    case "Link":
-      return [7, change.link === undefined ? null : encodeLink(change.link)]
-    case "Renew":
-      return [8, null]
-  }
+const changes = {
+  Join: { group: Wire.text },
+  Leave: { group: Wire.text },
+  Alias: { alias: Wire.text },
+  Unalias: { alias: Wire.text },
+  Metadata: { metadata: Wire.maybe(Wire.plain) },
+  SetTimer: { timer: Wire.format("timer", decodeTimer, encodeTimer) },
+  ClearTimer: { id: Wire.text },
+  Link: { link: maybeLink },
+  Renew: { filler: Wire.constant(null) }
 }
 
-export const decodeChange = (u: unknown): Change => {
-  const [tag, value] = asArray(u, 2)
-  switch (tag) {
-    case 0:
-      return { _tag: "Join", group: asText(value) }
-    case 1:
-      return { _tag: "Leave", group: asText(value) }
-    case 2:
-      return { _tag: "Alias", alias: asText(value) }
-    case 3:
-      return { _tag: "Unalias", alias: asText(value) }
-    case 4:
-      return { _tag: "Metadata", metadata: value ?? undefined }
-    case 5:
-      return { _tag: "SetTimer", timer: decodeTimer(value) }
-    case 6:
-      return { _tag: "ClearTimer", id: asText(value) }
-    case 7:
-      return { _tag: "Link", link: optional(value, decodeLink) }
-    case 8:
-      return { _tag: "Renew" }
-    default:
-      return fail("a change")
-  }
-}
+export const changeFormat: Wire.WireFormat<Change> = Wire.ofLength(2, Wire.variants(changes, () => fail("a change")))
 
 // ---- keys and values of a section
 
@@ -332,71 +286,35 @@ export const parseKey = (key: string): ParsedKey | undefined => {
   return kind !== undefined && cut > 0 ? { _tag: kind, sworm: key.slice(1, cut), name: key.slice(cut + 1) } : undefined
 }
 
+const entry = Wire.format("entry", decodeEntry, encodeEntry)
+
+const offer: Wire.WireFormat<Offer> = Wire.exactFields({ placement: Wire.text, types: Wire.texts, maxChildren: limit })
+
+/** Its value may be `null`, so an erasure leaves the field out. */
+const meta: Wire.WireFormat<MetaEntry> = Wire.fields({
+  stamp: Wire.count,
+  value: { ...Wire.plain, omits: (value: unknown) => value === undefined }
+})
+
+const givenUp: Wire.WireFormat<GivenUpEntry> = Wire.exactFields({
+  epoch: Wire.count,
+  stamp: Wire.count,
+  detail: Wire.text,
+  spec: Wire.format("spec", decodeSpec, encodeSpec),
+  metadata: Wire.maybe(Wire.plain),
+  groups: Wire.texts
+})
+
+/** The formats of values, by the first letter of their keys. All others are plain data. */
+const VALUES = new Map<string | undefined, object>([["n", entry], ["s", offer], ["m", meta], ["g", givenUp]])
+
+const formatOf = (key: string) => (VALUES.get(key[0]) ?? Wire.plain) as Wire.WireFormat<unknown>
+
 /** Encodes a value of a section; the key tells its kind. */
-export const encodeValue = (key: string, value: unknown): unknown => {
-  if (value === undefined) return null
-  switch (key[0]) {
-    case "n": {
-      const { claim, tombstone } = value as NameEntry
-      return [claim === undefined ? null : encodeClaim(claim), tombstone === undefined ? null : encodeTomb(tombstone)]
-    }
-    case "s": {
-      const { maxChildren, placement, types } = value as Offer
-      return [placement, types, maxChildren]
-    }
-    case "m": {
-      const { stamp, value: held } = value as MetaEntry
-      return held === undefined ? [stamp] : [stamp, held]
-    }
-    case "g": {
-      const { detail, epoch, groups, metadata, spec, stamp } = value as GivenUpEntry
-      return [epoch, stamp, detail, encodeSpec(spec), metadata ?? null, groups]
-    }
-    default:
-      return value
-  }
-}
+export const encodeValue = (key: string, value: unknown): unknown =>
+  value === undefined ? null : formatOf(key).encode(value)
 
-export const decodeValue = (key: string, u: unknown): unknown => {
-  if (u === null) return undefined
-  switch (key[0]) {
-    case "n":
-      return decodeEntry(u)
-    case "s": {
-      const [placement, types, maxChildren] = asArray(u, 3)
-      return {
-        placement: asText(placement),
-        types: asTexts(types),
-        maxChildren: asLimit(maxChildren)
-      } satisfies Offer
-    }
-    case "m": {
-      const held = asArray(u)
-      return { stamp: asCount(held[0]), value: held.length > 1 ? held[1] : undefined } satisfies MetaEntry
-    }
-    case "g": {
-      const [epoch, stamp, detail, spec, metadata, groups] = asArray(u, 6)
-      return {
-        epoch: asCount(epoch),
-        stamp: asCount(stamp),
-        detail: asText(detail),
-        spec: decodeSpec(spec),
-        metadata: metadata ?? undefined,
-        groups: asTexts(groups)
-      } satisfies GivenUpEntry
-    }
-    default:
-      return u
-  }
-}
-
-const decodeEntry = (u: unknown): NameEntry => {
-  const [claim, tombstone] = asArray(u, 2)
-  return {
-    claim: claim === null ? undefined : decodeClaim(claim),
-    tombstone: tombstone === null ? undefined : decodeTomb(tombstone)
-  }
-}
+export const decodeValue = (key: string, u: unknown): unknown => u === null ? undefined : formatOf(key).decode(u)
 
 // ---- stores of durable names
 

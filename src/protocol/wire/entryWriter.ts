@@ -4,14 +4,12 @@
  */
 import type { NameEntry, Spec } from "../rules/claims.ts"
 import { msgpack } from "./codec.ts"
-import { encodeValue, nameKey } from "./entries.ts"
+import { encodeValue, nameKey, RESTARTS } from "./entries.ts"
 
 const NIL = 0xc0
 const NO_ITEMS = 0x90
 /** The most that the header of a text and a few tokens take. */
 const ROOM = 64
-
-const RESTARTS: ReadonlyArray<Spec["restart"]> = ["permanent", "transient", "temporary"]
 
 const encoder = new TextEncoder()
 

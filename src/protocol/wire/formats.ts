@@ -27,6 +27,8 @@ export interface WireFormat<A> {
   readonly omits?: (value: A) => boolean
   /** As the last field: its elements are those of the surrounding array. */
   readonly isRest?: true
+  /** As a field: it is only on the wire, and not in the decoded record. */
+  readonly isConstant?: true
   /** Whether encoded data has the constants of this format. Missing if it has none. */
   readonly matches?: (u: unknown) => boolean
 }
@@ -159,8 +161,8 @@ export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<
     const array = asArray(u)
     const record: Record<string, unknown> = {}
     for (let at = 0; at < all.length; at++) {
-      const { decode, isRest } = all[at]!
-      record[keys[at]!] = decode(isRest ? array.slice(at) : array[at])
+      const { decode, isConstant, isRest } = all[at]!
+      if (!isConstant) record[keys[at]!] = decode(isRest ? array.slice(at) : array[at])
     }
     return record as FieldsOf<S>
   }
@@ -169,6 +171,14 @@ export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<
     ? { ...made, matches: (u) => all.every(({ matches }, at) => matches?.(asArray(u)[at]) ?? true) }
     : made
 }
+
+/** Refuses an array of another length. Released nodes do so, too: such a format can't get more fields. */
+export const ofLength = <A>(length: number, { decode, encode, shape }: WireFormat<A>): WireFormat<A> =>
+  format(shape, (u) => decode(asArray(u, length)), encode)
+
+/** Like `fields`, but refuses further elements. */
+export const exactFields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<S>> =>
+  ofLength(Object.keys(formats).length, fields(formats))
 
 /** A field that may be missing, and is `null` then. */
 export const nullable = <A>(of: WireFormat<A>): OptionalField<A> => ({ ...maybe(of), isOptional: true })
@@ -179,10 +189,11 @@ export const omissible = <A>(of: WireFormat<A>): OptionalField<A> => ({
   omits: (value) => value === undefined
 })
 
-/** A field with a fixed value. It tells requests apart that share a number. */
+/** A field with a fixed value. It tells requests apart that share a number, or fills a place. */
 export const constant = (value: Literal): OptionalField<never> => ({
   ...format(shapeOf([value]), () => undefined, () => value),
   isOptional: true,
+  isConstant: true,
   matches: (u) => u === value
 })
 
@@ -203,4 +214,20 @@ export const flagged = <Yes extends FieldFormats, No extends FieldFormats>(
     (u) => (asFlag(asArray(u)[0]) ? ifYes : ifNo)!.decode(u),
     (value) => (value.ok ? ifYes : ifNo)!.encode(value)
   )
+}
+
+export type VariantOf<Cases> = { [Tag in keyof Cases]: { readonly _tag: Tag } & FieldsOf<Cases[Tag]> }[keyof Cases]
+
+/** A tagged union of records. Each begins with the position of its tag in `cases`, so a new case goes to the end. */
+export const variants = <Cases extends Readonly<Record<string, FieldFormats>>, Unknown>(
+  cases: Cases,
+  onUnknown: () => Unknown
+): WireFormat<VariantOf<Cases> | Unknown> => {
+  const tags = Object.keys(cases)
+  const all = tags.map((tag) => fields({ _tag: indexed(...tags), ...cases[tag] }) as WireFormat<unknown>)
+  const decode = (u: unknown): VariantOf<Cases> | Unknown => {
+    const [kind] = asArray(u)
+    return typeof kind === "number" && kind in all ? all[kind]!.decode(u) as VariantOf<Cases> : onUnknown()
+  }
+  return format("[kind, …]", decode, (value) => all[tags.indexOf((value as { _tag: string })._tag)]!.encode(value))
 }

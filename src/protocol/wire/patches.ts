@@ -4,6 +4,7 @@
  * offsets.
  */
 import { asArray, asBytes, asCount, fail } from "./reading.ts"
+import { count, exactFields, format, type WireFormat } from "./formats.ts"
 
 export interface Patch {
   /** The length of the new state. */
@@ -78,9 +79,9 @@ export const diff = (before: Uint8Array, after: Uint8Array, maxBytes: number): P
   return { length: after.length, tail, parts }
 }
 
-export const encodePatch = ({ length, parts, tail }: Patch): ReadonlyArray<unknown> => [length, tail, parts]
+const encodePatch = ({ length, parts, tail }: Patch): ReadonlyArray<unknown> => [length, tail, parts]
 
-export const decodePatch = (u: unknown): Patch => {
+const decodePatch = (u: unknown): Patch => {
   const [lengthField, tailField, partsField] = asArray(u, 3)
   const length = asCount(lengthField)
   const tail = asCount(tailField)
@@ -93,20 +94,13 @@ export const decodePatch = (u: unknown): Patch => {
   return { length, tail, parts }
 }
 
+export const patchFormat: WireFormat<Patch> = format("patch", decodePatch, encodePatch)
+
 /** Returns a peer's patch if it applies to a state of `before` bytes, and makes one of at most `maxBytes`. */
 export const checkPatch = (patch: Patch, before: number, maxBytes: number): Patch =>
   patch.length > maxBytes || patch.tail > before ? fail("a patch that fits its state") : patch
 
-export const encodeSplitPatch = ({ at, first, second }: SplitPatch): ReadonlyArray<unknown> => [
-  at,
-  encodePatch(first),
-  encodePatch(second)
-]
-
-export const decodeSplitPatch = (u: unknown): SplitPatch => {
-  const [at, first, second] = asArray(u, 3)
-  return { at: asCount(at), first: decodePatch(first), second: decodePatch(second) }
-}
+export const splitFormat: WireFormat<SplitPatch> = exactFields({ at: count, first: patchFormat, second: patchFormat })
 
 export const checkSplitPatch = ({ at, first, second }: SplitPatch, before: number, maxBytes: number): SplitPatch =>
   at > before

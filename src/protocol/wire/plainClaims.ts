@@ -7,6 +7,7 @@
 import type { Claim, NameEntry, Spec } from "../rules/claims.ts"
 import type { ClaimNumbers } from "./entryWriter.ts"
 import type { SectionId } from "../rules/ids.ts"
+import { RESTARTS } from "./entries.ts"
 
 /** Fields that many claims share. */
 export interface ClaimShape {
@@ -26,7 +27,6 @@ interface KnownShape {
 
 const KNOWN_SHAPES = 256
 const MAX_DEPTH = 32
-const RESTARTS = ["permanent", "transient", "temporary"] as const
 /** Differences of smaller numbers can be written exactly. Stamps reach this in the year 2109. */
 const MAX_NUMBER = 2 ** 52
 
@@ -111,24 +111,16 @@ export class PlainReader {
   #bytes: Uint8Array = new Uint8Array(0)
   #view: DataView = new DataView(new ArrayBuffer(0))
   #end = 0
-  #at = 0
+  /** The position of the reader: between two calls, where the next entry begins. */
+  at = 0
   readonly #shapes: Array<KnownShape | undefined> = Array.from({ length: KNOWN_SHAPES }, () => undefined)
   readonly #claim = new PlainClaim()
-
-  /** Where the next entry begins. */
-  get at(): number {
-    return this.#at
-  }
-
-  set at(at: number) {
-    this.#at = at
-  }
 
   open(bytes: Uint8Array): void {
     this.#bytes = bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#end = bytes.length
-    this.#at = 0
+    this.at = 0
   }
 
   /**
@@ -136,9 +128,9 @@ export class PlainReader {
    * returns `undefined`.
    */
   next(): PlainClaim | undefined {
-    const from = this.#at
+    const from = this.at
     if (this.#read()) return this.#claim
-    this.#at = from
+    this.at = from
     return undefined
   }
 
@@ -146,7 +138,7 @@ export class PlainReader {
   #read(): boolean {
     const claim = this.#claim
     const key = this.#text()
-    const keyEnd = this.#at
+    const keyEnd = this.at
     if (key < 0 || this.#bytes[key] !== NAME) return false
     claim.version = this.#count()
     if (claim.version < 0 || !this.#is(0x92) || !this.#is(0x9b)) return false
@@ -154,23 +146,23 @@ export class PlainReader {
     claim.start = this.#count()
     if (claim.epoch < 0 || claim.start < 0 || !this.#is(0x91)) return false
     const registration = this.#text()
-    const registrationEnd = this.#at
+    const registrationEnd = this.at
     const registrant = registration < 0 ? -1 : this.#sequence(registration, registrationEnd)
     if (registrant < 0 || !this.#is(0) || !this.#is(0x90)) return false
     claim.continuity = this.#count()
     if (claim.continuity < 0 || !this.#is(0x94)) return false
     const type = this.#text()
-    const typeEnd = this.#at
+    const typeEnd = this.at
     if (type < 0) return false
     claim.argsFrom = typeEnd
     if (!this.#skip(0)) return false
-    claim.argsTo = this.#at
-    const restart = this.#bytes[this.#at++]!
+    claim.argsTo = this.at
+    const restart = this.#bytes[this.at++]!
     if (!(restart < RESTARTS.length) || !this.#is(NIL)) return false
-    const metadata = this.#at
+    const metadata = this.at
     if (!this.#skip(0)) return false
     claim.metadataFrom = metadata
-    claim.metadataTo = this.#bytes[metadata] === NIL ? metadata : this.#at
+    claim.metadataTo = this.#bytes[metadata] === NIL ? metadata : this.at
     if (!this.#is(0x90) || !this.#is(NIL) || !this.#is(NIL) || !this.#is(NIL)) return false
     return this.#named(key + 1, keyEnd, registrant, registrationEnd, type, typeEnd, restart)
   }
@@ -257,20 +249,20 @@ export class PlainReader {
   // ---- MessagePack
 
   #is(token: number): boolean {
-    return this.#bytes[this.#at++] === token
+    return this.#bytes[this.at++] === token
   }
 
   /** Reads a number as nodes write it; -1 for anything else. */
   #count(): number {
-    const at = this.#at
+    const at = this.at
     const token = this.#bytes[at]!
     if (token < 0x80) {
-      this.#at = at + 1
+      this.at = at + 1
       return token
     }
     const size = token === 0xcb ? 8 : token === 0xce ? 4 : token === 0xcd ? 2 : token === 0xcc ? 1 : 0
     if (size === 0 || at + 1 + size > this.#end) return -1
-    this.#at = at + 1 + size
+    this.at = at + 1 + size
     if (size === 8) {
       const value = this.#view.getFloat64(at + 1)
       return value > 0xffffffff && value < MAX_NUMBER && Math.floor(value) === value ? value : -1
@@ -280,25 +272,25 @@ export class PlainReader {
 
   /** Skips a text; returns where its bytes begin, or -1. */
   #text(): number {
-    const token = this.#bytes[this.#at++]!
+    const token = this.#bytes[this.at++]!
     const size = token >= 0xa0 && token < 0xc0 ? 0 : token === 0xd9 ? 1 : token === 0xda ? 2 : -1
     if (size < 0) return -1
-    const from = this.#at + size
+    const from = this.at + size
     if (from > this.#end) return -1
     const length = size === 0 ? token & 0x1f : size === 1 ? this.#bytes[from - 1]! : this.#view.getUint16(from - 2)
-    this.#at = from + length
-    return this.#at <= this.#end ? from : -1
+    this.at = from + length
+    return this.at <= this.#end ? from : -1
   }
 
   #advance(length: number): boolean {
-    this.#at += length
-    return this.#at <= this.#end
+    this.at += length
+    return this.at <= this.#end
   }
 
   /** Skips a value that the decoder certainly accepts; `false` for any other. */
   #skip(depth: number): boolean {
-    if (this.#at >= this.#end) return false
-    const token = this.#bytes[this.#at++]!
+    if (this.at >= this.#end) return false
+    const token = this.#bytes[this.at++]!
     if (token < 0x80 || token >= 0xe0) return true
     if (token < 0x90) return this.#skipFields(token & 0x0f, depth)
     if (token < 0xa0) return this.#skipItems(token & 0x0f, depth)
@@ -322,22 +314,22 @@ export class PlainReader {
         return this.#advance(8)
       case 0xc4:
       case 0xd9:
-        return this.#at < this.#end && this.#advance(1 + this.#bytes[this.#at]!)
+        return this.at < this.#end && this.#advance(1 + this.#bytes[this.at]!)
       case 0xc5:
       case 0xda:
-        return this.#at + 2 <= this.#end && this.#advance(2 + this.#view.getUint16(this.#at))
+        return this.at + 2 <= this.#end && this.#advance(2 + this.#view.getUint16(this.at))
       case 0xdc:
-        return this.#at + 2 <= this.#end && this.#skipItems(this.#uint16(), depth)
+        return this.at + 2 <= this.#end && this.#skipItems(this.#uint16(), depth)
       case 0xde:
-        return this.#at + 2 <= this.#end && this.#skipFields(this.#uint16(), depth)
+        return this.at + 2 <= this.#end && this.#skipFields(this.#uint16(), depth)
       default:
         return false
     }
   }
 
   #uint16(): number {
-    this.#at += 2
-    return this.#view.getUint16(this.#at - 2)
+    this.at += 2
+    return this.#view.getUint16(this.at - 2)
   }
 
   #skipItems(length: number, depth: number): boolean {

@@ -1,33 +1,23 @@
 /** Encodes the ledger of stored sends, deliveries and receipts as positional arrays. Later versions may append fields. */
-import type {
-  KnownSender,
-  Ledger,
-  Proof,
-  Receipt,
-  Refusal,
-  SendBatch,
-  SendObstacle,
-  StoredSend
-} from "../rules/sends.ts"
+import type { KnownSender, Ledger, Receipt, Refusal, SendBatch, StoredSend } from "../rules/sends.ts"
+import { RESTARTS } from "./entries.ts"
+import * as Wire from "./formats.ts"
 import { asArray, asBytes, asCount, asFlag, asIndexOf, asText, fail, optional } from "./reading.ts"
-import { count, fields, format, indexed, maybe, nullable, text, type WireFormat } from "./formats.ts"
 
 type SendFields = ReadonlyArray<unknown>
-
-const RESTARTS = ["permanent", "transient", "temporary"] as const
 
 /** Copies bytes that outlive their frame or snapshot, which they would keep in memory. */
 const asOwnBytes = (u: unknown): Uint8Array => new Uint8Array(asBytes(u))
 
-const ownBytes = format("bytes", asOwnBytes)
+const ownBytes = Wire.format("bytes", asOwnBytes)
 
-export const refusal: WireFormat<Refusal> = fields({
-  reason: indexed("Failed", "Crashed", "NotRegistered", "OutcomeUnknown"),
-  detail: text,
-  error: nullable(ownBytes)
+export const refusal: Wire.WireFormat<Refusal> = Wire.fields({
+  reason: Wire.indexed("Failed", "Crashed", "NotRegistered", "OutcomeUnknown"),
+  detail: Wire.text,
+  error: Wire.nullable(ownBytes)
 })
 
-// ---- the ledger, written by hand for speed: each commit encodes all of it
+// ---- the ledger; its elements are written by hand for speed, since each commit encodes them all
 
 const encodeSend = (send: StoredSend): SendFields => [
   send.series,
@@ -84,30 +74,18 @@ const decodeRecord = (u: unknown): KnownSender => {
   }
 }
 
-export const encodeLedger = (ledger: Ledger): SendFields => [
-  ledger.pending.map(encodeSend),
-  ledger.lastNumber,
-  ledger.senders.map(encodeRecord),
-  ledger.lastSerial,
-  ledger.forgottenNumber,
-  ledger.forgottenSerial
-]
+export const ledgerFormat: Wire.WireFormat<Ledger> = Wire.fields({
+  pending: Wire.list(Wire.format("send", decodeSend, encodeSend)),
+  lastNumber: Wire.count,
+  senders: Wire.list(Wire.format("sender", decodeRecord, encodeRecord)),
+  lastSerial: Wire.count,
+  forgottenNumber: Wire.count,
+  forgottenSerial: Wire.count
+})
 
-export const decodeLedger = (u: unknown): Ledger => {
-  const [pending, lastNumber, senders, lastSerial, forgottenNumber, forgottenSerial] = asArray(u)
-  return {
-    pending: asArray(pending).map(decodeSend),
-    lastNumber: asCount(lastNumber),
-    senders: asArray(senders).map(decodeRecord),
-    lastSerial: asCount(lastSerial),
-    forgottenNumber: asCount(forgottenNumber),
-    forgottenSerial: asCount(forgottenSerial)
-  }
-}
+// ---- deliveries, also written by hand for speed, and receipts
 
-// ---- deliveries and receipts
-
-const proofFormat: WireFormat<Proof> = fields({ continuity: count, ticket: maybe(count) })
+const proofFormat = Wire.fields({ continuity: Wire.count, ticket: Wire.maybe(Wire.count) })
 
 const encodeDelivery = ({ from, isLastTry, series, name, proof, sends, to, type }: SendBatch): SendFields => [
   from.sworm,
@@ -139,50 +117,19 @@ const decodeDelivery = (u: unknown): SendBatch => {
   }
 }
 
-export const delivery: WireFormat<SendBatch> = format("delivery", decodeDelivery, encodeDelivery)
+export const delivery: Wire.WireFormat<SendBatch> = Wire.format("delivery", decodeDelivery, encodeDelivery)
 
-const encodeObstacle = (obstacle: SendObstacle): SendFields => {
-  switch (obstacle._tag) {
-    case "Refused":
-      return [0, refusal.encode(obstacle.refusal)]
-    case "Died":
-      return [1, obstacle.detail]
-    case "Later":
-      return [2, obstacle.detail]
-    case "Doubted":
-      return [3, proofFormat.encode(obstacle.proof)]
-    case "Alias":
-      return [4, obstacle.name]
-    case "Ending":
-      return [5, null]
-    case "Full":
-      return [6, obstacle.depth]
-  }
+const obstacles = {
+  Refused: { refusal },
+  Died: { detail: Wire.text },
+  Later: { detail: Wire.text },
+  Doubted: { proof: proofFormat },
+  Alias: { name: Wire.text },
+  Ending: { filler: Wire.constant(null) },
+  Full: { depth: Wire.count }
 }
 
-const decodeObstacle = (u: unknown): SendObstacle => {
-  const [tag, value] = asArray(u)
-  switch (tag) {
-    case 0:
-      return { _tag: "Refused", refusal: refusal.decode(value) }
-    case 1:
-      return { _tag: "Died", detail: asText(value) }
-    case 2:
-      return { _tag: "Later", detail: asText(value) }
-    case 3:
-      return { _tag: "Doubted", proof: proofFormat.decode(value) }
-    case 4:
-      return { _tag: "Alias", name: asText(value) }
-    case 5:
-      return { _tag: "Ending" }
-    case 6:
-      return { _tag: "Full", depth: asCount(value) }
-    default:
-      return fail("an obstacle of a send")
-  }
-}
-
-export const receipt: WireFormat<Receipt> = fields({
-  handled: count,
-  obstacle: maybe(format("obstacle", decodeObstacle, encodeObstacle))
+export const receipt: Wire.WireFormat<Receipt> = Wire.fields({
+  handled: Wire.count,
+  obstacle: Wire.maybe(Wire.variants(obstacles, () => fail("an obstacle of a send")))
 })

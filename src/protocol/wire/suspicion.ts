@@ -1,42 +1,32 @@
 /** A suspicion is written as a timer that is never due: earlier releases refuse further fields of a claim, but keep that. */
 import type { Extras, Timer } from "../rules/claims.ts"
 import type { Suspicion } from "../rules/suspicion.ts"
-import { asArray, asCount, asFlag, asMillis, asText } from "./reading.ts"
+import { count, fields, flag, maybe, millis, text } from "./formats.ts"
 
 const ID = "\nsuspicion"
 /** The year 9000. */
 const NEVER_MS = 221_845_392_000_000
 
-const asTimer = ({ atMs, attempt, deaths, deathsApart, mark, takeovers, trialMs, untilMs }: Suspicion): Timer => ({
-  id: ID,
-  atMs: NEVER_MS,
-  everyMs: undefined,
-  tag: "",
-  payload: [
-    takeovers,
-    atMs,
-    trialMs,
-    attempt,
-    deaths,
-    deathsApart,
-    untilMs,
-    mark?.attempt ?? null,
-    mark?.isApart === true
-  ]
+const flatSuspicion = fields({
+  takeovers: count,
+  atMs: millis,
+  trialMs: millis,
+  attempt: text,
+  deaths: count,
+  deathsApart: count,
+  untilMs: millis,
+  marked: maybe(text),
+  isApart: flag
 })
 
+const asTimer = ({ mark, ...rest }: Suspicion): Timer => {
+  const payload = flatSuspicion.encode({ ...rest, marked: mark?.attempt, isApart: mark?.isApart === true })
+  return { id: ID, atMs: NEVER_MS, everyMs: undefined, tag: "", payload }
+}
+
 const fromTimer = ({ payload }: Timer): Suspicion => {
-  const [takeovers, atMs, trialMs, attempt, deaths, deathsApart, untilMs, marked, isApart] = asArray(payload)
-  return {
-    takeovers: asCount(takeovers),
-    atMs: asMillis(atMs),
-    trialMs: asMillis(trialMs),
-    attempt: asText(attempt),
-    deaths: asCount(deaths),
-    deathsApart: asCount(deathsApart),
-    untilMs: asMillis(untilMs),
-    mark: marked === null ? undefined : { attempt: asText(marked), isApart: asFlag(isApart) }
-  }
+  const { isApart, marked, ...rest } = flatSuspicion.decode(payload)
+  return { ...rest, mark: marked === undefined ? undefined : { attempt: marked, isApart } }
 }
 
 /** Drops the entry from a list of timers. An earlier release may have copied it into an image. */

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
-import { decodeRelay, decodeRelayed, encodeRelay, encodeRelayed } from "../../../src/protocol/wire/relayFrames.ts"
+import { relayedMessage, relayFrame } from "../../../src/protocol/wire/relayFrames.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { make } from "../../../src/messaging/transport/relaying.ts"
 import type { Peer, Transport, TransportEvents } from "../../../src/Transport.ts"
@@ -19,8 +19,8 @@ const connections = () => {
     address: "at-b",
     maxFrameBytes: 64 * 1024,
     send: (_, channel, body) => {
-      const frame = channel === Channel.relay ? decodeRelay(msgpack.decode(body)) : undefined
-      if (frame?._tag === "Pass") said.push(decodeRelayed(frame.message)!._tag)
+      const frame = channel === Channel.relay ? relayFrame.decode(msgpack.decode(body)) : undefined
+      if (frame?._tag === "Pass") said.push(relayedMessage.decode(frame.message)!._tag)
       return true
     },
     connect: () => Effect.never,
@@ -38,11 +38,11 @@ const connections = () => {
   }
   const up = (id: string) => listeners.forEach((events) => events.up(peer(id)))
   const relayed = (via: string, from: string, session: number) => {
-    const frame = encodeRelay({
+    const frame = relayFrame.encode({
       _tag: "From",
-      from: peer(from),
+      ...peer(from),
       session,
-      message: encodeRelayed({ _tag: "Open", isBeside: false })
+      message: relayedMessage.encode({ _tag: "Open", isBeside: false })
     })
     takers.get(Channel.relay)!(peer(via), msgpack.encode(frame))
   }

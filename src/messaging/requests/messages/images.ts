@@ -6,7 +6,8 @@ import { decodeSpan, encodeSpan } from "../../../process/tracing.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../../protocol/rules/snapshots.ts"
 import type { Forwarded } from "../../../protocol/wire/callFrames.ts"
 import type { Patch, SplitPatch } from "../../../protocol/wire/patches.ts"
-import { asTexts, decodeClaim, encodeClaim } from "../../../protocol/wire/wire.ts"
+import { changeFormat, decodeClaim, encodeClaim } from "../../../protocol/wire/entries.ts"
+import { asArray, asCount, asText, asTexts } from "../../../protocol/wire/reading.ts"
 import { asHandoffFailure } from "../../../SwormError.ts"
 import { decodeHeaders } from "../../../util/decodeHeaders.ts"
 import {
@@ -19,6 +20,7 @@ import {
   format,
   indexed,
   list,
+  mapped,
   maybe,
   omissible,
   plain,
@@ -28,8 +30,6 @@ import {
 } from "../../../protocol/wire/formats.ts"
 import { named } from "./registration.ts"
 import { type CommitRange, isOrder, type Order } from "../../../protocol/rules/rows.ts"
-import { decodeChange, encodeChange } from "../../../protocol/wire/entries.ts"
-import { asArray, asCount, asText } from "../../../protocol/wire/reading.ts"
 import { decodeGenerations } from "../../../protocol/wire/rows.ts"
 
 const claim = format("claim", decodeClaim, encodeClaim)
@@ -40,11 +40,7 @@ const commitRange = format("[writer, first, last]", (u): CommitRange => {
   return [asText(writer), asCount(first), asCount(last)]
 })
 const generations = format("[[collection, generation], …]", decodeGenerations, (all) => [...all])
-const orders = format(
-  "[change, …]",
-  (u): ReadonlyArray<Order> => asArray(u).map(decodeChange).filter(isOrder),
-  (all) => all.map(encodeChange)
-)
+const orders = mapped(list(changeFormat), (all): ReadonlyArray<Order> => all.filter(isOrder), (all) => all)
 
 // ---- moves
 

@@ -1,6 +1,5 @@
 /** The data of requests that register, find and end names. */
 import { Exit } from "effect"
-import type { Spec } from "../../../protocol/rules/claims.ts"
 import type { RegistrationId, SectionId } from "../../../protocol/rules/ids.ts"
 import { asArray, asCount, asText, asTexts, decodeSpec, encodeSpec } from "../../../protocol/wire/wire.ts"
 import { decodeRegisterError, encodeRegisterError, type RegisterError, StartFailed } from "../../../SwormError.ts"
@@ -19,31 +18,9 @@ import {
   plain,
   text,
   texts,
+  type ValueOf,
   type WireFormat
 } from "../../../protocol/wire/formats.ts"
-
-/** A registration as requested. */
-export interface Registration {
-  readonly sworm: string
-  readonly name: string
-  /** Missing for an adopted name, which runs already on the node that registers it. */
-  readonly spec: Spec | undefined
-  readonly metadata: unknown
-  readonly leaseMs?: number | undefined
-  /** Set for an alias: the name of the process that gets it. */
-  readonly aliasOf?: string | undefined
-}
-
-/** A request to a registrar. */
-export interface RegisterRequest {
-  /** Hash of the view with which the caller has selected the registrar. */
-  readonly view: number
-  readonly reg: RegistrationId
-  readonly registration: Registration
-  readonly caller: SectionId
-  /** Sections that mention the name, with the versions that the caller has. */
-  readonly seen: ReadonlyArray<readonly [SectionId, number]>
-}
 
 /** A registration that was made: where its claim is written. */
 export interface Registered {
@@ -55,18 +32,25 @@ export interface Registered {
 /** The fields with which most bodies begin. */
 export const named = { sworm: text, name: text }
 
-const data = { spec: maybe(format("spec", decodeSpec, encodeSpec)), metadata: maybe(plain) }
-const leaseMs = nullable(millis)
-const registration = fields({ ...named, ...data, leaseMs, aliasOf: nullable(text) })
+const data = {
+  /** Missing for an adopted name, which runs already on the node that registers it. */
+  spec: maybe(format("spec", decodeSpec, encodeSpec)),
+  metadata: maybe(plain),
+  leaseMs: nullable(millis)
+}
+
+const registration = fields({ ...named, ...data, aliasOf: nullable(text) })
+
+/** A registration as requested. `aliasOf` is set for an alias: the name of the process that gets it. */
+export type Registration = ValueOf<typeof registration>
+
+/** Sections that mention the name, with the versions that the caller has. */
 const seen = list(pair(text, count))
 
-export const toRegister: WireFormat<RegisterRequest> = fields({
-  view: count,
-  reg: text,
-  registration,
-  caller: text,
-  seen
-})
+export const toRegister = fields({ view: count, reg: text, registration, caller: text, seen })
+
+/** A request to a registrar. `view` is the hash of the view with which the caller has selected it. */
+export type RegisterRequest = ValueOf<typeof toRegister>
 
 /** Requests with the same view and caller, which are sent once. */
 export const allToRegister: WireFormat<ReadonlyArray<RegisterRequest>> = mapped(
@@ -76,7 +60,7 @@ export const allToRegister: WireFormat<ReadonlyArray<RegisterRequest>> = mapped(
   (all) => ({ view: all[0]!.view, caller: all[0]!.caller, all })
 )
 
-export const toStart = fields({ ...named, reg: text, epoch: count, start: count, ...data, leaseMs })
+export const toStart = fields({ ...named, reg: text, epoch: count, start: count, ...data })
 
 /** The outcome of an attempt to register a name; `"again"` if it has to be repeated. */
 export type AttemptOutcome = Exit.Exit<Registered | "again", RegisterError>
@@ -114,13 +98,8 @@ export const location = fields({ name: text, section: text, epoch: count, contin
 // ---- ends
 
 /** A request to a holder: ends these registrations of the name, and no later ones. */
-export interface ToEnd {
-  readonly sworm: string
-  readonly name: string
-  readonly registrations: ReadonlyArray<RegistrationId>
-}
-
-export const toEnd: WireFormat<ToEnd> = fields({ ...named, registrations: texts })
+export const toEnd = fields({ ...named, registrations: texts })
+export type ToEnd = ValueOf<typeof toEnd>
 
 /** Requests about names of one sworm, which is sent once. */
 export const allToEnd: WireFormat<ReadonlyArray<ToEnd>> = mapped(
