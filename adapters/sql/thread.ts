@@ -1,4 +1,4 @@
-import { joined } from "../../src/protocol/rules/keyedAnswers.ts"
+import { joined } from "../../src/protocol/wire/joined.ts"
 import type { Statement } from "./database.ts"
 import { SQLITE_BUSY } from "./errors.ts"
 

@@ -8,7 +8,6 @@ import {
   compareClaims,
   hasOtherCopy,
   type Held,
-  idOf,
   type NameEntry,
   type NameView,
   supersedes,
@@ -18,6 +17,8 @@ import {
 import { decide, type Decision, type LocalState } from "../../src/protocol/rules/decide.ts"
 import { lapseOf, nodeOf } from "../../src/protocol/rules/ids.ts"
 import { adopted, claim, entry, held, int, list, modes, prepared, released, spec, tombstone } from "./support.ts"
+
+const idOf = ({ claim, section }: Held): string => `${claim.epoch}/${section}`
 
 /** Registrations, by short names. */
 const r1 = "1/1/a"

@@ -1,8 +1,9 @@
 // Callers and fingerprints of payloads, as answers to messages with a key store them.
 import { assert, describe, it } from "@effect/vitest"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
-import { joined, KeyedAnswers } from "../../src/protocol/rules/keyedAnswers.ts"
+import { KeyedAnswers } from "../../src/protocol/rules/keyedAnswers.ts"
 import { payloadFingerprint } from "../../src/protocol/rules/payloadFingerprint.ts"
+import { joined } from "../../src/protocol/wire/joined.ts"
 
 const now = { nowMs: 0, wallMs: 5 }
 

@@ -65,9 +65,6 @@ describe("HybridClock", () => {
     const clock = new HybridClock()
     clock.observe(limit, wall)
     assert.strictEqual(clock.next(wall), limit + 1)
-    const strict = new HybridClock(10)
-    strict.observe((wall + 11) * 1024, wall)
-    assert.strictEqual(stampMillis(strict.next(wall)), wall)
   })
 
   it("returns safe integers for two centuries", () => {

@@ -5,12 +5,25 @@
  */
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { type SectionId, sectionId } from "../../protocol/rules/ids.ts"
-import { asArray, asBytes, asCount, asFlag, BadFrame } from "../../protocol/wire/wire.ts"
+import { asCount, asFlag, BadFrame } from "../../protocol/wire/wire.ts"
 import type { Peer } from "../../Transport.ts"
 import { setRecent } from "../../util/setRecent.ts"
+import { joined, totalBytes as sizeOf } from "../../protocol/wire/joined.ts"
+import { bytes, constant, count, exactFields, type ValueOf } from "../../protocol/wire/formats.ts"
 
 /** Kinds of frames about a chunked message: the first field of each. */
 export const ChunkMessage = { chunk: 3, got: 4, refused: 5, dropped: 6 } as const
+
+const chunkFrame = exactFields({
+  kind: constant(ChunkMessage.chunk),
+  key: count,
+  index: count,
+  count,
+  totalBytes: count,
+  leftMs: count,
+  part: bytes
+})
+type ChunkFrame = ValueOf<typeof chunkFrame>
 
 /**
  * Maximum number of chunks in flight to one peer. The window begins at one, and grows while chunks do not queue behind
@@ -133,7 +146,7 @@ export class OutgoingChunks {
     const { chunkBytes, nowMs, sendNow } = this.#options
     const leftMs = Math.max(0, Math.ceil(deadlineMs - nowMs()))
     const part = bytes.subarray(index * chunkBytes, (index + 1) * chunkBytes)
-    return sendNow(to, msgpack.encode([ChunkMessage.chunk, key, index, count, bytes.byteLength, leftMs, part]))
+    return sendNow(to, msgpack.encode(chunkFrame.encode({ key, index, count, totalBytes: bytes.length, leftMs, part })))
   }
 
   #refuse(to: string, key: number, refusal: SendFailure): void {
@@ -247,12 +260,8 @@ export class IncomingChunks {
 
   /** Stores a chunk; returns the whole message if that was the last missing one. */
   chunk(from: Peer, frame: ReadonlyArray<unknown>): Uint8Array | undefined {
-    const [, keyField, indexField, countField, totalField, leftField, partField] = asArray(frame, 7)
-    const key = asCount(keyField)
-    const index = asCount(indexField)
-    const count = asCount(countField)
-    const totalBytes = asCount(totalField)
-    const part = asBytes(partField)
+    const chunk = chunkFrame.decode(frame)
+    const { count, index, key, part, totalBytes } = chunk
     const id = sectionId(from.id, from.boot)
     let sender = this.#senders.get(id)
     if (sender === undefined) {
@@ -263,7 +272,7 @@ export class IncomingChunks {
     if (index >= count || count > Math.ceil(totalBytes / MIN_CHUNK_BYTES) || part.byteLength > totalBytes) {
       throw new BadFrame("Expected a chunk of a message")
     }
-    const message = known ?? this.#begin(from, sender, key, count, totalBytes, asCount(leftField))
+    const message = known ?? this.#begin(from, sender, chunk)
     if (message === undefined) return undefined
     if (message.count !== count || message.totalBytes !== totalBytes) {
       throw new BadFrame("Expected chunks of the same message")
@@ -278,14 +287,7 @@ export class IncomingChunks {
     this.#options.post(from.id, msgpack.encode([ChunkMessage.got, key, index]))
   }
 
-  #begin(
-    from: Peer,
-    sender: ChunkSender,
-    key: number,
-    count: number,
-    totalBytes: number,
-    leftMs: number
-  ): Partial | undefined {
+  #begin(from: Peer, sender: ChunkSender, { count, key, leftMs, totalBytes }: ChunkFrame): Partial | undefined {
     const { limitBytes, nowMs, post } = this.#options
     if (sender.reservedBytes + totalBytes > limitBytes || sender.partial.size >= MAX_PARTIAL) {
       post(from.id, msgpack.encode([ChunkMessage.refused, key, totalBytes > limitBytes]))
@@ -301,16 +303,9 @@ export class IncomingChunks {
   #complete(sender: ChunkSender, key: number, { count, deadlineMs, parts, totalBytes }: Partial): Uint8Array {
     this.#drop(sender, key)
     setRecent(sender.complete, key, deadlineMs, MAX_COMPLETE)
-    const whole = new Uint8Array(totalBytes)
-    let at = 0
-    for (let i = 0; i < count; i++) {
-      const part = parts.get(i)!
-      if (at + part.byteLength > totalBytes) throw new BadFrame("Expected chunks that fit their message")
-      whole.set(part, at)
-      at += part.byteLength
-    }
-    if (at !== totalBytes) throw new BadFrame("Expected all of a message")
-    return whole
+    const inOrder = Array.from({ length: count }, (_, index) => parts.get(index)!)
+    if (sizeOf(inOrder) !== totalBytes) throw new BadFrame("Expected chunks that add up to their message")
+    return joined(inOrder)
   }
 
   #drop(sender: ChunkSender, key: number): void {

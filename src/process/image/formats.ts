@@ -9,7 +9,7 @@ import { Exit, SchemaAST } from "effect"
 import type { HostedType, PlainCodec } from "../../model/hosted/hosted.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { decodeTimer, encodeTimer } from "../../protocol/wire/entries.ts"
-import { joined, KeyedAnswers, type Moment } from "../../protocol/rules/keyedAnswers.ts"
+import { KeyedAnswers, type Moment } from "../../protocol/rules/keyedAnswers.ts"
 import type { Spec } from "../../protocol/rules/claims.ts"
 import { asArray, asFlag, asTexts } from "../../protocol/wire/reading.ts"
 import { ledgerFormat } from "../../protocol/wire/sends.ts"
@@ -21,6 +21,7 @@ import { orUndefined } from "../../util/orUndefined.ts"
 import { ownTimers } from "../../protocol/wire/suspicion.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { caught } from "../../util/done.ts"
+import { joined } from "../../protocol/wire/joined.ts"
 
 // ---- the state
 

@@ -1,8 +1,9 @@
 /** Encoded states as bytes (MessagePack), as snapshots store them, with the answers that belong to them. */
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { type AnswerBlock, joined } from "../../protocol/rules/keyedAnswers.ts"
+import type { AnswerBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { areSame, diff, type Patch, type SplitPatch } from "../../protocol/wire/patches.ts"
 import { asArray, asBytes, optional } from "../../protocol/wire/reading.ts"
+import { joined } from "../../protocol/wire/joined.ts"
 
 /** Maximum unused part of a buffer, as a share of the state in it. Otherwise the state is copied. */
 const MAX_SLACK = 0.25
@@ -58,7 +59,7 @@ export class StateWithAnswers {
   answersBefore(skipped: number): Uint8Array {
     if (skipped === this.blocks.length) return this.recent
     const parts = [this.recent, ...this.blocks.slice(0, this.blocks.length - skipped).map(({ bytes }) => bytes)]
-    return joined(parts, parts.reduce((sum, { byteLength }) => sum + byteLength, 0))
+    return joined(parts)
   }
 }
 

@@ -5,7 +5,6 @@
 import {
   bootOf,
   type ClaimId,
-  claimId,
   compareText,
   isLapse,
   lapsedIn,
@@ -157,8 +156,6 @@ export const compareClaims = (a: Held, b: Held): number =>
   a.claim.start - b.claim.start ||
   compareText(nodeOf(a.section), nodeOf(b.section)) ||
   bootOf(b.section) - bootOf(a.section)
-
-export const idOf = (held: Held): ClaimId => claimId(held.claim.epoch, held.section)
 
 export const includesAll = (all: ReadonlyArray<string>, some: ReadonlyArray<string>): boolean =>
   some.every((item) => all.includes(item))

@@ -2,7 +2,7 @@
  * Garbage collection of tombstones and of dead nodes' sections (PROTOCOL R9 and R10), as far as one node's own replica
  * decides it. Pure; the caller checks what all other nodes have.
  */
-import { asEnded, type NameEntry, type NameView, supersedes, type Tombstone, union } from "./claims.ts"
+import { asEnded, includesAll, type NameEntry, type NameView, supersedes, type Tombstone, union } from "./claims.ts"
 import type { SectionId } from "./ids.ts"
 
 export interface DeadSections {
@@ -12,9 +12,6 @@ export interface DeadSections {
 }
 
 type Entries = Iterable<readonly [SectionId, NameEntry]>
-
-const within = (some: ReadonlyArray<string>, all: ReadonlyArray<string>): boolean =>
-  some.every((item) => all.includes(item))
 
 /** The union of the tombstones in living sections. */
 const livingTomb = (entries: Entries, { isGone }: DeadSections): Pick<Tombstone, "registrations" | "epoch"> => {
@@ -46,7 +43,7 @@ export const leftover = (
   { claim, tombstone }: NameEntry,
   deadSections: DeadSections
 ): Leftover => {
-  const isCovered = claim !== undefined && within(claim.registrations, view.tombed)
+  const isCovered = claim !== undefined && includesAll(view.tombed, claim.registrations)
   if (claim !== undefined && !isCovered) {
     const held = { section: dead, claim }
     const isSuperseded = view.claims.some((other) =>
@@ -58,7 +55,7 @@ export const leftover = (
   const registrations = union(tombstone?.registrations ?? [], isCovered ? asEnded(view, claim.registrations) : [])
   const epoch = Math.max(tombstone?.epoch ?? 0, isCovered ? claim.epoch : 0)
   const living = livingTomb(entries, deadSections)
-  if (within(registrations, living.registrations) && epoch <= living.epoch) return NOTHING
+  if (includesAll(living.registrations, registrations) && epoch <= living.epoch) return NOTHING
   return {
     _tag: "Tombstone",
     tombstone: { registrations, epoch, reason: tombstone?.reason ?? view.endReason ?? "Unregistered" }
@@ -69,7 +66,7 @@ export const leftover = (
 export const covers = (entries: Entries, view: NameView, tombstone: Tombstone, section?: SectionId): boolean => {
   for (const [other, { claim }] of entries) {
     if (other === section || claim === undefined) continue
-    if (claim.epoch <= tombstone.epoch || within(claim.registrations, view.tombed)) return true
+    if (claim.epoch <= tombstone.epoch || includesAll(view.tombed, claim.registrations)) return true
   }
   return false
 }

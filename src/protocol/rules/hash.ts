@@ -38,7 +38,7 @@ export const mix32 = (value: number): number => {
 /** Cache of the last text, since a registration hashes its name several times in a row. */
 const last = { text: "", hash: 0 }
 
-/** MurmurHash3 of the UTF-8 bytes of `text`, without allocating them. A lone surrogate counts as U+FFFD. */
+/** MurmurHash3 of the UTF-8 bytes of `text`. A lone surrogate counts as U+FFFD. */
 export const hash32 = (text: string, seed = 0): number => {
   if (seed !== 0) return hashOf(text, seed)
   if (last.text !== text) {
@@ -69,52 +69,27 @@ const hashOf = (text: string, seed: number): number => {
   return mix32(hash ^ mixLast(block) ^ text.length)
 }
 
-/** Hashes text with non-ASCII characters. `hashOf` gives the same result for ASCII in a fifth of the time. */
+const encoder = new TextEncoder()
+/** Takes the UTF-8 of short texts, at most three bytes for each unit: allocating takes longer than hashing. */
+const scratch = new Uint8Array(3 * 1024)
+
+/** Hashes text with non-ASCII characters. `hashOf` gives the same result for ASCII, without encoding it. */
 const hashOfBytes = (text: string, seed: number): number => {
+  const bytes = 3 * text.length <= scratch.length ? scratch : new Uint8Array(3 * text.length)
+  const { written } = encoder.encodeInto(text.toWellFormed(), bytes)
   let hash = seed | 0
   let block = 0
-  let filled = 0
-  let bytes = 0
-  const push = (byte: number): void => {
-    block |= byte << (filled * 8)
-    bytes++
-    if (++filled === 4) {
-      hash = mixBlock(hash, block)
-      block = 0
-      filled = 0
-    }
+  for (let at = 0; at < written; at++) {
+    block |= bytes[at]! << 8 * (at & 3)
+    if ((at & 3) < 3) continue
+    hash = mixBlock(hash, block)
+    block = 0
   }
-  for (let i = 0; i < text.length; i++) {
-    let code = text.charCodeAt(i)
-    if (code < 0x80) {
-      push(code)
-      continue
-    }
-    if (code >= 0xd800 && code <= 0xdfff) {
-      const low = code < 0xdc00 ? text.charCodeAt(i + 1) : NaN
-      if (low >= 0xdc00 && low <= 0xdfff) {
-        code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00)
-        i++
-      } else {
-        code = 0xfffd
-      }
-    }
-    if (code < 0x800) {
-      push(0xc0 | (code >> 6))
-    } else {
-      if (code < 0x10000) {
-        push(0xe0 | (code >> 12))
-      } else {
-        push(0xf0 | (code >> 18))
-        push(0x80 | ((code >> 12) & 0x3f))
-      }
-      push(0x80 | ((code >> 6) & 0x3f))
-    }
-    push(0x80 | (code & 0x3f))
-  }
-  if (filled > 0) hash ^= mixLast(block)
-  return mix32(hash ^ bytes)
+  return mix32(hash ^ mixLast(block) ^ written)
 }
+
+/** A hash of 64 bits, as text. */
+export const hash64 = (text: string): string => [1, 2].map((seed) => hash32(text, seed).toString(36)).join("-")
 
 /**
  * The rendezvous score of a name on a node, from the hashes of both. The node with the highest score is the name's

@@ -165,5 +165,3 @@ export const historyOf = (accounts: Iterable<Account>, claim: Claim | undefined)
   }
   return history.slice(-MAX_HAPPENED)
 }
-
-// ---- on the wire

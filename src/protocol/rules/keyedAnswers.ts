@@ -17,6 +17,7 @@
 import { msgpack } from "../wire/codec.ts"
 import { hash32 } from "./hash.ts"
 import { asArray, asCount, asText, optional } from "../wire/reading.ts"
+import { joined } from "../wire/joined.ts"
 
 /** How long an answer is remembered, unless its process type chooses another time. */
 export const REMEMBER_MS = 10 * 60_000
@@ -74,23 +75,12 @@ export interface AnswerBlock {
   readonly untilMs: number
 }
 
-/** Joins the parts of encoded answers. */
-export const joined = (parts: ReadonlyArray<Uint8Array>, length: number): Uint8Array => {
-  const whole = new Uint8Array(length)
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.byteLength
-  }
-  return whole
-}
-
 const encodeEntries = (id: string, [kind, value]: PlainAnswer, sinceMs: number, origin?: Origin): Uint8Array => {
   const answer = new Uint8Array(msgpack.encode([id, sinceMs, kind, value]))
   if (origin === undefined) return answer
   const { caller = null, fingerprint = null } = origin
   const next = msgpack.encode([ORIGIN_ID, sinceMs, hash32(id), [caller, fingerprint]])
-  return joined([answer, next], answer.byteLength + next.byteLength)
+  return joined([answer, next])
 }
 
 const decodeOrigin = (u: unknown): Origin => {

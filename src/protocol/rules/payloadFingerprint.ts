@@ -2,7 +2,7 @@
  * The fingerprint of an encoded payload, by which a repeated message is compared with the first one. Fingerprints are stored,
  * so every runtime and every release has to compute the same.
  */
-import { hash32 } from "./hash.ts"
+import { hash64 } from "./hash.ts"
 
 const isDate = (value: unknown): boolean => Object.prototype.toString.call(value) === "[object Date]"
 
@@ -19,7 +19,4 @@ const canonical = (value: unknown): string => {
  * Hashes a payload to 64 bits. The hash finds mistakes and is not cryptographic: a caller who constructs a collision gets the
  * first answer, and nothing is executed.
  */
-export const payloadFingerprint = (encoded: unknown): string => {
-  const text = canonical(encoded)
-  return [1, 2].map((seed) => hash32(text, seed).toString(36)).join("-")
-}
+export const payloadFingerprint = (encoded: unknown): string => hash64(canonical(encoded))

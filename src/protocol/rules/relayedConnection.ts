@@ -3,6 +3,7 @@
  * more.
  */
 import type { Lane, RelayedMessage, RelayPeer } from "../wire/relayFrames.ts"
+import { joined, totalBytes } from "../wire/joined.ts"
 
 /** Limit of the bytes that the other end has not confirmed. */
 const WINDOW_BYTES = 1024 * 1024
@@ -84,21 +85,9 @@ export class RelayedConnection {
     const parts = this.#parts[lane]
     if (!hasMore && parts.length === 0) return body
     parts.push(body)
-    const isTooLarge = sizeOf(parts) > this.#limits.maxFrameBytes
+    const isTooLarge = totalBytes(parts) > this.#limits.maxFrameBytes
     if (hasMore && !isTooLarge) return undefined
     const whole = parts.splice(0)
     return isTooLarge ? undefined : joined(whole)
   }
-}
-
-const sizeOf = (parts: ReadonlyArray<Uint8Array>): number => parts.reduce((sum, { byteLength }) => sum + byteLength, 0)
-
-const joined = (parts: ReadonlyArray<Uint8Array>): Uint8Array => {
-  const whole = new Uint8Array(sizeOf(parts))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.byteLength
-  }
-  return whole
 }

@@ -2,7 +2,7 @@
  * Compares the settings of two nodes that should be equal throughout a cluster: options, placements, and the schemas of
  * process types. Each node sends its own to the others, and warns of differences and their consequences.
  */
-import { hash32 } from "./hash.ts"
+import { hash64 } from "./hash.ts"
 import { asArray, asText, asTexts } from "../wire/reading.ts"
 import { decodeShape, encodeShape, hashOf, type Shape, showShape, unreadable } from "./shapes.ts"
 
@@ -144,10 +144,7 @@ export const decodeSettings = (u: unknown): ReadonlyArray<Setting> =>
   })
 
 /** Hash of encoded settings, to find out whether two nodes have the same. */
-export const fingerprint = (encoded: ReadonlyArray<unknown>): string => {
-  const text = JSON.stringify(encoded)
-  return [1, 2].map((seed) => hash32(text, seed).toString(36)).join("-")
-}
+export const fingerprint = (encoded: ReadonlyArray<unknown>): string => hash64(JSON.stringify(encoded))
 
 // ---- comparing
 

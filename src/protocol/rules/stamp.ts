@@ -3,15 +3,11 @@
  * Kulkarni et al., "Logical Physical Clocks", 2014. Milliseconds times 1,024 plus a counter: safe integers until 2248.
  */
 const COUNTER = 1024
+/** A stamp further ahead of the wall clock is not followed, so one wild clock can't drag the rest. */
+const MAX_AHEAD_MS = 60_000
 
 export class HybridClock {
   #last = 0
-  readonly #maxAheadMs: number
-
-  /** A stamp further than `maxAheadMs` ahead of the wall clock is not followed, so one wild clock can't drag the rest. */
-  constructor(maxAheadMs = 60_000) {
-    this.#maxAheadMs = maxAheadMs
-  }
 
   /** The last stamp issued or followed. */
   get last(): number {
@@ -24,7 +20,7 @@ export class HybridClock {
   }
 
   observe(stamp: number, nowMs: number): void {
-    if (stamp > this.#last && stamp <= (nowMs + this.#maxAheadMs) * COUNTER) this.#last = stamp
+    if (stamp > this.#last && stamp <= (nowMs + MAX_AHEAD_MS) * COUNTER) this.#last = stamp
   }
 }
 

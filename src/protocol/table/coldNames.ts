@@ -16,7 +16,6 @@ import {
   dataEnd,
   isMostlyGaps,
   isRich,
-  joined,
   LENGTH_AT,
   lengthAt,
   type LogChunk,
@@ -42,6 +41,7 @@ import type { PackedEntries } from "../wire/packedEntries.ts"
 import { EMPTY, FIRST_PLACE, PlaceIndex } from "./placeIndex.ts"
 import { type ClaimShape, nameText, type PlainClaim, plainClaim, plainEntry, sequenceOf } from "../wire/plainClaims.ts"
 import { type SectionShape, SectionShapes } from "./sectionShapes.ts"
+import { joined } from "../wire/joined.ts"
 
 const CHUNK_BYTES = 2 ** 18
 /** Larger records stay objects. */

@@ -31,14 +31,6 @@ export interface LogChunk {
   deadBytes: number
 }
 
-export const joined = (parts: ReadonlyArray<Uint8Array>): Uint8Array => {
-  if (parts.length === 1) return parts[0]!
-  const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) at = copy(part, 0, part.length, all, at)
-  return all
-}
-
 export const offsetOf = (place: number): number => 4 * (place & 0xffff)
 
 export const placeOf = (chunk: number, offset: number): number => chunk << 16 | offset >>> 2

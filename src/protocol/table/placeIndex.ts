@@ -81,15 +81,11 @@ export class PlaceIndex {
   }
 
   remove(hash: number, place: number): void {
-    this.#replace(hash, place, REMOVED)
+    this.move(hash, place, REMOVED)
   }
 
   /** Replaces the place of a record. */
-  move(hash: number, from: number, to: number): void {
-    this.#replace(hash, from, to)
-  }
-
-  #replace(hash: number, place: number, by: number): void {
+  move(hash: number, place: number, by: number): void {
     let found = this.first(hash)
     while (found !== place && found !== EMPTY) found = this.next()
     if (found === place) this.#table[this.#slot + 1] = by

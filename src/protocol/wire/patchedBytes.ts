@@ -3,6 +3,7 @@
  * state only when its node is lost.
  */
 import type { Patch, SplitPatch } from "./patches.ts"
+import { joined, totalBytes } from "./joined.ts"
 
 /** With more parts the bytes are copied. */
 const MAX_PARTS = 64
@@ -13,13 +14,13 @@ export class PatchedBytes {
 
   constructor(parts: ReadonlyArray<Uint8Array>) {
     this.#parts = parts
-    this.byteLength = parts.reduce((sum, part) => sum + part.byteLength, 0)
+    this.byteLength = totalBytes(parts)
     if (parts.length > MAX_PARTS) this.join()
   }
 
   /** All bytes. */
   join(): Uint8Array {
-    if (this.#parts.length !== 1) this.#parts = [this.#copy(0, this.byteLength)]
+    if (this.#parts.length !== 1) this.#parts = [joined(this.#parts)]
     return this.#parts[0]!
   }
 
@@ -33,20 +34,9 @@ export class PatchedBytes {
 
   /** Changes the bytes of a range; returns those that take their place. */
   #patch({ length, parts, tail }: Patch, from: number, to: number): ReadonlyArray<Uint8Array> {
-    const changed = this.#copy(from, Math.min(to, from + length - tail), length - tail)
+    const changed = joined([...this.#slice(from, Math.min(to, from + length - tail))], length - tail)
     for (const [at, bytes] of parts) changed.set(bytes, at)
     return [changed, ...this.#slice(to - tail, to)].filter(({ byteLength }) => byteLength > 0)
-  }
-
-  /** Copies a range into new bytes, which may be longer. */
-  #copy(from: number, to: number, length = to - from): Uint8Array {
-    const copy = new Uint8Array(length)
-    let at = 0
-    for (const part of this.#slice(from, to)) {
-      copy.set(part, at)
-      at += part.byteLength
-    }
-    return copy
   }
 
   *#slice(from: number, to: number): Generator<Uint8Array> {

@@ -19,16 +19,11 @@ export const notPlain = (value: unknown, depth = 0): string | undefined => {
       return `it has a ${typeof value} in it`
   }
   if (value === null || value instanceof Uint8Array) return undefined
-  if (Array.isArray(value)) return firstOf(value, depth)
   const prototype: unknown = Object.getPrototypeOf(value)
-  if (prototype !== Object.prototype && prototype !== null) {
+  if (!Array.isArray(value) && prototype !== Object.prototype && prototype !== null) {
     return "it has an instance of a class in it: encode it first"
   }
-  return firstOf(Object.values(value), depth)
-}
-
-const firstOf = (values: ReadonlyArray<unknown>, depth: number): string | undefined => {
-  for (const item of values) {
+  for (const item of Array.isArray(value) ? value : Object.values(value)) {
     const reason = notPlain(item, depth + 1)
     if (reason !== undefined) return reason
   }
