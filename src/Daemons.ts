@@ -143,10 +143,7 @@ const pool = <E, R>(
         if (index >= size) return registry.unregister(sworm, self.name)
         const daemon = run({ index, node: self.node }) as Effect.Effect<unknown, unknown>
         return Effect.andThen(daemon, self.stop)
-      },
-      beginHandoff: undefined,
-      resolveConflict: undefined,
-      stop: undefined
+      }
     }
     const type = compileType(DaemonType, { backoff }, implementation, context)
     yield* supervisor.host({

@@ -30,7 +30,7 @@
  *
  * @module
  */
-import { Context, Effect, Layer, Schema, Semaphore } from "effect"
+import { Context, Effect, Function, Layer, Schema, Semaphore } from "effect"
 import { KeyValueStore } from "effect/persistence"
 import { textOf } from "./protocol/wire/failures.ts"
 import type { FencingToken } from "./Process.ts"
@@ -95,14 +95,10 @@ export interface Fenced<A> {
   readonly update: (change: (before: A | undefined) => A) => Effect.Effect<A, StaleToken | FencedStoreError>
 }
 
-const seenTokens = new WeakMap<object, SeenTokens<FencingToken | undefined>>()
+const seenBy = Function.memoize((_holder: object) => new SeenTokens<FencingToken | undefined>())
 
-/** `undefined` for a token that belongs to no process. */
-const seenBy = (token: FencingToken): SeenTokens<FencingToken | undefined> | undefined => {
-  const holder = holderOf(token)
-  if (holder !== undefined && !seenTokens.has(holder)) seenTokens.set(holder, new SeenTokens())
-  return holder === undefined ? undefined : seenTokens.get(holder)
-}
+const failing = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, FencedStoreError> =>
+  Effect.mapError(effect, (error) => new FencedStoreError({ detail: textOf(error) }))
 
 /** A value of a process, under its sworm and name, and `key` where it has several. */
 export const make = <A>(
@@ -115,13 +111,13 @@ export const make = <A>(
     const { name, sworm } = self
     const at = storageKey(sworm, name, key)
     const json = plainSchema(schema)
-    const failing = <B, E>(effect: Effect.Effect<B, E>): Effect.Effect<B, FencedStoreError> =>
-      Effect.mapError(effect, (error) => new FencedStoreError({ detail: textOf(error) }))
     const decode = (written: Written | undefined): Effect.Effect<A | undefined, FencedStoreError> =>
       written?.value === undefined
         ? Effect.succeed(undefined)
         : failing(Schema.decodeUnknownEffect(json)(written.value))
-    const seen = seenBy(self.token)
+    // `undefined` for a token that belongs to no process
+    const process = holderOf(self.token)
+    const seen = process && seenBy(process)
     const put = (written: Written): Effect.Effect<Written, StaleToken | FencedStoreError> =>
       Effect.flatMap(store.write(at, written), (after) => {
         if (!isSame(after.token, written.token)) {
@@ -201,8 +197,6 @@ export const layerKeyValueStore: Layer.Layer<FencedStore, never, KeyValueStore.K
   Effect.gen(function* () {
     const store = yield* KeyValueStore.KeyValueStore
     const turn = yield* Semaphore.make(1)
-    const failing = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, FencedStoreError> =>
-      Effect.mapError(effect, (error) => new FencedStoreError({ detail: textOf(error) }))
     const read = (key: string): Effect.Effect<Written | undefined, FencedStoreError> =>
       failing(
         Effect.flatMap(store.get(key), (text) =>

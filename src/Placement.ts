@@ -21,6 +21,7 @@
  *
  * @module
  */
+import { Function } from "effect"
 import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/rules/hash.ts"
 import { compareText } from "./protocol/rules/ids.ts"
 import { gatedPick, pickOf } from "./util/withoutQuorum.ts"
@@ -157,14 +158,12 @@ export const ring = ({ points = 128 }: { readonly points?: number } = {}): Place
     throw new RangeError(`Placement.ring: ${String(points)} points: give an integer from 1 to 10,000`)
   }
   // a backend passes the same array while its members stay the same: the ring is cached for each
-  const rings = new WeakMap<ReadonlyArray<Candidate>, Ring>()
+  const ringOf = Function.memoize((candidates: ReadonlyArray<Candidate>) => makeRing(candidates, points))
   return {
     name: `ring/${points}/${HASH_ID}`,
     allows: hasWeight,
     pick: (key, candidates) => {
-      let made = rings.get(candidates)
-      if (made === undefined) rings.set(candidates, made = makeRing(candidates, points))
-      const { owners, points: sorted } = made
+      const { owners, points: sorted } = ringOf(candidates)
       const hash = hash32(key)
       let low = 0
       let high = sorted.length
@@ -284,12 +283,7 @@ export const where = (
  * rings stay cached.
  */
 const only = (name: string, allows: (candidate: Candidate) => boolean, then: Placement): Placement => {
-  const kept = new WeakMap<ReadonlyArray<Candidate>, ReadonlyArray<Candidate>>()
-  const allowed = (candidates: ReadonlyArray<Candidate>): ReadonlyArray<Candidate> => {
-    let those = kept.get(candidates)
-    if (those === undefined) kept.set(candidates, those = candidates.filter(allows))
-    return those
-  }
+  const allowed = Function.memoize((candidates: ReadonlyArray<Candidate>) => candidates.filter(allows))
   const { limit } = then
   return over(then, {
     name,

@@ -10,8 +10,7 @@ import {
   type Effect,
   type Ref,
   type Schedule,
-  type Schema,
-  Schema as S,
+  Schema,
   type Scope,
   type Stream
 } from "effect"
@@ -406,13 +405,13 @@ export const make = <
   definition: Definition<Args, State, Rpcs>
 ): ProcessType<Name, Schema.Struct<Args>, State, Rpcs[number]> => {
   const { args, protocol, state, versions, ...options } = definition
-  if (state !== undefined && !S.isSchema(state)) {
+  if (state !== undefined && !Schema.isSchema(state)) {
     throw new TypeError(`Option state of "${name}" is no schema: put its fields into Schema.Struct`)
   }
   return {
     name,
-    args: S.Struct(args ?? ({} as Args)),
-    state: state ?? (S.Void as Schema.Top as State),
+    args: Schema.Struct(args ?? ({} as Args)),
+    state: state ?? (Schema.Void as Schema.Top as State),
     protocol,
     options,
     ...versions === undefined ? {} : { versions },

@@ -27,6 +27,12 @@ import type * as Sends from "./Sends.ts"
 import { InvalidInput } from "./SwormError.ts"
 import { Supervisor } from "./Supervisor.ts"
 import type { RpcsOf, SwormClient } from "./SwormClient.ts"
+import { explainingTestClock } from "./messaging/calls/testClock.ts"
+import * as Known from "./util/knownOptions.ts"
+import { refusalOf, reportMistake, warnOfMistake } from "./util/mistakes.ts"
+import { mistakesIn } from "./util/optionMistakes.ts"
+import { plainCodec } from "./model/schemas/plainCodec.ts"
+import { declaredSworms } from "./model/hosted/collections.ts"
 
 /** The services that a sworm needs. A backend provides them. */
 export type Backend = Registry | Supervisor | Dispatch
@@ -376,9 +382,3 @@ export type {
   ToRegister,
   Watched
 } from "./SwormClient.ts"
-import { explainingTestClock } from "./messaging/calls/testClock.ts"
-import * as Known from "./util/knownOptions.ts"
-import { refusalOf, reportMistake, warnOfMistake } from "./util/mistakes.ts"
-import { mistakesIn } from "./util/optionMistakes.ts"
-import { plainCodec } from "./model/schemas/plainCodec.ts"
-import { declaredSworms } from "./model/hosted/collections.ts"

@@ -13,6 +13,7 @@ import { Transport } from "./Transport.ts"
 import { always, atLeast, type Rules, usable } from "./util/numericOptions.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
+import { later } from "./util/alarms.ts"
 
 export type { Delivery, Pace, Weather }
 
@@ -69,9 +70,7 @@ const ownPace: Effect.Effect<Pace> = Effect.gen(function* () {
   const context = yield* Effect.context<never>()
   return {
     nowMs: () => clock.currentTimeMillisUnsafe(),
-    later: (_, millis, run) => {
-      Effect.runForkWith(context)(Effect.andThen(Effect.sleep(millis), Effect.sync(run)))
-    },
+    later: (_, millis, run) => void Effect.runForkWith(context)(later(millis, run)),
     tell: (_, run) => run()
   }
 })
@@ -106,7 +105,7 @@ export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> =
       stall: (host, isStalled) => links.stall(host, isStalled),
       change: (weather) => void (links.weather = weather),
       delivered: () => links.delivered,
-      trace: (observe) => links.trace(observe)
+      trace: (observe) => void (links.observe = observe)
     }
   }
 )

@@ -21,14 +21,7 @@ const typeOf = ({ context, handlers, type }: Answering): HostedType => ({
   state: unused(type.state),
   hasState: false,
   options: { ...type.options, idleTimeoutMs: undefined, snapshot: undefined },
-  implementation: {
-    init: () => Exit.void,
-    handlers,
-    run: undefined,
-    beginHandoff: undefined,
-    resolveConflict: undefined,
-    stop: undefined
-  },
+  implementation: { init: () => Exit.void, handlers },
   context: withScheduler(context)
 })
 

@@ -22,7 +22,7 @@ import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
 import type { Leases } from "../registry/leases.ts"
 import { registrarOf } from "../registry/registrarOf.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { Review } from "../util/slices.ts"
+import { reviewing } from "../util/slices.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import type { ConflictResolver } from "./conflict.ts"
 import { ColdOrphans } from "./coldOrphans.ts"
@@ -50,7 +50,7 @@ export class Reconciler {
   readonly #dirty = new Set<Slot>()
   readonly #unsettled: UnsettledNames
   readonly #orphans: ColdOrphans
-  readonly #review: Review<Slot>
+  readonly #review: () => void
   /**
    * Names whose released claim can be erased once every node has seen what supersedes it (R8). There is no hurry: if the
    * node is leaving, its whole section goes anyway.
@@ -82,7 +82,7 @@ export class Reconciler {
       this.line.prefer(sworm, core.parts.directory.resolve(sworm, name)?.name ?? name)
     )
     this.longWaits = new LongWaits(core, this.takeovers)
-    this.#review = new Review(() => this.#unsettled.slots(), (slot) => this.look(slot), core.parts.fork)
+    this.#review = reviewing(() => this.#unsettled.slots(), (slot) => this.look(slot), core.parts.fork)
   }
 
   /** This node was thought dead: it takes nothing over until it has exchanged state with a synced node (R14). */
@@ -118,7 +118,7 @@ export class Reconciler {
 
   /** Decides again about all names that a change of members, hosts or quorum can affect. */
   lookAtAll(): void {
-    this.#review.begin()
+    this.#review()
     this.#orphans.look()
   }
 

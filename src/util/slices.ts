@@ -57,35 +57,32 @@ export const forkInSlices = <A>(
     yield* Effect.raceFirst(FiberSet.awaitEmpty(running), FiberSet.join(running))
   }))
 
-/** Looks at all items after each change of something else: at the first slice at once, at the others in the background. */
-export class Review<A> {
-  readonly #items: () => Iterable<A>
-  readonly #look: (item: A) => void
-  readonly #fork: (effect: Effect.Effect<unknown>) => void
-  #isUnderWay = false
+/**
+ * Returns a function that looks at all items, to be called after each change of something else: at the first slice at once, at the
+ * others in the background.
+ */
+export const reviewing = <A>(
+  items: () => Iterable<A>,
+  look: (item: A) => void,
+  fork: (effect: Effect.Effect<unknown>) => void
+): () => void => {
+  let isUnderWay = false
   /** There was another change, so that all items need another look. */
-  #isOutdated = false
-
-  constructor(items: () => Iterable<A>, look: (item: A) => void, fork: (effect: Effect.Effect<unknown>) => void) {
-    this.#items = items
-    this.#look = look
-    this.#fork = fork
-  }
-
-  begin(): void {
-    this.#isOutdated = this.#isUnderWay
-    if (this.#isUnderWay) return
-    let goOn = slicesOf(this.#items(), this.#look)
+  let isOutdated = false
+  return () => {
+    isOutdated = isUnderWay
+    if (isUnderWay) return
+    let goOn = slicesOf(items(), look)
     if (!goOn()) return
-    this.#isUnderWay = true
+    isUnderWay = true
     const goOnOrAgain = (): boolean => {
       if (goOn()) return true
-      if (!this.#isOutdated) return false
-      this.#isOutdated = false
-      goOn = slicesOf(this.#items(), this.#look)
+      if (!isOutdated) return false
+      isOutdated = false
+      goOn = slicesOf(items(), look)
       return true
     }
-    this.#fork(Effect.ensuring(withBreaks(goOnOrAgain), Effect.sync(() => void (this.#isUnderWay = false))))
+    fork(Effect.ensuring(withBreaks(goOnOrAgain), Effect.sync(() => void (isUnderWay = false))))
   }
 }
 

@@ -2,12 +2,13 @@
  * Messages to all members of a group. Members that run get theirs at once. With durable names the others are listed and
  * woken, a bounded number at a time, and each gets its message when it runs: no deadline counts before that.
  */
-import { Clock, Effect, type Exit, Metric } from "effect"
+import { Clock, Effect, Metric } from "effect"
 import type { Registry, StoredNames, WakeOutcome } from "../../Registry.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import { steadyMs } from "../../util/clocks.ts"
 import { warn } from "../../util/log.ts"
 import { dropped } from "./droppedCasts.ts"
+import type { MulticallResult } from "../../SwormClient.ts"
 
 /** Members that can't be woken are tried again until none has been woken for this long. */
 const PATIENCE_MS = 30_000
@@ -106,10 +107,7 @@ const publishToSleeping = <E>(
       ))
   })
 
-interface MemberResult {
-  readonly ref: ProcessRef
-  readonly exit: Exit.Exit<unknown, unknown>
-}
+type MemberResult = MulticallResult<unknown, unknown>
 
 /** Calls each member. One that could not be woken is called as well: its call tries again, and fails with the reason. */
 export const multicall = (

@@ -4,7 +4,7 @@
  * that is tried on one node should learn there what will happen in a cluster.
  */
 import { Context, Effect, Exit, Stream } from "effect"
-import type { Callee, Dispatch } from "../../Dispatch.ts"
+import type { Dispatch } from "../../Dispatch.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { CallError } from "../../SwormError.ts"
 import { difference } from "../../model/schemas/arrivals.ts"
@@ -64,24 +64,18 @@ const encoding = (direct: MessageDispatch): MessageDispatch => {
       return payload._tag === "Success" ? send(payload.value) : Effect.fail(refused(name, payload))
     })
   return {
-    call: (callee, message, input) =>
-      sent(
-        callee.name,
-        message,
-        input,
-        (payload) =>
-          Effect.flatMap(Effect.exit(direct.call(callee, message, payload)), (exit) => answered(callee, message, exit))
-      ),
+    call: (callee, message, input) => {
+      const { name } = callee
+      const call = (payload: unknown) =>
+        Effect.flatMap(Effect.exit(direct.call(callee, message, payload)), (exit) => answered(name, message, exit))
+      return sent(name, message, input, call)
+    },
     cast: (sworm, name, message, input) =>
       sent(name, message, input, (payload) => direct.cast(sworm, name, message, payload))
   }
 }
 
-const answered = (
-  { name }: Callee,
-  message: Message,
-  exit: Exit.Exit<unknown, unknown>
-): Exit.Exit<unknown, unknown> => {
+const answered = (name: string, message: Message, exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> => {
   if (exit._tag === "Success" && message.isStream) {
     return Exit.succeed(elements(name, message, exit.value as Stream.Stream<unknown, unknown>))
   }
@@ -96,7 +90,7 @@ const elements = (
   stream: Stream.Stream<unknown, unknown>
 ): Stream.Stream<unknown, unknown> =>
   stream.pipe(
-    Stream.catch((error) => Stream.fromEffect(answered({ name, sworm: "", timeoutMs: 0 }, message, Exit.fail(error)))),
+    Stream.catch((error) => Stream.fromEffect(answered(name, message, Exit.fail(error)))),
     Stream.mapEffect((item) => {
       const arrived = arrive(message.success, item)
       return arrived._tag === "Success" ? arrived : Effect.fail(refused(name, arrived))

@@ -279,7 +279,11 @@ export class InboundStreams {
       take(inbound)
       inbound.resume?.()
     }
-    this.#send(from, [MORE, seq, inbound.received, inbound.taken])
+    this.#confirm(seq, inbound)
+  }
+
+  #confirm(seq: number, { holder, received, taken }: Inbound): void {
+    if (holder !== undefined) this.#send(holder, [MORE, seq, received, taken])
   }
 
   /** Fails all streams of an unreachable node. */
@@ -310,9 +314,7 @@ export class InboundStreams {
         if (inbound.end === undefined) {
           // repeats the confirmation: a holder without such a stream answers that it has ended
           const ask = Effect.sync(() => {
-            if (inbound.holder !== undefined) {
-              this.#send(inbound.holder, [MORE, seq, inbound.received, inbound.taken])
-            }
+            this.#confirm(seq, inbound)
             return []
           })
           return Effect.timeoutOrElse(waiting(inbound), { duration: ASK_MS, orElse: () => ask })
@@ -320,9 +322,7 @@ export class InboundStreams {
         return inbound.end._tag === "Success" ? Cause.done() : Effect.failCause(inbound.end.cause)
       }
       inbound.taken++
-      if (inbound.holder !== undefined && inbound.end === undefined) {
-        this.#send(inbound.holder, [MORE, seq, inbound.received, inbound.taken])
-      }
+      if (inbound.end === undefined) this.#confirm(seq, inbound)
       const { message, name } = inbound
       const decoded: Array<unknown> = []
       for (const item of items) {

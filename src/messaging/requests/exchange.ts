@@ -179,8 +179,7 @@ interface ExchangeHooks {
 
 class Endpoint implements Exchange {
   readonly #frameBytes: number
-  readonly #nowMs: () => number
-  readonly #fork: (effect: Effect.Effect<unknown>) => void
+  readonly #hooks: ExchangeHooks
   readonly #refuse: Refuse
   readonly #waiting = new Map<number, Waiting>()
   readonly #deadlines: Alarms
@@ -196,20 +195,14 @@ class Endpoint implements Exchange {
   #lastId: number
   /** Total size of the requests that wait for a response, without those in chunks. */
   #waitingBytes = 0
-  readonly #working: () => void
   #isClosed = false
 
-  constructor(
-    transport: Transport,
-    { frameBytes, partsBytes }: RequestLimits,
-    { after, flush, fork, nowMs, startedMs, working }: ExchangeHooks
-  ) {
+  constructor(transport: Transport, { frameBytes, partsBytes }: RequestLimits, hooks: ExchangeHooks) {
+    const { after, flush, fork, nowMs, startedMs } = hooks
+    this.#hooks = hooks
     this.#lastId = numbersFrom(startedMs)
     this.#deadlines = new Alarms(nowMs, after)
-    this.#working = working
     this.#frameBytes = frameBytes
-    this.#nowMs = nowMs
-    this.#fork = fork
     this.#refuse = makeRefuse(nowMs, fork)
     const outbox = this.#outbox = new RequestOutbox({
       frameBytes,
@@ -257,19 +250,17 @@ class Endpoint implements Exchange {
       const id = ++this.#lastId
       const bytes = encode([QUESTION, id, method, body, Math.ceil(timeoutMs)])
       if (bytes === undefined) return resume(Effect.fail(new NoAnswer(node, "it does not encode", "Encoding")))
-      const now = this.#nowMs()
+      const now = this.#hooks.nowMs()
       const isLarge = bytes.byteLength > this.#frameBytes
       const late = (): void => this.#end(id, Effect.fail(new NoAnswer(node, `no answer within ${timeoutMs} ms`)))
       const deadline = this.#deadlines.in(timeoutMs, late)
       const request: Waiting = { node, bytes: isLarge ? undefined : bytes, resume, deadline, resendAtMs: 0 }
       this.#waiting.set(id, request)
-      this.#working()
+      this.#hooks.working()
       this.#waitingBytes += request.bytes?.byteLength ?? 0
       request.resendAtMs = now + this.#resendMs()
-      const unsent = (refusal: SendFailure): void => {
-        const reason = refusal === "Unreachable" ? undefined : refusal
-        this.#end(id, Effect.fail(new NoAnswer(node, refusals[refusal], reason)))
-      }
+      const unsent = (refusal: SendFailure): void =>
+        this.#end(id, Effect.fail(new NoAnswer(node, refusals[refusal], refusal)))
       if (isLarge) this.#outgoing.send(node, requestKey(id), bytes, deadline.atMs, unsent)
       else this.#outbox.post(node, bytes, () => unsent("Unreachable"))
       return Effect.sync(() => this.#end(id, Effect.interrupt))
@@ -308,7 +299,7 @@ class Endpoint implements Exchange {
   }
 
   tick(): void {
-    const now = this.#nowMs()
+    const now = this.#hooks.nowMs()
     for (const [id, request] of this.#waiting) {
       if (request.resendAtMs > now) continue
       request.resendAtMs = now + this.#resendMs()
@@ -327,7 +318,7 @@ class Endpoint implements Exchange {
   readonly answer: Exchange["answer"] = (method, answer) => void this.#answers.set(method, answer)
 
   readonly receive = (from: Peer, frame: Uint8Array): void => {
-    this.#working()
+    this.#hooks.working()
     const [floor, ...messages] = asArray(msgpack.decode(frame))
     this.#asked.settleBelow(sectionId(from.id, from.boot), asCount(floor))
     for (const message of messages) this.#take(from, asArray(message))
@@ -371,7 +362,7 @@ class Endpoint implements Exchange {
     const caller = sectionId(from.id, from.boot)
     const id = asCount(idField)
     const method = asCount(methodField)
-    const deadlineMs = this.#nowMs() + asCount(timeoutField)
+    const deadlineMs = this.#hooks.nowMs() + asCount(timeoutField)
     const known = this.#asked.receive(caller, id, "", deadlineMs)
     if (known?._tag === "Answered") return this.#repeat(from, id, known.reply, known.deadlineMs)
     if (known !== undefined) return
@@ -389,7 +380,7 @@ class Endpoint implements Exchange {
     }
     // a synchronous result needs no fiber
     if (Exit.isExit(found)) Exit.match(found, how)
-    else this.#fork(Effect.matchCause(found, how))
+    else this.#hooks.fork(Effect.matchCause(found, how))
   }
 
   /** Selects the handler of a visitor's request. In sworms that the visitor may not see, no name is found. */

@@ -77,23 +77,15 @@ export class VirtualLinks {
   readonly #cuts = new Set<string>()
   readonly #stalled = new Set<string>()
   weather: Weather
-  #delivered = 0
+  delivered = 0
   #deliveries = 0
-  #observe: (delivery: Delivery) => void = () => {}
+  observe: (delivery: Delivery) => void = () => {}
 
   constructor(options: VirtualLinksOptions, pace: Pace) {
     this.pace = pace
     this.#options = options
     this.#random = seededRandom(options.seed ?? 1)
     this.weather = options
-  }
-
-  get delivered(): number {
-    return this.#delivered
-  }
-
-  trace(observe: (delivery: Delivery) => void): void {
-    this.#observe = observe
   }
 
   // ---- faults, as `VirtualNetwork` describes them
@@ -159,8 +151,8 @@ export class VirtualLinks {
 
   #deliver(from: Station, link: VirtualLink, channel: number, body: Uint8Array): void {
     if (!link.open || link.isForgotten || this.isCut(from.host, link.to.host)) return
-    this.#delivered++
-    this.#observe({ from: from.host, to: link.to.host, channel, body })
+    this.delivered++
+    this.observe({ from: from.host, to: link.to.host, channel, body })
     try {
       link.to.takers.get(channel)?.(from.peer, body)
     } catch {

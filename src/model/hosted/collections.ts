@@ -1,5 +1,5 @@
 /** The collections that process types declare, and the access to them that `Collection` finds in a `self`. */
-import type { Effect } from "effect"
+import { type Effect, Function } from "effect"
 import type { RangeEntry, RowRange } from "../rows/transactions.ts"
 import type { HostedReceiver, HostedType, PlainCodec } from "./hosted.ts"
 import type { SelfInternals } from "./ownCode.ts"
@@ -39,13 +39,11 @@ export interface DeclaredCollection {
   readonly keys: "text" | "integer"
 }
 
-const collections = new WeakMap<object, Map<string, DeclaredCollection>>()
+const collections = Function.memoize((_views: object) => new Map<string, DeclaredCollection>())
 
 /** The collections of a process type. They are found by its `views`, as its logs are. */
-export const collectionsOf = ({ views }: { readonly views: object }): Map<string, DeclaredCollection> => {
-  if (!collections.has(views)) collections.set(views, new Map())
-  return collections.get(views)!
-}
+export const collectionsOf = ({ views }: { readonly views: object }): Map<string, DeclaredCollection> =>
+  collections(views)
 
 export const hasCollections = ({ declared }: HostedType): boolean => collectionsOf(declared).size > 0
 

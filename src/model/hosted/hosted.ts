@@ -1,7 +1,6 @@
 /** A sworm and its process types as the engine sees them: implementations without their types, codecs ready to use. */
 import type { Context, Effect, Exit, Schema, SchemaAST, Stream } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
-import type { HandoffAnswer } from "../../Handoff.ts"
 import type { Placement } from "../../Placement.ts"
 import type { EnterContext } from "../../util/asyncContext.ts"
 import type * as Process from "../../Process.ts"
@@ -94,29 +93,18 @@ export interface HostedReceiver {
   readonly keyOf: (name: string) => unknown
 }
 
+type ErasedHandler = (
+  payload: unknown,
+  self: Process.Self<unknown>
+) => Effect.Effect<unknown, unknown> | Stream.Stream<unknown, unknown>
+
 // The implementation of a process type. Its types are `unknown`, since one table has all those of a sworm;
 // `Sworm.toLayer` has checked them.
-export interface ErasedImplementation {
+export interface ErasedImplementation
+  extends Process.Implementation<unknown, unknown, Rpc.Any, Readonly<Record<string, ErasedHandler>>, unknown, never> {
   readonly acquire?:
     | ((context: Process.AcquireContext<unknown, unknown>) => Effect.Effect<unknown, unknown>)
     | undefined
-  readonly init: (context: Process.InitContext<unknown, unknown>) => Effect.Effect<unknown, unknown>
-  readonly handlers: Readonly<
-    Record<
-      string,
-      (
-        payload: unknown,
-        self: Process.Self<unknown>
-      ) => Effect.Effect<unknown, unknown> | Stream.Stream<unknown, unknown>
-    >
-  >
-  readonly run: ((self: Process.Self<unknown>) => Effect.Effect<unknown, unknown>) | undefined
-  readonly beginHandoff: ((self: Process.Self<unknown>) => Effect.Effect<HandoffAnswer<unknown>>) | undefined
-  readonly resolveConflict:
-    | ((mine: unknown, theirs: unknown, context: Process.ConflictContext) => unknown)
-    | undefined
-  readonly stop: ((reason: Process.StopReason, self: Process.Self<unknown>) => Effect.Effect<void>) | undefined
-  readonly quarantine?: Process.Quarantine<unknown, Process.Self<unknown>> | undefined
   readonly sends?: ReadonlyArray<Declared> | undefined
   readonly returned?: ((send: unknown, self: Process.Self<unknown>) => Effect.Effect<void>) | undefined
 }

@@ -2,7 +2,7 @@
  * Shows a stored value to an operator without its `Redacted` parts, and puts them back into the corrected one. The decoded value
  * tells where they are, whatever its schema makes of them. Where that can't be followed into the encoded value, all of it is hidden.
  */
-import { type Exit, Option, Redacted, Result, SchemaAST } from "effect"
+import { type Exit, Function, Option, Redacted, Result, SchemaAST } from "effect"
 import type { PlainCodec } from "../hosted/hosted.ts"
 import { isLog, type LogValue } from "../../protocol/rules/logs.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
@@ -72,12 +72,9 @@ const mayMoveSecret = (node: unknown): boolean =>
   SchemaAST.isAST(node) && node.encoding !== undefined &&
   (node._tag !== "Declaration" || node.typeParameters.length === 0) && mayHaveSecret(node)
 
-const opaque = new WeakMap<SchemaAST.AST, boolean>()
-
-const isOpaque = (schema: SchemaAST.AST): boolean => {
-  if (!opaque.has(schema)) opaque.set(schema, reaches(schema, (node) => HIDDEN in node || mayMoveSecret(node), resumed))
-  return opaque.get(schema)!
-}
+const isOpaque = Function.memoize((schema: SchemaAST.AST): boolean =>
+  reaches(schema, (node) => HIDDEN in node || mayMoveSecret(node), resumed)
+)
 
 const isPlainStruct = (schema: SchemaAST.AST | undefined): schema is SchemaAST.Objects =>
   schema?._tag === "Objects" && schema.encoding === undefined && schema.indexSignatures.length === 0

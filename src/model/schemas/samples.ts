@@ -1,6 +1,7 @@
 /** Sample values of schemas, as plain data. */
 import { Exit, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
+import { caught } from "../../util/done.ts"
 
 /** Limit of samples for each schema part. */
 const MAX_DATA = 24
@@ -16,13 +17,8 @@ export interface Work {
 const TEXTS = ["text", "2020-01-01T00:00:00.000Z", "http://localhost/", "YQ==", "5", "Europe/Paris", ""]
 
 /** Decodes plain data synchronously; returns nothing if that is impossible without services. */
-export const readBy = (ast: AST, data: unknown): Exit.Exit<unknown, unknown> => {
-  try {
-    return Schema.decodeUnknownExit(Schema.make<Schema.Codec<unknown>>(ast))(data)
-  } catch (error) {
-    return Exit.fail(error)
-  }
-}
+export const readBy = (ast: AST, data: unknown): Exit.Exit<unknown, unknown> =>
+  caught(() => Schema.decodeUnknownExit(Schema.make<Schema.Codec<unknown>>(ast))(data))
 
 /** Returns plain data that both schemas accept. */
 export const dataOfBoth = (first: AST, other: AST, work: Work, repeats = 0): ReadonlyArray<unknown> =>

@@ -2,7 +2,7 @@
  * Compares two members of a union by their schemas. The first matching member encodes a value, and the first matching one
  * decodes it, so a member may take, and change, values of another.
  */
-import { Option, SchemaAST, SchemaGetter, SchemaTransformation } from "effect"
+import { Function, Option, SchemaAST, SchemaGetter, SchemaTransformation } from "effect"
 import type { AST } from "effect/SchemaAST"
 
 /** Depth limit of the comparison: schemas may be recursive. */
@@ -68,15 +68,9 @@ const keepsFields = (first: SchemaAST.Objects, other: SchemaAST.Objects): boolea
 }
 
 /** Cached: each member of a large union is compared with all others. */
-const fields = new WeakMap<AST, ReadonlyMap<PropertyKey, AST>>()
-
-const fieldsOf = (ast: SchemaAST.Objects): ReadonlyMap<PropertyKey, AST> => {
-  const known = fields.get(ast)
-  if (known !== undefined) return known
-  const made = new Map(ast.propertySignatures.map(({ name, type }) => [name, type]))
-  fields.set(ast, made)
-  return made
-}
+const fieldsOf = Function.memoize((ast: SchemaAST.Objects): ReadonlyMap<PropertyKey, AST> =>
+  new Map(ast.propertySignatures.map(({ name, type }) => [name, type]))
+)
 
 /** Whether certainly no value of `other` fits `first`; both sides decoded, or both encoded. */
 const refuses = (first: AST, other: AST, depth = 0): boolean => {

@@ -3,8 +3,9 @@
  * the program may have written them. They are collected before, and restored when the value is encoded again. Fields
  * within arrays are not collected, since elements have no identity.
  */
-import { Schema, SchemaAST } from "effect"
+import { Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
+import { areSameItems } from "../../util/areSameItems.ts"
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -78,7 +79,7 @@ export const withUnknownFields = (type: AST, value: unknown, unknown: UnknownFie
   restore(structsOf(type), value, unknown)
 
 const restore = (known: ReadonlyArray<Struct>, value: unknown, { fields, structs, within }: UnknownFields): unknown => {
-  if (!isFields(value) || !isSame(fitting(known, value), structs)) return value
+  if (!isFields(value) || !areSameItems(fitting(known, value), structs)) return value
   const inner = [...within].filter(([key]) => Object.hasOwn(value, key)).map((
     [key, unknown]
   ) => [key, restore(structsAt(structs, key), value[key], unknown)])
@@ -92,7 +93,7 @@ export const mergeUnknownFields = (
   theirs: UnknownFields | undefined
 ): UnknownFields | undefined => {
   if (mine === undefined || theirs === undefined) return mine ?? theirs
-  if (!isSame(mine.structs, theirs.structs)) return mine
+  if (!areSameItems(mine.structs, theirs.structs)) return mine
   const within = new Map(theirs.within)
   for (const [key, unknown] of mine.within) within.set(key, mergeUnknownFields(unknown, within.get(key))!)
   return { ...mine, fields: { ...mine.fields, ...without(theirs.fields, mine.fields) }, within }
@@ -104,26 +105,17 @@ const without = (fields: Fields, others: Fields): Fields =>
 const isFields = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value)
 
-const isSame = (a: ReadonlyArray<Struct>, b: ReadonlyArray<Struct>): boolean =>
-  a.length === b.length && a.every((struct, at) => struct === b[at])
-
 // ---- schemas
 
 const NONE: ReadonlyArray<Struct> = []
 
-const known = new WeakMap<AST, ReadonlyArray<Struct>>()
-
 /** Possible structs of a value; none if the schema accepts whole objects. */
-const structsOf = (type: AST): ReadonlyArray<Struct> => {
+const structsOf = Function.memoize((type: AST): ReadonlyArray<Struct> => {
   if (type._tag !== "Objects" && type._tag !== "Union" && type._tag !== "Suspend") return NONE
-  const found = known.get(type)
-  if (found !== undefined) return found
   const members = membersOf(type)
   const isWhole = members.some((member) => OPEN.has(member._tag) || isEmpty(member))
-  const made = isWhole ? NONE : members.filter((member) => member._tag === "Objects").map(structOf)
-  known.set(type, made)
-  return made
-}
+  return isWhole ? NONE : members.filter((member) => member._tag === "Objects").map(structOf)
+})
 
 const OPEN: ReadonlySet<string> = new Set(["Any", "Unknown", "ObjectKeyword", "Declaration"])
 
@@ -137,18 +129,12 @@ const membersOf = (type: AST, seen: ReadonlyArray<AST> = []): ReadonlyArray<AST>
   return type._tag === "Suspend" ? membersOf(type.thunk(), [...seen, type]) : [type]
 }
 
-const structs = new WeakMap<AST, Struct>()
-
-const structOf = (type: SchemaAST.Objects): Struct => {
-  const made = structs.get(type) ?? {
-    types: new Map(type.propertySignatures.map((field) => [String(field.name), field.type])),
-    within: undefined,
-    marks: type.propertySignatures.filter((field) => !SchemaAST.isOptional(field.type) || isMark(field.type)),
-    records: type.indexSignatures.map(({ parameter, type }) => ({ takes: takesKey(parameter), type }))
-  }
-  structs.set(type, made)
-  return made
-}
+const structOf = Function.memoize((type: SchemaAST.Objects): Struct => ({
+  types: new Map(type.propertySignatures.map((field) => [String(field.name), field.type])),
+  within: undefined,
+  marks: type.propertySignatures.filter((field) => !SchemaAST.isOptional(field.type) || isMark(field.type)),
+  records: type.indexSignatures.map(({ parameter, type }) => ({ takes: takesKey(parameter), type }))
+}))
 
 const withinOf = ({ types }: Struct): ReadonlyMap<string, ReadonlyArray<Struct>> =>
   new Map([...types].map(([key, type]) => [key, structsOf(type)]))

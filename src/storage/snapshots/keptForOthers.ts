@@ -10,7 +10,7 @@ import { PatchedBytes } from "../../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../../protocol/wire/patches.ts"
 import type { Core } from "../../node/core.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { Review } from "../../util/slices.ts"
+import { reviewing } from "../../util/slices.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
 import { isLeft } from "./formerHolders.ts"
@@ -31,13 +31,13 @@ export class SnapshotKeeper {
   readonly #takeIn: TakeIn
   /** Names whose holder is being notified of a snapshot that it may not have merged. */
   readonly #notifying = new Set<string>()
-  readonly #review: Review<readonly [sworm: string, name: string]>
+  readonly #review: () => void
 
   constructor(core: Core, table: SnapshotTable, takeIn: TakeIn) {
     this.#core = core
     this.#takeIn = takeIn
     this.table = table
-    this.#review = new Review(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
+    this.#review = reviewing(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
     const { requests } = core.parts
     requests.answer(Method.keep, ({ name, snapshot, sworm }) => Effect.sync(() => this.#onKeep(sworm, name, snapshot)))
     requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
@@ -50,7 +50,7 @@ export class SnapshotKeeper {
 
   /** Checks all snapshots after a change of members. */
   look(): void {
-    this.#review.begin()
+    this.#review()
   }
 
   #onKeep(sworm: string, name: string, snapshot: Snapshot): ReplicaReply {

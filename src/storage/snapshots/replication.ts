@@ -10,7 +10,7 @@ import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
-import { Review } from "../../util/slices.ts"
+import { reviewing } from "../../util/slices.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 import { sendingOf, SnapshotSender, type SnapshotSending } from "./sending.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
@@ -46,7 +46,7 @@ export class SnapshotReplication {
   /** The selected replicas of each process, with the list of hosts that they were selected from. */
   readonly #wanted = new WeakMap<LocalProcess, readonly [ReadonlyArray<Host>, ReadonlyArray<SectionId>]>()
 
-  readonly #review: Review<LocalProcess>
+  readonly #review: () => void
 
   constructor(core: Core, sharing: StoreSharing) {
     this.#sharing = sharing
@@ -54,7 +54,7 @@ export class SnapshotReplication {
     this.#sender = new SnapshotSender(core.parts.requests)
     const { fork, processes } = core.parts
     const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
-    this.#review = new Review(withSnapshots, (process) => this.#lookAt(process), fork)
+    this.#review = reviewing(withSnapshots, (process) => this.#lookAt(process), fork)
   }
 
   /** Sends a snapshot to these replicas. */
@@ -175,7 +175,7 @@ export class SnapshotReplication {
 
   /** Replicates states to new replicas after a change of members. */
   look(): void {
-    this.#review.begin()
+    this.#review()
   }
 
   #lookAt(process: LocalProcess): void {

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import { inSlices, Review, SLICE } from "../../../src/util/slices.ts"
+import { inSlices, reviewing, SLICE } from "../../../src/util/slices.ts"
 
 const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
 
@@ -30,21 +30,21 @@ describe("slices", () => {
     const background: Array<Effect.Effect<unknown>> = []
     const seen = new Map<number, number>()
     let generation = 1
-    const review = new Review(
+    const review = reviewing(
       () => numbers(3 * SLICE),
       (item) => seen.set(item, generation),
       (effect) => background.push(effect)
     )
-    review.begin()
+    review()
     assert.strictEqual(seen.size, SLICE)
     generation = 2
-    review.begin()
-    review.begin()
+    review()
+    review()
     assert.lengthOf(background, 1)
     return Effect.runPromise(background[0]!).then(() => {
       assert.isTrue([...seen.values()].every((at) => at === 2))
       assert.strictEqual(seen.size, 3 * SLICE)
-      review.begin()
+      review()
       assert.lengthOf(background, 2)
     })
   })
