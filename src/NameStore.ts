@@ -54,6 +54,16 @@ export interface DueQuery {
   readonly limit: number
 }
 
+/** @internal */
+export type CountQuery = Pick<NameQuery, "after" | "limit">
+
+/** @internal */
+export interface NameCount {
+  readonly count: number
+  /** The name after which the next page begins; `undefined` at the end. */
+  readonly last: string | undefined
+}
+
 export interface NameStore {
   /** Identifies the store: random, and written once, when the store is created. */
   readonly id: string
@@ -70,6 +80,8 @@ export interface NameStore {
    */
   readonly write: (records: ReadonlyArray<WrittenName>) => Effect.Effect<ReadonlyArray<boolean>, SnapshotStoreError>
   readonly list: (sworm: string, query: NameQuery) => Effect.Effect<ReadonlyArray<StoredName>, SnapshotStoreError>
+  /** Counts the records of a page of `list` without reading them. @internal */
+  readonly countPage?: (sworm: string, query: CountQuery) => Effect.Effect<NameCount, SnapshotStoreError>
   /** Finds names by the time when they are due, earliest first. */
   readonly due: (sworm: string, query: DueQuery) => Effect.Effect<ReadonlyArray<StoredName>, SnapshotStoreError>
   /** Deletes the records of names that ended before this time, in ms since 1970. */

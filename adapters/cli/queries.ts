@@ -9,16 +9,13 @@ import type { Conditions } from "../../src/services/inspection/conditions.ts"
 import type { Details } from "../../src/services/inspection/details.ts"
 import type { SeenSends } from "../../src/services/inspection/pendingSends.ts"
 import type { Explanation } from "../../src/Supervisor.ts"
-import type { Finding } from "../observe/doctor.ts"
 import type { ObservedEvent } from "../observe/events.ts"
 import type { MembersResponse, NamesResponse, StoredResponse, SwormsResponse } from "../observe/responses.ts"
 import { get, streamWithReconnect } from "./request.ts"
 import { common, named, ofSworm, reporting, swormOf, withTarget } from "./options.ts"
-import { bad, faint, good, table } from "./output.ts"
+import { bad, faint, table } from "./output.ts"
 import { CLEAR, loads, type LoadSample } from "./top.ts"
 import { whileRead } from "./writing.ts"
-
-const count = (of: number, what: string): string => `${of} ${what}${of === 1 ? "" : "s"}`
 
 // ---- nodes
 
@@ -41,53 +38,6 @@ export const members = Command.make(
     return { json: members, text: memberRows(members) }
   })
 ).pipe(Command.withDescription("Lists the nodes of the cluster"))
-
-export const status = Command.make(
-  "status",
-  common,
-  reporting(function* () {
-    const { differences, members, replaced = [], self } = yield* get<MembersResponse>("/members")
-    const sworms = yield* get<SwormsResponse>("/sworms")
-    const { ok, why } = yield* get<{ readonly ok: boolean; readonly why: string }>("/ready")
-    const found = yield* get<ReadonlyArray<Finding>>("/doctor")
-    const missing = members.filter(({ id, status }) =>
-      (status === "dead" && !replaced.includes(id)) || status === "suspect"
-    )
-    const problems = [
-      ...ok ? [] : [`"${self}" is not ready: ${why}`],
-      ...missing.map(({ id, status }) => `"${id}" is ${status}`),
-      ...found.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
-        .map(({ advice, text }) => `${text}. What to do: ${advice}`),
-      ...differences.filter(({ matters }) => matters).map(({ advice, follows, nodes, of, option }) =>
-        `${[...of, option].join(" ")} differs on ${nodes.join(", ")}: ${follows}. ${advice}`
-      )
-    ]
-    const here = members.filter(({ status }) => status === "alive").length
-    const names = sworms.reduce((sum, one) => sum + one.names, 0)
-    return {
-      json: { self, ready: ok, nodes: here, names, sworms, problems },
-      text: [
-        `${count(here, "node")}, ${count(names, "name")} in ${count(sworms.length, "sworm")}`,
-        ...problems.length === 0 ? [good("All is well")] : problems.map((problem) => bad(asLine(problem)))
-      ].join("\n"),
-      isBad: problems.length > 0
-    }
-  })
-).pipe(Command.withDescription("Shows whether the cluster is well, and its problems; with any, the exit code is 1"))
-
-const findingLines = ({ advice, isNotice, isWell, text }: Finding): string => {
-  if (isWell && isNotice !== true) return good(`ok  ${asLine(text)}`)
-  return (isWell ? `--  ${asLine(text)}` : bad(`!!  ${asLine(text)}`)) + (advice ? `\n    ${asLine(advice)}` : "")
-}
-
-export const doctor = Command.make(
-  "doctor",
-  common,
-  reporting(function* () {
-    const found = yield* get<ReadonlyArray<Finding>>("/doctor")
-    return { json: found, text: found.map(findingLines).join("\n"), isBad: found.some(({ isWell }) => !isWell) }
-  })
-).pipe(Command.withDescription("Finds problems, and says what to do about them"))
 
 const once = Flag.Boolean("once").pipe(Flag.withDefault(false), Flag.withDescription("Prints once, and ends"))
 const TOP_EVERY = "2 seconds"
@@ -118,6 +68,14 @@ const nameRows = ({ names, next }: NamesResponse) =>
   table(["NAME", "TYPE", "NODE"], names.map(({ name, node, type }) => [name, type, node])) +
   (next === undefined ? "" : `\n${faint("There are more: continue with --from " + next)}`)
 
+const swormRows = (sworms: SwormsResponse): string =>
+  sworms.some(({ isStored }) => isStored)
+    ? table(
+      ["SWORM", "NAMES", "ASLEEP"],
+      sworms.map((one) => [one.sworm, one.names, one.asleep ?? (one.isStored ? "?" : 0)])
+    )
+    : table(["SWORM", "NAMES"], sworms.map(({ names, sworm }) => [sworm, names]))
+
 const from = Flag.Int("from").pipe(Flag.withDefault(0))
 const limit = Flag.Int("limit").pipe(Flag.withDefault(100))
 
@@ -125,12 +83,12 @@ export const ls = Command.make(
   "ls",
   { ...common, sworm: Argument.String("sworm").pipe(Argument.optional), from, limit },
   reporting(function* ({ from, limit, sworm }) {
-    if (Option.isNone(sworm)) {
-      const sworms = yield* get<SwormsResponse>("/sworms")
-      return { json: sworms, text: table(["SWORM", "NAMES"], sworms.map(({ names, sworm }) => [sworm, names])) }
-    }
+    const sworms = yield* get<SwormsResponse>("/sworms")
+    if (Option.isNone(sworm)) return { json: sworms, text: swormRows(sworms) }
     const page = yield* get<NamesResponse>("/names", { sworm: sworm.value, from, limit })
-    return { json: page, text: nameRows(page) }
+    const asleep = sworms.find((one) => one.sworm === sworm.value)?.asleep ?? 0
+    const hint = asleep === 0 ? "" : `\n${faint(`And ${asleep} asleep, which sworm stored lists`)}`
+    return { json: page, text: nameRows(page) + hint }
   })
 ).pipe(Command.withDescription("Lists the sworms, or the names of one"))
 

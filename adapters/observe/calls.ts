@@ -2,7 +2,7 @@
  * Metrics of the calls that this node makes. They are counted in plain numbers and published to the metrics
  * periodically, since there may be a million per second.
  */
-import { Context, Effect, Exit, Metric } from "effect"
+import { type Context, Effect, Exit, Metric } from "effect"
 import type { CallCounts, CallObserver } from "../../src/messaging/calls/observing.ts"
 import type { Message } from "../../src/model/hosted/hosted.ts"
 import {
@@ -17,6 +17,7 @@ import {
   Unavailable,
   Unregistered
 } from "../../src/SwormError.ts"
+import { addCount } from "../../src/util/addCount.ts"
 
 const calls = Metric.counter("sworm_calls", {
   description: "Calls that this node has made, by message and outcome",
@@ -52,53 +53,88 @@ const outcomeOf = (exit: Exit.Failure<unknown, unknown>): string => {
   return isNotStarted(error) ? error._tag : "Declared"
 }
 
+/** Outcomes that a healthy cluster has, too: the program or its caller has decided them. */
+const REGULAR: ReadonlySet<string> = new Set([
+  "Declared",
+  "Interrupted",
+  "Forbidden",
+  "KeyReused",
+  "InvalidInput",
+  "NameTaken",
+  "NotRegistered",
+  "Unregistered"
+])
+
+type MessageLabels = Readonly<Record<"sworm" | "type" | "message", string>>
+
+/** The calls with one message since the start of the node. */
+export interface MessageTotals extends MessageLabels {
+  readonly calls: number
+  readonly failures: number
+  /** The outcome of the latest failure. */
+  readonly lastFailure: string
+}
+
 class Counts implements CallCounts {
   answered = 0
-  readonly #labels: Readonly<Record<string, string>>
-  readonly #durations: Metric.Histogram<number>
-  readonly #failures = new Map<string, number>()
-  readonly #context: Context.Context<never>
+  readonly took: CallCounts["took"]
+  readonly #labels: MessageLabels
+  /** The totals of the other outcomes. */
+  readonly #outcomes = new Map<string, number>()
+  readonly #published = new Map<string, number>()
+  #failures = 0
+  #lastFailure = ""
 
-  constructor(sworm: string, { tag, type }: Message, context: Context.Context<never>) {
-    this.#labels = { sworm, type, message: tag }
-    this.#durations = durationsOf(sworm)
-    this.#context = context
+  constructor(labels: MessageLabels, took: CallCounts["took"]) {
+    this.#labels = labels
+    this.took = took
   }
 
   readonly failed = (exit: Exit.Failure<unknown, unknown>): void => {
     const outcome = outcomeOf(exit)
-    this.#failures.set(outcome, (this.#failures.get(outcome) ?? 0) + 1)
+    addCount(this.#outcomes, outcome, 1)
+    if (REGULAR.has(outcome)) return
+    this.#failures++
+    this.#lastFailure = outcome
   }
 
-  readonly took = (ms: number): void => this.#durations.updateUnsafe(ms / 1000, this.#context)
+  get totals(): MessageTotals {
+    const calls = [...this.#outcomes.values()].reduce((sum, count) => sum + count, this.answered)
+    return { ...this.#labels, calls, failures: this.#failures, lastFailure: this.#lastFailure }
+  }
 
   /** Publishes what was counted since the last flush. */
-  flush(): void {
-    const outcomes: Array<readonly [string, number]> = [...this.#failures]
-    if (this.answered > 0) outcomes.push(["answered", this.answered])
-    this.answered = 0
-    this.#failures.clear()
-    for (const [outcome, count] of outcomes) {
-      Metric.withAttributes(calls, { ...this.#labels, outcome }).updateUnsafe(count, this.#context)
+  flush(context: Context.Context<never>): void {
+    for (const [outcome, total] of [...this.#outcomes, ["answered", this.answered] as const]) {
+      const count = total - (this.#published.get(outcome) ?? 0)
+      if (count > 0) Metric.withAttributes(calls, { ...this.#labels, outcome }).updateUnsafe(count, context)
+      this.#published.set(outcome, total)
     }
   }
 }
 
 export class CallCounter implements CallObserver {
+  /** The context of the metrics; without one, calls are only counted. */
+  context: Context.Context<never> | undefined
   readonly #counts = new Map<Message, Counts>()
-  readonly #context: Context.Context<never>
-
-  constructor(context: Context.Context<never>) {
-    this.#context = context
-  }
 
   readonly countsOf = (sworm: string, message: Message): CallCounts => {
-    const counts = this.#counts.get(message) ?? new Counts(sworm, message, this.#context)
+    const known = this.#counts.get(message)
+    if (known !== undefined) return known
+    const durations = durationsOf(sworm)
+    const took = (ms: number): void => this.context && durations.updateUnsafe(ms / 1000, this.context)
+    const counts = new Counts({ sworm, type: message.type, message: message.tag }, took)
     this.#counts.set(message, counts)
     return counts
   }
 
+  /** In the order in which the messages were first used. */
+  get totals(): ReadonlyArray<MessageTotals> {
+    return Array.from(this.#counts.values(), ({ totals }) => totals)
+  }
+
   readonly flush: Effect.Effect<void> = Effect.sync(() => {
-    for (const counts of this.#counts.values()) counts.flush()
+    if (this.context === undefined) return
+    for (const counts of this.#counts.values()) counts.flush(this.context)
   })
 }

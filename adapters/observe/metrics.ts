@@ -7,14 +7,17 @@ import { Handoff } from "../../src/Handoff.ts"
 import { Membership } from "../../src/Membership.ts"
 import { Registry } from "../../src/Registry.ts"
 import type { Reason } from "../../src/Sends.ts"
+import type { Conditions as NodeReports } from "../../src/services/inspection/conditions.ts"
 import { counters } from "../../src/services/inspection/counters.ts"
 import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
-import { CallCounter } from "./calls.ts"
 import { makeTimesMetrics } from "./callTimes.ts"
-import { type ExecutionScan, makeExecutionScan } from "./executionScan.ts"
+import { CONDITIONS, conditionsOf, type NodeObstacles, obstaclesIn } from "./conditions.ts"
+import type { ExecutionScan } from "./executionScan.ts"
 import { keepAnnounced } from "./health.ts"
 import { MissingNodes } from "./missingNodes.ts"
+import { watchNode } from "./nodeWatch.ts"
+import { countSleepers, type Sleepers } from "./sleepers.ts"
 
 /** Update interval for other exporters; a request for `/metrics` updates them itself. */
 const EVERY_MS = 10_000
@@ -27,6 +30,12 @@ const missingNodes = Metric.gauge("sworm_members_missing", {
 })
 const ready = Metric.gauge("sworm_ready", { description: "1 while this node is ready for work, otherwise 0" })
 const names = Metric.gauge("sworm_names", { description: "Names that are registered, in the whole cluster" })
+const sleeping = Metric.gauge("sworm_sleeping_names", {
+  description: "Names that only the store has, in the whole cluster"
+})
+const conditions = Metric.gauge("sworm_condition", {
+  description: "1 while the cluster has this condition, as this node sees it, otherwise 0"
+})
 const processes = Metric.gauge("sworm_processes", { description: "Processes of this node, by type and status" })
 const waiting = Metric.gauge("sworm_waiting_messages", {
   description: "Messages that wait in the mailboxes of this node's processes"
@@ -132,7 +141,7 @@ class Gauges {
 
 const STATUSES = ["alive", "suspect", "leaving", "left", "dead"]
 
-interface ObservedServices {
+interface ObservedServices extends Pick<MetricsRefresh, "obstacles" | "sleepers"> {
   readonly registry: Registry
   readonly membership: Membership
   readonly missing: Effect.Effect<ReadonlyArray<string>>
@@ -143,6 +152,8 @@ const makeGauges = Effect.acquireRelease(
   Effect.sync(() => ({
     members: new Gauges(members),
     names: new Gauges(names),
+    sleeping: new Gauges(sleeping),
+    conditions: new Gauges(conditions),
     processes: new Gauges(processes),
     waiting: new Gauges(waiting),
     pendingSends: new Gauges(pendingSends),
@@ -154,7 +165,7 @@ const makeGauges = Effect.acquireRelease(
 
 /** Creates an effect that updates the gauges; it runs every few seconds, and before the metrics are read. */
 const makeRefresh = (
-  { membership, missing, registry }: ObservedServices,
+  { membership, missing, obstacles, registry, sleepers }: ObservedServices,
   gauges: Effect.Success<typeof makeGauges>
 ) => {
   const inside: Inside | undefined = lookInside(membership)
@@ -180,6 +191,12 @@ const makeRefresh = (
       for (const reason of REASONS) yield* Metric.update(Metric.withAttributes(returned, { sworm, reason }), 0)
     }
     yield* gauges.names.set(inside.sworms().map((sworm) => [{ sworm }, inside.names(sworm)] as const))
+    const counted = inside.sworms().filter((sworm) => sleepers.of(sworm) !== undefined)
+    yield* gauges.sleeping.set(counted.map((sworm) => [{ sworm }, sleepers.of(sworm)!] as const))
+    const holding = new Set(conditionsOf(obstacles()).map(({ condition }) => condition))
+    yield* gauges.conditions.set(
+      CONDITIONS.map((condition) => [{ condition }, holding.has(condition) ? 1 : 0] as const)
+    )
     yield* times
     const seen = inside.processes()
     yield* gauges.processes.set(seen.map(({ count, status, sworm, type }) => [{ sworm, type, status }, count] as const))
@@ -191,8 +208,8 @@ const makeRefresh = (
 }
 
 /** Updates the metrics that need responses of other nodes. */
-const compare = ({ conditions }: Inside): Effect.Effect<void> =>
-  Effect.flatMap(conditions, (all) => {
+const compare = (askNodes: Effect.Effect<NodeReports>): Effect.Effect<void> =>
+  Effect.flatMap(askNodes, (all) => {
     const reachable = all.flatMap((one) => "error" in one ? [] : [one])
     // a slow response makes the clock difference uncertain, so its duration is subtracted
     const differences = reachable.map(({ answeredInMs, clockAheadMs }) => Math.abs(clockAheadMs) - answeredInMs)
@@ -230,9 +247,14 @@ const countEvent = (event: SupervisorEvent): Effect.Effect<void> => {
 /** Updates the metrics of this node. */
 export interface MetricsRefresh {
   readonly now: Effect.Effect<void>
+  /** Asks all nodes for their reports. */
+  readonly askNodes: Effect.Effect<NodeReports>
+  /** The obstacles of this node, and those that the others have last reported. Waits for nobody. */
+  readonly obstacles: () => ReadonlyArray<NodeObstacles>
+  readonly sleepers: Sleepers
+  readonly executions: ExecutionScan
   /** Ids of dead members that have been replaced by other nodes. */
   readonly replaced: Effect.Effect<ReadonlyArray<string>>
-  readonly executions: ExecutionScan
 }
 export const MetricsRefresh: Context.Service<MetricsRefresh, MetricsRefresh> = Context.Service<MetricsRefresh>(
   "sworm/observe/Look"
@@ -245,10 +267,15 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
   Effect.gen(function* () {
     const membership = yield* Membership
     const inside = lookInside(membership)
-    const executions = yield* makeExecutionScan
-    const calls = new CallCounter(yield* Effect.context<never>())
-    inside?.observeCalls(calls)
-    yield* Effect.addFinalizer(() => Effect.sync(() => inside?.observeCalls(undefined)))
+    const [registry, { id }, { calls, executions, own }] = [yield* Registry, yield* membership.self, yield* watchNode]
+    calls.context = yield* Effect.context<never>()
+    let ofOthers: ReadonlyArray<NodeObstacles> = []
+    const askNodes = Effect.tap(
+      inside?.conditionsWithProblems ?? Effect.succeed([]),
+      (reports) => Effect.sync(() => ofOthers = obstaclesIn(reports).filter(({ node }) => node !== id))
+    )
+    const obstacles = (): ReadonlyArray<NodeObstacles> => [own(), ...ofOthers]
+    const sleepers = yield* countSleepers(inside, registry.stored)
     const tracker = new MissingNodes(yield* membership.members)
     const missing = Effect.zipWith(
       membership.members,
@@ -258,12 +285,12 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     yield* Effect.forkScoped(Stream.runForEach(membership.changes, () => missing))
     yield* Effect.forkScoped(keepAnnounced(membership))
     for (const counter of counters) yield* Metric.update(counter, 0)
-    const refresh = makeRefresh({ registry: yield* Registry, membership, missing }, yield* makeGauges)
+    const refresh = makeRefresh({ registry, membership, missing, obstacles, sleepers }, yield* makeGauges)
     const now = Effect.andThen(calls.flush, refresh)
     yield* Effect.forkScoped(Effect.forever(Effect.andThen(now, Effect.sleep(EVERY_MS))))
     yield* Effect.forkScoped(watchLag)
     if (inside !== undefined) {
-      yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(COMPARE_EVERY_MS), compare(inside))))
+      yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(COMPARE_EVERY_MS), compare(askNodes))))
     }
     yield* Effect.forkScoped(Stream.runForEach((yield* Supervisor).events, countEvent))
     yield* Effect.forkScoped(
@@ -282,6 +309,6 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
       missing,
       (members, ids) => members.filter(({ id, status }) => status === "dead" && !ids.includes(id)).map(({ id }) => id)
     )
-    return { now, replaced, executions }
+    return { now, askNodes, obstacles, sleepers, replaced, executions }
   })
 )

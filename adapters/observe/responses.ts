@@ -21,6 +21,8 @@ export type SwormsResponse = ReadonlyArray<{
   readonly sworm: string
   /** The number of names that nodes know. */
   readonly names: number
+  /** The number of further names that are asleep; missing until they have been counted. */
+  readonly asleep?: number | undefined
   /** Whether a store keeps its names, so that `/stored` lists more of them. */
   readonly isStored?: true | undefined
 }>

@@ -6,9 +6,8 @@ import type { Entry } from "../../src/Registry.ts"
 import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
 import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
-import type { Backend } from "../../src/Sworm.ts"
 import { openStream } from "../../src/util/openStream.ts"
-import { makeFullDiagnosis } from "./diagnosis.ts"
+import { makeDiagnosis } from "./diagnosis.ts"
 import { type EventFeed, watch } from "./events.ts"
 import { type Health, live, ready, started } from "./health.ts"
 import { MetricsRefresh } from "./metrics.ts"
@@ -24,6 +23,8 @@ const MAX_LOOKED = 200_000
 /** Maximum number of concurrent readers of `/events`. */
 const MAX_FOLLOWERS = 64
 const ALIVE_EVERY = "15 seconds"
+/** How long `/doctor` on a new node waits for the first scan of executions. */
+const FIRST_SCAN_WAIT = "1 second"
 
 export const json = (body: unknown, status = 200): HttpServerResponse.HttpServerResponse =>
   HttpServerResponse.jsonUnsafe(body, { status, headers: { "cache-control": "no-store" } })
@@ -153,10 +154,11 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
   yield* add(
     "GET",
     "/sworms",
-    Effect.sync(() => {
+    Effect.map(refresh.sleepers.refresh, () => {
       const response: SwormsResponse = (inside?.sworms() ?? []).map((sworm) => ({
         sworm,
         names: inside!.names(sworm),
+        asleep: refresh.sleepers.of(sworm),
         isStored: inside!.isStored(sworm) || undefined
       }))
       return json(response)
@@ -164,7 +166,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
   )
   const conditions = inside?.conditions ?? Effect.succeed([])
   yield* add("GET", "/nodes", Effect.map(conditions, (all) => json(all)))
-  const diagnosis = makeFullDiagnosis(membership, refresh, yield* Effect.context<Backend>())
+  const diagnosis = Effect.andThen(refresh.executions.awaitFirst(FIRST_SCAN_WAIT), makeDiagnosis(membership, refresh))
   yield* add("GET", "/doctor", Effect.map(diagnosis, json))
   yield* add(
     "GET",

@@ -2,8 +2,8 @@
 import type { CallTimes, Parts } from "../../src/services/inspection/callTimes.ts"
 import type { Condition } from "../../src/services/inspection/conditions.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
+import { hasFailingStore, obstaclesIn } from "./conditions.ts"
 import type { Finding } from "./finding.ts"
-import { hasFailingStore } from "./obstacles.ts"
 
 /** Average duration above which calls are reported. */
 const SLOW_MS = 200
@@ -73,7 +73,7 @@ export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<F
   const messages = slowestFirst(conditions, "messages").filter((one) => !awaitsExecution(one))
   const processes = slowestFirst(conditions, "processes")
   const slow = messages.filter(({ calls, ms }) => ms >= SLOW_MS && calls >= MIN_CALLS)
-  const failing = new Set(conditions.filter(hasFailingStore).map(({ node }) => node))
+  const failing = new Set(obstaclesIn(conditions).filter(hasFailingStore).map(({ node }) => node))
   const waitsForStore = ({ mostly, node }: NodeCallTimes): boolean => failing.has(node) && mostly !== "handler"
   if (slow.length === 0) {
     const slowest = messages.find(({ calls }) => calls >= MIN_CALLS)

@@ -1,39 +1,24 @@
-/** The check of `sworm doctor` for executions of workflows that wait for an operator. */
-import { Effect, Stream } from "effect"
-import type { Executions } from "../workflow/Executions.ts"
-import type { Finding } from "./finding.ts"
+/** Finds executions of workflows that wait for an operator, in the summaries of the background scan. */
+import type { Obstacle } from "../../src/services/inspection/problems.ts"
+import type { Notice } from "../../src/util/log.ts"
+import type { WorkflowSummary } from "./executionScan.ts"
 
-/** Limits of the search in one workflow, whose finished executions may be millions. */
-const MAX_SEARCHED = 10_000
-const SEARCH_MS = 3000
+const describe = ({ counts, isComplete, newest, workflow }: WorkflowSummary): string => {
+  const text = `Executions of "${workflow}" are stuck, ${isComplete ? "" : "at least "}${counts.Stuck} in all`
+  const [one] = newest("Stuck")
+  return one === undefined ? text : `${text}. "${one.id}": ${one.reason}`
+}
 
-const stuckIn = ({ list }: Executions, workflow: string): Effect.Effect<ReadonlyArray<Finding>> =>
-  Effect.gen(function* () {
-    const advice = `sworm workflows ${JSON.stringify(workflow)} --status Stuck lists them`
-    const found = yield* list(workflow).pipe(
-      Stream.take(MAX_SEARCHED),
-      Stream.runCollect,
-      Effect.timeout(SEARCH_MS),
-      Effect.orElseSucceed(() => undefined)
-    )
-    const isComplete = found !== undefined && found.length < MAX_SEARCHED
-    const stuck = found?.filter(({ status }) => status === "Stuck") ?? []
-    if (stuck[0] === undefined) {
-      const text = `Not all executions of "${workflow}" could be searched for stuck ones`
-      return isComplete ? [] : [{ of: "processes", isWell: true, isNotice: true, text, advice }]
-    }
-    const { id, reason } = stuck[0]
-    const count = isComplete ? `${stuck.length}` : `at least ${stuck.length}`
-    const text = `Executions of "${workflow}" are stuck, ${count} in all. "${id}": ${reason}`
-    const remedy = "Remove the cause, then use sworm resume or sworm interrupt"
-    return [{ of: "processes", isWell: false, text, advice: `${advice}. ${remedy}` }]
-  })
+/** Returns one obstacle that names all workflows with stuck executions, or none. */
+export const stuckExecutions = (summaries: ReadonlyArray<WorkflowSummary>): ReadonlyArray<Obstacle> => {
+  const [first, ...others] = summaries.filter(({ counts }) => counts.Stuck > 0)
+  if (first === undefined) return []
+  const more = others.map(({ counts, workflow }) => `${counts.Stuck} of "${workflow}"`).join(", ")
+  return [{ kind: "stuck execution", count: 1, text: describe(first) + (more && `. Also stuck: ${more}`) }]
+}
 
-export const stuckExecutions = (
-  executions: Executions,
-  workflows: ReadonlyArray<string>
-): Effect.Effect<ReadonlyArray<Finding>> =>
-  Effect.map(
-    Effect.forEach(workflows, (workflow) => stuckIn(executions, workflow), { concurrency: 8 }),
-    (found) => found.flat()
-  )
+export const unfinishedScans = (summaries: ReadonlyArray<WorkflowSummary>): ReadonlyArray<Notice> =>
+  summaries.filter(({ isComplete }) => !isComplete).map(({ error, workflow }) => ({
+    text: `Not all executions of "${workflow}" have been searched for stuck ones yet`,
+    advice: error ?? `ask again later, or run sworm workflows ${JSON.stringify(workflow)} --status Stuck`
+  }))

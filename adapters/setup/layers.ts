@@ -8,7 +8,9 @@ import * as Known from "../../src/util/knownOptions.ts"
 import { info } from "../../src/util/log.ts"
 import { refusalOf, warnOfMistake } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
+import { isInRealTime } from "../../src/util/scheduler.ts"
 import * as Observe from "../observe/mod.ts"
+import { watchNode } from "../observe/nodeWatch.ts"
 import { parseAddress } from "../postgres/address.ts"
 import * as Postgres from "../postgres/mod.ts"
 import { shownFile } from "../sql/location.ts"
@@ -43,6 +45,9 @@ const summaryOf = ({ backend, database }: Choice, { listen = variable("SWORM_LIS
     `durable sworms survive the loss of all nodes${reach}`
 }
 
+/** Logs conditions without `observe`. In virtual time it would slow down tests that let months pass. */
+const logConditions = Effect.when(watchNode, Effect.map(Effect.context<never>(), isInRealTime))
+
 /**
  * A node with its transport, backend and stores, chosen by `database`, `peers` and `etcd`. Fails with `InvalidInput` for an
  * unknown option, for a database that is missing or of an unknown kind, and if nodes of another backend use the database.
@@ -54,7 +59,7 @@ export const layer = (options: SetupOptions): Layer.Layer<SetupServices | Snapsh
     yield* Effect.forEach(unusedOptions(choice, options), warnOfMistake)
     const { observe = false } = options
     const observing = observe === false
-      ? Layer.empty
+      ? Layer.effectDiscard(logConditions)
       : Observe.layer(observe === true ? {} : typeof observe === "string" ? { listen: observe } : observe)
     return Layer.effectDiscard(info(summaryOf(choice, options))).pipe(
       Layer.provide(observing),

@@ -92,6 +92,16 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
         JOIN ${names} n ON n.sworm = v.sworm AND n.name = v.name ORDER BY v.name`
       return select(sworm, members, toBytes(sworm), toBytes(GROUP + group), ...bounds)
     },
+    countPage: (sworm, { after = "", limit }) => {
+      const page = `SELECT name FROM ${names} WHERE sworm = ? AND ended IS NULL AND name > ? ORDER BY name LIMIT ?`
+      // PostgreSQL before 18 has no max of bytes
+      const sql = `WITH page AS (${page})
+        SELECT count(*) AS size, (SELECT name FROM page ORDER BY name DESC LIMIT 1) AS name FROM page`
+      return Effect.map(database.read({ sql, params: [toBytes(sworm), toBytes(after), limit] }), ([row]) => {
+        const count = Number(row!["size"])
+        return { count, last: count < limit ? undefined : toText(row!["name"]) }
+      })
+    },
     due: (sworm, { after, limit, untilMs }) =>
       select(
         sworm,

@@ -32,11 +32,6 @@ groups:
         annotations:
           summary: "Processes of {{ $labels.sworm }}: {{ $labels.event }}"
           action: "the nodes' logs name them, and why"
-      - alert: SwormSendsWait
-        expr: max by (sworm) (sworm_oldest_send_seconds) > 300
-        annotations:
-          summary: "A stored send of {{ $labels.sworm }} has been pending for {{ $value | humanizeDuration }}"
-          action: "sworm doctor says which, and why"
       - alert: SwormSendsInDoubt
         expr: sum by (sworm) (increase(sworm_process_events_total{event="SendsDropped"}[10m]) or increase(sworm_sends_returned_total{reason="OutcomeUnknown"}[10m])) > 0
         annotations:
@@ -65,3 +60,78 @@ groups:
         annotations:
           summary: "Clocks differ by {{ $value }} s, seen from {{ $labels.instance }}"
           action: "sworm doctor says which; run a time service on all machines"
+  # One alert for each condition of docs/troubleshooting.md. Every node reports those of the whole cluster.
+  - name: sworm-conditions
+    rules:
+      - alert: SwormStoreFails
+        expr: max by (job) (sworm_condition{condition="StoreFails"}) > 0
+        for: 2m
+        annotations:
+          summary: "Requests to the store fail"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormLeaseLost
+        expr: max by (job) (sworm_condition{condition="LeaseLost"}) > 0
+        for: 1m
+        annotations:
+          summary: "A node has lost its lease, and runs no process"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormStoreOverloaded
+        expr: max by (job) (sworm_condition{condition="StoreOverloaded"}) > 0
+        for: 5m
+        annotations:
+          summary: "The store has more requests than it can do"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormStateUnreadable
+        expr: max by (job) (sworm_condition{condition="StateUnreadable"}) > 0
+        for: 5m
+        annotations:
+          summary: "No node can read a stored state"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormProcessesPause
+        expr: max by (job) (sworm_condition{condition="ProcessesPause"}) > 0
+        for: 2m
+        annotations:
+          summary: "A process has crashed too often, and pauses"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormQuarantine
+        expr: max by (job) (sworm_condition{condition="Quarantine"}) > 0
+        annotations:
+          summary: "A process is in quarantine: its nodes have died while it ran"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormStartsFail
+        expr: max by (job) (sworm_condition{condition="StartsFail"}) > 0
+        for: 2m
+        annotations:
+          summary: "No process starts on one of the nodes"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormDeadNodeAwaited
+        expr: max by (job) (sworm_condition{condition="DeadNodeAwaited"}) > 0
+        for: 5m
+        annotations:
+          summary: "Idle names stay in memory because of a dead node"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormTimersFail
+        expr: max by (job) (sworm_condition{condition="TimersFail"}) > 0
+        for: 2m
+        annotations:
+          summary: "A timer keeps failing, or its message can't be read"
+          action: "sworm doctor says where, why, and what to do"
+      # nodes of 0.1.3 have only the second metric
+      - alert: SwormSendsWait
+        expr: max by (job) (sworm_condition{condition="SendsWait"}) > 0 or max by (job) (sworm_oldest_send_seconds) > 10
+        for: 5m
+        annotations:
+          summary: "Stored sends don't reach their receivers"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormExecutionsStuck
+        expr: max by (job) (sworm_condition{condition="ExecutionsStuck"}) > 0
+        for: 1m
+        annotations:
+          summary: "An execution of a workflow waits for an operator"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormCallsFail
+        expr: max by (job) (sworm_condition{condition="CallsFail"}) > 0
+        for: 2m
+        annotations:
+          summary: "Calls fail"
+          action: "sworm doctor says where, why, and what to do"

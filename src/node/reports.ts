@@ -43,6 +43,8 @@ export class Reports {
   readonly storeFailures: StoreFailures
   /** Totals of the processes that came from other nodes, and that went there. */
   readonly moves = { arrived: 0, departed: 0 }
+  /** The obstacles that adapters have found. The node reports them with its own. */
+  obstacles: ReadonlyArray<{ readonly kind: string; readonly count: number; readonly text: string }> = []
   readonly #parts: CoreParts
   readonly #warn: ReturnType<typeof rareWarnings>
 

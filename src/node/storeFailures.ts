@@ -30,6 +30,7 @@ export class StoreFailures {
   /** Reports a failure; its log line is rate-limited by `kind`. */
   report(store: FailedStore, text: string, kind = ""): void {
     if (this.#queue.isLong && TIMED_OUT.test(text)) {
+      this.#queue.overloadedMs = this.#nowMs()
       return this.#warn(`${this.#queue.open} requests of this node wait: ${STORE_OVERLOADED}`, "overloaded store")
     }
     this.#last.set(store, { store, text, atMs: this.#nowMs() })

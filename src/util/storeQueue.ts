@@ -33,6 +33,8 @@ export class StoreQueue {
   open = 0
   /** The number of wakes and registrations under way. Most of their requests are yet to come, or are those of other nodes. */
   starting = 0
+  /** When a call was last refused, or a request was late because of the queue. */
+  overloadedMs: number = -Infinity
   /** The time of the last wake. Most of it passes in queues that `open` doesn't count, such as that of a strict backend. */
   #wakeMs = 0
   /** The most starts that were under way at the end of a wake. A burst, or a fixed number of callers, doesn't exceed it. */
@@ -137,6 +139,7 @@ export class StoreQueue {
     if (isLate || this.#tookMs - latencyMs < 2 * TARGET_MS) {
       this.#overloadedUntilMs = nowMs + Math.min(LINGER_MS, this.#missedTimeoutMs)
     }
+    this.overloadedMs = nowMs
     this.#onRefused()
     return `the store is overloaded: ${size} requests are queued there, for about ${Math.ceil(waitMs)} ms`
   }

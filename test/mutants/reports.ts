@@ -95,6 +95,38 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/turns/operating.test.ts", "is reported by every node"]
   },
   {
+    id: "rare-failures-alarm",
+    what: "a tiny share of failed calls is a condition",
+    rule: "reports",
+    edits: edit("adapters/observe/failingCalls.ts", " && failures >= MIN_SHARE * calls", ""),
+    test: ["test/observe/conditions.test.ts", "are no condition if"]
+  },
+  {
+    id: "repeated-timer-unreported",
+    what: "`status` is silent about a repeated timer that keeps failing",
+    rule: "reports",
+    edits: edit(
+      "src/process/timers/retries.ts",
+      "hasFailed = failures >= QUICK_TRIES",
+      "hasFailed = failures >= QUICK_TRIES && timer.everyMs === undefined"
+    ),
+    test: ["test/observe/conditions.test.ts", "a repeated timer is reported"]
+  },
+  {
+    id: "warnings-unfolded",
+    what: "a repeated warning hides all others from `doctor`",
+    rule: "reports",
+    edits: edit("src/services/inspection/foldedWarnings.ts", "shape = shapeOf(text)", "shape = text"),
+    test: ["test/observe/conditions.test.ts", "repeated warnings take one line"]
+  },
+  {
+    id: "sleepers-counted-without-rest",
+    what: "an open dashboard counts millions of names without a rest",
+    rule: "reports",
+    edits: edit("adapters/observe/sleepers.ts", "REST_FACTOR = 20", "REST_FACTOR = 0"),
+    test: ["test/observe/conditions.test.ts", "sleeping names cost less"]
+  },
+  {
     id: "store-wait-unexplained",
     what: "`explain` is silent about a turn that waits for the store",
     rule: "reports",

@@ -52,10 +52,10 @@ tests:
           values: "0x19 1x40",
         }
     promql_expr_test:
-      - { expr: "count(ALERTS) or vector(0)", eval_time: 4m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 4m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 7m
-        exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsWait",alertstate="firing",sworm="S"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsWait",alertstate="firing",job="sworm"}', value: 1 }]
       - expr: ALERTS
         eval_time: 22m
         exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsInDoubt",alertstate="firing",sworm="S"}', value: 1 }]

@@ -106,6 +106,14 @@ describe("sworm doctor", () => {
     assert.deepStrictEqual(found.map(({ text }) => text), ['On "a", "b": both', 'On "b": there'])
   })
 
+  it("folds the warnings of nodes that don't fold them", () => {
+    const warned = (node: string) =>
+      condition(node, { problems: { obstacles: [], warnings: [1, 2].map((n) => `"${node}${n}" of "Carts" crashed`) } })
+    assert.deepStrictEqual(wrong({ conditions: [warned("b"), warned("c")] }).map(({ text }) => text), [
+      'On "b", "c": "c2" of "Carts" crashed (and 3 more like this)'
+    ])
+  })
+
   it("blames the store, or a busy event loop, for calls that queue behind it", () => {
     const queued = (store: number, busy = 0): NodeTimes => {
       const parts = { waiting: 2000, handler: 1, replicas: 0, store, busy }

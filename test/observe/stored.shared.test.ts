@@ -70,6 +70,21 @@ describe("names that are asleep", () => {
       assert.strictEqual(yield* inMemory, "room-hall", "nothing has woken")
     }))
 
+  it.live("are counted by status, ls and the metrics, but not by count", () =>
+    Effect.gen(function* () {
+      const { address, ask, read, rooms } = yield* startAsleep("room-1", "room-2")
+      yield* waitUntil(
+        "they are counted",
+        Effect.map(read("/sworms"), (all) => JSON.stringify(all).includes('"asleep":2'))
+      )
+      assert.include((yield* sworm(address, ["status"])).out, "1 name in 2 sworms, and 2 asleep\n")
+      assert.match((yield* sworm(address, ["ls"])).out, /NAMES +ASLEEP\n[^]*Rooms +1 +2\n/)
+      assert.match((yield* sworm(address, ["ls", "Rooms"])).out, /room-hall .*\nAnd 2 asleep/)
+      const metrics = yield* Effect.flatMap(ask("/metrics"), (response) => Effect.promise(() => response.text()))
+      assert.include(metrics, 'sworm_sleeping_names{sworm="Rooms"} 2\n')
+      assert.strictEqual(yield* rooms.count(), 1)
+    }), 120_000)
+
   needing(withChromium).live(
     "are found on the page, which says that their next message wakes them",
     () =>
@@ -83,6 +98,9 @@ describe("names that are asleep", () => {
         const shows = (text: RegExp) =>
           Effect.promise(() => page.until(`${text}.test(document.querySelector("main").innerText)`))
         yield* shows(/1 process\s[^]*room-hall\s+Hall\s+Rooms\s+here\s+Asleep in Rooms\s+room-1$/)
+        yield* shows(/Rooms \(1 in memory, 2 asleep\)/)
+        yield* Effect.promise(() => page.show({ width: 280 }))
+        yield* Effect.promise(() => page.until(`document.querySelector("select").getBoundingClientRect().right < 280`))
         yield* Effect.promise(() => page.evaluate(`document.querySelector("main li a").click()`))
         yield* shows(/its next message wakes it/)
         assert.strictEqual(yield* inMemory, "room-hall", "nothing has woken")

@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Memory } from "@sworm/sworm"
 import { makeDiagnosis } from "../../adapters/observe/diagnosis.ts"
+import * as Metrics from "../../adapters/observe/metrics.ts"
 import { Membership } from "../../src/Membership.ts"
 import { ownClient } from "./databases.ts"
 
@@ -17,10 +18,10 @@ it.live.each(
 )("the doctor has notices while a client exists: %s", ([address, count]) =>
   Effect.gen(function* () {
     const notices = Effect.map(
-      makeDiagnosis(yield* Membership, { now: Effect.void, replaced: Effect.succeed([]) }),
+      makeDiagnosis(yield* Membership, yield* Metrics.MetricsRefresh),
       (all) => all.filter(({ isNotice, isWell, text }) => isNotice && isWell && text.includes("is not verified"))
     )
     const client = Layer.build(ownClient({ url: `postgres://user@${address}` }))
     assert.lengthOf(yield* Effect.scoped(Effect.andThen(client, notices)), count)
     assert.isEmpty(yield* notices)
-  }).pipe(Effect.provide(Memory.layer)))
+  }).pipe(Effect.provide(Layer.provideMerge(Metrics.layer, Memory.layer))))

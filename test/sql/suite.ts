@@ -126,6 +126,21 @@ export const suite = (where: string, make: Effect.Effect<Open, SwormError.Snapsh
   ) => it.live(text, () => Effect.scoped(Effect.flatMap(make, run)))
 
   describe(`a store, ${where}`, () => {
+    given("counts the living names of a sworm, page by page", (open) =>
+      Effect.gen(function* () {
+        const { names } = yield* open
+        const others = [nameOf("ended", 1, { endedMs: 1 }), nameOf("foreign", 1, { sworm: "s" })]
+        yield* names.write([...NAMES.map((name) => nameOf(name)), ...others])
+        const counts: Array<number> = []
+        let after: string | undefined
+        do {
+          const { count, last } = yield* names.countPage!("S", { after, limit: 9 })
+          counts.push(count)
+          after = last
+        } while (after !== undefined)
+        assert.deepStrictEqual(counts, [9, 9, 9, 0])
+      }))
+
     given("does what one in memory does, in random histories of two programs", (open) =>
       Effect.gen(function* () {
         const stores = [yield* open, yield* open]

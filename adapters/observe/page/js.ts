@@ -303,8 +303,8 @@ status:n},l)=>s("span",{children:[l===0?"":", ",s(dt,{node:t})," (",n,")"]},t)),
 e).filter(({level:u})=>u==="warning"||u==="critical"),a=l==="ok"&&i.length>0?"warning":l;return s("div",{class:\`health \${a}\`,
 children:[s("p",{role:"status",children:[s("span",{"aria-hidden":"true",children:zu[a]})," ",i.length===0?o:l==="ok"?"":
 \`\${o}. \`,i.length===0?null:s(Uu,{nodes:i})]}),n.length===0?null:s("details",{children:[s("summary",{children:"What is wr\\
-ong, and what to do"}),s("ul",{children:n.map(({advice:u,text:h})=>s("li",{children:[h,u===void 0?null:s("small",{children:u})]},
-h))})]})]})};var ki=[5,15,60],Bu=15,ys=({query:e})=>ki.find(t=>String(t)===e.minutes)??Bu,ol=({minutes:e})=>{let{path:t,query:n}=we();
+ong, and what to do"}),s("ul",{children:n.map(({advice:u,condition:h,text:p})=>s("li",{children:[h===void 0?p:\`\${p} [\${h}\\
+]\`,u===void 0?null:s("small",{children:u})]},p))})]})]})};var ki=[5,15,60],Bu=15,ys=({query:e})=>ki.find(t=>String(t)===e.minutes)??Bu,ol=({minutes:e})=>{let{path:t,query:n}=we();
 return s("label",{class:"period",children:["Last"," ",s("select",{value:e,onChange:({currentTarget:{value:l}})=>xt(te(t,
 {...n,minutes:l}),!0),children:ki.map(l=>s("option",{value:l,children:[l," minutes"]},l))})]})};var Gu=3e3,Rl={waiting:"waiting for the process",handler:"in the handler",replicas:"copying the state",store:"writing to\\
  the store",busy:"waiting for the busy event loop"},qu=({mostly:e,parts:t})=>{let n=Object.values(t).reduce((o,i)=>o+i,0),
@@ -857,32 +857,32 @@ document.activeElement)+t;l<0?document.querySelector("[role=search] input").focu
 let n=Le("stored",{sworm:e,prefix:t,limit:cc},Zs),l=n.data?.names.filter(({isAsleep:o})=>o)??[];return n.error!==void 0?
 s("p",{class:"error",children:["The store of ",e,": ",n.error]}):l.length===0?null:s(I,{children:[s("h3",{children:["Asl\\
 eep in ",e]}),s("ol",{class:"list",children:l.map(({name:o})=>s("li",{children:s(Ct,{class:"name",name:o,sworm:e})},o))})]})},
-dd=({isPartial:e,matches:t,names:n})=>s(I,{children:[s("p",{class:"hint",role:"status",children:[t===0?"No process has s\\
-uch a name":Ae(t,"process","processes"),t===ud?" or more":"",t>n.length?\`, the first \${n.length} are shown\`:"",e?". Ther\\
-e are too many names to search all of them: type the whole name":""]}),s("table",{children:[s("caption",{class:"unseen",
-children:"Processes"}),s("thead",{children:s("tr",{children:[s("th",{scope:"col",children:"Name"}),s("th",{scope:"col",class:"\\
-minor",children:"Type"}),s("th",{scope:"col",class:"minor",children:"Sworm"}),s("th",{scope:"col",children:"Node"})]})}),
-s("tbody",{id:uc,onKeyDown:fd,children:n.map(({name:l,node:o,sworm:i,type:a})=>s("tr",{children:[s("td",{children:s(Ct,{
-class:"name",name:l,sworm:i})}),s("td",{class:"minor",children:a}),s("td",{class:"minor",children:i}),s("td",{children:s(
-dt,{node:o})})]},JSON.stringify([i,l])))})]})]}),dc=()=>{let{query:e}=we(),{sworm:t="",text:n=""}=e,l=Le("find",{text:n,
-sworm:t,limit:cc},Zs),{data:o=[]}=Le("sworms",{},Zs),i=o.filter(u=>u.isStored&&(t===""||u.sworm===t));pt(()=>{if(e.open===
-void 0||l.isStale||l.data===void 0)return;let[u]=l.data.names;xt(te(["processes"],{text:n,sworm:t}),!0),u!==void 0&&xt(Xn(
-u.sworm,u.name))},[e.open,l.data]);let a=u=>xt(te(["processes"],{text:n,sworm:u}),!0);return s("section",{"aria-labelled\\
-by":"processes",children:[s("header",{children:[s("h2",{id:"processes",children:"Processes"}),s("label",{children:["in",
-" ",s("select",{value:t,onChange:({currentTarget:{value:u}})=>a(u),children:[s("option",{value:"",children:"all sworms"}),
-o.map(({names:u,sworm:h})=>s("option",{value:h,children:[h," (",u,")"]},h))]})]})]}),s(He,{live:l,children:u=>s(dd,{...u})}),
-i.map(({sworm:u})=>s(pd,{sworm:u,text:n},u))]})};var md=3e3,mc={"":"Overview",messages:"Messages",processes:"Processes",workflows:"Workflows",events:"Events"},hc={node:"",
-process:"processes",execution:"workflows"},hd=(e,{data:t})=>{let[n="",l="",o=""]=e.path,i=ys(e);return n==="messages"?s(
+dd=({isPartial:e,matches:t,names:n})=>s(I,{children:[s("p",{class:"hint",role:"status",children:[t===0?"No process in me\\
+mory has such a name":Ae(t,"process","processes"),t===ud?" or more":"",t>n.length?\`, the first \${n.length} are shown\`:"",
+e?". There are too many names to search all of them: type the whole name":""]}),s("table",{children:[s("caption",{class:"\\
+unseen",children:"Processes"}),s("thead",{children:s("tr",{children:[s("th",{scope:"col",children:"Name"}),s("th",{scope:"\\
+col",class:"minor",children:"Type"}),s("th",{scope:"col",class:"minor",children:"Sworm"}),s("th",{scope:"col",children:"\\
+Node"})]})}),s("tbody",{id:uc,onKeyDown:fd,children:n.map(({name:l,node:o,sworm:i,type:a})=>s("tr",{children:[s("td",{children:s(
+Ct,{class:"name",name:l,sworm:i})}),s("td",{class:"minor",children:a}),s("td",{class:"minor",children:i}),s("td",{children:s(
+dt,{node:o})})]},JSON.stringify([i,l])))})]})]}),md=({asleep:e=0,names:t,sworm:n})=>e===0?\`\${n} (\${t})\`:\`\${n} (\${t} in m\\
+emory, \${e} asleep)\`,dc=()=>{let{query:e}=we(),{sworm:t="",text:n=""}=e,l=Le("find",{text:n,sworm:t,limit:cc},Zs),{data:o=[]}=Le(
+"sworms",{},Zs),i=o.filter(u=>u.isStored&&(t===""||u.sworm===t));pt(()=>{if(e.open===void 0||l.isStale||l.data===void 0)
+return;let[u]=l.data.names;xt(te(["processes"],{text:n,sworm:t}),!0),u!==void 0&&xt(Xn(u.sworm,u.name))},[e.open,l.data]);
+let a=u=>xt(te(["processes"],{text:n,sworm:u}),!0);return s("section",{"aria-labelledby":"processes",children:[s("header",
+{children:[s("h2",{id:"processes",children:"Processes"}),s("label",{children:["in"," ",s("select",{value:t,onChange:({currentTarget:{
+value:u}})=>a(u),children:[s("option",{value:"",children:"all sworms"}),o.map(u=>s("option",{value:u.sworm,children:md(u)},
+u.sworm))]})]})]}),s(He,{live:l,children:u=>s(dd,{...u})}),i.map(({sworm:u})=>s(pd,{sworm:u,text:n},u))]})};var hd=3e3,mc={"":"Overview",messages:"Messages",processes:"Processes",workflows:"Workflows",events:"Events"},hc={node:"",
+process:"processes",execution:"workflows"},_d=(e,{data:t})=>{let[n="",l="",o=""]=e.path,i=ys(e);return n==="messages"?s(
 Ri,{minutes:i}):n==="processes"?s(dc,{}):n==="process"?s(ac,{sworm:l,name:o},\`\${l}/\${o}\`):n==="workflows"?s(yi,{chosen:l}):
 n==="execution"?s(wi,{workflow:l,id:o},\`\${l}/\${o}\`):n==="events"?s(ci,{}):t===void 0?null:n==="node"?s(nc,{id:l,overview:t,
-minutes:i},l):s(lc,{overview:t,minutes:i})},_d=({onToken:e})=>s("form",{class:"token",onSubmit:t=>{t.preventDefault(),si(
+minutes:i},l):s(lc,{overview:t,minutes:i})},gd=({onToken:e})=>s("form",{class:"token",onSubmit:t=>{t.preventDefault(),si(
 String(new FormData(t.currentTarget).get("token"))),e()},children:[s("label",{for:"token",children:"This node requires i\\
 ts token"}),s("input",{id:"token",name:"token",type:"password",autocomplete:"off",required:!0}),s("button",{type:"submit",
-children:"Continue"})]}),gd=e=>{let t=Ut(null),n=Ut(e);return pt(()=>{n.current!==e&&(n.current=e,e!=="processes"&&(scrollTo(
-0,0),t.current?.focus()))},[e]),t},yd=({onToken:e})=>{let t=we(),[n=""]=t.path,l=gd(t.path.join("/")),i=Le("overview",{minutes:n===
-""||n==="node"?ys(t):1},md),a=[...t.path.slice(1),mc[hc[n]??n],"Sworm"];return pt(()=>{document.title=a.filter(Boolean).
+children:"Continue"})]}),yd=e=>{let t=Ut(null),n=Ut(e);return pt(()=>{n.current!==e&&(n.current=e,e!=="processes"&&(scrollTo(
+0,0),t.current?.focus()))},[e]),t},vd=({onToken:e})=>{let t=we(),[n=""]=t.path,l=yd(t.path.join("/")),i=Le("overview",{minutes:n===
+""||n==="node"?ys(t):1},hd),a=[...t.path.slice(1),mc[hc[n]??n],"Sworm"];return pt(()=>{document.title=a.filter(Boolean).
 join(" · ")}),s(I,{children:[s("header",{class:"top",children:[s("h1",{children:"Sworm"}),s("nav",{"aria-label":"Views",
 children:Object.entries(mc).map(([u,h])=>s("a",{href:te([u]),"aria-current":u===(hc[n]??n)?"page":void 0,children:h},u))}),
-s(pc,{})]}),i.needsToken?s(_d,{onToken:e}):s(I,{children:[s(Si,{live:i}),s("main",{ref:l,tabIndex:-1,children:hd(t,i)})]})]})},
-vd=()=>{let[e,t]=qe(0);return s(yd,{onToken:()=>t(e+1)},e)};Br(s(vd,{}),document.body);})();
+s(pc,{})]}),i.needsToken?s(gd,{onToken:e}):s(I,{children:[s(Si,{live:i}),s("main",{ref:l,tabIndex:-1,children:_d(t,i)})]})]})},
+wd=()=>{let[e,t]=qe(0);return s(vd,{onToken:()=>t(e+1)},e)};Br(s(wd,{}),document.body);})();
 `

@@ -19,6 +19,7 @@ interface TimerAttempts {
   readonly timer: Timer
   failures: number
   refusals: number
+  isUnreadable?: true
   /** In ms since 1970. */
   untilMs: number
 }
@@ -50,9 +51,9 @@ export const pause = (process: object, timer: Timer, wallMs: number): void => {
 
 /** Pauses a timer until its process is moved, reset or restarted by hand, or a repeated one until its next tick. */
 export const suspend = (process: object, timer: Timer, wallMs: number): void =>
-  void (open(process, timer).untilMs = wallMs + (timer.everyMs ?? Infinity))
+  void Object.assign(open(process, timer), { isUnreadable: true, untilMs: wallMs + (timer.everyMs ?? Infinity) })
 
-/** A single timer that needs an operator. */
+/** A timer that needs an operator. */
 export interface KeptTimer {
   readonly id: string
   /** Whether its turn has failed too often. Otherwise its message can't be read. */
@@ -62,9 +63,9 @@ export interface KeptTimer {
 const NONE_KEPT: ReadonlyArray<KeptTimer> = []
 
 export const keptTimersOf = (process: object): ReadonlyArray<KeptTimer> =>
-  attempts.get(process)?.flatMap(({ failures, timer, untilMs }) => {
-    const hasFailed = failures >= QUICK_TRIES && timer.everyMs === undefined
-    return hasFailed || untilMs === Infinity ? [{ id: ownId(timer), hasFailed }] : []
+  attempts.get(process)?.flatMap(({ failures, isUnreadable, timer }) => {
+    const hasFailed = failures >= QUICK_TRIES
+    return hasFailed || isUnreadable ? [{ id: ownId(timer), hasFailed }] : []
   }) ?? NONE_KEPT
 
 /** Counts a failed turn, and pauses its timer. `persists`: whether a single timer goes on after its quick tries. */

@@ -72,7 +72,7 @@ const own = (engine: InspectedParts, withProblems: boolean): OwnCondition => {
 export interface ConditionRequests {
   /** Health of all nodes, and their views of the members. */
   readonly conditions: Effect.Effect<Conditions>
-  /** The same with their problems, whose texts are too long for the periodic requests of metrics. */
+  /** The same with their problems, which `sworm top` doesn't need. */
   readonly conditionsWithProblems: Effect.Effect<Conditions>
 }
 

@@ -5,6 +5,7 @@
 import type { Effect } from "effect"
 import type { CallObserver } from "../../messaging/calls/observing.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
+import type { CountQuery, NameCount } from "../../NameStore.ts"
 import type { Entry } from "../../Registry.ts"
 import { entryOf } from "../../node/directory/nameEntries.ts"
 import { countPresent, countsByNode } from "../../node/directory/presentNames.ts"
@@ -18,6 +19,7 @@ import type { InspectedParts } from "./parts.ts"
 import { type FindLimits, findNames, type StoredPartss } from "./finding.ts"
 import { findMessage } from "./messages.ts"
 import { type SendTotals, sendTotals } from "./pendingSends.ts"
+import { type Obstacle, obstaclesOf } from "./problems.ts"
 import { makeRestart, type RestartByHand } from "./restarting.ts"
 import { type FindView, makeFindView } from "./viewing.ts"
 import { statusOf } from "./witnesses.ts"
@@ -48,6 +50,9 @@ export interface Inside extends ConditionRequests {
   readonly isReady: () => boolean
   /** Set while all starts on this node fail. */
   readonly whyFailing: () => string | undefined
+  readonly obstacles: () => ReadonlyArray<Obstacle>
+  /** Sets the obstacles that an adapter has found on this node. */
+  readonly setObstacles: (found: ReadonlyArray<Obstacle>) => void
   /** Evicts a dead member. */
   readonly forget: (id: string) => Effect.Effect<void, Unavailable>
   /** Totals of what ended with this node because no other node took it over. */
@@ -61,6 +66,8 @@ export interface Inside extends ConditionRequests {
   readonly isStored: (sworm: string) => boolean
   /** Whether the sworm's names outlive all nodes: in a store, or on a strict backend. */
   readonly isDurable: (sworm: string) => boolean
+  /** Counts stored names; `undefined` unless this node keeps them in a store that can count. */
+  readonly countStored: (sworm: string, query: CountQuery) => Effect.Effect<NameCount, string> | undefined
   /** Number of names on each node. */
   readonly loads: () => Readonly<Record<string, number>>
   /** Processes of this node. */
@@ -108,7 +115,7 @@ export const lookInside = (membership: object): Inside | undefined =>
   (membership as Partial<InspectedMembership>)[inside]
 
 export const insideOf = (engine: InspectedParts): Inside => {
-  const { core, readiness, recorder } = engine
+  const { core, durable, readiness, recorder } = engine
   const { ended, parts: { directory, dispatch, members, memory, processes, timings } } = core
   return {
     outside: () => members.outside?.(),
@@ -122,12 +129,15 @@ export const insideOf = (engine: InspectedParts): Inside => {
     memoryFull: () => memory.fullness(),
     isReady: () => readiness.isReady,
     whyFailing: () => core.firstStarts.whyFailing,
+    obstacles: () => obstaclesOf(engine),
+    setObstacles: (found) => void (core.reports.obstacles = found),
     forget: (id) => forgetMember(core, id),
     ended: () => ended,
     sworms: () => directory.sworms(),
     names: (sworm) => countPresent(directory, sworm),
     isStored: (sworm) => directory.isStored(sworm),
     isDurable: (sworm) => core.parts.authority !== undefined || directory.isStored(sworm),
+    countStored: (sworm, query) => durable.keeps(sworm) ? durable.access.count(sworm, query) : undefined,
     loads: () => {
       const counts = directory.sworms().flatMap((sworm) => [...directory.counts(sworm)])
       return Object.fromEntries(countsByNode(directory, counts))

@@ -6,16 +6,19 @@ import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
 import type { InspectedParts } from "./parts.ts"
 import { longSends } from "./pendingSends.ts"
 import { currentMistakes } from "../../util/mistakes.ts"
+import { foldWarnings } from "./foldedWarnings.ts"
 import { awaitedMembers } from "./forgetting.ts"
 
 /** How long a warning of the log is shown. */
 const WARNINGS_MS = 10 * 60_000
-/** How long a failure of a store is shown: as long as the calls that it has delayed count in the call times. */
+/** How long a failure or an overload of a store is shown: as long as the calls that it has delayed count in the call times. */
 const STORE_FAILURES_MS = 60_000
 
 export type ObstacleKind =
   | "snapshots"
   | "names"
+  | "overloaded store"
+  | "lost lease"
   | "unreadable state"
   | "crashed timer"
   | "unreadable timer"
@@ -27,7 +30,7 @@ export type ObstacleKind =
 
 /** All obstacles of one kind: a store that fails, processes and timers that don't run, or sends that wait. */
 export interface Obstacle {
-  /** An `ObstacleKind`; later releases may add others. */
+  /** An `ObstacleKind`; adapters and later releases add others. */
   readonly kind: string
   readonly count: number
   /** The description of one of them. */
@@ -42,7 +45,7 @@ export interface Problems {
 
 /** Selects the last different warnings that are recent enough. */
 export const recentWarnings = (warnings: ReadonlyArray<Warning>, nowMs: number): ReadonlyArray<string> =>
-  [...new Set(warnings.filter(({ atMs }) => nowMs - atMs < WARNINGS_MS).map(({ text }) => text))].slice(-MAX_WARNINGS)
+  foldWarnings(warnings.filter(({ atMs }) => nowMs - atMs < WARNINGS_MS).map(({ text }) => text)).slice(-MAX_WARNINGS)
 
 /** Mistakes in the setup don't pass with time. */
 export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
@@ -50,14 +53,22 @@ export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
   ...lastWarnings()
 ]
 
-const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): ReadonlyArray<Obstacle> => {
-  const { firstStarts: { whyFailing }, parts: { directory, processes }, reports } = core
+export const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): ReadonlyArray<Obstacle> => {
+  const { firstStarts: { whyFailing }, parts: { authority, directory, members, nowMs, processes, workload }, reports } =
+    core
   const found = new Map<ObstacleKind, Obstacle>()
   const add = (kind: ObstacleKind, text: string): void => {
     const before = found.get(kind)
     found.set(kind, { kind, count: (before?.count ?? 0) + 1, text: before?.text ?? text })
   }
   for (const { store, text } of reports.storeFailures.within(STORE_FAILURES_MS)) add(store, text)
+  if (nowMs() - workload.store.overloadedMs < STORE_FAILURES_MS) {
+    add("overloaded store", "The store is overloaded: calls wait for it, or are refused")
+  }
+  const { id, status, synced } = members.self()
+  if (synced && status === "alive" && authority?.holds() === false) {
+    add("lost lease", `"${id}" has lost its lease in ${authority.store}, and runs no process`)
+  }
   for (const sworm of directory.sworms()) {
     for (const name of directory.undecodable.names(sworm)) {
       const why = directory.isClaimed(sworm, name) ? directory.whyNot(sworm, name) : undefined
@@ -85,7 +96,7 @@ const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): ReadonlyAr
   }
   const long = longSends(sends)
   if (long !== undefined) found.set("pending send", { kind: "pending send", ...long })
-  return [...found.values()]
+  return [...found.values(), ...reports.obstacles]
 }
 
 export const problemsOf = (engine: InspectedParts): Problems => ({

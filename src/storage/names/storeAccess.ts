@@ -1,6 +1,6 @@
 /** Operations of the store of names, with a time limit. Their errors are logged once in a while, and say what failed. */
 import { Effect, Exit } from "effect"
-import type { NameStore, StoredName } from "../../NameStore.ts"
+import type { CountQuery, NameCount, NameStore, StoredName } from "../../NameStore.ts"
 import type { Reports } from "../../node/reports.ts"
 import { decodeDurableName, type DurableName } from "../../protocol/rules/durableNames.ts"
 import { textOf } from "../../protocol/wire/failures.ts"
@@ -51,6 +51,11 @@ export class StoreAccess {
         }
       })
     )
+  }
+
+  /** Returns `undefined` if the store can't count. */
+  count(sworm: string, query: CountQuery): Effect.Effect<NameCount, string> | undefined {
+    return this.#store.countPage && this.use("count names", (store) => store.countPage!(sworm, query))
   }
 
   /** Decodes a record for a look-up, which fails if that is impossible: the name is not absent. */

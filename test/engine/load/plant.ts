@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { obstacles } from "../../../adapters/observe/obstacles.ts"
+import { conditionsOf, obstaclesIn } from "../../../adapters/observe/conditions.ts"
 import { lookInside } from "../../../src/services/inspection/inside.ts"
 
 export const backends = ["gossip", "strict"] as const
@@ -157,8 +157,6 @@ export class Plant {
   /** What `sworm doctor` says about processes. */
   async findings(): Promise<string> {
     const conditions = await this.get(Effect.flatMap(inside, (node) => node.conditionsWithProblems))
-    return obstacles(conditions.flatMap((one) => "error" in one ? [] : [one])).map(({ advice, text }) =>
-      `${text}: ${advice}`
-    ).join("\n")
+    return conditionsOf(obstaclesIn(conditions)).map(({ advice, text }) => `${text}: ${advice}`).join("\n")
   }
 }

@@ -37,9 +37,9 @@ export const Health = ({ live: { data, error } }: { readonly live: Live<Overview
         <details>
           <summary>What is wrong, and what to do</summary>
           <ul>
-            {findings.map(({ advice, text }) => (
+            {findings.map(({ advice, condition, text }) => (
               <li key={text}>
-                {text}
+                {condition === undefined ? text : `${text} [${condition}]`}
                 {advice === undefined ? null : <small>{advice}</small>}
               </li>
             ))}

@@ -101,7 +101,7 @@ const Asleep = ({ sworm, text }: Query) => {
 const Results = ({ isPartial, matches, names }: FindResponse) => (
   <>
     <p class="hint" role="status">
-      {matches === 0 ? "No process has such a name" : countOf(matches, "process", "processes")}
+      {matches === 0 ? "No process in memory has such a name" : countOf(matches, "process", "processes")}
       {matches === MAX_COUNTED ? " or more" : ""}
       {matches > names.length ? `, the first ${names.length} are shown` : ""}
       {isPartial ? ". There are too many names to search all of them: type the whole name" : ""}
@@ -134,6 +134,9 @@ const Results = ({ isPartial, matches, names }: FindResponse) => (
   </>
 )
 
+const labelOf = ({ asleep = 0, names, sworm }: SwormsResponse[number]): string =>
+  asleep === 0 ? `${sworm} (${names})` : `${sworm} (${names} in memory, ${asleep} asleep)`
+
 export const Processes = () => {
   const { query } = useRoute()
   const { sworm = "", text = "" } = query
@@ -155,7 +158,7 @@ export const Processes = () => {
           in{" "}
           <select value={sworm} onChange={({ currentTarget: { value } }) => choose(value)}>
             <option value="">all sworms</option>
-            {sworms.map(({ names, sworm }) => <option key={sworm} value={sworm}>{sworm} ({names})</option>)}
+            {sworms.map((one) => <option key={one.sworm} value={one.sworm}>{labelOf(one)}</option>)}
           </select>
         </label>
       </header>

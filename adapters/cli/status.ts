@@ -1,0 +1,85 @@
+/** Implements `sworm status` and `sworm doctor`. */
+import { Command } from "effect/cli"
+import { asLine } from "../../src/protocol/wire/text.ts"
+import type { Finding } from "../observe/finding.ts"
+import type { MembersResponse, SwormsResponse } from "../observe/responses.ts"
+import { common, type Output, reporting } from "./options.ts"
+import { bad, good } from "./output.ts"
+import { get } from "./request.ts"
+
+interface ReadyResponse {
+  readonly ok: boolean
+  readonly why: string
+}
+
+const count = (of: number, what: string): string => `${of} ${what}${of === 1 ? "" : "s"}`
+
+/** The name of a condition leads to its entry in troubleshooting. */
+const titleOf = ({ condition, text }: Finding): string => condition === undefined ? text : `${text} [${condition}]`
+
+export const statusOf = (
+  { differences, members, replaced = [], self }: MembersResponse,
+  sworms: SwormsResponse,
+  { ok, why }: ReadyResponse,
+  found: ReadonlyArray<Finding>
+): Output => {
+  const missing = members.filter(({ id, status }) =>
+    (status === "dead" && !replaced.includes(id)) || status === "suspect"
+  )
+  const problems = [
+    ...ok ? [] : [`"${self}" is not ready: ${why}`],
+    ...missing.map(({ id, status }) => `"${id}" is ${status}`),
+    // these are the conditions, to which a node of 0.1.3 gives no names
+    ...found.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
+      .map((one) => `${titleOf(one)}. What to do: ${one.advice}`),
+    ...differences.filter(({ matters }) => matters).map(({ advice, follows, nodes, of, option }) =>
+      `${[...of, option].join(" ")} differs on ${nodes.join(", ")}: ${follows}. ${advice}`
+    )
+  ]
+  const here = members.filter(({ status }) => status === "alive").length
+  const names = sworms.reduce((sum, one) => sum + one.names, 0)
+  const asleep = sworms.reduce((sum, one) => sum + (one.asleep ?? 0), 0)
+  const size = `${count(here, "node")}, ${count(names, "name")} in ${count(sworms.length, "sworm")}`
+  return {
+    json: { self, ready: ok, nodes: here, names, sworms, problems },
+    text: [
+      asleep === 0 ? size : `${size}, and ${asleep} asleep`,
+      ...problems.length === 0 ? [good("All is well")] : problems.map((problem) => bad(asLine(problem)))
+    ].join("\n"),
+    isBad: problems.length > 0
+  }
+}
+
+export const status = Command.make(
+  "status",
+  common,
+  reporting(function* () {
+    return statusOf(
+      yield* get<MembersResponse>("/members"),
+      yield* get<SwormsResponse>("/sworms"),
+      yield* get<ReadyResponse>("/ready"),
+      yield* get<ReadonlyArray<Finding>>("/doctor")
+    )
+  })
+).pipe(Command.withDescription("Shows whether the cluster is well, and its problems; with any, the exit code is 1"))
+
+const findingLines = (finding: Finding): string => {
+  const { advice, isNotice, isWell } = finding
+  const title = asLine(titleOf(finding))
+  if (isWell && isNotice !== true) return good(`ok  ${title}`)
+  return (isWell ? `--  ${title}` : bad(`!!  ${title}`)) + (advice ? `\n    ${asLine(advice)}` : "")
+}
+
+export const doctorOf = (found: ReadonlyArray<Finding>): Output => ({
+  json: found,
+  text: found.map(findingLines).join("\n"),
+  isBad: found.some(({ isWell }) => !isWell)
+})
+
+export const doctor = Command.make(
+  "doctor",
+  common,
+  reporting(function* () {
+    return doctorOf(yield* get<ReadonlyArray<Finding>>("/doctor"))
+  })
+).pipe(Command.withDescription("Finds problems, and says what to do about them"))

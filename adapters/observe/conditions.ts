@@ -1,0 +1,150 @@
+/**
+ * The list of conditions: what can be wrong with a cluster and needs an operator. The log, `sworm status`, `sworm doctor`, the
+ * dashboard and the metrics all show the result of `conditionsOf`. Each condition has an alert and an entry in troubleshooting.
+ */
+import { type Conditions as NodeReports, STORE_ADVICE } from "../../src/services/inspection/conditions.ts"
+import type { Obstacle, ObstacleKind } from "../../src/services/inspection/problems.ts"
+import type { Finding } from "./finding.ts"
+
+interface ConditionRule {
+  /** `sworm status` of 0.1.3 shows only findings of these two. */
+  readonly of: "store" | "processes"
+  readonly isCritical?: true
+  /** Set if all nodes report the same cases, so that their counts are not added. */
+  readonly isShared?: true
+  /** The kinds of obstacles that cause the condition, with the advice for each. */
+  readonly advice: Readonly<Partial<Record<ObstacleKind | "failing calls" | "stuck execution", string>>>
+}
+
+/** Causes come before their effects: the dashboard's line of health shows the first. */
+export const CONDITIONS = [
+  "StoreFails",
+  "LeaseLost",
+  "StoreOverloaded",
+  "StateUnreadable",
+  "ProcessesPause",
+  "Quarantine",
+  "StartsFail",
+  "DeadNodeAwaited",
+  "TimersFail",
+  "SendsWait",
+  "ExecutionsStuck",
+  "CallsFail"
+] as const
+
+export type ConditionName = typeof CONDITIONS[number]
+
+const rules: Readonly<Record<ConditionName, ConditionRule>> = {
+  StoreFails: { of: "store", isCritical: true, advice: { snapshots: STORE_ADVICE, names: STORE_ADVICE } },
+  LeaseLost: {
+    of: "store",
+    isCritical: true,
+    advice: { "lost lease": "make sure that the store runs, and that the node reaches it. The node returns by itself" }
+  },
+  StoreOverloaded: {
+    of: "store",
+    advice: { "overloaded store": "give the database or its link more capacity, or store less with each call" }
+  },
+  StateUnreadable: {
+    of: "processes",
+    isShared: true,
+    advice: {
+      "unreadable state":
+        "run a program that can read it; sworm explain says what doesn't fit. A reset of the name deletes the state"
+    }
+  },
+  ProcessesPause: {
+    of: "processes",
+    advice: { pause: "correct the cause, which sworm explain shows; sworm restart ends the pause" }
+  },
+  Quarantine: {
+    of: "processes",
+    advice: {
+      quarantine:
+        "it keeps its data, and is tried again after a growing pause. Correct the cause; then sworm restart " +
+        "resumes it, or sworm end ends it"
+    }
+  },
+  StartsFail: {
+    of: "processes",
+    advice: { "failing starts": "that node is not ready: roll its deploy back, or give it what its processes need" }
+  },
+  DeadNodeAwaited: {
+    of: "processes",
+    isShared: true,
+    advice: { "dead member": "start it again; if it is gone for good, run sworm forget with its id" }
+  },
+  TimersFail: {
+    of: "processes",
+    advice: {
+      "crashed timer": "correct the cause, which sworm explain shows; then sworm restart fires the timer again",
+      "unreadable timer": "run a program that has its message, with a payload that fits"
+    }
+  },
+  SendsWait: {
+    of: "processes",
+    advice: {
+      "pending send": "no send is lost. Remove the cause: bring the receiver or the store back, upgrade its node or " +
+        "sworm move it, or run a program that can handle the send. sworm explain lists the sends of a process"
+    }
+  },
+  ExecutionsStuck: {
+    of: "processes",
+    advice: {
+      "stuck execution":
+        "sworm workflows NAME --status Stuck lists them. Remove the cause, then use sworm resume or sworm interrupt"
+    }
+  },
+  CallsFail: {
+    of: "processes",
+    advice: {
+      "failing calls": "remove other conditions first. sworm events shows crashes, and sworm top slow handlers"
+    }
+  }
+}
+
+/** The obstacles that one node reports. */
+export interface NodeObstacles {
+  readonly node: string
+  readonly obstacles: ReadonlyArray<Obstacle>
+}
+
+/** A condition that holds. */
+export interface ConditionFinding extends Finding {
+  readonly condition: ConditionName
+  readonly advice: string
+}
+
+export const quoted = (nodes: ReadonlyArray<string>): string => nodes.map((node) => `"${node}"`).join(", ")
+
+export const obstaclesIn = (reports: NodeReports): ReadonlyArray<NodeObstacles> =>
+  reports.map((one) => ({ node: one.node, obstacles: "error" in one ? [] : one.problems?.obstacles ?? [] }))
+
+export const hasFailingStore = ({ obstacles }: NodeObstacles): boolean =>
+  obstacles.some(({ kind }) => Object.hasOwn(rules.StoreFails.advice, kind))
+
+/** Describes the first case, and says where a store has the obstacle, or how many other cases there are. */
+const summaryOf = (
+  { isShared, of }: ConditionRule,
+  found: ReadonlyArray<Obstacle & { readonly node: string }>
+): string => {
+  const { text } = found[0]!
+  if (of === "store") return `${text} (seen on ${quoted(found.map(({ node }) => node))} in the last minute)`
+  const counts = found.map(({ count }) => count)
+  const others = (isShared ? Math.max(...counts) : counts.reduce((sum, count) => sum + count)) - 1
+  return others === 0 ? text : `${text} (and ${others} more like this)`
+}
+
+/** Returns one finding for each kind of obstacle, however many nodes and names have it. */
+export const conditionsOf = (nodes: ReadonlyArray<NodeObstacles>): ReadonlyArray<ConditionFinding> => {
+  const all = nodes.flatMap(({ node, obstacles }) => obstacles.map((one) => ({ ...one, node })))
+  return CONDITIONS.flatMap((condition) => {
+    const rule = rules[condition]
+    const { isCritical, of } = rule
+    return Object.entries(rule.advice).flatMap(([kind, advice]) => {
+      const found = all.filter((one) => one.kind === kind)
+      if (found.length === 0) return []
+      return { condition, of, isWell: false, ...isCritical && { isCritical }, text: summaryOf(rule, found), advice }
+    })
+  })
+}
