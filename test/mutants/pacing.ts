@@ -120,6 +120,13 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/names/unreadable.test.ts", "whose record does not decode is reported and kept"]
   },
   {
+    id: "ensure-fails-first",
+    what: "`ensure` begins with a call that fails",
+    rule: "durable names",
+    edits: edit("src/messaging/calls/ensured.ts", "timeoutMs, register }", "timeoutMs }"),
+    test: ["test/engine/storage/lives/newNames.test.ts", "takes one call, and one read"]
+  },
+  {
     id: "recent-record-trusted",
     what: "a claim that equals the recent record counts as written",
     rule: "durable names",

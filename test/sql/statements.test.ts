@@ -6,6 +6,8 @@ import { DatabaseSync, type SQLInputValue } from "node:sqlite"
 import { Memory, NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import type { Database, SqlRows, Statement } from "../../adapters/sql/database.ts"
 import { GroupCommit } from "../../adapters/sql/GroupCommit.ts"
+import { storeError } from "../../adapters/sql/errors.ts"
+import { makeLookUp } from "../../adapters/sql/lookUps.ts"
 import { makeNames } from "../../adapters/sql/names.ts"
 import { makeSnapshots } from "../../adapters/sql/snapshots.ts"
 import { prepareTables, tablesOf } from "../../adapters/sql/tables.ts"
@@ -68,7 +70,7 @@ const start = (names: ReadonlyArray<string>, sqlite = new DatabaseSync(":memory:
         counts = { reads: 0, transactions: 0, statements: 0 }
         return Effect.map(work, () => ({ ...counts }))
       })
-    return { add, counters, countsOf, snapshots }
+    return { add, counters, countsOf, database, snapshots, tables }
   })
 
 describe("a call to a durable process with a snapshot after each call", () => {
@@ -119,4 +121,14 @@ it.effect("large states that are read at once take a statement for every 4 MiB",
   Effect.gen(function* () {
     const { countsOf, snapshots } = yield* start(["a"])
     assert.strictEqual((yield* countsOf(readsLargeStates(snapshots))).reads, 3)
+  }))
+
+it.effect("a look-up finds the record although the row is damaged", () =>
+  Effect.gen(function* () {
+    const { database, tables } = yield* start(["a"])
+    const damage = storeError("the database", { code: 11, message: "database disk image is malformed" })
+    const read: Database["read"] = (statement) =>
+      Effect.filterOrFail(database.read(statement), (rows) => rows.every(({ part }) => part !== "row"), () => damage)
+    const { own, row } = yield* makeLookUp({ ...database, read }, tables)("Counters", "a", true)
+    assert.deepStrictEqual([own?.name, row], ["a", undefined])
   }))

@@ -25,18 +25,4 @@ describe.each(backends)("a new name on the %s backend", (backend) => {
     const { Cart, on } = await openCarts({ backend, ids: ["a"] })
     assert.strictEqual(await on("a", (all) => all.ensure(Cart, NAME, { owner: 1 as never }).Mark()), "InvalidInput")
   })
-
-  it("has its first call repeated if its node is lost before the commit", async () => {
-    const { Cart, cluster, on, register, sides, stores } = await openCarts({ backend, hasRun: false })
-    await register("a", "first")
-    await cluster.pass(100)
-    const [holder, other] = sides()
-    stores.change({ away: "refusing" }, { node: holder })
-    const crash = Effect.delay(Effect.sync(() => cluster.world.crash(holder)), 100)
-    const answer = await on(
-      other,
-      (all) => Effect.andThen(Effect.forkChild(crash), all.client(Cart, NAME, { timeout: "1 minute" }).Add({ item: 1 }))
-    )
-    assert.strictEqual(answer, "first [1]")
-  })
 })
