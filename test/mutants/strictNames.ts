@@ -13,6 +13,24 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     test: [tests, "has its state read only by its owner"]
   },
   {
+    id: "ends-refuse-starts",
+    what: "the end of any name refuses the start of another",
+    rule: "sleep",
+    edits: edit("src/membership/strict/nameRules.ts", "if (!isNew) when.push", "when.push"),
+    test: ["test/engine/membership/strict/commits.test.ts", "is taken by one transaction"]
+  },
+  {
+    id: "epoch-from-seen-revision",
+    what: "a new name begins at the revision that its node has seen, which may precede its last end",
+    rule: "sleep",
+    edits: edit(
+      "src/membership/strict/nameRules.ts",
+      "Math.max(record.epoch, revision * EPOCHS_PER_REVISION)",
+      "record.epoch"
+    ),
+    test: ["test/engine/membership/strict/rules.test.ts", "each start has a higher epoch"]
+  },
+  {
     id: "erasures-share-version",
     what: "the erasures of one transaction have one version, and the mark of one takes a later entry along",
     rule: "sleep",

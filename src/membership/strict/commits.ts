@@ -14,7 +14,7 @@ import type { Compare, KeyValue, SharedStore, Step, StoreError } from "./sharedS
 import { decodeName, type Layout, type NameRecord } from "./layout.ts"
 import type { Mirror } from "./mirror.ts"
 import { keyOf, lastOfEachKey, readBy, weightOf } from "./operations.ts"
-import { type NamePlan, type NameRequest, planFor, type StoreKnowledge } from "./nameRules.ts"
+import { effectiveRecord, type NamePlan, type NameRequest, planFor, type StoreKnowledge } from "./nameRules.ts"
 
 export interface StoreChange {
   /** Names that the change needs, and what for. They are all granted, or nothing is written. */
@@ -303,9 +303,9 @@ export class Commits {
     for (const { before, isWritten, name, record } of records) {
       if (isWritten) this.#parts.mirror.learn(name, record, revision)
       if (isWritten && record === undefined) deleted.push(name)
-      if (record?._tag === "Held" && record.holder === this.#parts.self) {
-        const state = read.get(this.#parts.layout.state(name))
-        epochs.set(name, { epoch: record.epoch, before, state })
+      const now = isWritten && record !== undefined ? effectiveRecord({ record, revision }) : record
+      if (now?._tag === "Held" && now.holder === this.#parts.self) {
+        epochs.set(name, { epoch: now.epoch, before, state: read.get(this.#parts.layout.state(name)) })
       }
     }
     change.onDone?.(epochs, deleted)

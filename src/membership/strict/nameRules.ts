@@ -60,10 +60,20 @@ export const EPOCHS_PER_REVISION = 2 ** 20
  */
 const UNSTORED_EPOCHS = 1024
 
+/**
+ * Returns a record with the epoch that it stands for. That of a new name begins at the revision that has written it, which
+ * follows every end of the name. The stored number may be lower, since the writer could not know that revision.
+ */
+export const effectiveRecord = ({ record, revision }: KnownName): NameRecord =>
+  record._tag === "Held" && record.isNew
+    ? { ...record, epoch: Math.max(record.epoch, revision * EPOCHS_PER_REVISION) }
+    : record
+
 const nothing: NamePlan = { _tag: "Nothing" }
 
 export const planFor = (knowledge: StoreKnowledge, name: string, request: NameRequest): NamePlan => {
-  const known = knowledge.known(name)
+  const stored = knowledge.known(name)
+  const known = stored && { ...stored, record: effectiveRecord(stored) }
   switch (request._tag) {
     case "Hold":
       return hold(knowledge, name, known, request)
@@ -128,13 +138,12 @@ const hold = (
 ): NamePlan => {
   const { layout, self } = knowledge
   if (known === undefined) {
-    // the epoch may be higher than requested, since nobody depends on it yet
+    // nodes of 0.1 take the stored epoch as it is
     const high = isNew ? Math.max(epoch, knowledge.revision() * EPOCHS_PER_REVISION) : epoch
     const revision = Math.floor(high / EPOCHS_PER_REVISION)
-    const when: ReadonlyArray<Compare> = [
-      absent(layout.name(name)),
-      { key: layout.ended, modRevision: revision + 1, is: "<" }
-    ]
+    const when = [absent(layout.name(name))]
+    // a running process has its epoch already, and the name may have ended above it
+    if (!isNew) when.push({ key: layout.ended, modRevision: revision + 1, is: "<" })
     return writing(knowledge, name, when, { _tag: "Held", holder: self, epoch: high, isNew })
   }
   const when = mayTake(knowledge, name, known)

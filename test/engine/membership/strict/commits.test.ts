@@ -409,3 +409,16 @@ describe("commits to the store", () => {
       assert.isAtMost(bed.counts.transactions, 2)
     }))
 })
+
+describe("a free name", () => {
+  it.effect("is taken by one transaction, above an end that this node has not seen", () =>
+    Effect.gen(function* () {
+      const bed = yield* open({ watches: false })
+      const { revision } = yield* bed.other.put(layout.ended, "")
+      let epoch = 0
+      bed.add("hold", { requests: [hold("x")], onDone: (owned) => epoch = owned.get(keyOf("x"))!.epoch })
+      yield* adjustUntil("it is taken", Effect.sync(() => epoch > 0))
+      assert.strictEqual(bed.counts.transactions, 1)
+      assert.isAbove(epoch, revision * EPOCHS_PER_REVISION)
+    }))
+})

@@ -4,6 +4,7 @@
  */
 import { decodeName, Layout, type NameRecord } from "../../../../src/membership/strict/layout.ts"
 import {
+  effectiveRecord,
   type KnownName,
   type NamePlan,
   type NameRequest,
@@ -40,6 +41,8 @@ export class Etcd {
   readonly starts: Array<Started> = []
   readonly seen = { starts: 0, takeovers: 0, ends: 0, refused: 0, answersLost: 0 }
   readonly highest = new Map<string, number>()
+  /** The highest epoch of each name when its record was last deleted. */
+  readonly highestEnded = new Map<string, number>()
   readonly log: Array<Happened> = []
   readonly #keys = new Map<string, Stored>()
   revision = 1
@@ -242,7 +245,10 @@ export class ModelNode {
     )
     const { becomes } = sent.plan
     if (isDone && becomes?._tag === "Held") this.#etcd.raise(sent.name, this.runs.get(sent.name) ?? 0)
-    if (isDone && becomes === undefined) this.#etcd.seen.ends++
+    if (isDone && becomes === undefined) {
+      this.#etcd.seen.ends++
+      this.#etcd.highestEnded.set(sent.name, this.#etcd.highest.get(sent.name) ?? 0)
+    }
     if (isAnswerLost && this.#stay !== undefined) {
       this.#etcd.seen.answersLost++
       return false
@@ -253,16 +259,18 @@ export class ModelNode {
       return false
     }
     if (sent.plan.then.length > 0) this.#know(sent.name, becomes, this.#etcd.revision)
-    if (becomes?._tag === "Held" && becomes.holder === this.section) this.#run(sent, becomes.epoch)
+    const now = becomes && effectiveRecord(this.#names.get(sent.name) ?? { record: becomes, revision: 0 })
+    if (now?._tag === "Held" && now.holder === this.section) this.#run(sent, now.epoch)
     return true
   }
 
   #run({ had, name, wish }: Sent, epoch: number): void {
     if (wish._tag !== "Hold") return
     const before = this.#etcd.highest.get(name) ?? 0
-    // a grant of a name that the node already holds repeats one whose response was lost: that is no new start
+    // a grant of a name that the node already holds repeats one whose response was lost: it has to be above ended epochs only
     const isOwn = had?._tag === "Held" && had.holder === this.section
-    if (!this.runs.has(name) && !isOwn) {
+    if (isOwn) this.#etcd.starts.push({ name, epoch, before: this.#etcd.highestEnded.get(name) ?? 0 })
+    else if (!this.runs.has(name)) {
       this.#etcd.starts.push({ name, epoch, before })
       this.#etcd.seen.starts++
       if (had?._tag === "Held" && had.holder !== "") this.#etcd.seen.takeovers++

@@ -58,35 +58,36 @@ const outcomeOf = (of: NamePlan): Outcome =>
   of._tag === "Nothing" ? "nothing" : of._tag === "Refused" ? "refused" : of.becomes ?? "removed"
 
 const TAKEN = 10 + 1024
+const NEW = AT * EPOCHS_PER_REVISION
 const FRESH = 100 * EPOCHS_PER_REVISION
 
 const table: ReadonlyArray<readonly [what: string, wish: NameRequest, expected: Readonly<Record<Kind, Outcome>>]> = [
   ["to start a process", { _tag: "Hold", epoch: 5, isNew: true }, {
     nobody: held(SELF, true, FRESH),
     mine: held(SELF, false, 10),
-    mineAndNew: held(SELF, true, 10),
+    mineAndNew: held(SELF, true, NEW),
     given: held(SELF, false, TAKEN),
     another: "refused",
     gone: held(SELF, false, TAKEN),
-    goneAndNew: held(SELF, true, TAKEN),
+    goneAndNew: held(SELF, true, NEW + 1024),
     alias: "refused",
     leftAlias: held(SELF, true, AT * EPOCHS_PER_REVISION)
   }],
   ["to say that it runs", { _tag: "Hold", epoch: 2000, isNew: false }, {
     nobody: held(SELF, false, 2000),
     mine: held(SELF, false, 2000),
-    mineAndNew: held(SELF, false, 2000),
+    mineAndNew: held(SELF, false, NEW),
     given: held(SELF, false, 2000),
     another: "refused",
     gone: held(SELF, false, 2000),
-    goneAndNew: held(SELF, false, 2000),
+    goneAndNew: held(SELF, false, NEW + 1024),
     alias: "refused",
     leftAlias: held(SELF, false, AT * EPOCHS_PER_REVISION)
   }],
   ["to pass it to another node", { _tag: "Pass", to: OTHER, epoch: 7 }, {
     nobody: "nothing",
     mine: held(OTHER, false, 11),
-    mineAndNew: held(OTHER, false, 11),
+    mineAndNew: held(OTHER, false, NEW + 1),
     given: "nothing",
     another: "nothing",
     gone: "nothing",
@@ -97,7 +98,7 @@ const table: ReadonlyArray<readonly [what: string, wish: NameRequest, expected: 
   ["to release it", { _tag: "Pass", to: "", epoch: 12 }, {
     nobody: "nothing",
     mine: held("", false, 12),
-    mineAndNew: held("", false, 12),
+    mineAndNew: held("", false, NEW),
     given: "nothing",
     another: "nothing",
     gone: "nothing",
@@ -175,7 +176,7 @@ describe("the transaction for a change", () => {
   it("depends on the known value, or on its absence", () => {
     const start: NameRequest = { _tag: "Hold", epoch: 5, isNew: true }
     const name = layout.name(NAME)
-    assert.deepStrictEqual(conditions(plan(undefined, start)), [`no ${name}`, "nothing ended from 101 on"])
+    assert.deepStrictEqual(conditions(plan(undefined, start)), [`no ${name}`])
     assert.deepStrictEqual(conditions(plan(held(""), start)), ["same as at 70"])
     assert.deepStrictEqual(conditions(plan(held(GONE), start)), ["same as at 70", `no ${layout.member(GONE)}`])
     const left = ["same as at 70", `no ${layout.name("Things\nended")}`]
@@ -193,6 +194,11 @@ describe("the transaction for a change", () => {
   it("must prove that no name has ended since if the known epoch is too low", () => {
     const low = plan(undefined, { _tag: "Hold", epoch: 3 * EPOCHS_PER_REVISION + 1, isNew: false })
     assert.deepStrictEqual(conditions(low).slice(1), ["nothing ended from 4 on"])
+  })
+
+  it("marks each end, since nodes of 0.1 take their epochs from that", () => {
+    const end = plan(held(SELF), { _tag: "Free" })
+    assert.deepInclude(end._tag === "Write" ? end.then : [], { put: layout.ended, value: "" })
   })
 
   it("compares what is already as wanted, and doesn't write it", () => {
