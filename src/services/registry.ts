@@ -5,7 +5,7 @@ import { type MetaEntry, metaKey } from "../protocol/wire/wire.ts"
 import type { Entry, Lookup, MonitorEvent, Query, Registry, RegistryTables } from "../Registry.ts"
 import { immediate } from "../util/effectInternals.ts"
 import { InvalidInput, NotRegistered, Unavailable } from "../SwormError.ts"
-import { checkAll, checkMetadata, checkName } from "../node/attempts.ts"
+import { AGAIN, CHANGE_TIMEOUT_MS, checkAll, checkMetadata, checkName, retrying } from "../node/attempts.ts"
 import { adopt } from "../registry/adopting.ts"
 import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
@@ -116,19 +116,20 @@ const select = ({ parts: { directory } }: Core, sworm: string, query: Query = {}
   return found.sort((a, b) => a.ref.name < b.ref.name ? -1 : 1)
 }
 
-const linearizable = (
-  { core: { parts: { authority } }, lookups }: Engine,
-  sworm: string,
-  name: string
-): Effect.Effect<Lookup, Unavailable> => {
+const linearizable = ({ core, lookups }: Engine, sworm: string, name: string): Effect.Effect<Lookup, Unavailable> => {
+  const { authority, directory } = core.parts
   if (authority === undefined) {
     const detail = `gossip cannot give a linearizable answer: ask with "owner", or use PostgreSQL or etcd`
     return Effect.fail(new Unavailable({ operation: `look up "${name}"`, detail }))
   }
-  return Effect.map(Effect.andThen(lookups.resolve(sworm, name), () => authority.lookup(sworm, name)), (ref) => ({
-    ref: Option.fromUndefinedOr(ref),
-    guarantee: "linearizable"
-  }))
+  const attempt = Effect.gen(function* () {
+    const ref = Option.fromUndefinedOr(yield* authority.lookup(sworm, name))
+    // the backend lacks a name that sleeps, until its claim is stored after the wake
+    const mayWake = Option.isNone(ref) && directory.isStored(sworm)
+    if (mayWake && Option.isSome((yield* lookups.lookup(sworm, name)).ref)) return AGAIN
+    return { ref, guarantee: "linearizable" as const }
+  })
+  return retrying(core, `look up "${name}"`, CHANGE_TIMEOUT_MS, () => attempt, () => true)
 }
 
 // ---- aliases

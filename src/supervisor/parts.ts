@@ -40,6 +40,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
   const replaceStale = makeReplaceStale(core, durable)
   const reconciler = new Reconciler({ core, resolver, recall, merger, sharing, leases, replaceStale })
   const { takeovers } = reconciler
+  waking.starter.connect((sworm, name) => takeovers.startWoken(sworm, name))
   const givenUps = new GivenUps(core)
   return {
     reconciler,

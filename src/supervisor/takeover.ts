@@ -42,6 +42,7 @@ import type { Slot } from "../node/directory/nameEntries.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
 import { storeTrouble, UndecodableNames } from "./unreadable.ts"
 import { countTakeover } from "./probations.ts"
+import { LOST } from "../protocol/rules/durableNames.ts"
 import { overlap } from "../protocol/rules/lives.ts"
 import { hasEndOf, withDetails } from "../protocol/rules/rows.ts"
 import { withTimersOf } from "../storage/commit/rowTimers.ts"
@@ -288,6 +289,21 @@ export class Takeovers {
     )
   }
 
+  /** Starts a name that this node has locked, owns, and has just woken. If that fails, it is released for a failover. */
+  startWoken(sworm: string, name: string): Effect.Effect<unknown> {
+    const { names, parts: { directory, isTraced, node, processes } } = this.#core
+    // a sticky placement selects other nodes than the home
+    const how = processes.hosted(sworm)?.placement.isSticky === true ? { isHome: this.#care.mayStart } : {}
+    const slot = directory.slot(sworm, name)
+    const decision = slot && this.#care.decide(slot, how.isHome)
+    const start = () => decision?._tag === "TakeOver" ? this.#startHere(slot!, decision, how) : Effect.undefined
+    return Effect.flatMap(doing(isTraced, "takeOver", { sworm, name }, start), () => {
+      const from = names.entry(sworm, name)?.claim
+      if (from?.successor !== node.section) return Exit.succeed(true)
+      return this.#core.accepted(names.apply(sworm, name, { ...from, _tag: "Decline", from, successor: undefined }))
+    })
+  }
+
   #startHere(slot: Slot, decision: TakeOver, how: How): Effect.Effect<Unreadable> {
     const { dropsState = false, isAnew = false, isHome } = how
     const { name, sworm } = slot
@@ -410,7 +426,10 @@ export class Takeovers {
       extras
     }
     if (recalled?.isComplete === true) applyRecalled(core, process, recalled)
-    const first = core.names.withEarly(process, extras === undefined ? claim : startedAnew(core, process, claim))
+    const first = core.names.withEarly(
+      process,
+      extras === undefined ? claim : startedAnew(core, process, claim, recalled)
+    )
     core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(core, process, first) })
     const ref = { sworm, name, node: node.id, epoch }
     core.reports.emit({ _tag: "Started", ref })
@@ -426,16 +445,21 @@ export class Takeovers {
 }
 
 /** The claim of a process that was taken over: its link counts it as failed, so that processes linked to it restart. */
-const startedAnew = (core: Core, process: LocalProcess, claim: Claim): Claim => {
+const startedAnew = (core: Core, process: LocalProcess, claim: Claim, recalled: Recalled | undefined): Claim => {
   const { aliases, link, replicas } = extrasOf(claim)
+  const { authority, hasSnapshotStore, isAlone } = core.parts
   // an alias may have been given away while the name slept, and a strict backend would refuse the whole claim
-  const lost = aliases.filter((alias) => core.parts.authority?.isOthers(process.sworm, alias, process.name))
+  const lost = aliases.filter((alias) => authority?.isOthers(process.sworm, alias, process.name))
   for (const alias of lost) core.reports.emit({ _tag: "AliasLost", ref: process.ref, alias })
+  // a process that wakes from its row lists now what its first commit would, unless another copy may have replaced that row
+  const isFromRow = hasSnapshotStore && replicas?.epoch === LOST.epoch && recalled?.isAheadOfStore === false &&
+    (authority !== undefined || isAlone())
+  const after = process.snapshots?.ancestry.after
   return withExtras(claim, {
     aliases: lost.length === 0 ? aliases : aliases.filter((alias) => !lost.includes(alias)),
     isDown: false,
     link: link === undefined ? undefined : core.linkedFailures.restarted(process, link, true),
     // without the snapshot option, replicas were written for this failover only
-    replicas: process.snapshots === undefined ? undefined : replicas
+    replicas: after && (isFromRow ? { ...LOST, epoch: claim.epoch, after } : replicas)
   })
 }

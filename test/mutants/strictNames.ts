@@ -2,6 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const tests = "test/engine/storage/names/onStrictBackend.test.ts"
+const wakes = "test/engine/storage/names/strictWakes.test.ts"
 const beside = "src/storage/names/besideAuthority.ts"
 
 export const strictNameMutants: ReadonlyArray<Mutant> = [
@@ -29,6 +30,27 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "record.epoch"
     ),
     test: ["test/engine/membership/strict/rules.test.ts", "each start has a higher epoch"]
+  },
+  {
+    id: "wake-not-forwarded",
+    what: "a node takes a sleeping name that another is to run",
+    rule: "sleep",
+    edits: edit("src/storage/names/waking.ts", "if (target === node.id ||", "if (true ||"),
+    test: [wakes, "takes two transactions"]
+  },
+  {
+    id: "failed-wake-frees-name",
+    what: "the backend forgets a woken name whose process has not started",
+    rule: "sleep",
+    edits: edit("src/supervisor/takeover.ts", "from?.successor !== node.section", "true"),
+    test: [wakes, "is released at once"]
+  },
+  {
+    id: "woken-name-absent",
+    what: "a linearizable look-up misses a name whose claim is on its way",
+    rule: "sleep",
+    edits: edit("src/services/registry.ts", ".ref)) return AGAIN", ".ref)) return { ref, guarantee: 'linearizable' }"),
+    test: [wakes, "overtakes its claim"]
   },
   {
     id: "erasures-share-version",

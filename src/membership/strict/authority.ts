@@ -26,6 +26,9 @@ import type { LeaseClock } from "./leaseClock.ts"
 const ACQUIRE_TIMEOUT_MS = 5000
 const CATCH_UP_TIMEOUT_MS = 2000
 
+const unstarted = (name: string, detail: string): Unavailable =>
+  new Unavailable({ operation: `start "${name}"`, detail })
+
 export interface AuthorityParts extends MovingStatesParts {
   readonly mirror: Mirror
   readonly sections: StoreSections
@@ -110,21 +113,17 @@ export class StoreAuthority implements Authority {
     use: Effect.Effect<A, E>
   ): Effect.Effect<A, E | Refused | Unavailable> {
     const key = nameKey(sworm, name)
-    const operation = `start "${name}"`
     const owned = Effect.flatMap(
       Effect.timed(Effect.suspend(() => this.acquire(sworm, name, epoch))),
       ([took, acquired]) => {
         this.#owned.set(key, acquired)
         // the watch of a busy store is as slow as its transactions, and restarting it would add to the load
         const limitMs = Math.max(CATCH_UP_TIMEOUT_MS, Math.ceil(3 * Duration.toMillis(took)))
-        return Effect.andThen(this.#caughtUp(key, operation, limitMs), use)
+        return Effect.andThen(this.#caughtUp(sworm, name, limitMs), use)
       }
     )
     // the name is free for others once the session has ended, so what `use` has read is outdated
-    const over = this.#pending.send<never, Unavailable>(
-      new Unavailable({ operation, detail: leaseLost(this.store) }),
-      () => () => {}
-    )
+    const over = this.#pending.send<never, Unavailable>(() => unstarted(name, leaseLost(this.store)), () => () => {})
     return Effect.ensuring(
       Effect.raceFirst(over, owned),
       Effect.sync(() => {
@@ -135,13 +134,12 @@ export class StoreAuthority implements Authority {
   }
 
   /** Waits until the watch has delivered all that was written before this node got the name. */
-  #caughtUp(name: string, operation: string, limitMs: number): Effect.Effect<void, Unavailable> {
+  #caughtUp(sworm: string, name: string, limitMs: number): Effect.Effect<void, Unavailable> {
     const { mirror, store } = this.#parts
     const detail = `${store} has not delivered its changes within ${limitMs} ms`
-    return Effect.timeoutOrElse(mirror.reached(Math.max(mirror.known, mirror.names.get(name)?.revision ?? 0)), {
-      duration: limitMs,
-      orElse: () => Effect.andThen(mirror.stalled.open, Effect.fail(new Unavailable({ operation, detail })))
-    })
+    const revision = Math.max(mirror.known, mirror.names.get(nameKey(sworm, name))?.revision ?? 0)
+    const orElse = () => Effect.andThen(mirror.stalled.open, Effect.fail(unstarted(name, detail)))
+    return Effect.timeoutOrElse(mirror.reached(revision), { duration: limitMs, orElse })
   }
 
   keep(sworm: string, name: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
@@ -156,9 +154,8 @@ export class StoreAuthority implements Authority {
     const key = nameKey(sworm, name)
     // the store may be unreachable for nearly as long as a lease lasts
     const limitMs = Math.max(ACQUIRE_TIMEOUT_MS, this.#parts.ttlSeconds * 1000)
-    const unavailable = (detail: string): Unavailable => new Unavailable({ operation: `start "${name}"`, detail })
     const acquired = this.#pending.send<OwnedName, Refused | Unavailable>(
-      unavailable(leaseLost(this.store)),
+      () => unstarted(name, leaseLost(this.store)),
       (done) => {
         let isWanted = true
         this.#acquired.add(key)
@@ -189,12 +186,14 @@ export class StoreAuthority implements Authority {
     return whileAnswered(acquired, {
       answered: () => this.#parts.commits.answered,
       limitMs,
-      orElse: (ms) => unavailable(`${this.#parts.store} did not assign the name to this node within ${ms} ms`)
+      orElse: (ms) => unstarted(name, `${this.store} did not assign the name to this node within ${ms} ms`)
     })
   }
 
   release(sworm: string, name: string): void {
     const key = nameKey(sworm, name)
+    // `owning` releases the name when it ends
+    if (this.#owned.has(key)) return
     this.#acquired.delete(key)
     this.#freeUnused(key)
   }

@@ -100,7 +100,7 @@ interface PreparedChange {
 export class Commits {
   readonly #parts: CommitsParts
   readonly #knowledge: StoreKnowledge
-  #queue: Array<StoreChange> = []
+  readonly #queue: Array<StoreChange> = []
   readonly #work = Latch.makeUnsafe(false)
   /** Number of transactions that the store has answered. */
   answered = 0
@@ -124,30 +124,23 @@ export class Commits {
 
   /** Drops all queued changes, and returns them: they have to be made anew. */
   clear(): ReadonlyArray<StoreChange> {
-    const dropped = this.#queue
-    this.#queue = []
-    return dropped
+    return this.#queue.splice(0)
   }
 
   /** Writes queued changes. To be run while the node has a session. */
   readonly drive: Effect.Effect<never> = Effect.forever(Effect.suspend(() => {
-    if (this.#queue.length > 0) return this.#writeNext
+    const batch = this.#take()
+    if (batch.length > 0) return this.#write(batch)
     this.#work.closeUnsafe()
-    return this.#work.await
+    // changes of one moment share a transaction, and a claim that is replaced at once is never sent
+    return Effect.andThen(this.#work.await, Effect.yieldNow)
   }))
-
-  readonly #writeNext: Effect.Effect<void> = Effect.suspend(() => {
-    const [batch, rest] = this.#take()
-    this.#queue = rest
-    if (batch.length === 0) return Effect.void
-    return this.#write(batch)
-  })
 
   /**
    * Takes as many changes from the queue as fit into one transaction. Each name and entry is in it once; of the section's
    * version the last one counts.
    */
-  #take(): readonly [batch: ReadonlyArray<StoreChange>, rest: Array<StoreChange>] {
+  #take(): ReadonlyArray<StoreChange> {
     const version = this.#parts.layout.version(this.#parts.self)
     const batch: Array<StoreChange> = []
     const touched = new Set<string>()
@@ -175,7 +168,8 @@ export class Commits {
       bytes += weight
       batch.push(change)
     }
-    return [batch, this.#queue.slice(index)]
+    this.#queue.splice(0, index)
+    return batch
   }
 
   /**
@@ -184,10 +178,7 @@ export class Commits {
    */
   #write(batch: ReadonlyArray<StoreChange>): Effect.Effect<void> {
     const first = Effect.suspend(() => {
-      const prepared = batch.flatMap((change) => {
-        const one = this.#prepare(change)
-        return "refusedBy" in one ? [] : [one]
-      })
+      const prepared = batch.map((change) => this.#prepare(change)).filter((one) => "change" in one)
       // nothing is refused yet, since this node's knowledge may be outdated
       return prepared.length < batch.length ? Effect.succeed(false) : this.#commit(prepared)
     })

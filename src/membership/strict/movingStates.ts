@@ -61,7 +61,7 @@ export class MovingStates {
       ...hasAnswers ? [{ put: layout.answers(key), value: encodeState(epoch, answers) }] : []
     ]
     this.#keeping.set(key, { state: value, hasAnswers })
-    const kept = this.#pending.send<void, NotKept>(notKept("Unreachable", leaseLost(store)), (done) => {
+    const kept = this.#pending.send<void, NotKept>(() => notKept("Unreachable", leaseLost(store)), (done) => {
       let isWanted = true
       const detail = `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
       commits.add({

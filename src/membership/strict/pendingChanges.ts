@@ -9,11 +9,11 @@ export class PendingChanges {
   /**
    * Sends a change and waits for its result. If the session ends first, there may never be one: then it fails with `over`.
    */
-  send<A, E>(over: E, begin: (done: (answer: Exit.Exit<A, E>) => void) => () => void): Effect.Effect<A, E> {
+  send<A, E>(over: () => E, begin: (done: (answer: Exit.Exit<A, E>) => void) => () => void): Effect.Effect<A, E> {
     return Effect.callback((resume) => {
       const end = (): void => {
         cancel()
-        resume(Exit.fail(over))
+        resume(Exit.fail(over()))
       }
       const cancel = begin((answer) => {
         this.#ends.delete(end)

@@ -84,6 +84,7 @@ const { named } = Names
 const name = fields(named)
 const done = empty(true)
 const allowed = { visitors: "allowed" } as const
+const woken = or(fields({ trouble: text, isRefused: omissible(flag) }), "absent", "coming")
 const declined = { visitors: "declined" } as const
 const batch = { size: (all: ReadonlyArray<unknown>): number => all.length } as const
 
@@ -190,12 +191,9 @@ export const Method = {
   // ---- durable names
 
   /** any node → a host of the sworm: does the store have this name? Wake it, unless the store is too busy for that timeout */
-  wake: request(
-    34,
-    fields({ ...named, timeoutMs: omissible(millis) }),
-    or(fields({ trouble: text, isRefused: omissible(flag) }), "absent", "coming"),
-    allowed
-  ),
+  wake: request(34, fields({ ...named, timeoutMs: omissible(millis) }), woken, allowed),
+  /** node that has found a sleeping name → its next holder: wake it yourself. Nodes of 0.1 take this for `wake` */
+  wakeOwn: request(34, fields({ ...named, tag: constant("own") }), woken, allowed),
   /** node that wakes a name → its last holder: is it still in your registry? */
   claimed: request(
     34,

@@ -229,7 +229,8 @@ const decideTop = (view: NameView, top: Held, local: LocalState): Decision | und
 /** The first claim is that of this node, but the process is not here. */
 const decideIdle = (view: NameView, top: Held, local: LocalState): Decision | undefined => {
   const { isGone, isHome, self } = local
-  if (top.claim.mode === "released" && !isOrphan(top, local, top.claim)) return undefined
+  // a node that wakes a name may have released it to itself
+  if (top.claim.mode === "released" && !isOrphan(top, local, undefined)) return undefined
   const other = view.claims.find((held) =>
     held.section !== self && !isGone(held.section) && held.claim.mode !== "released"
   )

@@ -4,7 +4,8 @@
  * into its own section. From there it is a failover: the home of the name starts the process from its stored state.
  *
  * On a strict backend the node owns the name while it reads the record: there the epoch of a start is above all earlier ones,
- * so the store would not refuse a copy that began from an outdated record.
+ * so the store would not refuse a copy that began from an outdated record. Each change of the owner takes a transaction, so the
+ * node that is to run the process does all this itself: it releases the claim to itself, and starts the process at once.
  *
  * Faults:
  * - Several nodes wake a name at once: they write the same claim, and the home starts one process.
@@ -32,6 +33,7 @@ import type { Recall } from "../snapshots/recall.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { LookUp, StoredParts } from "../../model/rows/transactions.ts"
 import { ReadAhead } from "../../util/readAhead.ts"
+import { Port } from "../../util/port.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 
 /**
@@ -53,6 +55,9 @@ export interface Sleeping {
   readonly record: DurableName
   readonly claim: Claim
 }
+
+/** What the store had of a name: a process, which is woken now, an end, or nothing. */
+type Earlier = "woken" | RowEnd | undefined
 
 interface LookedUp extends Pick<StoredParts, "row"> {
   /** The record under the name itself, which may have ended. */
@@ -76,6 +81,8 @@ export class Waking {
   readonly #rows: RowStore | undefined
   /** Look-ups that have just begun. If one finds nothing, a registration is likely to follow, as that of `ensure`. */
   readonly #ahead: ReadAhead<Effect.Effect<LookedUp, string>>
+  /** Starts the process of a name that this node has locked, owns, and has released to itself. */
+  readonly starter: Port<(sworm: string, name: string) => Effect.Effect<unknown>> = new Port()
 
   constructor(core: Core, durable: DurableNames, recall: Recall, rows: RowStore | undefined) {
     this.#rows = rows
@@ -85,6 +92,11 @@ export class Waking {
     this.#durable = durable
     const { authority, directory, processes, requests } = core.parts
     requests.answer(Method.wake, ({ name, sworm, timeoutMs }) => this.#wakeHere(sworm, name, timeoutMs))
+    requests.answer(Method.wakeOwn, ({ name, sworm }) => {
+      if (authority === undefined || !durable.keeps(sworm)) return this.#wakeHere(sworm, name)
+      recall.readAhead(sworm, name, true)
+      return this.#beginOwned(authority, sworm, name, core.parts.node.section)
+    })
     // a life is in the store before its claim is written
     requests.answer(
       Method.claimed,
@@ -228,27 +240,42 @@ export class Waking {
 
   #begin(sworm: string, sleeping: Sleeping): Effect.Effect<Woken> {
     const { authority } = this.#core.parts
-    if (authority !== undefined) return this.#beginOwned(authority, sworm, sleeping.name)
+    if (authority !== undefined) return this.#beginAtTarget(authority, sworm, sleeping)
     return Effect.map(this.#isKnownTo(sworm, sleeping.name, sleeping.record.holder), (isKnown): Woken => {
       if (!isKnown) this.restore(sworm, sleeping)
       return "coming"
     })
   }
 
-  #beginOwned(authority: Authority, sworm: string, name: string): Effect.Effect<Woken> {
-    const { names, operations, parts: { directory } } = this.#core
-    const restored = Effect.suspend(() =>
-      Effect.match(this.#restoreIfStored(sworm, name), {
-        onFailure: (trouble): Woken => ({ trouble }),
-        onSuccess: (found): Woken => found === "woken" || directory.isClaimed(sworm, name) ? "coming" : "absent"
-      })
-    )
+  /** Leaves a wake to the node that placement selects. Without one that answers, the name is released, as for a failover. */
+  #beginAtTarget(authority: Authority, sworm: string, { claim, name }: Sleeping): Effect.Effect<Woken> {
+    const { placing, parts: { node, processes, requests } } = this.#core
+    const hosted = processes.hosted(sworm)
+    const target = hosted && claim.spec && placing.target(hosted, name, claim.spec.type, node.id)?.id
+    const here = () => this.#beginOwned(authority, sworm, name, target === node.id ? node.section : undefined)
+    if (target === node.id || !this.#durable.keepers(sworm).some(({ id }) => id === target)) return here()
+    return Effect.catch(requests.ask(target!, Method.wakeOwn, { sworm, name }, ASK_TIMEOUT_MS), here)
+  }
+
+  /** `successor`: this node, if it is to start the process. The answer doesn't wait for `init`. */
+  #beginOwned(authority: Authority, sworm: string, name: string, successor?: SectionId): Effect.Effect<Woken> {
+    const { names, operations, parts: { directory, fork } } = this.#core
+    const answer = Deferred.makeUnsafe<Woken>()
+    const restored = Effect.matchEffect(Effect.suspend(() => this.#restoreIfStored(sworm, name, successor)), {
+      onFailure: troubled,
+      onSuccess: (found) => {
+        if (found !== "woken") return directory.isClaimed(sworm, name) ? coming : absent
+        queueMicrotask(() => Deferred.doneUnsafe(answer, coming))
+        return successor === undefined ? coming : Effect.andThen(this.starter.part(sworm, name), coming)
+      }
+    })
     const owned = () =>
       Effect.catch(
         authority.owning(sworm, name, names.nextEpoch(sworm, name), restored),
         (error) => error._tag === "Refused" ? coming : troubled(error.detail)
       )
-    return operations.run(sworm, name, owned) ?? coming
+    fork(Deferred.into(operations.run(sworm, name, owned) ?? coming, answer))
+    return Deferred.await(answer)
   }
 
   /** Whether the last holder still has a claim of the name, which has not arrived here yet. */
@@ -262,15 +289,15 @@ export class Waking {
     return Effect.orElseSucceed(requests.ask(id, Method.claimed, { sworm, name }, ASK_TIMEOUT_MS), () => true)
   }
 
-  /** Writes the stored claim into this node's section, for the home of the name to start it. */
-  restore(sworm: string, { claim, name, record }: Sleeping): void {
+  /** Writes the stored claim into this node's section, for the successor or else the home of the name to start it. */
+  restore(sworm: string, { claim, name, record }: Sleeping, successor?: SectionId): void {
     const core = this.#core
     const { directory, processes } = core.parts
     if (directory.isClaimed(sworm, name) || processes.get(sworm, name) !== undefined) return
     const epoch = Math.max(record.epoch + 1, core.names.nextEpoch(sworm, name))
     const { registrations } = claim
     const from = claimToWake(claim, record.dueMs, core.parts.wallMs())
-    core.names.attempt(sworm, name, { _tag: "Decline", from, epoch, registrations, successor: undefined })
+    core.names.attempt(sworm, name, { _tag: "Decline", from, epoch, registrations, successor })
   }
 
   /**
@@ -278,11 +305,7 @@ export class Waking {
    * Otherwise returns its stored end, or `undefined` if it was never registered. `isConditional`: the store refuses the
    * registration if the record has changed, so an earlier look-up will do.
    */
-  beforeStart(
-    sworm: string,
-    name: string,
-    isConditional: boolean
-  ): Effect.Effect<"woken" | RowEnd | undefined, string> {
+  beforeStart(sworm: string, name: string, isConditional: boolean): Effect.Effect<Earlier, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
     const ahead = this.#ahead.take(sworm, name)
     const readNow = () => this.#readBeforeStart(sworm, name)
@@ -292,12 +315,12 @@ export class Waking {
     })
   }
 
-  #readBeforeStart(sworm: string, name: string): Effect.Effect<"woken" | RowEnd | undefined, string> {
+  #readBeforeStart(sworm: string, name: string): Effect.Effect<Earlier, string> {
     return Effect.flatMap(
       this.#readAndKeep(sworm, name, true, true),
       ({ found, record }) =>
         found === undefined || found.name === name
-          ? this.#restoreIfStored(sworm, name, Exit.succeed(record))
+          ? this.#restoreIfStored(sworm, name, undefined, Exit.succeed(record))
           : Effect.as(this.#begin(sworm, found), "woken" as const)
     )
   }
@@ -305,13 +328,15 @@ export class Waking {
   #restoreIfStored(
     sworm: string,
     name: string,
+    successor: SectionId | undefined,
     read = this.#durable.read(sworm, name)
-  ): Effect.Effect<"woken" | RowEnd | undefined, string> {
+  ): Effect.Effect<Earlier, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
-    return Effect.flatMap(read, (record): Effect.Effect<"woken" | RowEnd | undefined> => {
+    return Effect.flatMap(read, (record): Effect.Effect<Earlier> => {
       const found = this.#living(sworm, name, record)
       if (found === undefined) return Exit.succeed(record && endOf(record))
-      this.restore(sworm, found)
+      this.restore(sworm, found, successor)
+      if (successor !== undefined) return Exit.succeed("woken")
       // a strict backend has to count the name as registered before anyone ends it
       const { authority, sections: { replica } } = this.#core.parts
       return Effect.as(authority?.accepted(replica.version(replica.own)) ?? Effect.void, "woken")
