@@ -15,7 +15,7 @@ import { type Counts, startLockstep } from "./lockstep.ts"
  */
 const COSTS = {
   "a call": { fibers: 6, statements: 1, trips: 1 },
-  "a wake": { fibers: 67, statements: 17, trips: 14 },
+  "a wake": { fibers: 41, statements: 11, trips: 7 },
   "a new name": { fibers: 40, statements: 19, trips: 9 },
   "a send": { fibers: 13, statements: 2, trips: 2 }
 } satisfies Record<string, Counts>

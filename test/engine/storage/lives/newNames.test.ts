@@ -17,7 +17,7 @@ describe.each(backends)("a new name on the %s backend", (backend) => {
     )
     assert.strictEqual(answer, "ok")
     const calls = spans.filter(({ kind, name }) => kind === "client" && name.includes("Mark"))
-    assert.deepStrictEqual(calls.map(({ status }) => status._tag === "Ended" && status.exit._tag), ["Success"])
+    assert.deepStrictEqual(calls.map(({ attributes }) => attributes.get("sworm.outcome")), [undefined])
     assert.deepStrictEqual(requests, ["lookUp"])
   })
 
