@@ -9,6 +9,7 @@ import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { BatchSize } from "./BatchSize.ts"
 import { type Database, SHARED_LOCK_MS, type SqlRows, type Statement } from "./database.ts"
 import { isAboutRows, isLocked, isTimedOut } from "./errors.ts"
+import * as Plain from "../../src/util/plain.ts"
 
 /** A kind of write, which its rows share. */
 export interface WriteKind<In, Out> {
@@ -88,12 +89,13 @@ export class GroupCommit {
     kind: WriteKind<In, Out>,
     rows: ReadonlyArray<In>
   ): Effect.Effect<ReadonlyArray<Out>, SnapshotStoreError> {
-    return Effect.callback<ReadonlyArray<unknown>, SnapshotStoreError>((resume) => {
+    return Plain.callback<ReadonlyArray<unknown>, SnapshotStoreError>((resume) => {
       const refusal = this.#refusal(rows.reduce((most, row) => Math.max(most, kind.bytesOf(row)), 0))
       if (refusal !== undefined) return resume(Effect.fail(new SnapshotStoreError({ detail: refusal })))
       if (rows.length === 0) return resume(Effect.succeed([]))
-      const call: PendingCall = { results: [], left: rows.length, isOver: false, resume }
-      for (const [at, row] of rows.entries()) {
+      const call: PendingCall = { results: new Array(rows.length), left: rows.length, isOver: false, resume }
+      for (let at = 0; at < rows.length; at++) {
+        const row = rows[at]!
         const bytes = kind.bytesOf(row)
         this.#waitingBytes += bytes
         const place = kind.placeOf(row)
@@ -272,7 +274,7 @@ export class GroupCommit {
       let at = 0
       for (const { plan, writes } of groups) {
         const results = plan.results(returned.slice(at, at += plan.statements.length))
-        for (const [n, write] of writes.entries()) succeed(write, results[n])
+        writes.forEach((write, n) => succeed(write, results[n]))
       }
     })
   }

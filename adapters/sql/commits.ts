@@ -1,7 +1,7 @@
 /** The commit of a row in SQL: the row, its items and its name's record in one transaction. */
 import { Effect } from "effect"
 import type { RowCommit } from "../../src/model/rows/transactions.ts"
-import type { WriteKind } from "./GroupCommit.ts"
+import type { PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import {
   BYTES,
   type Database,
@@ -147,7 +147,26 @@ const lockMissing = (
   return [[{ sql: insert, params }], [{ sql: remove, params }]]
 }
 
-export const commits = (tables: Tables, { dialect, send }: Database): WriteKind<EncodedCommit, boolean> => ({
+const isUpdate = ({ commit }: EncodedCommit): boolean => commit.over !== undefined && commit.record === undefined
+
+/** SQLite updates rows one by one in half the time of the upsert, which needs temporary tables. */
+const planUpdates = (tables: Tables, rows: ReadonlyArray<EncodedCommit>): PlannedWrites<boolean> => {
+  const sql = `UPDATE ${tables.snapshots} SET data = CAST(? AS BLOB), epoch = ?, copy = CAST(? AS BLOB)
+    WHERE sworm = CAST(? AS BLOB) AND name = CAST(? AS BLOB) AND copy IN (CAST(? AS BLOB), CAST(? AS BLOB))`
+  const params: Array<Value> = []
+  for (const { commit: { data, over, version }, id, name, sworm } of rows) {
+    params.push(data, version, id, sworm, name, toBytes(over!), id)
+  }
+  return {
+    statements: [{ sql, params, times: rows.length }, ...writeItems(tables, "sqlite", rows)],
+    results: ([unchanged]) => {
+      const refused = new Set(unchanged!.map(({ at }) => at))
+      return rows.map((_, at) => !refused.has(at))
+    }
+  }
+}
+
+export const commits = (tables: Tables, { canRepeat, dialect, send }: Database): WriteKind<EncodedCommit, boolean> => ({
   isConditional: true,
   placeOf: ({ key }) => key,
   bytesOf: ({ commit: { data, items }, name }) =>
@@ -159,6 +178,7 @@ export const commits = (tables: Tables, { dialect, send }: Database): WriteKind<
     return Effect.map(send(statement), (written) => areWritten(rows, written))
   }),
   plan: (rows) => {
+    if (canRepeat === true && rows.every(isUpdate)) return planUpdates(tables, rows)
     const upserts = (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part) =>
       upsertRows(tables, dialect, part)
     )

@@ -8,6 +8,11 @@ export type Value = string | number | Uint8Array | null
 export interface Statement {
   readonly sql: string
   readonly params: ReadonlyArray<Value>
+  /**
+   * Runs it this many times, each with its share of `params`, in a database that `canRepeat`. It then returns a row `{ at }` for
+   * each run that has changed nothing.
+   */
+  readonly times?: number | undefined
 }
 
 export type SqlRow = Readonly<Record<string, unknown>>
@@ -20,6 +25,8 @@ export const SHARED_LOCK_MS = 100
 
 export interface Database {
   readonly dialect: Dialect
+  /** Whether `write` takes statements with `times`. */
+  readonly canRepeat?: boolean
   readonly read: (statement: Statement) => Effect.Effect<SqlRows, SnapshotStoreError>
   /**
    * Runs statements as one transaction, which is durable when this succeeds. Returns the rows of each. With

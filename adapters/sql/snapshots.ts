@@ -32,6 +32,7 @@ import {
 import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import { boundedPage } from "./boundedPage.ts"
 import { commits, IS_LATER } from "./commits.ts"
+import * as Plain from "../../src/util/plain.ts"
 
 interface Place {
   readonly sworm: Uint8Array
@@ -98,7 +99,8 @@ export const makeSnapshots = (
     lookUp: makeLookUp(database, tables),
     commit: (commit) => {
       const { key, name, sworm } = at(commit.sworm, commit.name)
-      return Effect.map(queue.write(committing, [{ sworm, name, key, id: toBytes(commit.id), commit }]), first)
+      const written = queue.write(committing, [{ sworm, name, key, id: toBytes(commit.id), commit }])
+      return Plain.flatMap(written, (results) => Effect.succeed(first(results)))
     },
     range: (range) =>
       Effect.map(

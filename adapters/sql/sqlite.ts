@@ -72,6 +72,7 @@ export const openExisting = (
     yield* request({ open: { file, setup } })
     return {
       dialect: "sqlite",
+      canRepeat: true,
       read: (statement) => request({ read: packStatements([statement]) }) as Effect.Effect<SqlRows, SnapshotStoreError>,
       write: (statements, isForPrograms = false) =>
         request({ write: { ...packStatements(statements), isFlushed: !isForPrograms } }) as Effect.Effect<

@@ -1,12 +1,13 @@
 /** Names as bytes, in UTF-8. */
 import type { Dialect, SqlRows } from "./database.ts"
+import { allocate } from "../../src/protocol/wire/slabs.ts"
 
 // a name may begin with the character that a decoder drops by default
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
 const encoder = new TextEncoder()
 
-/** V8 keeps this many bytes in its heap, unless native code gets them: they then take ten times as long to allocate. */
+/** Up to this length, a loop is faster than the encoder, which allocates a buffer for each text. */
 const SHORT_BYTES = 64
 
 /** Text that is not well-formed Unicode gets bytes of its own, too: lone surrogates are encoded like other characters. */
@@ -22,7 +23,7 @@ export const toBytes = (text: string): Uint8Array =>
 
 const shortAscii = (text: string): Uint8Array | undefined => {
   if (text.length > SHORT_BYTES) return undefined
-  const bytes = new Uint8Array(text.length)
+  const bytes = allocate(text.length)
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     if (code >= 0x80) return undefined

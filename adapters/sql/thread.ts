@@ -9,7 +9,7 @@ const LOCKED_MS_MAX = 5_000
 export interface PackedStatements {
   /** A parameter `true` stands for the next of `lengths`, and as many of `bytes`. */
   readonly statements: ReadonlyArray<
-    { readonly sql: string; readonly params: ReadonlyArray<string | number | null | true> }
+    Omit<Statement, "params"> & { readonly params: ReadonlyArray<string | number | null | true> }
   >
   readonly lengths: ReadonlyArray<number>
   readonly bytes: Uint8Array
@@ -17,8 +17,9 @@ export interface PackedStatements {
 
 export const packStatements = (given: ReadonlyArray<Statement>): PackedStatements => {
   const parts: Array<Uint8Array> = []
-  const statements = given.map(({ params, sql }) => ({
+  const statements = given.map(({ params, sql, times }) => ({
     sql,
+    times,
     params: params.map((param) => param instanceof Uint8Array ? parts.push(param) > 0 as true : param)
   }))
   const lengths = parts.map(({ length }) => length)
@@ -67,13 +68,24 @@ import("node:worker_threads").then(({ parentPort }) => {
     let [part, at] = [0, 0]
     // Node 22 makes NULL of empty bytes; empty text is cast to them, and sorts before all bytes
     const next = (length) => length === 0 ? "" : bytes.subarray(at, at += length)
-    return statements.map(({ sql, params }) => ({ sql, params: params.map((one) => one === true ? next(lengths[part++]) : one) }))
+    const valueOf = (param) => param === true ? next(lengths[part++]) : param
+    return statements.map(({ sql, times, params }) => ({ sql, times, params: params.map(valueOf) }))
+  }
+
+  const repeat = (statement, params, times) => {
+    const width = params.length / times
+    const unchanged = []
+    for (let at = 0; at < times; at++) {
+      if (Number(statement.run(...params.slice(at * width, (at + 1) * width)).changes) === 0) unchanged.push({ at })
+    }
+    return unchanged
   }
 
   // Deno's errors have a code only for prepared statements
-  const run = ({ sql, params }) => {
+  const run = ({ sql, params, times }) => {
     if (!prepared.has(sql)) prepared.set(sql, database.prepare(sql))
     const statement = prepared.get(sql)
+    if (times !== undefined) return repeat(statement, params, times)
     if (!cutsIntegers) return statement.all(...params)
     statement.setReadBigInts(true)
     const exact = ([column, value]) => [column, typeof value === "bigint" ? Number(value) : value]

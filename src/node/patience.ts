@@ -2,10 +2,12 @@
  * The time limit for the operations of one store. It is short while the store is quick, so that an outage is noticed soon, and
  * grows with the times of the store's answers, late ones included: a slow store makes calls slow, not impossible.
  */
-import { Effect, type Exit, Fiber } from "effect"
-import { Alarms, later } from "../util/alarms.ts"
-import { outlive } from "../util/timeLimit.ts"
+import { Deferred, Effect, Exit } from "effect"
+import { type Alarm, Alarms, later } from "../util/alarms.ts"
+import { outlive, within } from "../util/timeLimit.ts"
 import type { CoreParts } from "./parts.ts"
+import { attempted } from "../util/done.ts"
+import * as Plain from "../util/plain.ts"
 
 /** An operation is given up for good after this time. */
 const LONGEST_MS = 30_000
@@ -15,13 +17,15 @@ const LONGEST_QUEUED_MS = 300_000
 const TIMES = 3
 const RECENT_MS = 30_000
 
+const noAnswer = (limitMs: number): string => `no answer within ${limitMs} ms`
+
 export class Patience {
   readonly #parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">
   readonly #leastMs: number
   readonly #alarms: Alarms
   #slowest = { tookMs: 0, atMs: 0 }
   /** Writes that go on without their callers, by record. One late read does so, too, to learn how long it takes. */
-  readonly #late = new Map<string | undefined, Fiber.Fiber<unknown, unknown>>()
+  readonly #late = new Map<string | undefined, Deferred.Deferred<void>>()
 
   constructor(parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">, leastMs: number) {
     this.#parts = parts
@@ -44,66 +48,64 @@ export class Patience {
    * that passes, the caller waits on.
    */
   run<A, E>(
-    operation: Effect.Effect<A, E>,
+    operation: () => Effect.Effect<A, E>,
     record?: string,
     onLate?: (why: string) => void
   ): Effect.Effect<A, E | string> {
-    return Effect.withFiber(({ context }): Effect.Effect<A, E | string> => {
-      const before = record === undefined ? undefined : this.#late.get(record)
-      if (before !== undefined) return Effect.flatMap(this.#inTime(before), () => this.run(operation, record, onLate))
-      const sinceMs = this.#parts.nowMs()
-      const fiber = Effect.runForkWith(context)(operation)
-      const early = fiber.pollUnsafe()
-      if (early !== undefined) return early
-      const { timings: { blocked }, workload: { store } } = this.#parts
-      const blockedFrom = blocked.begin()
-      store.open++
-      fiber.addObserver(({ _tag }) => {
+    return Plain.callback((answer, context) => {
+      const { limitMs } = this
+      const before = record === undefined || this.#late.size === 0 ? undefined : this.#late.get(record)
+      if (before !== undefined) {
+        const inOrder = within(this.#alarms, limitMs, Deferred.await(before), Exit.fail(noAnswer(limitMs)))
+        return answer(Effect.andThen(inOrder, this.run(operation, record, onLate)))
+      }
+      const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
+      const sinceMs = nowMs()
+      let late: Deferred.Deferred<void> | undefined
+      // an operation that ends at once gets no alarm, and is not measured
+      let alarm: Alarm | undefined
+      const interrupt = Plain.start(context, attempted(operation), (exit) => {
+        if (alarm === undefined) return answer(exit)
+        const hasLeft = alarm.isCancelled
+        this.#alarms.cancel(alarm)
         store.open--
         const blockedMs = blocked.end(blockedFrom)
-        if (_tag === "Success") this.#answered(sinceMs, blockedMs)
+        if (exit._tag === "Success") this.#answered(sinceMs, blockedMs)
+        if (!hasLeft) answer(exit)
+        else if (late !== undefined && this.#late.delete(record)) Deferred.doneUnsafe(late, Exit.void)
       })
-      const waitsOn = (why: string): boolean => {
-        const waitedMs = this.#parts.nowMs() - sinceMs
-        // a read keeps its place in a queue that moves, too
-        if (onLate === undefined) return record === undefined && store.isLong && waitedMs < LONGEST_MS
-        onLate(why)
-        return waitedMs < (store.isLong ? LONGEST_QUEUED_MS : LONGEST_MS)
+      if (interrupt === undefined) return
+      const blockedFrom = blocked.begin()
+      store.open++
+      const leave = (): void => {
+        this.#alarms.cancel(alarm!)
+        const giveUp = (): void => void Effect.runForkWith(context)(interrupt)
+        if (this.#late.has(record)) return giveUp()
+        this.#late.set(record, late = Deferred.makeUnsafe())
+        const awaited = Effect.timeoutOption(Deferred.await(late), sinceMs + LONGEST_MS - nowMs())
+        this.#parts.fork(Effect.ensuring(awaited, Effect.sync(giveUp)))
       }
-      return Effect.flatten(this.#inTime(fiber, () => this.#leave(fiber, sinceMs, record), waitsOn))
+      const watchFrom = (fromMs: number): void => {
+        alarm = this.#alarms.in(limitMs, () => {
+          // after a stall the answer may be there, and unread
+          if (this.#hasStalledSince(fromMs)) return watchFrom(nowMs() + 1)
+          onLate?.(noAnswer(limitMs))
+          if (nowMs() - sinceMs < this.#longestMs(record, onLate !== undefined)) return watchFrom(nowMs() + 1)
+          leave()
+          answer(Exit.fail(noAnswer(limitMs)))
+        })
+      }
+      watchFrom(sinceMs)
+      return Effect.sync(() => alarm!.isCancelled ? undefined : leave())
     })
   }
 
-  #inTime<A, E>(
-    fiber: Fiber.Fiber<A, E>,
-    onLeft?: () => void,
-    waitsOn?: (why: string) => boolean
-  ): Effect.Effect<Exit.Exit<A, E>, string> {
-    return Effect.callback((resume) => {
-      const { limitMs } = this
-      let sinceMs = this.#parts.nowMs()
-      const ring = (): void => {
-        const why = `no answer within ${limitMs} ms`
-        // after a stall the answer may be there, and unread
-        if (this.#hasStalledSince(sinceMs) || waitsOn?.(why) === true) {
-          sinceMs = this.#parts.nowMs() + 1
-          return void (alarm = this.#alarms.in(limitMs, ring))
-        }
-        leave()
-        resume(Effect.fail(why))
-      }
-      let alarm = this.#alarms.in(limitMs, ring)
-      const unobserve = fiber.addObserver((exit) => {
-        this.#alarms.cancel(alarm)
-        resume(Effect.succeed(exit))
-      })
-      const leave = (): void => {
-        this.#alarms.cancel(alarm)
-        unobserve()
-        onLeft?.()
-      }
-      return Effect.sync(leave)
-    })
+  /** How long a caller waits in spite of the limit. */
+  #longestMs(record: string | undefined, isAwaited: boolean): number {
+    const { isLong } = this.#parts.workload.store
+    if (isAwaited) return isLong ? LONGEST_QUEUED_MS : LONGEST_MS
+    // a read keeps its place in a queue that moves, too
+    return record === undefined && isLong ? LONGEST_MS : 0
   }
 
   #hasStalledSince(sinceMs: number): boolean {
@@ -119,13 +121,5 @@ export class Patience {
     if (TIMES * tookMs > this.limitMs && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
     // an answer that is nearly as slow keeps the limit up
     else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs
-  }
-
-  #leave(fiber: Fiber.Fiber<unknown, unknown>, sinceMs: number, record: string | undefined): void {
-    if (this.#late.has(record)) return fiber.interruptUnsafe()
-    this.#late.set(record, fiber)
-    fiber.addObserver(() => this.#late.delete(record))
-    const awaited = Effect.timeoutOption(Fiber.await(fiber), sinceMs + LONGEST_MS - this.#parts.nowMs())
-    this.#parts.fork(Effect.ensuring(awaited, Effect.sync(() => fiber.interruptUnsafe())))
   }
 }

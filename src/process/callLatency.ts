@@ -5,7 +5,8 @@
  */
 import type { Message } from "../model/hosted/hosted.ts"
 import { BlockedTime, type SetTimeout } from "../util/blockedTime.ts"
-import { type MessageKind, noParts, PARTS, type Parts, RecordedCalls } from "./recordedCalls.ts"
+import { addParts, noParts, type Parts, type PartSums, RecordedCalls, type Sample, withKey } from "./recordedCalls.ts"
+import { keyOf } from "../util/keyOf.ts"
 
 export type { Parts }
 
@@ -62,7 +63,7 @@ interface Summing extends Sum {
   calls: number
   longest: number
   totalMs: number
-  readonly parts: { -readonly [Part in keyof Parts]: number }
+  readonly parts: PartSums
 }
 
 const summing = (of: Pick<Sum, "sworm" | "type" | "message" | "name">): Summing => ({
@@ -73,29 +74,28 @@ const summing = (of: Pick<Sum, "sworm" | "type" | "message" | "name">): Summing 
   parts: noParts()
 })
 
-const add = (sum: Summing, calls: number, longest: number, parts: Parts): void => {
+const add = (sum: Summing, { parts, tookMs }: Sample, calls: number): void => {
   sum.calls += calls
-  sum.longest = Math.max(sum.longest, longest)
-  for (const part of PARTS) {
-    sum.parts[part] += parts[part]
-    sum.totalMs += parts[part]
-  }
+  sum.longest = Math.max(sum.longest, tookMs)
+  sum.totalMs += calls * tookMs
+  addParts(sum.parts, parts, calls)
+}
+
+const addToMessage = (sums: Map<string, Summing>, sample: Sample, calls: number): void => {
+  const { key, message, sworm, type } = sample.kind
+  if (!sums.has(key)) sums.set(key, summing({ sworm, type, message }))
+  add(sums.get(key)!, sample, calls)
 }
 
 interface Half {
   readonly sinceMs: number
   readonly messages: Map<string, Summing>
   readonly processes: Map<string, Summing>
+  /** A lower bound of the total time of each process, once there are `MAX_PROCESSES`. */
+  leastMs: number
 }
 
-const halfSince = (sinceMs: number): Half => ({ sinceMs, messages: new Map(), processes: new Map() })
-
-/** A timed call, for which the calls after it count that were not timed. */
-interface Sample extends MessageKind {
-  readonly isOfTimer: boolean
-  readonly tookMs: number
-  readonly parts: Parts
-}
+const halfSince = (sinceMs: number): Half => ({ sinceMs, messages: new Map(), processes: new Map(), leastMs: 0 })
 
 export class Timings {
   readonly recorded: RecordedCalls
@@ -112,7 +112,8 @@ export class Timings {
     this.#nowMs = nowMs
     this.blocked = new BlockedTime(nowMs, delay)
     this.recorded = new RecordedCalls(nowMs)
-    this.#half = this.#before = halfSince(nowMs())
+    this.#half = halfSince(nowMs())
+    this.#before = halfSince(this.#half.sinceMs)
   }
 
   get nowMs(): number {
@@ -163,54 +164,28 @@ export class Timings {
     message.timedEvery = tookMs < SLOW_MS ? SAMPLED : 1
     if (tookMs >= SLOW_MS) timeNext(message)
     const { name, sworm, type } = of
-    const sample = {
-      sworm,
-      type,
-      message: message.tag,
-      isOfTimer,
-      tookMs,
-      parts: {
-        waiting: began - sinceMs,
-        handler: handled - began,
-        replicas: now - handled - busy - store,
-        store,
-        busy
-      }
-    }
+    const known = this.#samples.get(message)?.kind
+    const kind = known?.sworm === sworm ? known : withKey({ sworm, type, message: message.tag })
+    const replicas = now - handled - busy - store
+    const parts = { waiting: began - sinceMs, handler: handled - began, replicas, store, busy }
+    const sample = { kind, isOfTimer, tookMs, parts }
     this.#samples.set(message, sample)
-    const parts = this.#count(weight, sample, now)
-    const { processes } = this.#current(now)
-    const key = `${sworm}\n${name}`
-    const process = processes.get(key) ?? admitted(processes, key, of, weight * tookMs)
-    if (process !== undefined) add(process, weight, tookMs, parts)
+    this.#count(weight, sample, now)
+    const half = this.#current(now)
+    const process = half.processes.get(keyOf(sworm, name)) ?? admitted(half, of, weight * tookMs)
+    if (process !== undefined) add(process, sample, weight)
   }
 
-  /** Adds calls like this one; returns their total times. */
-  #count(calls: number, { isOfTimer, message, parts: each, sworm, tookMs, type }: Sample, now: number): Parts {
-    const kind = { sworm, type, message }
-    const parts = {
-      waiting: calls * each.waiting,
-      handler: calls * each.handler,
-      replicas: calls * each.replicas,
-      store: calls * each.store,
-      busy: calls * each.busy
-    }
-    const key = `${sworm}\n${type}\n${message}`
-    for (const sums of [this.#current(now).messages, this.#totals]) {
-      const sum = sums.get(key) ?? summing(kind)
-      sums.set(key, sum)
-      add(sum, calls, tookMs, parts)
-    }
-    if (isOfTimer) this.recorded.addToMessage(kind, calls, tookMs, parts)
-    else this.recorded.add(kind, calls, tookMs, parts)
-    return parts
+  /** Adds calls like this one. */
+  #count(calls: number, sample: Sample, now: number): void {
+    addToMessage(this.#current(now).messages, sample, calls)
+    addToMessage(this.#totals, sample, calls)
+    this.recorded.add(sample, calls, now)
   }
 
   /** Counts a call that failed with an error that its message doesn't declare. */
   failed(sworm: string, { tag, type }: Message, isOfTimer = false): void {
-    const kind = { sworm, type, message: tag }
-    if (isOfTimer) this.recorded.failedInMessage(kind)
-    else this.recorded.failed(kind)
+    this.recorded.failed(withKey({ sworm, type, message: tag }), isOfTimer)
   }
 
   /** Counts a call that a full mailbox refused. Its time, if it is being measured, says nothing. */
@@ -250,13 +225,13 @@ export class Timings {
     const half = this.#current(now)
     const both = (which: "messages" | "processes"): ReadonlyArray<Sum> => {
       const sums = new Map<string, Summing>()
-      for (const part of [this.#before, half]) {
-        for (const [key, one] of part[which]) {
-          const sum = sums.get(key) ?? summing(one)
-          sums.set(key, sum)
-          add(sum, one.calls, one.longest, one.parts)
-        }
-        if (this.#before === half) break
+      for (const [key, one] of [...this.#before[which], ...half[which]]) {
+        const sum = sums.get(key) ?? summing(one)
+        sums.set(key, sum)
+        sum.calls += one.calls
+        sum.longest = Math.max(sum.longest, one.longest)
+        sum.totalMs += one.totalMs
+        addParts(sum.parts, one.parts, 1)
       }
       return [...sums.values()].sort((a, b) => b.totalMs - a.totalMs)
     }
@@ -273,19 +248,16 @@ const timeNext = (message: Message): void => {
 }
 
 /** Begins the totals of a process. If there are too many, the process with the smallest total time is dropped, or left out. */
-const admitted = (
-  processes: Map<string, Summing>,
-  key: string,
-  { name, sworm, type }: TimedTarget,
-  totalMs: number
-): Summing | undefined => {
+const admitted = (half: Half, { name, sworm, type }: TimedTarget, totalMs: number): Summing | undefined => {
+  const { processes } = half
   if (processes.size >= MAX_PROCESSES) {
-    let least: Summing | undefined
-    for (const other of processes.values()) if (other.totalMs < (least?.totalMs ?? totalMs)) least = other
-    if (least === undefined) return undefined
-    processes.delete(`${least.sworm}\n${least.name}`)
+    if (totalMs <= half.leastMs) return undefined
+    const least = [...processes.values()].reduce((a, b) => b.totalMs < a.totalMs ? b : a)
+    half.leastMs = least.totalMs
+    if (totalMs <= half.leastMs) return undefined
+    processes.delete(keyOf(least.sworm, least.name!))
   }
   const process = summing({ sworm, type, name })
-  processes.set(key, process)
+  processes.set(keyOf(sworm, name), process)
   return process
 }

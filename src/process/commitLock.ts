@@ -1,15 +1,33 @@
 /** Runs the commits of a process one at a time, and keeps them back for reads that a commit has overtaken before. */
-import { Effect, Latch, Semaphore } from "effect"
+import { Deferred, Effect, Exit, Latch } from "effect"
+import { attempted } from "../util/done.ts"
+import * as Plain from "../util/plain.ts"
 
 export class CommitLock {
-  readonly #permit = Semaphore.makeUnsafe(1)
+  /** The commit that runs, and those that wait. Each is completed when it is first. */
+  readonly #queue: Array<Deferred.Deferred<void>> = []
   #readers = 0
-  /** Closed while there are readers. A semaphore isn't fair, so a busy process would never give them its permit. */
+  /** Closed while there are readers. */
   #gate: Latch.Latch | undefined
 
-  write<A>(commit: Effect.Effect<A>): Effect.Effect<A> {
-    const alone = this.#permit.withPermit(commit)
+  write<A>(commit: () => Effect.Effect<A>): Effect.Effect<A> {
+    const alone = this.#inOrder(commit)
     return this.#readers === 0 ? alone : this.#gate!.whenOpen(alone)
+  }
+
+  #inOrder<A>(commit: () => Effect.Effect<A>): Effect.Effect<A> {
+    return Plain.callback((answer, context) => {
+      const place = Deferred.makeUnsafe<void>()
+      // one that has waited yields, so that the replies of the commit before it are sent first
+      const committed = this.#queue.push(place) === 1
+        ? attempted(commit)
+        : Deferred.await(place).pipe(Effect.andThen(Effect.yieldNow), Effect.flatMap(commit))
+      return Plain.start(context, committed, (exit) => {
+        this.#queue.splice(this.#queue.indexOf(place), 1)
+        if (this.#queue.length > 0) Deferred.doneUnsafe(this.#queue[0]!, Exit.void)
+        answer(exit)
+      })
+    })
   }
 
   /** Waits for the commits that have begun. Reads don't wait for each other. */
@@ -17,7 +35,7 @@ export class CommitLock {
     const gate = this.#gate ??= Latch.makeUnsafe()
     return Effect.acquireUseRelease(
       Effect.suspend(() => ++this.#readers === 1 ? gate.close : Effect.void),
-      () => Effect.andThen(this.#permit.withPermit(Effect.void), read),
+      () => Effect.andThen(this.#inOrder(() => Effect.void), read),
       () => --this.#readers === 0 ? gate.open : Effect.void
     )
   }

@@ -8,7 +8,7 @@
  * - The process ends or restarts otherwise: the waiting calls fail with `OutcomeUnknown`, since their effects may be lost.
  * - The store refuses the image: all turns since the last commit are undone, and their calls fail with `OutcomeUnknown`.
  */
-import { Cause, Deferred, Effect, Exit, type Fiber } from "effect"
+import { Cause, Deferred, Effect, Exit } from "effect"
 import { type Carrier, installAttachments } from "./image/image.ts"
 import { equal, type PackedState } from "./image/packedState.ts"
 import { packSavepoint, type Savepoint } from "./image/savepoint.ts"
@@ -19,6 +19,7 @@ import { callError, type Envelope } from "./envelope.ts"
 import type { ProcessStatus } from "./status.ts"
 import { type CommitOutcome, RETRY_MS, type StorageOwner, STORED, SUPERSEDED } from "./storage.ts"
 import { isPending } from "../protocol/rules/collections.ts"
+import * as Plain from "../util/plain.ts"
 
 export interface CommittingProcess extends Carrier {
   readonly name: string
@@ -68,7 +69,7 @@ export class TurnCommits {
   #turns: Array<EndedTurn> = []
   #latest: Savepoint | undefined
   /** The commit that is under way. */
-  #writing: { fiber?: Fiber.Fiber<Settlement> } | undefined
+  #writing: { interrupt?: Plain.Interrupter } | undefined
   #isReplying = false
   /** The answers that were stored with the last image. */
   #lastAnswers: ReadonlyArray<MovedCall> | undefined
@@ -135,7 +136,7 @@ export class TurnCommits {
 
   /** Fails the waiting calls with `OutcomeUnknown`. */
   giveUp(): void {
-    this.#writing?.fiber?.interruptUnsafe()
+    Effect.runForkWith(this.#process.type.context)(this.#writing?.interrupt ?? Effect.void)
     this.#settle(ENDED)
   }
 
@@ -145,10 +146,9 @@ export class TurnCommits {
 
   #write(): void {
     if (this.#writing !== undefined || this.#isReplying || this.#latest === undefined) return
-    const writing: { fiber?: Fiber.Fiber<Settlement> } = this.#writing = {}
+    const writing: { interrupt?: Plain.Interrupter } = this.#writing = {}
     const before = this.#snapshots.isStored ? this.#snapshots.packed : undefined
-    writing.fiber = Effect.runForkWith(this.#process.type.context)(this.#attempt(before))
-    writing.fiber.addObserver((exit) => {
+    writing.interrupt = Plain.start(this.#process.type.context, this.#attempt(before), (exit) => {
       if (this.#writing === writing) this.#settle(exit._tag === "Success" ? exit.value : ENDED)
     })
   }
@@ -164,13 +164,9 @@ export class TurnCommits {
     }
     const settle = (outcome: CommitOutcome): Effect.Effect<Settlement> =>
       outcome === STORED ? Exit.succeed(length) : this.#afterFailure(outcome, before)
-    return Effect.flatMap(
-      this.#snapshots.commitSaved(this.#latest!, answered),
-      (outcome) =>
-        outcome === STORED
-          ? Effect.flatMapEager(this.#snapshots.storage.awaitRecord(this.#process), settle)
-          : settle(outcome)
-    )
+    const awaitRecord = (outcome: CommitOutcome): Effect.Effect<Settlement> =>
+      outcome === STORED ? Plain.flatMap(this.#snapshots.storage.awaitRecord(this.#process), settle) : settle(outcome)
+    return Plain.flatMap(this.#snapshots.commitSaved(this.#latest!, answered), awaitRecord)
   }
 
   #afterFailure(outcome: CommitOutcome, before: PackedState | undefined): Effect.Effect<Settlement> {
@@ -214,9 +210,10 @@ export class TurnCommits {
     const turns = this.#turns.splice(0, isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
     if (this.#turns.length === 0) this.#latest = this.#lastAnswers = undefined
     this.#writing = undefined
-    for (const [at, { exit, goOn, hasDied }] of turns.entries()) {
+    let left = turns.length
+    for (const { exit, goOn, hasDied } of turns) {
       // callers that call again at once share the next commit
-      this.#isReplying = at < turns.length - 1
+      this.#isReplying = --left > 0
       goOn(isStored || hasDied ? exit : callError(this.#process, "OutcomeUnknown", settlement.why))
     }
     if (voided !== undefined && this.#process.atHand === voided) this.#process.cancel(voided)

@@ -128,7 +128,7 @@ export class ProcessHandlers {
 
   /** Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held. */
   get heldTurns(): Effect.Effect<boolean> | undefined {
-    return (this.#concurrent?.held ?? 0) === 0 ? undefined : this.#process.snapshots?.earlierTurns
+    return (this.#concurrent?.held ?? 0) === 0 ? undefined : this.#process.snapshots?.commits?.earlier
   }
 
   /** Makes a change for the code of a turn, or for code outside any: then it outlasts the turns that are undone. */
@@ -137,7 +137,7 @@ export class ProcessHandlers {
     if (own?.isVoid === true) return
     const turns = this.#process.isFree ? [] : this.turns
     if (own === undefined || !turns.includes(own)) { for (const turn of turns) turn.keep(what, change) }
-    if (own === undefined) this.#process.snapshots?.keep(what, change)
+    if (own === undefined) this.#process.snapshots?.commits?.keep(what, change)
     if (this.#process.isAtomic && own?.isOpen !== true) noteChange(this.#process)
     change()
   }

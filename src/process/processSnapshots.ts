@@ -30,7 +30,6 @@ import { checkFields } from "./codeMistakes.ts"
 import { type Order, withOrder } from "../protocol/rules/rows.ts"
 import { RowCursor } from "../model/rows/rowCursor.ts"
 import {
-  type Captured,
   type CommitOutcome,
   dueMsOf,
   FAILED,
@@ -44,6 +43,7 @@ import { type ScheduledProcess, SnapshotCadence } from "./snapshotCadence.ts"
 import { packSavepoint, restore, type Savepoint, savepointOf } from "./image/savepoint.ts"
 import { areSame } from "../protocol/wire/patches.ts"
 import { isPending } from "../protocol/rules/collections.ts"
+import * as Plain from "../util/plain.ts"
 
 /** Number of a process's first snapshots that are checked for fields which the schema lacks. */
 const CHECKED_SNAPSHOTS = 8
@@ -101,19 +101,18 @@ export class ProcessSnapshots {
   /** The earliest timer of the images that the store may have instead of `#last`. */
   #unsureDueMs = Infinity
   /** `undefined` unless replies wait for snapshots. */
-  readonly #commits: TurnCommits | undefined
+  readonly commits: TurnCommits | undefined
   /** Callbacks of `onceStored`. */
   #awaitingStored: Array<(isStored: boolean) => void> | undefined
   /** Serializes replication: a later snapshot must not overtake an earlier one. */
   readonly lock: CommitLock = new CommitLock()
-  #storeMs = 0
 
   constructor(plan: SnapshotPlan, process: KeptProcess, storage: StorageOwner<KeptProcess>) {
     this.storage = storage
     this.plan = plan
     this.#process = process
     this.cadence = new SnapshotCadence(process, this)
-    this.#commits = this.isEachCall ? new TurnCommits(process, this) : undefined
+    this.commits = this.isEachCall ? new TurnCommits(process, this) : undefined
   }
 
   /** `undefined` unless its turns are committed by transactions. */
@@ -133,25 +132,7 @@ export class ProcessSnapshots {
 
   /** Whether a turn has ended, and its reply waits until it is stored. */
   get isCommitting(): boolean {
-    return this.#commits?.latest !== undefined
-  }
-
-  /** Waits for the turns that have ended so far, and returns whether they are stored; `undefined` if there are none. */
-  get earlierTurns(): Effect.Effect<boolean> | undefined {
-    return this.#commits?.earlier
-  }
-
-  keep(what: string, change: () => void): void {
-    this.#commits?.keep(what, change)
-  }
-
-  /** The time that the snapshot store took for the last snapshot. */
-  get storeMs(): number {
-    return this.#storeMs
-  }
-
-  storeTook(ms: number): void {
-    this.#storeMs = ms
+    return this.commits?.latest !== undefined
   }
 
   /** Records a node whose calls the process has handled, here or on an earlier node. */
@@ -161,6 +142,7 @@ export class ProcessSnapshots {
 
   /** Returns the recorded callers that are still known, and drops the others. */
   callersAmong(isKnown: (caller: SectionId) => boolean): ReadonlyArray<SectionId> {
+    if (this.#callers.size === 0) return []
     for (const caller of this.#callers) if (!isKnown(caller)) this.#callers.delete(caller)
     return [...this.#callers]
   }
@@ -210,7 +192,7 @@ export class ProcessSnapshots {
   }
 
   /** Undoes the changes that an interrupted handler has made to the state in place. `latest`: the image before it. */
-  restoreState(latest: Savepoint | undefined = this.#commits?.latest): void {
+  restoreState(latest: Savepoint | undefined = this.commits?.latest): void {
     const process = this.#process
     const present = this.save()
     if (latest !== undefined) {
@@ -350,15 +332,14 @@ export class ProcessSnapshots {
     const saved = this.save()
     return typeof saved === "string"
       ? Effect.succeed<CommitOutcome>({ _tag: "Unfit", detail: saved })
-      : this.commitSaved(saved, this.#commits?.answers ?? [])
+      : this.commitSaved(saved, this.commits?.answers ?? [])
   })
 
   /** `answered`: the replies that wait for the image. */
   commitSaved(saved: Savepoint, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
-    const [taken, takenMs] = [++this.#taken, this.#process.wallMs()]
-    return this.lock.write(
-      Effect.suspend(() => this.#commit({ image: saved.image, state: packSavepoint(saved) }, taken, takenMs, answered))
-    )
+    const taken = ++this.#taken
+    const takenMs = this.#process.wallMs()
+    return this.lock.write(() => this.#commit(saved.image, packSavepoint(saved), taken, takenMs, answered))
   }
 
   /** Stores the image by a write that begins after this moment; `true` proves that no other copy has written. */
@@ -393,17 +374,16 @@ export class ProcessSnapshots {
 
   /** Replicates the last snapshot again. */
   readonly #commitLast: Effect.Effect<CommitOutcome> = Effect.suspend(() =>
-    this.lock.write(
-      Effect.suspend(() => {
-        if (this.#last === undefined || this.#isCurrent) return Effect.succeed(STORED)
-        const answered = this.#commits?.storedAnswers ?? []
-        return this.#commit({ state: this.#last, image: this.#lastImage! }, this.#lastTaken, this.#lastMs, answered)
-      })
-    )
+    this.lock.write(() => {
+      if (this.#last === undefined || this.#isCurrent) return Effect.succeed(STORED)
+      const answered = this.commits?.storedAnswers ?? []
+      return this.#commit(this.#lastImage!, this.#last, this.#lastTaken, this.#lastMs, answered)
+    })
   )
 
   #commit(
-    { image, state }: Captured,
+    image: Image,
+    state: PackedState,
     number: number,
     takenMs: number,
     answered: ReadonlyArray<MovedCall>
@@ -422,18 +402,16 @@ export class ProcessSnapshots {
     }
     const { epoch } = this.#process
     const expired = this.#expired
-    const before = this.#last === undefined || this.#lastId === undefined
-      ? undefined
-      : { ...this.#lastId, state: this.#last }
+    const before = this.#last && this.#lastId && { epoch: this.#lastId.epoch, seq: this.#lastId.seq, state: this.#last }
     const taken: Taken = { seq: ++this.#seq, takenMs, image, state, answered, before, isVoid }
-    return Effect.map(this.storage.commit(this.#process, taken), (outcome) => {
-      if (outcome !== STORED) return outcome
-      if (isVoid()) return FAILED
+    return Plain.flatMap(this.storage.commit(this.#process, taken), (outcome) => {
+      if (outcome !== STORED) return Effect.succeed(outcome)
+      if (isVoid()) return Effect.succeed(FAILED)
       this.#last = state
       this.#lastImage = image
       this.#lastTaken = number
       this.#lastMs = takenMs
-      this.#commits?.noteStored(answered)
+      this.commits?.noteStored(answered)
       this.#lastId = { epoch, seq: taken.seq }
       this.#unsureDueMs = Infinity
       this.#confirmedExpired = expired
@@ -442,7 +420,7 @@ export class ProcessSnapshots {
       this.#isCurrent = this.#process.epoch === epoch && this.#expired === expired
       this.#process.stored()
       this.settleAwaited(true)
-      return outcome
+      return Effect.succeed(STORED)
     })
   }
 
@@ -456,8 +434,8 @@ export class ProcessSnapshots {
   /** Called between a handler's end and the reply. With `eachCall`, the reply waits until the state is replicated. */
   readonly beforeAnswer: BeforeAnswer = (envelope, exit, goOn) => {
     // until the first commit, messages that only read have no stored image to look at
-    if (this.#commits !== undefined) {
-      return this.#commits.add(envelope, exit, goOn) && this.isStored ? "shareable" : "alone"
+    if (this.commits !== undefined) {
+      return this.commits.add(envelope, exit, goOn) && this.isStored ? "shareable" : "alone"
     }
     // the process restarts from the last snapshot: there is no new state to replicate
     if (Exit.isFailure(exit) && Cause.hasDies(exit.cause)) return undefined
@@ -471,6 +449,6 @@ export class ProcessSnapshots {
     if (!this.isCommitting) return
     this.expire()
     this.row.voidCommits()
-    this.#commits!.giveUp()
+    this.commits!.giveUp()
   }
 }

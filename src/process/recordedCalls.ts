@@ -30,18 +30,35 @@ export interface Parts {
 
 export const PARTS: ReadonlyArray<keyof Parts> = ["waiting", "handler", "replicas", "store", "busy"]
 
-export const noParts = (): { -readonly [Part in keyof Parts]: number } => ({
-  waiting: 0,
-  handler: 0,
-  replicas: 0,
-  store: 0,
-  busy: 0
-})
+export type PartSums = { -readonly [Part in keyof Parts]: number }
+
+export const noParts = (): PartSums => ({ waiting: 0, handler: 0, replicas: 0, store: 0, busy: 0 })
+
+/** Has no loop over `PARTS`, which would allocate each number. */
+export const addParts = (sums: PartSums, parts: Parts, times: number): void => {
+  sums.waiting += times * parts.waiting
+  sums.handler += times * parts.handler
+  sums.replicas += times * parts.replicas
+  sums.store += times * parts.store
+  sums.busy += times * parts.busy
+}
 
 export interface MessageKind {
   readonly sworm: string
   readonly type: string
   readonly message: string
+}
+
+/** A kind with its key for maps, which is too slow to build for each call. */
+type KeyedKind = MessageKind & { readonly key: string }
+
+/** A timed call, for which the calls after it count that were not timed. */
+export interface Sample {
+  readonly kind: KeyedKind
+  /** The messages of timers are not among the node's calls, since nobody waits for them. */
+  readonly isOfTimer: boolean
+  readonly tookMs: number
+  readonly parts: Parts
 }
 
 /** Calls with one message. */
@@ -60,7 +77,7 @@ interface Counted {
 }
 
 interface CountedMessage extends Counted, MessageKind {
-  readonly parts: { -readonly [Part in keyof Parts]: number }
+  readonly parts: PartSums
 }
 
 interface Minute {
@@ -82,6 +99,8 @@ const compact = (counted: CountedMessage): RecordedMessage => ({ ...counted, lat
 
 const keyOf = ({ message, sworm, type }: MessageKind): string => `${sworm}\n${type}\n${message}`
 
+export const withKey = (kind: MessageKind): KeyedKind => ({ ...kind, key: keyOf(kind) })
+
 export class RecordedCalls {
   /** Emitted when calls are added, before they count. */
   readonly worked: Signal = new Signal()
@@ -95,47 +114,38 @@ export class RecordedCalls {
     this.#nowMs = nowMs
   }
 
-  /** Adds calls that took `ms` each; `parts` are their total times. */
-  add(kind: MessageKind, calls: number, ms: number, parts: Parts): void {
-    this.worked.emit()
-    this.#all.calls += calls
-    addLatency(this.#all.latencies, ms, calls)
-    this.addToMessage(kind, calls, ms, parts)
-  }
-
-  /** Adds messages that are not among the node's calls, since nobody waits for them: those of timers. */
-  addToMessage(kind: MessageKind, calls: number, ms: number, parts: Parts): void {
-    const counted = this.#find(kind)
+  /** Adds calls like the sample. */
+  add({ isOfTimer, kind, parts, tookMs }: Sample, calls: number, nowMs: number): void {
+    if (!isOfTimer) {
+      this.worked.emit()
+      this.#all.calls += calls
+      addLatency(this.#all.latencies, tookMs, calls)
+    }
+    const counted = this.#find(kind, nowMs)
     if (counted === undefined) return
     counted.calls += calls
-    addLatency(counted.latencies, ms, calls)
-    for (const part of PARTS) counted.parts[part] += parts[part]
+    addLatency(counted.latencies, tookMs, calls)
+    addParts(counted.parts, parts, calls)
   }
 
-  failed(kind: MessageKind): void {
-    this.#all.errors++
-    this.failedInMessage(kind)
-  }
-
-  /** Counts a failure among the messages of `addToMessage`. */
-  failedInMessage(kind: MessageKind): void {
-    const counted = this.#find(kind)
+  failed(kind: KeyedKind, isOfTimer: boolean): void {
+    if (!isOfTimer) this.#all.errors++
+    const counted = this.#find(kind, this.#nowMs())
     if (counted !== undefined) counted.errors++
   }
 
-  #find(kind: MessageKind): CountedMessage | undefined {
-    const at = Math.floor(this.#nowMs() / MINUTE_MS)
+  #find(kind: KeyedKind, nowMs: number): CountedMessage | undefined {
+    const at = Math.floor(nowMs / MINUTE_MS)
     if (this.#minute.at !== at) {
       this.#past.push({ at: this.#minute.at, messages: this.#present })
       while (this.#past.length > 0 && this.#past[0]!.at < at - RECORDED_MINUTES) this.#past.shift()
       this.#minute = { at, messages: new Map() }
     }
     const { messages } = this.#minute
-    const key = keyOf(kind)
-    const known = messages.get(key)
+    const known = messages.get(kind.key)
     if (known !== undefined || messages.size === MAX_MESSAGES) return known
     const made = empty(kind)
-    messages.set(key, made)
+    messages.set(kind.key, made)
     return made
   }
 
@@ -162,7 +172,7 @@ export class RecordedCalls {
         sums.set(key, sum)
         sum.calls += one.calls
         sum.errors += one.errors
-        for (const part of PARTS) sum.parts[part] += one.parts[part]
+        addParts(sum.parts, one.parts, 1)
         addSparse(sum.latencies, one.latencies)
       }
     }

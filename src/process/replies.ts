@@ -31,7 +31,7 @@ export const beginTiming = (process: RefusingProcess, envelope: Envelope): void 
 
 export const endTiming = (process: RefusingProcess, { message }: Envelope, timing: Timing): void => {
   const { name, owner, snapshots, sworm } = process
-  owner.timings.end(timing, { sworm, type: message.type, name }, message, snapshots?.storeMs ?? 0)
+  owner.timings.end(timing, { sworm, type: message.type, name }, message, snapshots?.row.storeMs ?? 0)
 }
 
 /** Answers a message that the process may not handle. */

@@ -25,14 +25,11 @@ export const SUPERSEDED: CommitOutcome = { _tag: "Superseded" }
 /** Delay before a failed commit is tried again. */
 export const RETRY_MS = 100
 
-/** An image, and its bytes. */
-export interface Captured {
-  readonly image: Image
-  readonly state: PackedState
-}
-
 /** A snapshot that is to be committed. */
-export interface Taken extends Captured {
+export interface Taken {
+  readonly image: Image
+  /** The bytes of the image. */
+  readonly state: PackedState
   readonly seq: number
   /** In ms since 1970. */
   readonly takenMs: number

@@ -42,7 +42,7 @@ interface Checkpoint {
   /** The timers, if they are not in the image. */
   readonly looseTimers: TimerList | undefined
   /** Changes that were made outside the turn since, by what they change. */
-  readonly others: Map<string, () => void>
+  others?: Map<string, () => void>
 }
 
 /** Whether a stream, or code outside turns, has made a change that may have yet to be stored. */
@@ -53,8 +53,7 @@ const checkpointOf = (process: TurnOwner, turn: Turn): Checkpoint => ({
   image: capture(process),
   saved: !turn.isOfStream && hasUnstored(process) ? process.snapshots!.save() : undefined,
   isEnding: process.isEnding,
-  looseTimers: process.isAtomic ? undefined : process.timetable.listedTimers,
-  others: new Map()
+  looseTimers: process.isAtomic ? undefined : process.timetable.listedTimers
 })
 
 /** The turn of the handler that runs on a fiber, or has forked it. */
@@ -171,7 +170,7 @@ export class Turn {
 
   /** Notes a change from outside the turn, which is made again if the turn is undone. */
   keep(what: string, change: () => void): void {
-    this.#before.others.set(what, change)
+    this.#before.others = (this.#before.others ?? new Map()).set(what, change)
   }
 
   /** Takes the process back to where the turn began. Answers stay: only a handler that reaches its end adds one. */
@@ -181,6 +180,6 @@ export class Turn {
     restore?.(typeof saved === "object" ? saved : undefined)
     this.#process.ending.setDue(isEnding)
     if (looseTimers !== undefined) this.#process.timetable.listTimers(looseTimers)
-    for (const change of [...others.values()]) change()
+    for (const change of [...others?.values() ?? []]) change()
   }
 }

@@ -24,7 +24,8 @@ export interface TurningProcess extends ProcessBasics, TurnOwner {
 export const beginTurn = (process: TurningProcess, envelope: Envelope): HandlerReply | undefined => {
   const { firing, message, payload } = envelope
   if (message.isRead === true && firing === undefined) return undefined
-  const tooDeep = process.isAtomic ? nestingOf(payload) : undefined
+  // the payload of a send was checked by its sender
+  const tooDeep = process.isAtomic && message.isOfSends !== true ? nestingOf(payload) : undefined
   if (tooDeep !== undefined && firing === undefined) return callError(process, "Encoding", `its payload ${tooDeep}`)
   envelope.turn = new Turn(process)
   return firing === undefined || process.timetable.beginsFiring(firing) ? undefined : Exit.void

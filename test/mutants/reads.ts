@@ -39,6 +39,13 @@ export const readMutants: ReadonlyArray<Mutant> = [
     test: [TESTS, "is whole"]
   },
   {
+    id: "interrupted-commit-frees-lock",
+    what: "a waiting commit that is interrupted takes the place of the running one with it",
+    rule,
+    edits: edit("src/process/commitLock.ts", "splice(this.#queue.indexOf(place), 1)", "splice(0, 2)"),
+    test: ["test/engine/util/plain.test.ts", "stays held"]
+  },
+  {
     id: "scan-ignores-clear",
     what: "a scan ends early when its collection is cleared",
     rule,

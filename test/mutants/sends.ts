@@ -21,14 +21,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-before-commit",
     what: "a send leaves before its turn is stored",
     rule: "sends: turn",
-    edits: [
-      ...edit(
-        outbox,
-        "this.process.snapshots?.lastImage?.ledger?.pending ?? []",
-        "ledgerOf(this.process)?.pending ?? []"
-      ),
-      ...edit(outbox, "? snapshots.lastImage?.ledger?.pending", "? ledgerOf(this.process)?.pending")
-    ],
+    edits: edit(outbox, "this.process.snapshots?.lastImage?.ledger?.pending", "ledgerOf(this.process)?.pending"),
     test: [sends, "is gone with a turn that dies"]
   },
   {

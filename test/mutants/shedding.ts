@@ -34,7 +34,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "queued-write-repeated",
     what: "a write is given up in a queue that moves",
     rule: "pacing",
-    edits: edit("src/node/patience.ts", "store.isLong ?", "false ?"),
+    edits: edit("src/node/patience.ts", "return isLong ?", "return false ?"),
     test: ["test/engine/load/busyStore.test.ts", "a burst"]
   },
   {
@@ -129,7 +129,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "queued-read-repeated",
     what: "a read is given up in a queue that moves",
     rule: "pacing",
-    edits: edit("src/node/patience.ts", "record === undefined && store", "false && store"),
+    edits: edit("src/node/patience.ts", "record === undefined && isLong", "false"),
     test: ["test/engine/load/busySleepers.test.ts", "reads of a burst"]
   },
   {

@@ -238,10 +238,8 @@ export const makeClient = (parts: ClientParts): Erased => {
       (found) =>
         Option.isSome(found) ? Effect.succeed(false) : Effect.as(registerOrFind(key, type, args, options), true)
     )
-    const callee = {
-      ...calleeOf(sworm, name, reportOptions("a registration", Known.register, options), dispatch.timeoutMs),
-      start
-    }
+    const checked = reportOptions("a registration", Known.register, options)
+    const callee = { start, ...calleeOf(sworm, name, checked, dispatch.timeoutMs) }
     // no registration is attempted while the process runs
     return methodsOf(type, (message) => (payload) => {
       const answer = withClientMiddleware(message, name, options, (sent) => dispatch.ensure(callee, message, sent))(

@@ -4,6 +4,7 @@ import {
   commitId,
   commitOf,
   type CommitRange,
+  isAmong,
   type Order,
   type Precondition,
   type ProcessRow,
@@ -58,13 +59,17 @@ export class RowCursor {
   fence = 0
   /** The time of the earliest timer that it last gave to the record of its name. */
   recordedMs = Infinity
+  /** The time that the store took for its last commit. */
+  storeMs = 0
   #writer: string | undefined
   #lastSeq = 0
+  /** The id of its last commit, unless that is void. */
+  #lastId: string | undefined
   #answered = 0
   /** The first of its own commits that is not void. */
   #firstSeq = 1
-  /** The commits from which its image descends; `undefined` if that is unknown. */
-  #origin: ReadonlyArray<CommitRange> | undefined
+  /** The commits from which its image descends, or the id of one; `undefined` if that is unknown. */
+  #origin: ReadonlyArray<CommitRange> | string | undefined
   #hasMovedHere = false
   #hasDetails = false
 
@@ -90,8 +95,12 @@ export class RowCursor {
 
   /** The commits that its image includes: also those whose answers were lost. */
   get included(): ReadonlyArray<CommitRange> {
-    const origin = this.#origin ?? NONE
+    const origin = typeof this.#origin === "string" ? [commitOf({ id: this.#origin })] : this.#origin ?? NONE
     return this.#writer === undefined ? origin : [...origin, [this.#writer, this.#firstSeq, this.#lastSeq]]
+  }
+
+  includes(head: RowHead): boolean {
+    return head.id === this.#lastId || isAmong(this.included, head)
   }
 
   isWriterOf({ head }: ProcessRow): boolean {
@@ -109,7 +118,7 @@ export class RowCursor {
 
   /** Returns the id of a new commit. `ids` makes texts that are unique in the cluster. */
   nextId(ids: { newId(): string }): string {
-    return commitId(this.#writer ??= ids.newId(), ++this.#lastSeq)
+    return this.#lastId = commitId(this.#writer ??= ids.newId(), ++this.#lastSeq)
   }
 
   /** Called when its image includes a row that it has read or written. */
@@ -117,7 +126,7 @@ export class RowCursor {
     this.base = base
     // a row that has gone missing is written again
     if (base.head.id !== "" || this.#collections === undefined) this.#collections = base.head.collections
-    this.#origin = base.head.id === "" ? NONE : [commitOf(base.head)]
+    this.#origin = base.head.id === "" ? NONE : base.head.id
     this.#hasMovedHere = false
     this.#hasDetails = base.head.details !== undefined
   }
@@ -125,6 +134,7 @@ export class RowCursor {
   /** Called when it has replaced its image: commits that may yet arrive have another. */
   voidCommits(): void {
     this.#firstSeq = this.#lastSeq + 1
+    this.#lastId = undefined
   }
 
   /** Takes over the orders of a copy that has lost a conflict; returns all that are pending. */

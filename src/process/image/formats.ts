@@ -62,11 +62,14 @@ const LEDGER_ID = "sends"
 
 const entries = new WeakMap<object, Uint8Array>()
 
-/** Encodes a part once: a turn that changes it replaces it. */
+/** A smaller part is encoded again in less time than it takes to keep it. */
+const MIN_KEPT_BYTES = 1024
+
+/** Encodes a large part once: a turn that changes it replaces it. */
 const entryOf = <Part extends object>(id: string, part: Part, encode: (part: Part) => unknown): Uint8Array => {
-  const known = entries.get(part) ?? new Uint8Array(msgpack.encode([id, 0, 0, encode(part)]))
-  entries.set(part, known)
-  return known
+  const bytes = entries.get(part) ?? msgpack.encode([id, 0, 0, encode(part)])
+  if (bytes.length >= MIN_KEPT_BYTES && !entries.has(part)) entries.set(part, bytes.slice())
+  return bytes
 }
 
 const encodeAgenda = ({ ended, isStopping, timers }: Agenda): unknown => [timers.map(encodeTimer), isStopping, ended]
@@ -76,29 +79,24 @@ const decodeAgenda = (u: unknown): Agenda => {
   return { timers: ownTimers(asArray(timers).map(decodeTimer)), ended: asTexts(ended), isStopping: asFlag(isStopping) }
 }
 
-const NO_ANSWERS: AttachedBytes = { recent: new Uint8Array(), blocks: [], bytes: 0 }
-
 export const attachedBytes = (
   { agenda, answers: own, ledger }: Attachments,
   answers: KeyedAnswers["frozen"] | undefined = own
 ): AttachedBytes | undefined => {
   const known = answers?.size === 0 ? undefined : answers
-  if (agenda === undefined && ledger === undefined) return known
-  const { blocks, bytes, recent } = known ?? NO_ANSWERS
-  const first = [
-    ...agenda === undefined ? [] : [entryOf(AGENDA_ID, agenda, encodeAgenda)],
-    ...ledger === undefined ? [] : [entryOf(LEDGER_ID, ledger, ledgerFormat.encode)]
-  ]
-  const added = first.reduce((sum, { byteLength }) => sum + byteLength, 0)
-  return { recent: joined([...first, recent], added + recent.byteLength), blocks, bytes: bytes + added }
+  if (agenda === undefined && ledger === undefined && known === undefined) return undefined
+  const recent: Array<Uint8Array> = []
+  if (agenda !== undefined) recent.push(entryOf(AGENDA_ID, agenda, encodeAgenda))
+  if (ledger !== undefined) recent.push(entryOf(LEDGER_ID, ledger, ledgerFormat.encode))
+  const bytes = recent.reduce((sum, { byteLength }) => sum + byteLength, known?.bytes ?? 0)
+  if (known !== undefined) recent.push(known.recent)
+  return { recent, blocks: known?.blocks ?? [], bytes }
 }
 
 /** `undefined` if there are none. */
 export const encodeAttachments = (attachments: Attachments): Uint8Array | undefined => {
   const parts = attachedBytes(attachments)
-  return parts === undefined
-    ? undefined
-    : joined([parts.recent, ...parts.blocks.map(({ bytes }) => bytes)], parts.bytes)
+  return parts && joined([...parts.recent, ...parts.blocks.map(({ bytes }) => bytes)], parts.bytes)
 }
 
 /** Decodes attachments. `type` says how long answers are remembered; it is `undefined` where this node doesn't know it. */

@@ -14,12 +14,12 @@ const MIN_ALONE_BYTES = 64 * 1024
 /** The first bytes of arrays of two and three, and of bytes whose length follows in four. */
 const PAIR = 0x92
 const TRIPLE = 0x93
-const BYTES = 0xc6
+const EMPTY_BYTES = Uint8Array.of(0xc6, 0, 0, 0, 0)
 const BYTES_HEADER = 5
 
 /** The encoded attachments of a state: `recent`, followed by `blocks`. */
 export interface AttachedBytes {
-  readonly recent: Uint8Array
+  readonly recent: ReadonlyArray<Uint8Array>
   readonly blocks: ReadonlyArray<AnswerBlock>
   /** The size of all. */
   readonly bytes: number
@@ -38,14 +38,12 @@ export class StateWithAnswers {
   readonly blocks: ReadonlyArray<AnswerBlock>
   readonly byteLength: number
 
+  /** `state`: as `pack` returns it, in an array of one. */
   constructor(state: Uint8Array, { blocks, bytes, recent }: AttachedBytes) {
-    this.state = new Uint8Array(1 + state.byteLength)
+    this.state = state.slice()
     this.state[0] = PAIR
-    this.state.set(state, 1)
-    this.recent = new Uint8Array(BYTES_HEADER + recent.byteLength)
-    this.recent[0] = BYTES
+    this.recent = joined([EMPTY_BYTES, ...recent])
     setLength(this.recent, 0, bytes)
-    this.recent.set(recent, BYTES_HEADER)
     this.blocks = blocks
     this.byteLength = this.state.byteLength + BYTES_HEADER + bytes
   }
@@ -79,7 +77,7 @@ export const pack = (plain: unknown, before?: PackedState): Uint8Array => {
 
 /** Adds attachments to a state that `pack` has returned. */
 export const withAttachments = (state: Uint8Array, attached: AttachedBytes | undefined): PackedState =>
-  attached === undefined ? state : new StateWithAnswers(state.subarray(1), attached)
+  attached === undefined ? state : new StateWithAnswers(state, attached)
 
 export interface Unpacked {
   readonly state: unknown

@@ -227,6 +227,7 @@ export class CallTable {
 
   /** The responses that move with a process. */
   extract(process: string): Array<MovedCall> {
+    if (this.#callers.size === 0) return []
     const moved: Array<MovedCall> = []
     for (const [caller, seqs] of this.#indexed().get(process) ?? []) {
       const record = this.#caller(caller)

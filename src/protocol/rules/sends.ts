@@ -200,7 +200,7 @@ export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">):
   const serial = ledger.lastSerial + 1
   return {
     ...ledger,
-    senders: [...ledger.senders.filter((other) => other !== before), { ...record, serial }],
+    senders: [...ledger.senders.filter((other) => other !== before), { serial, ...record }],
     lastSerial: serial
   }
 }

@@ -7,16 +7,17 @@ const childrenOf = (value: object): Iterable<unknown> =>
 
 /** Says that a value is nested too deeply; `undefined` if it is not. */
 export const nestingOf = (value: unknown): string | undefined => {
-  let level: ReadonlySet<object> = new Set(typeof value === "object" && value !== null ? [value] : [])
-  for (let depth = 0; level.size > 0; depth++) {
-    if (depth === MAX_NESTING) return `is nested more than ${MAX_NESTING} deep`
+  if (typeof value !== "object" || value === null) return undefined
+  let level: Iterable<object> = [value]
+  for (let depth = 0; depth < MAX_NESTING; depth++) {
     const next = new Set<object>()
     for (const one of level) {
       for (const child of childrenOf(one)) if (typeof child === "object" && child !== null) next.add(child)
     }
+    if (next.size === 0) return undefined
     level = next
   }
-  return undefined
+  return `is nested more than ${MAX_NESTING} deep`
 }
 
 /** Like `nestingOf`, for a value that was parsed from JSON of this length. Each level takes two characters. */

@@ -26,7 +26,7 @@ const encodeHead = (
   ],
   setAside,
   garbage,
-  [...collections]
+  collections.size === 0 ? [] : [...collections]
 ]
 
 export const decodeGenerations = (u: unknown): Generations =>
@@ -53,10 +53,11 @@ const decodeHead = (u: unknown): RowHead => {
   }
 }
 
+/** Returns a part of a shared buffer: copy it to keep it for long. */
 export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
-  const [calls, casts, floors] = asArray(snapshot.handled)
-  const handled = [[[HEAD, snapshot.epoch, 0, [0, encodeHead(head)]], ...asArray(calls)], casts, floors]
-  return new Uint8Array(msgpack.encode(encodeSnapshot(snapshot).with(-1, handled)))
+  const table = asArray(snapshot.handled)
+  const handled = table.with(0, asArray(table[0]).toSpliced(0, 0, [HEAD, snapshot.epoch, 0, [0, encodeHead(head)]]))
+  return msgpack.encode(encodeSnapshot(snapshot).with(-1, handled))
 }
 
 /** Throws `BadFrame` on anything else. */

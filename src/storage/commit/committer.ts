@@ -1,4 +1,7 @@
-/** The order of a commit: what is written where, before a snapshot of a process counts as stored. */
+/**
+ * The order of a commit: what is written where, before a snapshot of a process counts as stored. Usually only the row has to be
+ * written, and the other steps return at once: then the commit needs no fiber (`util/plain.ts`).
+ */
 import { Effect } from "effect"
 import type { DurableParts } from "../names/parts.ts"
 import type { LogParts } from "../../model/hosted/ownCode.ts"
@@ -24,6 +27,7 @@ import { floorsFor } from "../snapshots/retaining.ts"
 import { RecordWriter, type RefusedCopies } from "./recordWriter.ts"
 import { logPartsIn } from "./rowItems.ts"
 import { RowWriter } from "./rowWriter.ts"
+import * as Plain from "../../util/plain.ts"
 
 const NOTHING = new Uint8Array()
 
@@ -32,6 +36,14 @@ export type CommitterParts =
   & Pick<DurableParts, "durable" | "lives">
   & Pick<SnapshotParts, "merger" | "replication" | "rows" | "sharing">
   & { readonly outdated: RefusedCopies; readonly snapshotQueue: SnapshotQueue }
+
+type CommitStep = Effect.Effect<CommitOutcome>
+
+const stored: CommitStep = Effect.succeed(STORED)
+const failed: CommitStep = Effect.succeed(FAILED)
+
+const onceStored = (step: CommitStep, next: () => CommitStep): CommitStep =>
+  Plain.flatMap(step, (outcome) => outcome === STORED ? next() : Effect.succeed(outcome))
 
 export class Committer implements StorageOwner<LocalProcess> {
   readonly hasStore: boolean
@@ -49,41 +61,42 @@ export class Committer implements StorageOwner<LocalProcess> {
     this.logParts = rows && logPartsIn(rows)
   }
 
-  readonly commit: (process: LocalProcess, taken: Taken) => Effect.Effect<CommitOutcome> = Effect.fnUntraced(
-    { self: this },
-    function* (this: Committer, process: LocalProcess, taken: Taken): Effect.fn.Return<CommitOutcome> {
-      const { core, lives, replication, sends, sharing } = this.#parts
-      // 1. the mark of sends in the claim, so that no node drops them
-      if (isInUse(taken.image.ledger) && !(yield* sends.mark(process))) return FAILED
+  /** Step 1: the mark of sends in the claim, so that no node drops them. */
+  commit(process: LocalProcess, taken: Taken): CommitStep {
+    if (!isInUse(taken.image.ledger)) return this.#record(process, taken)
+    return Plain.flatMap(this.#parts.sends.mark(process), (isSet) => isSet ? this.#record(process, taken) : failed)
+  }
 
-      // 2. the name's record, so that it wakes the process in time. With transactions it goes with the row
-      const isTogether = this.#records.goesWithRow(process, taken)
-      const recorded = isTogether ? STORED : yield* this.#records.writeBefore(process, taken)
-      if (recorded !== STORED) return recorded
+  /** Step 2: the name's record, so that it wakes the process in time. With transactions it goes with the row. */
+  #record(process: LocalProcess, taken: Taken): CommitStep {
+    if (this.#records.goesWithRow(process, taken)) return this.#store(process, taken, true)
+    return onceStored(this.#records.writeBefore(process, taken), () => this.#store(process, taken, false))
+  }
 
-      // 3. the replicas, if it has any. A partition side without quorum acknowledges nothing
-      const claim = core.names.claimOf(process)
-      if (claim === undefined || taken.isVoid() || !core.quorum.isBigEnough(process.hosted)) return FAILED
-      const snapshot = this.#snapshotOf(process, claim, taken)
-      const replicas = replication.replicasOf(process)
-      const replicated = yield* replication.replicate(process, replicas, snapshot, taken)
-      if (replicated !== STORED) return replicated
+  #store(process: LocalProcess, taken: Taken, withRecord: boolean): CommitStep {
+    const { core, lives, replication, sharing } = this.#parts
+    // step 3: the replicas, if it has any. A partition side without quorum acknowledges nothing
+    const claim = core.names.claimOf(process)
+    if (claim === undefined || taken.isVoid() || !core.quorum.isBigEnough(process.hosted)) return failed
+    const snapshot = this.#snapshotOf(process, claim, taken)
+    const replicas = replication.replicasOf(process)
+    return onceStored(replication.replicate(process, replicas, snapshot, taken), () => {
+      // step 4: the row and its items, over the row that this copy has read
+      const record = withRecord ? this.#records.lend(process, claim, taken) : undefined
+      if (withRecord && record === undefined) return this.commit(process, taken)
+      return Plain.flatMap(this.#row?.write(process, snapshot, taken, record) ?? stored, (written) => {
+        if (written === "without the record") return this.commit(process, taken)
+        if (written !== STORED) return Effect.succeed(written)
 
-      // 4. the row and its items, over the row that this copy has read
-      const record = isTogether ? this.#records.lend(process, claim, taken) : undefined
-      if (isTogether && record === undefined) return yield* this.commit(process, taken)
-      const written = this.#row === undefined ? STORED : yield* this.#row.write(process, snapshot, taken, record)
-      if (written === "without the record") return yield* this.commit(process, taken)
-      if (written !== STORED) return written
-
-      // 5. the claim, which tells a failover where the snapshots are
-      const list = (): boolean => replication.list(process, snapshot, replicas)
-      const isListed = record === undefined ? list() : this.#records.follow(process, claim, taken, list)
-      if (!hasLife(claim)) lives.convert(process, claim.epoch)
-      // a cached process must never go back behind its row, whose entries would stay
-      return isListed || sharing.isCached(process) ? STORED : FAILED
-    }
-  )
+        // step 5: the claim, which tells a failover where the snapshots are
+        const list = (): boolean => replication.list(process, snapshot, replicas)
+        const isListed = withRecord ? this.#records.follow(process, claim, taken, list) : list()
+        if (!hasLife(claim)) lives.convert(process, claim.epoch)
+        // a cached process must never go back behind its row, whose entries would stay
+        return isListed || sharing.isCached(process) ? stored : failed
+      })
+    })
+  }
 
   /** Its state is added where that is sent or stored whole. */
   #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, taken: Taken): Snapshot {

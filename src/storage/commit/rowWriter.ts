@@ -40,6 +40,8 @@ import { orMissing, type Unstored } from "../snapshots/storeRequests.ts"
 import type { RecordWriter, RefusedCopies } from "./recordWriter.ts"
 import { resolutionOf } from "./resolution.ts"
 import { divide, withdrawBlocks } from "./rowItems.ts"
+import * as Plain from "../../util/plain.ts"
+import { isDone } from "../../util/done.ts"
 
 /** Limit of refusals in one attempt. */
 const MAX_REFUSALS = 6
@@ -72,8 +74,8 @@ export class RowWriter {
     const { timings } = this.#parts.core.parts
     const beganMs = timings.unblockedMs
     const attempt = (refusals: number): Effect.Effect<RowOutcome, Unstored> =>
-      Effect.flatMap(this.#commit(process, snapshot, taken, lent?.record), (isCommitted) => {
-        process.snapshots!.storeTook(Math.max(0, timings.unblockedMs - beganMs))
+      Plain.flatMap(this.#commit(process, snapshot, taken, lent?.record), (isCommitted) => {
+        process.snapshots!.row.storeMs = Math.max(0, timings.unblockedMs - beganMs)
         if (isCommitted) return Exit.succeed(STORED)
         if (lent !== undefined) return Exit.succeed("without the record" as const)
         if (taken.isVoid() || refusals === MAX_REFUSALS) return Exit.succeed(FAILED)
@@ -82,11 +84,9 @@ export class RowWriter {
           (outcome) => outcome === undefined ? attempt(refusals + 1) : Exit.succeed(outcome)
         )
       })
-    const written = Effect.catch(attempt(0), outcomeOf)
-    return lent === undefined
-      ? written
-      : Effect.onExit(written, (exit) =>
-        Effect.sync(() => lent.giveBack(exit._tag === "Success" && exit.value === STORED)))
+    const written = Plain.catchCause(attempt(0), (cause) => Effect.catch(Exit.failCause(cause), outcomeOf))
+    if (lent === undefined) return written
+    return Effect.onExit(written, (exit) => Effect.sync(() => lent.giveBack(isDone(exit) && exit.value === STORED)))
   }
 
   #commit(
@@ -106,29 +106,22 @@ export class RowWriter {
     const details = storage.storesOrders(process) ? this.#detailsOf(process, claim, base) : undefined
     const head = { ...base.head, id: cursor.nextId(rows), registrations: claim.registrations, details, collections }
     const change = { snapshot: { ...snapshot, state }, head, items, parts, unused, record }
-    return Effect.map(rows.commit(process, base, change), (committed) => {
+    return Plain.flatMap(rows.commit(process, base, change), (committed) => {
       cursor.answered()
-      if (committed === undefined) return false
+      if (committed === undefined) return Exit.succeed(false)
       cursor.fence = 0
       cursor.mayHaveEnded = false
       cursor.settle(orders)
       // a copy that has gone back meanwhile lacks this row
-      if (!isAmong(cursor.included, head)) return true
+      if (!cursor.includes(head)) return Exit.succeed(true)
       cursor.isReset = cursor.isAnew = false
       if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
       if (collections.size > 0) rows.cache.advance(base.head, committed.head, items)
       const { blocks, expiry, logs } = owned
       const over = preconditionAfter(committed.head)
-      cursor.advance({
-        over,
-        head: committed.head,
-        continuity,
-        blocks,
-        expiry,
-        logs,
-        parts: committed.hasParts ? owned.parts : []
-      })
-      return true
+      const storedParts = committed.hasParts ? owned.parts : []
+      cursor.advance({ over, head: committed.head, continuity, blocks, expiry, logs, parts: storedParts })
+      return Exit.succeed(true)
     })
   }
 
@@ -207,11 +200,11 @@ export class RowWriter {
     }
     // an outdated copy yields only to a row of this one, and a busy one would win every race
     const isRace = row !== undefined && !isUnchanged && !isEmptyRow(row) && row.epoch < claim.epoch &&
-      !isAmong(cursor.included, row.head)
+      !cursor.includes(row.head)
     cursor.fence = isRace && row.holder !== core.parts.node.section ? fenceAgainst(row) : 0
     if (row === undefined || verdict === "replace") {
       const base = rows.baseOf(process, row, over)
-      const isNews = row !== undefined && !isUnchanged && (isAmendment(row.head) || !isAmong(cursor.included, row.head))
+      const isNews = row !== undefined && !isUnchanged && (isAmendment(row.head) || !cursor.includes(row.head))
       if (isNews && sharing.isCached(process)) this.#adopt(process, claim, row)
       return void cursor.advance(isUnchanged ? { ...before, over: base.over } : base)
     }

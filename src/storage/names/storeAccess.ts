@@ -37,7 +37,7 @@ export class StoreAccess {
 
   /** Runs an operation. `what` names it in errors, as in "read names". */
   use<A, E>(what: string, operation: (store: NameStore) => Effect.Effect<A, E>): Effect.Effect<A, string> {
-    return this.patience.run(Effect.suspend(() => operation(this.#store))).pipe(
+    return this.patience.run(() => operation(this.#store)).pipe(
       Effect.matchCauseEffect({
         onFailure: (cause) => {
           const failure = `${what}: ${describe(Exit.failCause(cause))}`

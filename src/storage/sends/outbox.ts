@@ -24,8 +24,6 @@ export interface OwnSend {
   mayHaveArrived: boolean
 }
 
-const idOf = ({ series, number }: Rules.SendId): string => `${number} ${series}`
-
 /** A fenced write has all pending sends. With many, it waits this long for each of them, so that their lanes share it. */
 const CONFIRM_MS_PER_SEND = 0.1
 const MANY_SENDS = 16
@@ -39,13 +37,18 @@ export class Outbox {
   #lastNumber = 0
   readonly #own = new Map<number, OwnSend>()
   /** Sends with a receipt, which the stored image still has. */
-  readonly #handled = new Set<string>()
+  readonly #handled = new Set<number | string>()
   /** The turns of `returned`. */
   readonly #returning = new WeakSet<Turn>()
 
   constructor(process: LocalProcess, series: string) {
     this.process = process
     this.#series = series
+  }
+
+  /** Nearly all sends are of this copy's series, and need no text. */
+  #idOf({ number, series }: Rules.SendId): number | string {
+    return series === this.#series ? number : `${number} ${series}`
   }
 
   /** Identifies this copy at its present epoch. */
@@ -63,7 +66,7 @@ export class Outbox {
     this.applyReceipts()
     const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
     const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
-    const send = { ...made, series: this.#series, number }
+    const send = { series: this.#series, number, ...made }
     const fits = (beside: Rules.Ledger): boolean => Rules.hasRoomFor(beside, send, this.#returning.has(turn))
     if (!fits(ledger)) {
       const ofTurn = Rules.withoutSends(ledger, ({ number }) => number <= turn.lastSendBefore)
@@ -79,10 +82,13 @@ export class Outbox {
     return own?.epoch === this.process.epoch ? own : undefined
   }
 
+  get #stored(): ReadonlyArray<Rules.StoredSend> {
+    return this.process.snapshots?.lastImage?.ledger?.pending ?? []
+  }
+
   /** The stored sends that have no receipt. */
   get pending(): ReadonlyArray<Rules.StoredSend> {
-    const stored = this.process.snapshots?.lastImage?.ledger?.pending ?? []
-    return this.#handled.size === 0 ? stored : stored.filter((send) => !this.#handled.has(idOf(send)))
+    return this.hasReceipts ? this.#stored.filter((send) => !this.#handled.has(this.#idOf(send))) : this.#stored
   }
 
   /** The pending sends, if they may leave now: the process serves, and has stored them itself. */
@@ -91,9 +97,8 @@ export class Outbox {
   }
 
   deliverableTo(to: Rules.SendAddress): ReadonlyArray<Rules.StoredSend> {
-    const { isServing, snapshots } = this.process
-    const stored = isServing && snapshots?.isStoredInEpoch === true ? snapshots.lastImage?.ledger?.pending ?? [] : []
-    return stored.filter((send) => Rules.isTo(send, to) && !this.#handled.has(idOf(send)))
+    const stored = this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.#stored : []
+    return stored.filter((send) => Rules.isTo(send, to) && !this.#handled.has(this.#idOf(send)))
   }
 
   /** Makes a fenced write that begins after this moment; `true` proves that this is the latest copy. */
@@ -101,7 +106,7 @@ export class Outbox {
     const { isServing, snapshots, type } = this.process
     // a process that restarts still has the state that its dead handler has left
     if (!isServing) return Exit.succeed(false)
-    const pending = snapshots!.lastImage?.ledger?.pending.length ?? 0
+    const pending = this.#stored.length
     if (pending < MANY_SENDS) return snapshots!.confirm
     // the clock of a test may stand still
     const pause = Effect.clockWith((clock) =>
@@ -115,7 +120,7 @@ export class Outbox {
   })
 
   noteHandled(sends: ReadonlyArray<Rules.StoredSend>): void {
-    for (const send of sends) this.#handled.add(idOf(send))
+    for (const send of sends) this.#handled.add(this.#idOf(send))
   }
 
   get hasReceipts(): boolean {
@@ -125,17 +130,16 @@ export class Outbox {
   /** Removes the sends with a receipt from the present image. */
   applyReceipts(): void {
     if (!this.hasReceipts) return
-    changeLedger(this.process, (ledger) => Rules.withoutSends(ledger, (send) => this.#handled.has(idOf(send))))
+    changeLedger(this.process, (ledger) => Rules.withoutSends(ledger, (send) => this.#handled.has(this.#idOf(send))))
   }
 
   /** Forgets the sends that neither the stored nor the present image has. */
   tidy(): void {
-    const ledgers = [this.process.snapshots?.lastImage?.ledger, ledgerOf(this.process)]
-    const left = new Set(ledgers.flatMap((ledger) => ledger?.pending.map(idOf) ?? []))
+    const left = new Set<number | string>()
+    for (const send of this.#stored) left.add(this.#idOf(send))
+    for (const send of ledgerOf(this.process)?.pending ?? []) left.add(this.#idOf(send))
     for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
-    for (const number of this.#own.keys()) {
-      if (!left.has(idOf({ series: this.#series, number }))) this.#own.delete(number)
-    }
+    for (const number of this.#own.keys()) if (!left.has(number)) this.#own.delete(number)
   }
 
   // ---- turns

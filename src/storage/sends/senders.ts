@@ -47,6 +47,10 @@ export class Senders {
     return this.#process.snapshots?.lastImage?.ledger?.senders ?? []
   }
 
+  get areFew(): boolean {
+    return this.#records.length <= CROWDED
+  }
+
   get isCrowded(): boolean {
     return this.#records.length > LATEST
   }
@@ -55,13 +59,14 @@ export class Senders {
   due(isUrgent: boolean): ReadonlyArray<Effect.Effect<void>> {
     const nowMs = this.#process.nowMs()
     const records = this.#records
-    const fresh = (): Inquiry => ({ sinceMs: nowMs, failures: 0, askedMs: -Infinity, state: "open" })
-    this.#inquiries = new Map(records.map((record) => [idOf(record), this.#inquiries.get(idOf(record)) ?? fresh()]))
-    const afterMs = isUrgent ? 0 : records.length > CROWDED ? CROWDED_ASK_AFTER_MS : ASK_AFTER_MS
-    // a turn that has applied answers may have been undone
-    this.#hasNews = true
+    const afterMs = isUrgent ? 0 : this.areFew ? ASK_AFTER_MS : CROWDED_ASK_AFTER_MS
+    const before = this.#inquiries
+    this.#inquiries = new Map()
     return records.flatMap((record, at) => {
-      const inquiry = this.#inquiries.get(idOf(record))!
+      const inquiry = before.get(idOf(record)) ?? { sinceMs: nowMs, failures: 0, askedMs: -Infinity, state: "open" }
+      this.#inquiries.set(idOf(record), inquiry)
+      // a turn that has applied the answer may have been undone
+      this.#hasNews ||= inquiry.state === "done"
       const pauseMs = Math.min(isUrgent ? ASK_AFTER_MS : MAX_PAUSE_MS, 50 * 2 ** Math.min(inquiry.failures, 16))
       const isDue = (at < records.length - LATEST || nowMs >= inquiry.sinceMs + afterMs) &&
         nowMs >= inquiry.askedMs + pauseMs

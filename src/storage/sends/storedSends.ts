@@ -12,7 +12,7 @@
  *
  * A name ends only after that: so no pending send is lost, and no handled one is repeated to a later process of the name.
  */
-import { Effect, Exit, Option, Tracer } from "effect"
+import { Context, Effect, Exit, Tracer } from "effect"
 import { Deliver, type DoneQuery, IsDone, type Pin, PinAlias, type Return } from "../../messaging/calls/sendMessages.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
@@ -43,6 +43,8 @@ import { Senders } from "./senders.ts"
 import { polling } from "../../util/loops.ts"
 
 const TEND_MS = 250
+/** How often a process in steady traffic is tended: its commits deliver its sends and store its receipts. */
+const STEADY_MS = 1000
 /** How often a process is tended whose end waits for that. */
 const URGENT_MS = 20
 /** How long receipts and forgotten senders wait for the next change of their process, before they get a write of their own. */
@@ -117,12 +119,12 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   readonly #post: Post
   readonly #marks: Marks
   readonly #offices = new WeakMap<LocalProcess, Office>()
-  readonly #tended = new Set<LocalProcess>()
-  readonly #poll = polling(
-    TEND_MS,
-    () => this.#tended.size > 0,
-    () => [...this.#tended].forEach((one) => this.#tend(one))
-  )
+  /** Has the time before which a process needs no tending. */
+  readonly #tended = new Map<LocalProcess, number>()
+  readonly #poll = polling(TEND_MS, () => this.#tended.size > 0, () => {
+    const nowMs = this.#parts.core.parts.nowMs()
+    for (const process of [...this.#tended.keys()]) if (this.#tended.get(process)! <= nowMs) this.#tend(process)
+  })
   #lastSeries = 0
 
   constructor(parts: StoredSendsParts) {
@@ -148,7 +150,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   /** The processes of this node that have sends or senders. */
   get all(): ReadonlyArray<SendsOfProcess> {
-    return [...this.#tended].flatMap((process) => this.of(process) ?? [])
+    return [...this.#tended.keys()].flatMap((process) => this.of(process) ?? [])
   }
 
   /** Returns `undefined` for a process that is not tended. */
@@ -173,9 +175,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   // ---- turns
 
   send(process: LocalProcess, request: SendArguments): Effect.Effect<void> {
-    return Effect.gen({ self: this }, function* () {
-      const turn = yield* CurrentTurn
-      const span = yield* Effect.serviceOption(Tracer.ParentSpan)
+    return Effect.withFiber((fiber) => {
+      const turn = fiber.getRef(CurrentTurn)
+      const span = Context.getOrUndefined(fiber.context, Tracer.ParentSpan)
       const unfit = whyUnfit(process, this.#parts.isFenced)
       if (unfit !== undefined) throw invalidSend(unfit)
       if (turn === undefined || !process.handlers.isInTurn(turn)) {
@@ -194,16 +196,16 @@ export class StoredSends implements SendsOwner<LocalProcess> {
         beginLedger(process)
         return this.#officeOf(process).outbox.add(
           turn,
-          { ...made, pinned, span: Option.match(span, { onNone: () => null, onSome: encodeSpan }) },
+          { pinned, span: span === undefined ? null : encodeSpan(span), ...made },
           this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
         )
       })
-      if (overload === undefined) return
+      if (overload === undefined) return Effect.void
       turn.overload(overload)
       // a cast has no caller that would get the error
       const text = `A turn of "${process.name}" of "${process.sworm}" is undone: ${overload.detail}`
       process.warn(text, `full outbox ${process.sworm}`)
-      return yield* Effect.interrupt
+      return Effect.interrupt
     })
   }
 
@@ -241,7 +243,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   /** Called before a snapshot with a ledger that is in use is stored. */
   mark(process: LocalProcess): Effect.Effect<boolean> {
-    this.#beginTending(process)
+    if (!this.#tended.has(process)) this.#beginTending(process)
     return this.#marks.set(process)
   }
 
@@ -355,7 +357,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   // ---- tending
 
   #beginTending(process: LocalProcess): void {
-    this.#tended.add(process)
+    this.#tended.set(process, -Infinity)
     this.#poll(this.#parts.core.parts.fork)
   }
 
@@ -377,10 +379,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (!process.isFree) return
     const { snapshots } = process
     // sends leave, and the mark goes, only after a write in the present epoch
-    if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) {
-      return process.snapshots?.schedule(STORE_AFTER_MS)
-    }
+    if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) return snapshots.schedule(STORE_AFTER_MS)
     const quietMs = process.isDraining ? Infinity : process.nowMs() - office.storedMs
+    if (quietMs + STEADY_MS < WRITE_AFTER_MS && senders.areFew) this.#tended.set(process, process.nowMs() + STEADY_MS)
     if (outbox.hasReceipts || senders.hasAnswers) {
       if (quietMs < WRITE_AFTER_MS) return
       const before = ledgerOf(process)

@@ -15,6 +15,7 @@ import type { Host } from "../../node/placement/hosts.ts"
 import { sendingOf, SnapshotSender, type SnapshotSending } from "./sending.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
 import type { StoreSharing } from "./storeSharing.ts"
+import { areSameItems } from "../../util/areSameItems.ts"
 
 const sent = Metric.counter("sworm_snapshots_sent", {
   description: "Snapshots that this node has sent to other nodes"
@@ -164,8 +165,7 @@ export class SnapshotReplication {
     const claim = this.#core.names.claimOf(process)
     if (claim?.epoch !== epoch) return false
     const before = extrasOf(claim).replicas
-    const isSame = (a: ReadonlyArray<string>, b: ReadonlyArray<string>): boolean => a === b || a.join() === b.join()
-    if (before?.epoch !== epoch || !isSame(before.nodes, nodes) || !isSame(before.after, after)) {
+    if (before?.epoch !== epoch || !areSameItems(before.nodes, nodes) || !areSameItems(before.after, after)) {
       const change = { _tag: "Kept", replicas: { epoch, seq, nodes, after } } as const
       this.#core.names.apply(process.sworm, process.name, { _tag: "Change", change })
     }
@@ -186,7 +186,7 @@ export class SnapshotReplication {
 
   /** Replicates a state again if its replicas should be others now, or have changed during the last replication. */
   #compare(process: LocalProcess, nodes: ReadonlyArray<SectionId>): void {
-    if (nodes.join() === this.replicasOf(process).join()) return
+    if (areSameItems(nodes, this.replicasOf(process))) return
     process.snapshots?.expire()
     process.snapshots?.schedule(0)
   }

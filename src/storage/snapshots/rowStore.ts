@@ -42,6 +42,7 @@ import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 import { PageCache } from "../../model/rows/pageCache.ts"
+import * as Plain from "../../util/plain.ts"
 
 /** How often a row is read, if others replace it meanwhile. */
 const READS = 3
@@ -79,6 +80,8 @@ type RowRead<Row> = Effect.Effect<Row | undefined, Unstored>
 
 /** A damaged state refers to nothing. */
 const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefined(read) ?? NONE
+
+const removalOf = (key: string): ItemWrite => [key, undefined]
 
 const TRASH_MAX = 10_000
 
@@ -192,15 +195,8 @@ export class RowStore {
       ? row.blocks
       : orNone(() => blockRefsIn(row.state).map((ref) => blockKey(process, ref)))
     const logs = orNone(() => storedPartsOf(logsIn(unpackState(row.state))))
-    return {
-      over,
-      head,
-      continuity: row.continuity,
-      state: blocks.length === 0 ? row.state : undefined,
-      blocks,
-      logs,
-      parts: NONE
-    }
+    const state = blocks.length === 0 ? row.state : undefined
+    return { over, head, continuity: row.continuity, state, blocks, logs, parts: NONE }
   }
 
   // ---- writing
@@ -235,10 +231,11 @@ export class RowStore {
         id: head.id,
         over: over.fence === "none" && over.id !== "" ? over.id : undefined,
         data: encodeRow(change.snapshot, head),
-        items: [...change.items, ...change.parts, ...garbage.map((key): ItemWrite => [key, undefined])],
+        items: [...change.items, ...change.parts, ...garbage.map(removalOf)],
         record: change.record
       }))
-    return Effect.map(this.requests.unlessRefused(written), (is) => is ? { head, hasParts: true } : undefined)
+    const committed = { head, hasParts: true }
+    return Plain.flatMap(this.requests.unlessRefused(written), (is) => Exit.succeed(is ? committed : undefined))
   }
 
   readonly #commitInSteps = Effect.fnUntraced({ self: this }, function* (
@@ -252,13 +249,14 @@ export class RowStore {
     if (!this.isFenced && ((yield* orMissing(this.read(process)))?.head.id ?? "") !== over.id) return undefined
     yield* this.writeItems(change.items)
     const isWritten = yield* this.#write(process, change, (store) => {
-      const data = encodeRow(change.snapshot, head)
+      // a store of the program may keep the bytes, or use their whole buffer
+      const data = encodeRow(change.snapshot, head).slice()
       return store.fenced?.put(sworm, name, data, { epoch: head.version, copy: head.id }) ??
         Effect.as(store.put(sworm, name, data), true)
     })
     if (!isWritten) return undefined
     // after a failure the next commit does this again
-    const rest = [...change.parts, ...head.garbage.map((key): ItemWrite => [key, undefined])]
+    const rest = [...change.parts, ...head.garbage.map(removalOf)]
     const isDone = rest.length === 0 || (yield* Effect.isSuccess(this.writeItems(rest)))
     return { head: isDone ? { ...head, garbage: NONE } : head, hasParts: isDone }
   })
@@ -269,13 +267,9 @@ export class RowStore {
     write: (store: SnapshotStore) => Effect.Effect<boolean, unknown>
   ): Effect.Effect<boolean, Unstored> {
     const record = `${this.isFenced ? snapshot.epoch : ""} ${keyOf(sworm, name)}`
+    const verb = isEmptyRow(snapshot) && head.registrations.length === 0 ? "forget" : "write"
     // a periodic snapshot doesn't wait for a slow store: its replicas must get the next one
-    return this.requests.run(
-      `${isEmptyRow(snapshot) && head.registrations.length === 0 ? "forget" : "write"} "${name}"`,
-      write,
-      record,
-      snapshot.isComplete
-    )
+    return this.requests.run(`${verb} "${name}"`, write, record, snapshot.isComplete)
   }
 
   writeItems(items: ReadonlyArray<ItemWrite>): Effect.Effect<void, Unstored> {

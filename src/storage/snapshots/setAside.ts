@@ -28,7 +28,7 @@ export const setAside = (
       ? yield* orMissing(requests.run(what, (store) => store.get(process.sworm, process.name)))
       : isEmptyRow(row)
       ? undefined
-      : encodeRow(row, row.head)
+      : encodeRow(row, row.head).slice()
     if (bytes === undefined) return undefined
     const key = keyOfCopy(process, bytes)
     yield* requests.run(what, (store) => store.put(ITEMS, key, bytes))

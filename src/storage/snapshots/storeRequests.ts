@@ -7,6 +7,7 @@ import { Patience } from "../../node/patience.ts"
 import { describe } from "../../util/describe.ts"
 import { StoreUse } from "./storeUse.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
+import * as Plain from "../../util/plain.ts"
 
 const TIMEOUT_MS = 2000
 
@@ -47,8 +48,8 @@ export class StoreRequests {
   ): Effect.Effect<A, Unstored> {
     const { reports } = this.#core
     const onLate = (why: string): void => reports.storeFailures.report("snapshots", failedTo(what, why))
-    const asked = this.patience.run(Effect.suspend(() => ask(this.#store)), record, isAwaited ? onLate : undefined)
-    return Effect.catchCause(asked, (cause) => {
+    const asked = this.patience.run(() => ask(this.#store), record, isAwaited ? onLate : undefined)
+    return Plain.catchCause(asked, (cause) => {
       const detail = failedTo(what, describe(Exit.failCause(cause)))
       const error = Cause.squash(cause)
       const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
@@ -60,10 +61,8 @@ export class StoreRequests {
 
   /** Fails instead of running `use` while another cluster uses the store. */
   unlessRefused<A>(use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> {
-    return Effect.flatMap(
-      this.use.refusal,
-      (refused): typeof use => refused === undefined ? use : Effect.fail({ detail: refused, refused })
-    )
+    const { refusal } = this.use
+    return Plain.flatMap(refusal, (refused): typeof use => refused ? Effect.fail({ detail: refused, refused }) : use)
   }
 
   /** Decodes an answer of the store; an exception means that it is damaged. */

@@ -38,12 +38,11 @@ export class StoreUse {
     if (isNow) this.#core.parts.fork(this.refusal)
   }
 
-  /** Returns why this cluster must not use the store, if so. Called before each use. */
+  /** Returns why this cluster must not use the store, if so. Called before each use; it usually returns an exit. */
   get refusal(): Effect.Effect<string | undefined> {
-    return Effect.suspend(() => {
-      if (!this.#isRenewed) this.#renew()
-      return this.#refusalWithin(this.#refusal === undefined ? 2 * RENEW_MS : LOOK_MS)
-    })
+    if (!this.#isRenewed) this.#renew()
+    const ms = this.#refusal === undefined ? 2 * RENEW_MS : LOOK_MS
+    return this.#refusal === undefined && this.#isKnown(ms) ? Effect.undefined : this.#refusalWithin(ms)
   }
 
   /** Checks the mark again if another cluster may have taken the store while this node did not run. */
@@ -51,18 +50,20 @@ export class StoreUse {
     return this.#refusalWithin(LOOK_MS)
   }
 
+  #isKnown(maxAgeMs: number): boolean {
+    return this.#core.parts.nowMs() - this.#lookedMs < maxAgeMs
+  }
+
   /** Returns the refusal by a mark that was read at most this long ago. */
   #refusalWithin(ms: number): Effect.Effect<string | undefined> {
-    const { nowMs } = this.#core.parts
-    const isKnown = (): boolean => nowMs() - this.#lookedMs < ms
     return Effect.suspend(() => {
-      if (isKnown()) return Effect.succeed(this.#refusal)
+      if (this.#isKnown(ms)) return Effect.succeed(this.#refusal)
       return this.#turn.withPermits(1)(Effect.suspend(() => {
         // the previous caller may have just read it
-        if (isKnown()) return Effect.succeed(this.#refusal)
+        if (this.#isKnown(ms)) return Effect.succeed(this.#refusal)
         // errors of the store are reported where it is used
         return Effect.map(orUnknown(() => this.#claim), () => {
-          this.#lookedMs = nowMs()
+          this.#lookedMs = this.#core.parts.nowMs()
           return this.#refusal
         })
       }))

@@ -1,0 +1,84 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Exit, Fiber } from "effect"
+import { CommitLock } from "../../../src/process/commitLock.ts"
+import * as Plain from "../../../src/util/plain.ts"
+
+/** A request that the test answers. */
+const makeRequest = () => {
+  const request = {
+    begun: 0,
+    cancelled: 0,
+    answer: (_: Effect.Effect<number, string>): void => {},
+    effect: Plain.callback<number, string>((answer): Plain.Interrupter => {
+      request.begun++
+      request.answer = answer
+      return Effect.sync(() => void request.cancelled++)
+    })
+  }
+  return request
+}
+
+const start = <A, E>(effect: Effect.Effect<A, E>) => {
+  const exits: Array<Exit.Exit<A, E>> = []
+  const interrupter = Plain.start(Context.empty(), effect, (exit) => exits.push(exit))
+  return { exits, interrupt: (): void => void Effect.runFork(interrupter ?? Effect.void) }
+}
+
+const nextFiberId = (): number => Effect.runFork(Effect.void).id
+
+describe("a plain effect", () => {
+  it("runs without a fiber, and takes only the first answer", () => {
+    const request = makeRequest()
+    const before = nextFiberId()
+    const doubled = Plain.flatMap(request.effect, (n) => Effect.succeed(2 * n))
+    const { exits } = start(Plain.catchCause(doubled, () => Effect.succeed(0)))
+    request.answer(Effect.succeed(2))
+    request.answer(Effect.succeed(3))
+    assert.deepStrictEqual(exits, [Exit.succeed(4)])
+    assert.strictEqual(nextFiberId(), before + 1)
+  })
+
+  it("turns an exception into a defect", () => {
+    const request = makeRequest()
+    const { exits } = start(Plain.flatMap(request.effect, () => assert.fail()))
+    request.answer(Effect.succeed(1))
+    assert.deepStrictEqual(exits.map(Exit.hasDies), [true])
+  })
+
+  it("cancels its request once, and ignores the answer after an interruption", () => {
+    const request = makeRequest()
+    const { exits, interrupt } = start(request.effect)
+    interrupt()
+    interrupt()
+    request.answer(Effect.succeed(1))
+    assert.deepStrictEqual([request.cancelled, exits.map(Exit.hasInterrupts)], [1, [true]])
+  })
+
+  for (const how of ["by itself", "in a fiber"]) {
+    it(`interrupts what follows an answer, and not the request: ${how}`, () => {
+      const [first, second] = [makeRequest(), makeRequest()]
+      const both = Plain.flatMap(first.effect, () => Effect.asVoid(second.effect))
+      const { exits, interrupt } = start(how === "by itself" ? both : Effect.suspend(() => both))
+      first.answer(Effect.succeed(1))
+      interrupt()
+      assert.deepStrictEqual([first.cancelled, second.cancelled, exits.map(Exit.hasInterrupts)], [0, 1, [true]])
+    })
+  }
+})
+
+describe("the lock of commits", () => {
+  it.effect("stays held when a commit that waits is interrupted", () =>
+    Effect.gen(function* () {
+      const lock = new CommitLock()
+      const [first, second] = [makeRequest(), makeRequest()]
+      start(lock.write(() => Effect.orDie(first.effect)))
+      const waiting = start(lock.write(() => Effect.orDie(second.effect)))
+      const third = yield* Effect.forkChild(lock.write(() => Effect.void), { startImmediately: true })
+      waiting.interrupt()
+      yield* Effect.repeat(Effect.yieldNow, { times: 5 })
+      assert.isUndefined(third.pollUnsafe())
+      first.answer(Effect.succeed(1))
+      yield* Fiber.join(third)
+      assert.strictEqual(second.begun, 0)
+    }))
+})
