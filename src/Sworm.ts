@@ -332,6 +332,7 @@ export const Service = <Self>() =>
       maxResident: own.options.maxResident ?? Infinity,
       durable,
       names,
+      client: made,
       schemas: { names: key, metadata }
     }
     yield* supervisor.host(hosted)

@@ -433,6 +433,26 @@ export class SnapshotStoreError extends SnapshotStoreErrorBase {
   }
 }
 
+const indexFailures = ["Building", "HostLacksIt", "UnreadableState", "Store"] as const
+
+const IndexUnavailableBase: ErrorClass<
+  IndexUnavailable,
+  "IndexUnavailable",
+  Record<"sworm" | "index" | "detail", Schema.String> & { readonly reason: Schema.Literals<typeof indexFailures> }
+> = TaggedError<IndexUnavailable>()("IndexUnavailable", {
+  sworm: Schema.String,
+  index: Schema.String,
+  reason: Schema.Literals(indexFailures),
+  detail: Schema.String
+})
+
+/** An index can't give a complete answer now. Only `"UnreadableState"` needs more than time, or the end of a deploy. */
+export class IndexUnavailable extends IndexUnavailableBase {
+  override get message(): string {
+    return `The index "${this.index}" of "${this.sworm}" can't be queried (${this.reason}): ${this.detail}`
+  }
+}
+
 const FencedStoreErrorBase: ErrorClass<
   FencedStoreError,
   "FencedStoreError",

@@ -38,6 +38,7 @@ const using: Array<Item> = [
       page("Names and groups", "/names"),
       page("Keep its state", "/state"),
       page("Keep data that grows", "/collections"),
+      page("Find processes by their data", "/indexes"),
       page("Look at stored data", "/inspect"),
       page("Change two processes", "/sends"),
       page("Run workflows", "/workflows"),

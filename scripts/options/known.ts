@@ -12,6 +12,7 @@ const SERVED = "adapters/web/served.ts#ServedOptions adapters/web/served.ts#Name
 const sources: Readonly<Record<string, string>> = {
   collection: "src/Collection.ts#CollectionOptions",
   list: "src/Collection.ts#ListOptions",
+  find: "src/Index.ts#FindOptions",
   states: "src/States.ts#StatesOptions",
   processType: "src/Process.ts#Definition",
   implementation: "src/Process.ts#Implementation src/Sends.ts#Returning",

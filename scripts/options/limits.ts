@@ -192,7 +192,9 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   ],
   [
     "the history of names, for `explain`",
-    `${count("src/node/directory/history.ts", "SIZE")} lines each of timers, other events and changes per node; from ` +
+    `${
+      count("src/node/directory/processNotes.ts", "HISTORY_SIZE")
+    } lines each of timers, other events and changes per node; from ` +
     `${count("src/services/inspection/witnesses.ts", "MAX_ASKED")} nodes, within ${
       time("src/services/inspection/witnesses.ts", "ASK_MS")
     }`

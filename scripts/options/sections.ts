@@ -38,6 +38,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/Collection.ts", ["CollectionOptions"]),
   "Its `list` takes:",
   tableOf("src/Collection.ts", ["ListOptions"]),
+  "[`Index.find` and `Index.count`](./indexes.md) take:",
+  tableOf("src/Index.ts", ["FindOptions"]),
   "[`States.stream` and `States.check`](./inspect.md) take:",
   tableOf("src/States.ts", ["StatesOptions"]),
 

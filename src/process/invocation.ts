@@ -15,6 +15,7 @@ import { type StreamingProcess, StreamTurn } from "./streamTurn.ts"
 import { hasTracer } from "../util/traceContext.ts"
 import { handling } from "./tracing.ts"
 import { beginTurn, type TurningProcess } from "./turnBounds.ts"
+import { keepingIndexes } from "./indexedTurn.ts"
 
 type Invoked = Effect.Effect<unknown, unknown>
 
@@ -81,17 +82,18 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): Invoked => {
       return process.owner.sends?.handle(process, envelope) ??
         callError(process, "NotRegistered", "the name is adopted")
     }
-    if (message === OwnTurn) return (payload as () => Invoked)()
+    if (message === OwnTurn) return keepingIndexes(process, (payload as () => Invoked)())
     const detail = `it is a "${process.type.name}", which has no "${message.tag}" of "${message.type}"`
     return callError(process, "UnknownMessage", detail)
   }
   // each message of a timer is meant, also if it has the same payload again
   if (message.hasKey === true && timer === undefined) {
-    return handleOnce(process, envelope, () => handler(payload, process.self) as Invoked)
+    return handleOnce(process, envelope, () => keepingIndexes(process, handler(payload, process.self) as Invoked))
   }
   const self = message.isRead === true
     ? process.readingSelf(stateToRead(message, process.handlers.stateFor(envelope)))
     : process.self
   const result = handler(payload, self)
-  return message.isStream ? Exit.succeed(result) : result as Invoked
+  if (message.isStream) return Exit.succeed(result)
+  return message.isRead === true ? result as Invoked : keepingIndexes(process, result as Invoked)
 }

@@ -13,6 +13,7 @@ import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
 import { Turn, type TurnOwner } from "./turn.ts"
+import { refuseIfUnindexable } from "./indexedTurn.ts"
 
 /** How long a stream waits for the commit of its changes. */
 const COMMIT_MS = 30_000
@@ -151,6 +152,7 @@ export class StreamTurn extends Turn {
 
   /** Holds back the outcome of a step of the stream until its changes are stored. */
   stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
+    if (this.#pending !== undefined) refuseIfUnindexable(this.#process, this)
     const outcome: Effect.Effect<A, unknown> = this.isOverloaded ? Exit.fail(this.overloadError) : exit
     return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(), outcome)
   }

@@ -2,7 +2,7 @@
  * Starts a registered process on its host (PROTOCOL R1), and writes the claim. Runs synchronously, without a fiber, if
  * `init` does.
  */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Ref } from "effect"
 import type { Refused } from "../membership/backend.ts"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import { NO_EXTRAS } from "../protocol/rules/claimExtras.ts"
@@ -10,7 +10,7 @@ import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { isDone } from "../util/done.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { NameTaken, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
+import { NameTaken, type RegisterError, StartFailed, Unavailable, Unregistered } from "../SwormError.ts"
 import { AGAIN, again } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { isAboutToEnd, known } from "./knownOutcome.ts"
@@ -20,6 +20,7 @@ import { Method } from "../messaging/requests/table.ts"
 import type { DurableParts } from "../storage/names/parts.ts"
 import { joinedRegistrations, type RowEnd } from "../protocol/rules/rows.ts"
 import { withLife } from "../protocol/rules/lives.ts"
+import { indexesOf, whyUnindexable } from "../model/hosted/indexes.ts"
 
 /** A registrar's request to start a process, or to claim an adopted name. */
 export interface StartCommand {
@@ -121,9 +122,21 @@ export class Starter {
           this.#storage.durable.settled(sworm, name, operation),
           // another partition side has registered the name, too, and was first
           (outcome): StartAttempt =>
-            outcome === "written" ? Effect.succeed(made) : Effect.andThen(this.#undo(asked), again)
+            outcome === "written" ? this.#onceIndexed(asked, made) : Effect.andThen(this.#undo(asked), again)
         )
       })
+    )
+  }
+
+  /** Waits for the first commit of an indexed process without a life, whose record doesn't include that. */
+  #onceIndexed({ registration: { name, sworm } }: StartCommand, made: Registered): StartAttempt {
+    const process = this.#core.parts.processes.get(sworm, name)
+    if (process === undefined || indexesOf(process.type).length === 0) return Exit.succeed(made)
+    const detail = "it is registered, but its first state is not stored yet, so indexes may lack it"
+    const failed = Exit.fail(new Unavailable({ operation: `register "${name}"`, detail }))
+    return Effect.flatMap(
+      process.snapshots!.confirm,
+      (isStored): StartAttempt => isStored ? Exit.succeed(made) : failed
     )
   }
 
@@ -183,6 +196,13 @@ export class Starter {
     const { reg, registration: { name, sworm } } = asked
     const taken = known(this.#core, sworm, name, reg)
     if (taken !== undefined) return Effect.andThen(this.#core.launcher.abandon(process), taken)
+    // an index has to find a process that has had no message yet
+    if (indexesOf(process.type).length > 0 && stored?.recalled === undefined) {
+      const detail = whyUnindexable(process.type, Ref.getUnsafe(process.state))
+      const failed = detail && new StartFailed({ name, node: process.node, detail })
+      if (failed) return Effect.andThen(this.#core.launcher.abandon(process), Exit.fail(failed))
+      process.snapshots!.begin()
+    }
     const claim = this.#claimOf(asked, process.epoch, process, stored)
     if (asked.isLife === true) return this.#beginLife(asked, process, stored!, claim)
     return Exit.succeed(this.#write(asked, claim, process, stored))

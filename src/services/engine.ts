@@ -52,6 +52,7 @@ import { isInRealTime } from "../util/scheduler.ts"
 import { Committer } from "../storage/commit/committer.ts"
 import { Erasure } from "../storage/commit/erasure.ts"
 import type { EraseRow } from "../storage/names/dueNames.ts"
+import { Indexing } from "../storage/indexes/indexing.ts"
 
 /** The parts that the services use. */
 export interface Engine extends RoomParts {
@@ -101,6 +102,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
 
   const { changed, isVisitor } = core.parts
   const sends = new StoredSends({ core, ...durable, ...registration, isFenced: rows?.isFenced === true })
+  const indexing = new Indexing(core, snapshots)
   const eraseRow: EraseRow = (...end) => erasure?.resume(...end) ?? Effect.void
   const rooms: RoomParts = {
     core,
@@ -111,8 +113,9 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     ...supervision,
     names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.giveAway, eraseRow),
     sends,
+    indexing,
     erasure,
-    committer: new Committer({ core, sends, ...durable, ...snapshots, ...supervision }),
+    committer: new Committer({ core, sends, indexing, ...durable, ...snapshots, ...supervision }),
     comparing: new Comparing(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),
     unmet: new UnmetOptions(core, {
       snapshots: snapshotStore,

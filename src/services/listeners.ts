@@ -28,12 +28,14 @@ import type { UnmetOptions } from "./unmetOptions.ts"
 import type { Committer } from "../storage/commit/committer.ts"
 import type { Erasure } from "../storage/commit/erasure.ts"
 import { mayHaveRow } from "../storage/snapshots/rowEnds.ts"
+import type { Indexing } from "../storage/indexes/indexing.ts"
 
 /** The parts of all rooms that listen. */
 export interface RoomParts extends DurableParts, SnapshotParts, RegistrationParts, HandoffParts, SupervisionParts {
   readonly core: Core
   readonly names: NamesInStore
   readonly sends: StoredSends
+  readonly indexing: Indexing
   readonly committer: Committer
   /** `undefined` without a snapshot store. */
   readonly erasure: Erasure | undefined
@@ -53,6 +55,7 @@ export const listenersOf = (rooms: RoomParts): CoreListeners => ({
 export const onClusterChange = (rooms: RoomParts): void => {
   if (rooms.core.parts.authority?.holds() === false) rooms.recall.parked.parkAll()
   rooms.sharing.look()
+  rooms.indexing.look()
   // a host of 0.1.3 reads timers from claims when it inspects or resets a name
   for (const sworm of rooms.durable.sworms) if (!rooms.lives.areKeptByAll(sworm)) rooms.core.names.writeDeferred(sworm)
   // a node may have been lost while it swept

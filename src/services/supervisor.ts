@@ -53,13 +53,13 @@ export const supervisorOf = (engine: Engine): Supervisor => {
 }
 
 const host = Effect.fnUntraced(function* (engine: Engine, hosted: Hosted) {
-  const { core: { parts }, lives, names, readiness, rows, sends, sharing, sweeper, unmet } = engine
+  const { core: { parts }, indexing, lives, names, readiness, rows, sends, sharing, sweeper, unmet } = engine
   yield* unmet.require(hosted)
   yield* sends.check(hosted)
   const detail = whyCollectionsAreRefused(hosted, rows?.transactions !== undefined)
   if (detail !== undefined) yield* Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
   if ([...hosted.types.values()].some(takesSnapshots)) {
-    yield* sharing.announce
+    yield* Effect.all([sharing.announce, indexing.host(hosted)], { concurrency: 2 })
     if (hosted.names === "durable") lives.announce()
     sweeper?.begin(hosted)
   }

@@ -8,6 +8,7 @@ import { commitMutants } from "./commits.ts"
 import { databaseMutants } from "./databases.ts"
 import { etcdMutants } from "./etcd.ts"
 import { extraMutants } from "./extras.ts"
+import { indexMutants } from "./indexes.ts"
 import { keyMutants } from "./keys.ts"
 import { listingMutants } from "./listing.ts"
 import { lifeMutants } from "./lives.ts"
@@ -52,6 +53,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...storedMutants,
   ...commitMutants,
   ...readMutants,
+  ...indexMutants,
   ...lifeMutants,
   ...looseChangeMutants,
   ...extraMutants,

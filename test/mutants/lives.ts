@@ -21,7 +21,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "life-beside-earlier-host",
     what: "a life begins although a host keeps none",
     rule: "lives: 1",
-    edits: edit("src/storage/names/lives.ts", "return isGone || !isHost ||", "return true || !isHost ||"),
+    edits: edit("src/storage/names/lives.ts", "(member) => this.areKeptBy(sworm, sectionOf(member))", "() => true"),
     test: [rules, "becomes a life once all hosts"]
   },
   {

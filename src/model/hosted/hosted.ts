@@ -146,6 +146,8 @@ export interface Hosted {
   readonly names?: "memory" | "durable" | undefined
   /** As the program has given it. */
   readonly durable?: boolean | undefined
+  /** The service of the sworm, by which queries find its indexes. */
+  readonly client?: object | undefined
   /** Schemas of names and metadata, if the sworm has any. */
   readonly schemas?: { readonly names: Schema.Top | undefined; readonly metadata: Schema.Top | undefined }
 }

@@ -33,6 +33,8 @@ export interface RowHead {
   /** `undefined` where the claim alone has them. */
   readonly details: ClaimDetails | undefined
   readonly collections: Generations
+  /** Its entries in the indexes of its type. 0.1.3 drops this list, and leaves the entries. */
+  readonly indexed: ReadonlyArray<string>
   /** Keys of the items that `reset` has set aside. */
   readonly setAside: ReadonlyArray<string>
   /** Keys of unused items that a store without transactions may still have. */
@@ -51,6 +53,7 @@ export const NO_HEAD: RowHead = {
   ended: [],
   details: undefined,
   collections: NO_GENERATIONS,
+  indexed: [],
   setAside: [],
   garbage: []
 }

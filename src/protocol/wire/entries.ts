@@ -338,6 +338,9 @@ export const ROW_STORE_KEY = "rows"
  */
 export const LIVES_KEY = "lives"
 
+/** Key of the prefixes of the indexes that a node keeps. */
+export const INDEXES_KEY = "indexes"
+
 // ---- names that no node can resume
 
 const UNDECODABLE = "u"

@@ -12,7 +12,7 @@ import { type Generations, NO_GENERATIONS } from "../rules/collections.ts"
 const HEAD = "0/row"
 
 const encodeHead = (
-  { collections, details, ended, garbage, id, registrations, setAside, version }: RowHead
+  { collections, details, ended, garbage, id, indexed, registrations, setAside, version }: RowHead
 ): unknown => [
   version,
   id,
@@ -26,7 +26,8 @@ const encodeHead = (
   ],
   setAside,
   garbage,
-  collections.size === 0 ? [] : [...collections]
+  collections.size === 0 ? [] : [...collections],
+  ...indexed.length === 0 ? [] : [indexed]
 ]
 
 export const decodeGenerations = (u: unknown): Generations =>
@@ -40,7 +41,7 @@ const decodeDetails = (u: unknown): ClaimDetails => {
 }
 
 const decodeHead = (u: unknown): RowHead => {
-  const [version, id, registrations, ended, details, setAside, garbage, collections] = asArray(u)
+  const [version, id, registrations, ended, details, setAside, garbage, collections, indexed] = asArray(u)
   return {
     version: asCount(version),
     id: asText(id),
@@ -49,7 +50,8 @@ const decodeHead = (u: unknown): RowHead => {
     details: optional(details, decodeDetails),
     setAside: asTexts(setAside),
     garbage: asTexts(garbage),
-    collections: decodeGenerations(collections)
+    collections: decodeGenerations(collections),
+    indexed: indexed === undefined ? NO_HEAD.indexed : asTexts(indexed)
   }
 }
 

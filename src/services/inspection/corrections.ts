@@ -2,7 +2,7 @@
  * An operator's correction of a stored state: a commit over the row that the operator has seen. The holder of the name makes it,
  * with the process frozen, and then starts the process from that row. Answers, timers, sends and collections stay.
  */
-import { Effect } from "effect"
+import { Effect, Result } from "effect"
 import { withOtherState } from "../../process/image/packedState.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -15,6 +15,9 @@ import type { RowStore } from "../../storage/snapshots/rowStore.ts"
 import { warn } from "../../util/log.ts"
 import type { InspectedParts } from "./parts.ts"
 import { NO_STATE, plainStateOf, revisionOf } from "./storedStates.ts"
+import { whyUnindexable } from "../../model/hosted/indexes.ts"
+import { indexEntriesOf } from "../../storage/snapshots/indexEntries.ts"
+import { stateIn } from "../../storage/snapshots/storeScan.ts"
 
 const ASK_MS = 8000
 const FREEZE_MS = 5000
@@ -43,7 +46,10 @@ const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, cor
     if (revisionOf(row, mask(type.state, data)) !== correction.revision) return yield* Effect.fail(CHANGED)
     const state = withOtherState(row.state, yield* Effect.fromResult(unmask(type.state, data, correction.state)))
     const snapshot = { ...row, state, seq: row.seq + SEQ_STEP, takenMs: Math.floor(parts.wallMs()) }
-    const change = { snapshot, head: { ...row.head, id: commitId(rows.newId(), 0) }, items: [], parts: [], unused: [] }
+    const why = Result.merge(Result.map(stateIn(snapshot, type), (corrected) => whyUnindexable(type, corrected)))
+    if (why !== undefined) return yield* Effect.fail(why)
+    const head = { ...row.head, id: commitId(rows.newId(), 0), indexed: indexEntriesOf(correction, type, state) }
+    const change = { snapshot, head, items: [], parts: [], unused: [] }
     base = rows.baseOf(correction, found, base?.over)
     if ((yield* rows.commit(correction, base, change)) !== undefined) return
   }

@@ -42,6 +42,7 @@ import { resolutionOf } from "./resolution.ts"
 import { divide, withdrawBlocks } from "./rowItems.ts"
 import * as Plain from "../../util/plain.ts"
 import { isDone } from "../../util/done.ts"
+import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 
 /** Limit of refusals in one attempt. */
 const MAX_REFUSALS = 6
@@ -104,7 +105,9 @@ export class RowWriter {
     const { continuity } = snapshot
     const { collections, items, owned, parts, state, unused } = divide(rows, process, base, taken)
     const details = storage.storesOrders(process) ? this.#detailsOf(process, claim, base) : undefined
-    const head = { ...base.head, id: cursor.nextId(rows), registrations: claim.registrations, details, collections }
+    const indexed = indexEntriesOf(process, process.type, state)
+    const { registrations } = claim
+    const head = { ...base.head, id: cursor.nextId(rows), registrations, details, collections, indexed }
     const change = { snapshot: { ...snapshot, state }, head, items, parts, unused, record }
     return Plain.flatMap(rows.commit(process, base, change), (committed) => {
       cursor.answered()

@@ -31,6 +31,10 @@ import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 import type { Unstored } from "../snapshots/storeRequests.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { type DurableNames, type RecordDraft, SETTLE_MS } from "./durableNames.ts"
+import { indexesOf } from "../../model/hosted/indexes.ts"
+import { bytesOf } from "../../process/image/packedState.ts"
+import { possibleHosts } from "../snapshots/formerHolders.ts"
+import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 
 /** The row of the new life. `"refused"`: the name has changed since it was read. `"over"`: this registration has had its life. */
 export type Beginning = RowBase | "refused" | "over"
@@ -85,15 +89,9 @@ export class Lives {
     return hasImage(type) && this.#sharing.canCache(type) && this.areKeptByAll(sworm)
   }
 
-  /** Whether all hosts of a sworm keep lives. On gossip a dead host counts, too: it may be behind a split. */
+  /** Whether all hosts of a sworm keep lives. */
   areKeptByAll(sworm: string): boolean {
-    const { authority, directory, members } = this.#core.parts
-    return members.everyone().every((member) => {
-      const section = sectionOf(member)
-      const isGone = authority === undefined ? member.status === "left" : members.isGone(section)
-      const isHost = (directory.offer(sworm, section) ?? directory.storeOf(sworm, section)) !== undefined
-      return isGone || !isHost || this.areKeptBy(sworm, section)
-    })
+    return possibleHosts(this.#core, sworm).every((member) => this.areKeptBy(sworm, sectionOf(member)))
   }
 
   /**
@@ -156,7 +154,9 @@ export class Lives {
       id: commitId(rows.newId(), 0),
       wallMs: wallMs()
     })
-    if (continued === undefined) return commitEmpty(rows, process, base, row, { items: [], record })
+    if (continued === undefined) {
+      return commitEmpty(rows, process, base, withFirstState(process, claim, row), { items: [], record })
+    }
     return Effect.map(
       rows.commit(process, base, { snapshot: row, head: row.head, items: [], parts: [], unused: [], record }),
       (committed) => committed && rows.baseOf(process, { ...row, head: committed.head })
@@ -214,6 +214,15 @@ export class Lives {
   #draft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, Unstored> {
     return Effect.mapError(Effect.suspend(() => this.#durable.draft(sworm, name)), (detail) => ({ detail }))
   }
+}
+
+/** Puts the first state of an indexed process into the row with which its life begins. */
+const withFirstState = (process: LocalProcess, { continuity }: Claim, row: ProcessRow): ProcessRow => {
+  const { snapshots, type } = process
+  if (snapshots?.packed === undefined || indexesOf(type).length === 0) return row
+  const state = bytesOf(snapshots.packed)
+  const head = { ...row.head, indexed: indexEntriesOf(process, type, state) }
+  return { ...row, continuity, isComplete: true, type: type.name, state, head }
 }
 
 /** The record after the end of a life. It may list registrations that this copy lacks. */

@@ -14,6 +14,7 @@ import { describe } from "../../util/describe.ts"
 import { decodeReturned, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
 import { isTestClock } from "../../util/clocks.ts"
+import { keepingIndexes } from "../../process/indexedTurn.ts"
 
 /** This copy's knowledge of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
 export interface OwnSend {
@@ -184,7 +185,7 @@ export class Outbox {
     this.#returning.add(turn)
     return new TurnSteps(process, turn).run(() => {
       changeLedger(process, (ledger) => Rules.withoutRefused(ledger, send))
-      return returned!(decoded.value, process.self)
+      return keepingIndexes(process, returned!(decoded.value, process.self))
     }, (exit) => {
       if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
       if (before !== undefined && !equal(before, stateBytesOf(process))) onRefund!(send)

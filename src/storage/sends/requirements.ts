@@ -3,9 +3,10 @@
  * collections have the same ones.
  */
 import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
-import { collectionsOf } from "../../model/hosted/collections.ts"
+import { hasCollections } from "../../model/hosted/collections.ts"
 import { typesWithLogs } from "../../model/hosted/ownCode.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
+import { indexesOf } from "../../model/hosted/indexes.ts"
 
 const NOT_FENCED = "this node has no snapshot store with conditional writes. Provide one to the backend, such as " +
   "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or SnapshotStore.layerFencedMemory in a test"
@@ -49,15 +50,16 @@ const NO_TRANSACTIONS =
   "the store of this node has no transactions. Use Setup.layer, a store of @sworm/sworm/sql, or " +
   "SnapshotStore.layerFencedMemory, and don't wrap it. In a simulation, give the World transactions: true"
 
-/** Returns why a process type of a sworm can't have its collections. */
+/** Returns why a process type of a sworm can't have its collections or indexes. */
 export const whyCollectionsAreRefused = (
   { id, names, types }: Hosted,
   hasTransactions: boolean
 ): string | undefined => {
   for (const type of types.values()) {
-    if (collectionsOf(type.declared).size === 0) continue
+    const what = hasCollections(type) ? "a collection" : indexesOf(type).length > 0 ? "an index" : undefined
+    if (what === undefined) continue
     const why = whyTypeIsUnfit(id, names === "durable", type) ?? (hasTransactions ? undefined : NO_TRANSACTIONS)
-    if (why !== undefined) return `"${type.name}" of "${id}" has a collection, but ${why}`
+    if (why !== undefined) return `"${type.name}" of "${id}" has ${what}, but ${why}`
   }
   return undefined
 }

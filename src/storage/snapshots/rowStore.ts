@@ -43,6 +43,8 @@ import { withGrace } from "../../util/timeLimit.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 import { PageCache } from "../../model/rows/pageCache.ts"
 import * as Plain from "../../util/plain.ts"
+import { Port } from "../../util/port.ts"
+import { indexWrites } from "./indexEntries.ts"
 
 /** How often a row is read, if others replace it meanwhile. */
 const READS = 3
@@ -92,6 +94,8 @@ export class RowStore {
   readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(TRASH_MAX))
   /** Opens when the store may have tasks for the sweeper that are not in `trash`. */
   readonly hasTrash: Latch.Latch = Latch.makeUnsafe(false)
+  /** Is told the sworm of each damaged row. */
+  readonly onDamaged: Port<(sworm: string) => void> = new Port()
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
   readonly #core: Core
@@ -130,10 +134,19 @@ export class RowStore {
       requests.unlessRefused(given === undefined ? requests.run(`read "${name}"`, ask) : Exit.succeed(given.data)),
       (bytes) =>
         Effect.flatMapEager(
-          requests.decoded(`a snapshot of "${name}"`, () => bytes && decodeRow(bytes)),
+          requests.decoded(`a snapshot of "${name}"`, () => bytes && this.#decode(sworm, bytes)),
           (row) => row?.head.version === 0 ? this.withCollections({ sworm, name }, row) : Exit.succeed(row)
         )
     )
+  }
+
+  #decode(sworm: string, bytes: Uint8Array): ProcessRow {
+    try {
+      return decodeRow(bytes)
+    } catch (error) {
+      this.onDamaged.connected?.(sworm)
+      throw error
+    }
   }
 
   /** Restores the collections of a row whose head is lost: it was damaged, or an earlier release has dropped it. */
@@ -231,7 +244,7 @@ export class RowStore {
         id: head.id,
         over: over.fence === "none" && over.id !== "" ? over.id : undefined,
         data: encodeRow(change.snapshot, head),
-        items: [...change.items, ...change.parts, ...garbage.map(removalOf)],
+        items: [...change.items, ...change.parts, ...indexWrites(base.head, head), ...garbage.map(removalOf)],
         record: change.record
       }))
     const committed = { head, hasParts: true }

@@ -29,6 +29,15 @@ export const formatStoreLog = ({ count, id, tickets }: StoreLog): string => [id,
 export const contradicts = (log: StoreLog, { count, id, tickets: [ticket] }: StoreLog): boolean =>
   id !== log.id || (log.tickets[log.count - count] ?? ticket) !== ticket
 
+/** Ends the tickets of nodes that void the indexes which they lack. 0.1.3 knows no indexes. */
+export const TICKET_MARK = "+"
+
+/** Whether all tickets after the first `count` are known to have the mark. */
+export const areMarkedAfter = (log: StoreLog | undefined, count: number): boolean => {
+  const later = Math.max(0, (log?.count ?? 0) - count)
+  return later === 0 || log!.tickets.slice(0, later).filter((one) => one.endsWith(TICKET_MARK)).length === later
+}
+
 export const readStoreLog = ({ requests }: RowStore): Effect.Effect<StoreLog | undefined, Unstored> =>
   Effect.map(
     requests.run("read its id", (store) => store.get(ITEMS, KEY)),

@@ -25,7 +25,8 @@ export interface ScannedRow {
   readonly row: ProcessRow | undefined
 }
 
-const nextFrom = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
+/** Where the page after this one begins, if there may be one. */
+export const nextFrom = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
   page.length < limit && !isFullPage(page) ? Option.none() : Option.some(justAfter(page.at(-1)![0]))
 
 const scan = (store: SnapshotStore, sworm: string, prefix: string): Stream.Stream<RangeEntry, SnapshotStoreError> => {
@@ -38,7 +39,7 @@ const scan = (store: SnapshotStore, sworm: string, prefix: string): Stream.Strea
     ))
 }
 
-const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({ name, row: orUndefined(() => decodeRow(bytes)) })
+export const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({ name, row: orUndefined(() => decodeRow(bytes)) })
 
 const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEmptyRow(row)
 
@@ -112,7 +113,10 @@ export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<string> =>
   [...head.collections.keys()].filter((name) => !isExpiring(name))
 
 /** Decodes the state of a row, or says why that fails. */
-export const stateIn = (row: ProcessRow | undefined, type: HostedType | undefined): Result.Result<unknown, string> => {
+export const stateIn = (
+  row: Pick<ProcessRow, "state" | "type"> | undefined,
+  type: HostedType | undefined
+): Result.Result<unknown, string> => {
   if (row === undefined) return Result.fail("its snapshot is damaged")
   if (type === undefined) return Result.fail(`it is a "${row.type}", which this program doesn't declare`)
   const decoded = orUndefined(() => type.state.decode(unpackState(row.state)))

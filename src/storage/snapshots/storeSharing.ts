@@ -14,7 +14,15 @@ import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { ROW_STORE_KEY } from "../../protocol/wire/entries.ts"
 import type { RowStore } from "./rowStore.ts"
 import { collectionsOf } from "../../model/hosted/collections.ts"
-import { contradicts, drawTicket, formatStoreLog, parseStoreLog, readStoreLog, type StoreLog } from "./storeLog.ts"
+import {
+  contradicts,
+  drawTicket,
+  formatStoreLog,
+  parseStoreLog,
+  readStoreLog,
+  type StoreLog,
+  TICKET_MARK
+} from "./storeLog.ts"
 import { lastWriteOf } from "../../process/image/image.ts"
 import { isPending } from "../../protocol/rules/collections.ts"
 
@@ -48,7 +56,7 @@ export class StoreSharing {
     if (this.#attempted !== undefined) return Deferred.await(this.#attempted)
     const attempted = this.#attempted = Deferred.makeUnsafe<void>()
     const { fork, sections } = this.#core.parts
-    const attempt = Effect.map(drawTicket(rows, rows.newId()), (log) => {
+    const attempt = Effect.map(drawTicket(rows, rows.newId() + TICKET_MARK), (log) => {
       this.#log = log
       sections.write(ROW_STORE_KEY, formatStoreLog({ ...log, tickets: log.tickets.slice(0, 1) }))
     })

@@ -34,6 +34,7 @@ export class Audit {
     await this.#sends()
     await this.#sockets()
     await this.#restartAll()
+    if (this.#cluster.setup.index !== undefined) await this.#ask(this.#first, { kind: "find", name: "index" })
     await this.#askBoxes(this.#first, "append", isDefinite)
     await this.#nextLives()
   }

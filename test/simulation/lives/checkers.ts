@@ -4,6 +4,7 @@ import { checkOrder } from "./order.ts"
 import { BOXES, SOCKET } from "./plan.ts"
 import { checkSends, owedSends } from "./sends.ts"
 import { checkSockets } from "./sockets.ts"
+import { checkIndex } from "./indexes.ts"
 
 export interface Checker {
   readonly name: string
@@ -68,6 +69,7 @@ export const checkers: ReadonlyArray<Checker> = [
     check: (history) => history.calls.flatMap((call) => checkMarks(call, history))
   },
   { name: "timers", unit: "fired timers", units: ({ firings }) => firings, check: checkTimers },
+  { name: "index", unit: "commits", units: ({ scans = [] }) => scans, check: checkIndex },
   { name: "sends", unit: "owed sends", units: owedSends, check: checkSends },
   { name: "sockets", unit: "requests", units: (history) => about(history, SOCKET).calls, check: checkSockets }
 ]

@@ -8,6 +8,7 @@ import type { Plan, Request, Setup } from "./plan.ts"
 import { programOf, type Services, type Witness } from "./program.ts"
 import { type Perform, performerOf } from "./requests.ts"
 import { TIMINGS } from "../../../adapters/setup/timings.ts"
+import { IndexMirror } from "./indexes.ts"
 
 const backendOf = (
   { backend, callMs: callTimeout = TIMINGS.callTimeout }: Setup,
@@ -43,6 +44,9 @@ export class Cluster {
   readonly stuck = new Set<Sent>()
   /** The nodes that were down when the audit needed them. */
   readonly unstarted = new Set<string>()
+  /** Set once the script is over. */
+  isCalm = false
+  readonly #index = new IndexMirror()
   readonly #sent: Array<Sent> = []
   readonly #leftMs = new Map<Simulation.Machine, number>()
   readonly #diedMs = new Map<Simulation.Machine, number>()
@@ -50,6 +54,7 @@ export class Cluster {
 
   constructor({ seed, setup }: Plan) {
     const program = programOf(setup, this.witness)
+    let starts = seed >> 2
     this.setup = setup
     this.#perform = performerOf(program, setup)
     this.world = new Simulation.World<Services, unknown>({
@@ -57,9 +62,15 @@ export class Cluster {
       promises: false,
       transactions: true,
       silenceTimeoutMs: TIMINGS.silenceTimeout,
-      node: (id, seeds, _, stores) =>
-        program.layer.pipe(Layer.provide(backendOf(setup, id, seeds, stores)), Layer.provide(stores.layer))
+      node: (id, seeds, _, stores) => {
+        const lacksIndex = setup.index === "mostly" && !this.isCalm && ++starts % 3 === 0
+        return (lacksIndex ? programOf({ ...setup, index: undefined }, this.witness) : program).layer.pipe(
+          Layer.provide(backendOf(setup, id, seeds, stores)),
+          Layer.provide(stores.layer)
+        )
+      }
     })
+    this.world.stores.observe((arrival) => this.#index.see(arrival, this.nowMs))
   }
 
   get nowMs(): number {
@@ -110,7 +121,8 @@ export class Cluster {
   get history(): History {
     const { faults, setup, witness: { endings, firings } } = this
     const calls = this.#sent.map((sent) => this.#callOf(sent))
-    return { setup, calls, endings, firings, faults, stuck: calls.filter((_, at) => this.stuck.has(this.#sent[at]!)) }
+    const stuck = calls.filter((_, at) => this.stuck.has(this.#sent[at]!))
+    return { setup, calls, endings, firings, faults, stuck, scans: this.#index.scans }
   }
 
   #callOf(sent: Sent): Call {

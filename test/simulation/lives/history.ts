@@ -61,6 +61,12 @@ export interface Firing extends Event {
   readonly firedIn: number
 }
 
+/** A whole index beside the keys of all stored states, after a commit of this name. */
+export interface Scan extends Event {
+  readonly entries: string
+  readonly states: string
+}
+
 export interface Injected extends Fault {
   readonly node: string
   readonly atMs: number
@@ -71,6 +77,7 @@ export interface History {
   readonly calls: ReadonlyArray<Call>
   readonly endings: ReadonlyArray<Ending>
   readonly firings: ReadonlyArray<Firing>
+  readonly scans?: ReadonlyArray<Scan>
   readonly faults: ReadonlyArray<Injected>
   /** The last attempts of the audit's requests that never got the answer they need. */
   readonly stuck: ReadonlyArray<Call>
@@ -79,8 +86,8 @@ export interface History {
 export interface Finding {
   readonly kind: string
   readonly why: string
-  /** The call or the timer that shows it. */
-  readonly at: Call | Firing
+  /** The call, the timer or the commit that shows it. */
+  readonly at: Call | Firing | Scan
   /** The time of the answer that contradicts it, if that comes later. */
   readonly provenMs?: number
 }

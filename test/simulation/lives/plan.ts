@@ -19,7 +19,7 @@ const socketKinds = ["adopt", "abandon", "close", "ping"] as const
 /** `faults.ts` says what each does. */
 const faultKinds = ["kill", "killAll", "leave", "hold", "split", "isolate", "away", "slow", "late", "flaky"] as const
 
-export type RequestKind = typeof boxKinds[number] | typeof socketKinds[number] | "notes"
+export type RequestKind = typeof boxKinds[number] | typeof socketKinds[number] | "notes" | "find"
 export type FaultKind = typeof faultKinds[number]
 
 /** The kinds of steps that `--without` can leave out. */
@@ -54,6 +54,8 @@ export interface Setup {
   readonly restart: "transient" | "temporary"
   /** Whether each value is also an entry of a collection. */
   readonly hasEntries: boolean
+  /** Whether boxes have an index. `"mostly"`: every third start of a node during the script is that of a program without it. */
+  readonly index?: "always" | "mostly" | undefined
   readonly groupCommit: boolean
   readonly idleMs: number
   readonly leaseMs: number
@@ -114,7 +116,9 @@ const setupOf = (dice: Dice, seed: number, kinds: ReadonlyArray<RequestKind>): S
     idleMs: dice.pick([50, 1000, 60_000]),
     leaseMs: dice.pick([3000, 3000, 8000, 40_000]),
     runMs: kinds.includes("doom") ? dice.pick([500, 2000, 3000, 5000]) : undefined,
-    callMs: backend !== "strict" && dice.chance(0.5) ? 3000 : undefined
+    callMs: backend !== "strict" && dice.chance(0.5) ? 3000 : undefined,
+    // on gossip, a host that no other has heard of can't void a build
+    index: seed % 3 === 0 ? undefined : seed % 3 === 1 || backend === "gossip" ? "always" : "mostly"
   }
 }
 

@@ -28,6 +28,7 @@ const runScript = async (cluster: Cluster, { script, setup }: Plan): Promise<voi
     else if (hasRoom(cluster, node, operation)) cluster.send(node, operation)
   }
   await cluster.pass(2000)
+  cluster.isCalm = true
   faults.calm()
 }
 

@@ -1,9 +1,10 @@
 /** The program of each node: durable boxes that hold a list, a post office at the other end of their sends, and sockets. */
 import { Effect, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Collection, Process, Registry, Sends, Sworm } from "@sworm/sworm"
+import { Collection, Index, Process, Registry, Sends, Sworm } from "@sworm/sworm"
 import { Content, type Ending, type Firing, Ids, Seen } from "./history.ts"
 import type { Setup } from "./plan.ts"
+import { indexKeyOf } from "./indexes.ts"
 
 /** Collects what the code of all copies does, since their answers can be lost. */
 export interface Witness {
@@ -64,6 +65,7 @@ const marksOf = Effect.fnUntraced(function* (self: Self) {
 export const programOf = (setup: Setup, witness: Witness) => {
   const Box = boxOf(setup)
   const values = setup.hasEntries ? Collection.of(Box, "values", Schema.Int, { keys: "integer" }) : undefined
+  const byLength = setup.index && Index.of(Box, "byLength", indexKeyOf)
   class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box, Office], durable: true }) {}
 
   const look = Effect.fnUntraced(function* (self: Self) {
@@ -126,7 +128,7 @@ export const programOf = (setup: Setup, witness: Witness) => {
     },
     returned: () => Effect.void
   })
-  return { Box, Boxes, layer: Layer.merge(Layer.provide(Boxes.layer, [boxes, office]), Sockets.layerClient) }
+  return { Box, Boxes, byLength, layer: Layer.merge(Layer.provide(Boxes.layer, [boxes, office]), Sockets.layerClient) }
 }
 
 export type Program = ReturnType<typeof programOf>

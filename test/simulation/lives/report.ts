@@ -1,5 +1,5 @@
 /** Formats findings, and the history that leads to them. */
-import { about, type Call, type Content, type Finding, type Firing, type History } from "./history.ts"
+import { about, type Call, type Content, type Finding, type History } from "./history.ts"
 
 /** The number of lines that a story has before its finding. */
 const STORY_LINES = 40
@@ -14,9 +14,11 @@ const answerOf = ({ holder, notes, outcome, seen, socket }: Call): string => {
   return holder === undefined ? outcome : `${outcome} on ${holder}`
 }
 
-const lineOf = (one: Call | Firing): string =>
+const lineOf = (one: Finding["at"]): string =>
   "kind" in one
     ? `${ms(one.fromMs)}..${ms(one.toMs)} ${one.node}: ${one.kind} ${one.name} ${one.id} -> ${answerOf(one)}`
+    : "entries" in one
+    ? `${ms(one.atMs)} ${one.node}: commits ${one.name}`
     : `${ms(one.atMs)} ${one.node}: a timer of life ${one.setIn} of ${one.name} fires in life ${one.firedIn}`
 
 /** A line for each call, end, timer and fault that has begun by a time, in that order. */

@@ -1,6 +1,6 @@
 /** What a client does for each kind of request. */
 import { Cause, Effect, Exit, Fiber, Scope } from "effect"
-import { SwormError } from "@sworm/sworm"
+import { Index, SwormError } from "@sworm/sworm"
 import type { Answer, Seen } from "./history.ts"
 import type { Request, Setup } from "./plan.ts"
 import { OFFICE, Office, type Program, type Services, Socket, Sockets } from "./program.ts"
@@ -22,7 +22,7 @@ const answerOf = (cause: Cause.Cause<{ readonly _tag: string }>): Answer => {
 
 export type Perform = (request: Request) => Effect.Effect<Answer, never, Services>
 
-export const performerOf = ({ Box, Boxes }: Program, { leaseMs }: Setup): Perform => {
+export const performerOf = ({ Box, Boxes, byLength }: Program, { leaseMs }: Setup): Perform => {
   /** For each socket, the effect that closes its scope once `adopt` has returned. */
   const closers = new Map<number, Effect.Effect<void>>()
   const adopt = ({ id, name }: Request) =>
@@ -56,6 +56,7 @@ export const performerOf = ({ Box, Boxes }: Program, { leaseMs }: Setup): Perfor
       send: () => shown(box.Send({ id })),
       mail: () => done(office().Mail({ id, to: name })),
       notes: () => Effect.map(office().Notes(), (notes) => ({ ...OK, notes })),
+      find: () => done(Index.count(Boxes, byLength!)),
       alias: () => done(boxes.alias(`${id}`, name)),
       byAlias: () => shown(boxes.client(Box, `${id}`).Read()),
       join: () => done(boxes.join(`${id}`, name)),

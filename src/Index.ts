@@ -1,0 +1,106 @@
+/**
+ * Indexes: find processes by their stored states, without waking any. An entry is written in the transaction of its turn, so a
+ * query sees every acknowledged turn.
+ *
+ * @example
+ * ```ts
+ * import { Schema } from "effect"
+ * import { Index, Process, Sworm } from "@sworm/sworm"
+ *
+ * const Twin = Process.make("Twin", { state: Schema.Struct({ site: Schema.String, firmware: Schema.Int }), protocol: [] })
+ * const bySite = Index.of(Twin, "bySite", (twin) => [twin.site, twin.firmware])
+ *
+ * class Fleet extends Sworm.Service<Fleet>()("Fleet", { processes: [Twin], durable: true }) {}
+ *
+ * export const outdated = Index.find(Fleet, bySite, { prefix: ["oslo"], before: 2 })
+ * ```
+ *
+ * @module
+ */
+import { Effect, Stream } from "effect"
+import { declaredIndexes } from "./model/hosted/indexes.ts"
+import type * as Process from "./Process.ts"
+import { type IndexEntry, type IndexField, indexRange, whyNoKey } from "./protocol/rules/indexes.ts"
+import { hostedIndexes } from "./storage/indexes/indexing.ts"
+import { type IndexUnavailable, InvalidInput } from "./SwormError.ts"
+import * as Known from "./util/knownOptions.ts"
+import { refusalOf } from "./util/mistakes.ts"
+import { mistakesIn } from "./util/optionMistakes.ts"
+
+export type { IndexEntry, IndexField }
+
+/** The fields of a key. Texts are in the order of their UTF-8, and `false` comes before `true`. */
+export type IndexKey = ReadonlyArray<IndexField>
+
+/** An index of a process type. */
+export interface Index<Key extends IndexKey> {
+  readonly name: string
+  readonly keyOf: (state: never) => Key | undefined
+}
+
+/** Selects entries by equal leading fields, and a range of the next. */
+export interface FindOptions<Prefix extends IndexKey = IndexKey, Next = IndexField> {
+  /** Only keys that begin with these fields. Default: all. */
+  readonly prefix?: Prefix | undefined
+  /** Only keys whose next field is above this value. Default: all. */
+  readonly after?: Next | undefined
+  /** Only keys whose next field is below this value. Default: all. */
+  readonly before?: Next | undefined
+}
+
+/** Any number of the leading fields of a key. */
+export type LeadingFields<Key extends IndexKey> = Key extends readonly [...infer Head extends IndexKey, unknown]
+  ? Readonly<Key> | LeadingFields<Head>
+  : Readonly<Key>
+
+/**
+ * Declares an index of a process type, before the layer of its sworm is built. `keyOf` must depend on the state alone, and returns
+ * `undefined` for a state that has no entry. If you change it, give the index a new name. Throws `InvalidInput` if the type has an
+ * index with this name already.
+ */
+export const of = <T extends Process.Any, const Key extends IndexKey>(
+  type: T,
+  name: string,
+  keyOf: (state: T["state"]["Type"]) => Key | undefined
+): Index<Key> => {
+  const others = declaredIndexes.get(type.views) ?? []
+  if (!/^\P{Cc}{1,100}$/u.test(name) || others.some((other) => other.name === name)) {
+    const detail = "give it a name of 1 to 100 printable characters that no other index of the type has"
+    throw new InvalidInput({ what: `index "${name}" of "${type.name}"`, detail })
+  }
+  const index = { name, keyOf }
+  declaredIndexes.set(type.views, [...others, index])
+  return index
+}
+
+/**
+ * Streams names with their keys, in the order of the keys, and then of the names. It needs a node that hosts the sworm. A name whose
+ * key changes during a query of more than 500 names may be missed, or appear twice.
+ */
+export const find = <Service, Key extends IndexKey, const Prefix extends IndexKey & LeadingFields<Key> | [] = []>(
+  sworm: Effect.Effect<object, never, Service>,
+  index: Index<Key>,
+  options: FindOptions<Prefix, Key[Prefix["length"]]> = {}
+): Stream.Stream<IndexEntry<Key>, IndexUnavailable | InvalidInput, Service> =>
+  Stream.unwrap(Effect.gen(function* () {
+    const what = `query of the index "${index.name}"`
+    const hosted = hostedIndexes.get(yield* sworm)?.find((one) => one.index.declared === index)
+    if (hosted === undefined) {
+      const detail =
+        "ask on a node that hosts its process type, and declare the index before the sworm's layer is built"
+      return yield* new InvalidInput({ what, detail })
+    }
+    yield* refusalOf(mistakesIn(what, Known.find, options)) ?? Effect.void
+    const { after, before, prefix = [] } = options
+    const detail = whyNoKey(prefix) ?? whyNoKey([after ?? 0]) ?? whyNoKey([before ?? 0])
+    if (detail !== undefined) return yield* new InvalidInput({ what, detail })
+    const { from, to } = indexRange(hosted.index.prefix, prefix, after ?? undefined, before ?? undefined)
+    return hosted.find(from, to) as Stream.Stream<IndexEntry<Key>, IndexUnavailable>
+  }))
+
+/** Counts the names that `find` would return. It reads their entries, 500 at a time. */
+export const count = <Service, Key extends IndexKey, const Prefix extends IndexKey & LeadingFields<Key> | [] = []>(
+  sworm: Effect.Effect<object, never, Service>,
+  index: Index<Key>,
+  options: FindOptions<Prefix, Key[Prefix["length"]]> = {}
+): Effect.Effect<number, IndexUnavailable | InvalidInput, Service> => Stream.runCount(find(sworm, index, options))

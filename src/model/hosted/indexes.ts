@@ -1,0 +1,35 @@
+/** The indexes that process types declare. */
+import { type IndexField, whyNoKey } from "../../protocol/rules/indexes.ts"
+import { textOf } from "../../protocol/wire/failures.ts"
+import type { HostedType } from "./hosted.ts"
+
+export interface DeclaredIndex {
+  readonly name: string
+  readonly keyOf: (state: never) => unknown
+}
+
+/** The indexes of each process type, by its `views`, as its collections are. */
+export const declaredIndexes: WeakMap<object, ReadonlyArray<DeclaredIndex>> = new WeakMap()
+
+const NONE: ReadonlyArray<never> = []
+
+export const indexesOf = ({ declared }: HostedType): ReadonlyArray<DeclaredIndex> =>
+  declaredIndexes.get(declared.views) ?? NONE
+
+/** Returns the key of a state, `undefined` if it has none, or why it has no valid one. */
+export const keyIn = ({ keyOf }: DeclaredIndex, state: unknown): ReadonlyArray<IndexField> | undefined | string => {
+  try {
+    const key = keyOf(state as never)
+    return key === undefined ? undefined : whyNoKey(key) ?? key as ReadonlyArray<IndexField>
+  } catch (error) {
+    return `the function has thrown: ${textOf(error)}`
+  }
+}
+
+export const whyUnindexable = (type: HostedType, state: unknown): string | undefined => {
+  for (const index of indexesOf(type)) {
+    const key = keyIn(index, state)
+    if (typeof key === "string") return `in the index "${index.name}", ${key}`
+  }
+  return undefined
+}

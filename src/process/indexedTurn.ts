@@ -1,0 +1,24 @@
+/** Refuses a turn that leaves a state for which an index has no valid key. */
+import { Effect, Exit, Ref } from "effect"
+import { indexesOf, whyUnindexable } from "../model/hosted/indexes.ts"
+import { CallError } from "../SwormError.ts"
+import { CurrentTurn, type Turn, type TurnOwner } from "./turn.ts"
+import type { ProcessBasics } from "./basics.ts"
+
+type IndexedProcess = ProcessBasics & TurnOwner
+
+export const refuseIfUnindexable = (process: IndexedProcess, turn: Turn | undefined): void => {
+  const { name, state, sworm, type } = process
+  const why = whyUnindexable(type, Ref.getUnsafe(state))
+  if (why === undefined) return
+  // a cast or a timer has no caller that would get the error
+  process.warn(`A turn of "${name}" of "${sworm}" is refused: ${why}`, `index ${sworm}`)
+  turn?.overload(new CallError({ name, reason: "Encoding", detail: `${why}. This message has changed nothing` }))
+}
+
+/** Wraps the user's code itself, so that the answer of a refused turn is not remembered by its key. */
+export const keepingIndexes = <A, E>(process: IndexedProcess, handled: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+  !process.isAtomic || indexesOf(process.type).length === 0 ? handled : Effect.onExit(
+    handled,
+    (exit) => Exit.hasDies(exit) ? Effect.void : Effect.map(CurrentTurn, (turn) => refuseIfUnindexable(process, turn))
+  )

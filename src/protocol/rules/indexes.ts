@@ -1,0 +1,96 @@
+/**
+ * The entries of an index are items without a value: `PREFIX FIELD… NAME`. Fields are encoded so that the order of UTF-8 is that of
+ * the keys. The head of a row lists its entries, so each commit knows which ones to remove.
+ *
+ * A stored state for which the index has no valid key gets the entry `PREFIX~ NAME`, which fails all queries.
+ */
+import { MAX_KEY_BYTES } from "./collections.ts"
+
+export type IndexField = string | number | boolean
+
+/** Sorts after the tag of every field, and after the space before a name. */
+const LAST = "~"
+
+/** The beginning of the prefixes of all indexes of a sworm. */
+export const indexesPrefix = (sworm: string): string => `index [${JSON.stringify(sworm)},`
+
+export const indexPrefix = (sworm: string, type: string, index: string): string =>
+  `index ${JSON.stringify([sworm, type, index])}`
+
+// ---- fields
+
+const SIGN = 1n << 63n
+const bits = new DataView(new ArrayBuffer(8))
+
+/** The bits of a double sort as its value once the sign is flipped, and for a negative one all others, too. */
+const encodeNumber = (value: number): string => {
+  bits.setFloat64(0, value + 0)
+  const raw = bits.getBigUint64(0)
+  return BigInt.asUintN(64, raw < SIGN ? raw ^ SIGN : ~raw).toString(16).padStart(16, "0")
+}
+
+const decodeNumber = (digits: string): number => {
+  const raw = BigInt(`0x${digits}`)
+  bits.setBigUint64(0, raw < SIGN ? ~raw : raw ^ SIGN)
+  return bits.getFloat64(0)
+}
+
+/** Each field has a tag, and ends with U+0000, which texts escape. */
+const encodeField = (field: IndexField): string => {
+  if (typeof field === "boolean") return `b${field}\0`
+  if (typeof field === "number") return `n${encodeNumber(field)}\0`
+  return `t${field.replaceAll("\x01", "\x01b").replaceAll("\0", "\x01a")}\0`
+}
+
+const decodeField = (field: string): IndexField => {
+  const text = field.slice(1)
+  if (field[0] === "b") return text === "true"
+  return field[0] === "n" ? decodeNumber(text) : text.replaceAll("\x01a", "\0").replaceAll("\x01b", "\x01")
+}
+
+const encodeFields = (key: ReadonlyArray<IndexField>): string => key.map(encodeField).join("")
+
+const isField = (u: unknown): u is IndexField =>
+  typeof u === "string" ? u.isWellFormed() : typeof u === "boolean" || (typeof u === "number" && !Number.isNaN(u))
+
+/** Returns `undefined` for a valid key. The reason quotes no field, which may be private. */
+export const whyNoKey = (key: unknown): string | undefined => {
+  if (!Array.isArray(key)) return "the key is not an array"
+  const at = key.findIndex((field) => !isField(field))
+  if (at >= 0) return `field ${at + 1} of the key is not a well-formed text, a number or a boolean`
+  const { length } = new TextEncoder().encode(encodeFields(key))
+  return length > MAX_KEY_BYTES ? `the key takes ${length} bytes, and may take ${MAX_KEY_BYTES}` : undefined
+}
+
+// ---- entries
+
+export const encodeIndexEntry = (prefix: string, key: ReadonlyArray<IndexField> | "invalid", name: string): string =>
+  `${prefix}${key === "invalid" ? `${LAST}\0` : encodeFields(key)} ${name}`
+
+/** A name with its key in an index. */
+export interface IndexEntry<Key = ReadonlyArray<IndexField>> {
+  readonly name: string
+  readonly key: Key
+}
+
+export const decodeIndexEntry = (prefix: string, entry: string): IndexEntry => {
+  const parts = entry.slice(prefix.length).split("\0")
+  const fields = parts.splice(0, parts.findIndex((part) => part.startsWith(" ")))
+  return { name: parts.join("\0").slice(1), key: fields.map(decodeField) }
+}
+
+/** The lowest of the entries of states without a valid key. */
+export const invalidFrom = (prefix: string): string => prefix + LAST
+
+/** The entries with these leading fields, whose next field is between the bounds, and of their type. */
+export const indexRange = (
+  prefix: string,
+  equal: ReadonlyArray<IndexField>,
+  after: IndexField | undefined,
+  before: IndexField | undefined
+): { readonly from: string; readonly to: string } => {
+  const common = prefix + encodeFields(equal)
+  const [low, high] = [after, before].map((bound) => bound === undefined ? undefined : encodeField(bound))
+  const nextTag = low === undefined ? LAST : String.fromCharCode(low.charCodeAt(0) + 1)
+  return { from: common + (low === undefined ? high?.[0] ?? "" : low + LAST), to: common + (high ?? nextTag) }
+}

@@ -1,0 +1,104 @@
+/**
+ * Builds an index page by page, while turns keep their own entries right.
+ *
+ * 1. `"entries"`: removes the entries that no head lists, which 0.1.3 leaves behind. The removals are in the transaction that stores
+ *    the progress, so a builder that is late removes nothing.
+ * 2. `"rows"`: amends each row with its entries. That also makes the store refuse a late commit of a host without the index.
+ */
+import { Effect, Result } from "effect"
+import type { HostedType } from "../../model/hosted/hosted.ts"
+import { type DeclaredIndex, keyIn } from "../../model/hosted/indexes.ts"
+import type { RowBase } from "../../model/rows/rowCursor.ts"
+import type { ItemWrite } from "../../model/rows/transactions.ts"
+import { endOfPrefix } from "../../protocol/rules/collections.ts"
+import { decodeIndexEntry, encodeIndexEntry } from "../../protocol/rules/indexes.ts"
+import { amendmentId, isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { MAX_READS } from "../snapshots/rowEnds.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
+import { orMissing, type Unstored } from "../snapshots/storeRequests.ts"
+import { nextFrom, scanned, type ScannedRow, stateIn } from "../snapshots/storeScan.ts"
+import { type Build, readItems, writeBuild } from "./builds.ts"
+
+const PAGE = 100
+/** Rows that are read at once for their heads. Each is read whole. */
+const READS = 16
+
+export interface BuiltIndex {
+  readonly rows: RowStore
+  readonly sworm: string
+  readonly type: HostedType
+  readonly declared: DeclaredIndex
+  readonly prefix: string
+}
+
+export const removeOrphans = Effect.fnUntraced(function* (
+  { prefix, rows, sworm }: BuiltIndex,
+  build: Build
+): Effect.fn.Return<Build, Unstored> {
+  const page = yield* readItems(rows, build.from || prefix, endOfPrefix(prefix), PAGE)
+  const orphans = yield* Effect.filter(page, ([entry]) => {
+    const read = orMissing(rows.read({ sworm, name: decodeIndexEntry(prefix, entry).name }))
+    return Effect.map(read, (row) => row?.head.indexed.includes(entry) !== true)
+  }, { concurrency: READS })
+  const next = nextFrom(page, PAGE)
+  // a commit may be repeated until the next one, so removals never end the phase
+  const isOver = next._tag === "None" && orphans.length === 0
+  const from = next._tag === "Some" ? next.value : build.from
+  const removals = orphans.map(([entry]): ItemWrite => [entry, undefined])
+  return yield* writeBuild(rows, prefix, isOver ? { ...build, phase: "rows", from: "" } : { ...build, from }, removals)
+})
+
+/** Returns the entry that a row should have, if any, or why that can't be known. */
+const entryOf = (index: BuiltIndex, name: string, row: ProcessRow): Result.Result<string | undefined, string> =>
+  isEmptyRow(row) ? Result.succeed(undefined) : Result.flatMap(stateIn(row, index.type), (state) => {
+    const key = keyIn(index.declared, state)
+    return typeof key === "string" ? Result.fail(key) : Result.succeed(key && encodeIndexEntry(index.prefix, key, name))
+  })
+
+/** Returns why the row can't have its entry, or `null`. */
+const amend = Effect.fnUntraced(function* (
+  index: BuiltIndex,
+  { name, row: first }: ScannedRow
+): Effect.fn.Return<string | null, Unstored> {
+  if (first === undefined) return "its snapshot is damaged"
+  const { prefix, rows, sworm, type } = index
+  let base: RowBase | undefined
+  for (let reads = 0; reads < MAX_READS; reads++) {
+    const row: ProcessRow | undefined = reads === 0 ? first : yield* rows.read({ sworm, name }, base?.over)
+    if (row === undefined || (isEmptyRow(row) ? row.head.registrations.length === 0 : row.type !== type.name)) {
+      return null
+    }
+    const due = entryOf(index, name, row)
+    if (due._tag === "Failure") return due.failure
+    const [entry, listed] = [due.success, row.head.indexed.find((one) => one.startsWith(prefix))]
+    // a busy process wins every race, but its own commit has listed the entry, and written it if it is new
+    if (row.head.id !== first.head.id && listed === entry) {
+      if (entry === undefined || !first.head.indexed.includes(entry) || (yield* rows.item(entry))) return null
+    }
+    base = rows.baseOf({ sworm, name }, row, base?.over)
+    const indexed = row.head.indexed.filter((one) => one !== listed).concat(entry ?? [])
+    const head = { ...row.head, id: amendmentId(row.head, rows.newId()), indexed }
+    // the entry is written also if it is listed: a turn may have added it just before it was removed as an orphan
+    const lacking = { ...base, head: { ...row.head, indexed: row.head.indexed.filter((one) => one !== entry) } }
+    const change = { snapshot: row, head, items: [], parts: [], unused: [] }
+    if ((yield* rows.commit({ sworm, name }, lacking, change)) !== undefined) return null
+  }
+  return yield* Effect.fail({ detail: `"${name}" keeps changing` })
+})
+
+export const amendRows = Effect.fnUntraced(
+  function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, Unstored> {
+    const { prefix, rows, sworm } = index
+    const range = { sworm, from: build.from, to: undefined, limit: build.failure === null ? PAGE : 1 }
+    const page = yield* rows.requests.run("build an index", () => rows.transactions!.range(range))
+    const failures = yield* Effect.forEach(page, (entry) => amend(index, scanned(entry)), { concurrency: PAGE })
+    const at = failures.findIndex((failure) => failure !== null)
+    if (at >= 0) {
+      const held = { ...build, from: page[at]![0], failure: failures[at]! }
+      return held.from === build.from && held.failure === build.failure ? build : yield* writeBuild(rows, prefix, held)
+    }
+    const next = nextFrom(page, range.limit)
+    const progress = next._tag === "Some" ? { from: next.value } : { from: "", phase: "whole" as const }
+    return yield* writeBuild(rows, prefix, { ...build, ...progress, failure: null })
+  }
+)

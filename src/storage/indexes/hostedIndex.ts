@@ -1,0 +1,162 @@
+/**
+ * An index on one of its hosts: decides whether its build holds, continues that, and answers queries.
+ *
+ * A program without the index changes states and not their entries, so it voids the build in three ways:
+ * - It does so itself, before its first commit (`indexing.ts`).
+ * - 0.1.3 draws a ticket without a mark from the store (`storeLog.ts`).
+ * - The hosts with the index do so when they see it, since it may have started before there was a build.
+ */
+import { Effect, Latch, Semaphore, Stream } from "effect"
+import { sectionOf } from "../../membership/views.ts"
+import type { Core } from "../../node/core.ts"
+import { endOfPrefix } from "../../protocol/rules/collections.ts"
+import { decodeIndexEntry, type IndexEntry, invalidFrom } from "../../protocol/rules/indexes.ts"
+import { INDEXES_KEY } from "../../protocol/wire/entries.ts"
+import { IndexUnavailable } from "../../SwormError.ts"
+import { possibleHosts } from "../snapshots/formerHolders.ts"
+import { areMarkedAfter, readStoreLog } from "../snapshots/storeLog.ts"
+import type { Unstored } from "../snapshots/storeRequests.ts"
+import { nextFrom } from "../snapshots/storeScan.ts"
+import type { StoreSharing } from "../snapshots/storeSharing.ts"
+import { amendRows, type BuiltIndex, removeOrphans } from "./builder.ts"
+import { type Build, NO_BUILD, readBuilds, readItems, voidBuild, writeBuild } from "./builds.ts"
+
+const PAGE = 500
+const RETRY_MS = 1000
+/** How often a whole index is checked although no member has changed. */
+const LOOK_MS = 60_000
+/** The pause after a page, as a multiple of its time: a slow store gets longer ones. */
+const PAUSE = 3
+/** The steps that a query takes itself. They build the index of a few names, as in a new store. */
+const FIRST_STEPS = 4
+
+const REPAIR = "Correct that state, reset it or end its name, or deploy a program that can read it"
+
+export class HostedIndex {
+  readonly index: BuiltIndex
+  readonly #core: Core
+  readonly #sharing: StoreSharing
+  readonly #oneStep = Semaphore.makeUnsafe(1)
+  readonly #hasNews = Latch.makeUnsafe(false)
+  #isVoidDue = false
+
+  constructor(core: Core, sharing: StoreSharing, index: BuiltIndex) {
+    this.#core = core
+    this.#sharing = sharing
+    this.index = index
+  }
+
+  /** Says which host may change states without the index. */
+  get #lack(): string | undefined {
+    const { prefix, sworm } = this.index
+    if (this.#sharing.isDivided(sworm)) return "a host has another store. Give all the same one, and restart them"
+    const host = possibleHosts(this.#core, sworm).find((member) => {
+      const announced = this.#core.parts.sections.replica.get(sectionOf(member), INDEXES_KEY)
+      return !Array.isArray(announced) || !announced.includes(prefix)
+    })
+    return host && `the host "${host.id}" lacks it. Finish the deploy, or run "sworm forget" if that node is dead`
+  }
+
+  /** Called when the cluster has changed, and with `isSpoilt` when entries may be wrong for another reason. */
+  look(isSpoilt = false): void {
+    this.#isVoidDue ||= isSpoilt || this.#lack !== undefined
+    this.#hasNews.openUnsafe()
+  }
+
+  // ---- building
+
+  /** The stored build, whether it holds, and the number of the store's tickets. */
+  readonly #read = Effect.gen({ self: this }, function* () {
+    const { prefix, rows, sworm } = this.index
+    const [builds, log] = yield* Effect.all([readBuilds(rows, sworm), readStoreLog(rows)], { concurrency: 2 })
+    const build = builds.get(prefix) ?? NO_BUILD
+    const holds = !this.#isVoidDue && this.#lack === undefined && areMarkedAfter(log, build.tickets)
+    return { build, holds, tickets: Math.max(build.tickets, log?.count ?? 0) }
+  })
+
+  /** Voids the build if that is due. Otherwise it takes the next step, if it `isWanted`. */
+  #step(isWanted: (build: Build) => boolean): Effect.Effect<Build, Unstored> {
+    const { prefix, rows } = this.index
+    return this.#oneStep.withPermit(Effect.gen({ self: this }, function* () {
+      const { build: read, holds, tickets } = yield* this.#read
+      const build = holds ? { ...read, tickets } : yield* voidBuild(rows, prefix, read)
+      if (build.phase === "void") this.#isVoidDue = false
+      if (this.#lack !== undefined || !this.#core.warming.isHere || !isWanted(build)) return build
+      switch (build.phase) {
+        case "void":
+          return yield* writeBuild(rows, prefix, { ...build, tickets, generation: build.version, phase: "entries" })
+        case "entries":
+          return yield* removeOrphans(this.index, build)
+        case "rows":
+          return yield* amendRows(this.index, build)
+        case "whole":
+          // the store's log has only its last tickets
+          return tickets === read.tickets ? build : yield* writeBuild(rows, prefix, build)
+      }
+    }))
+  }
+
+  /** One host builds, so that the pace doesn't grow with the cluster. */
+  readonly #isBuilder = (): boolean => {
+    const { hosts, parts: { node, workload } } = this.#core
+    return !workload.store.isOverloaded && hosts.of(this.index.sworm).every(({ id }) => node.id <= id)
+  }
+
+  readonly run: Effect.Effect<never> = Effect.forever(Effect.gen({ self: this }, function* () {
+    const { parts: { nowMs }, reports } = this.#core
+    this.#hasNews.closeUnsafe()
+    const sinceMs = nowMs()
+    // the store's errors are logged where they occur
+    const build = yield* Effect.orElseSucceed(this.#step(this.#isBuilder), () => NO_BUILD)
+    if (build.failure !== null) reports.warn(this.#whyNotWhole(build).message, this.index.prefix)
+    if (build.phase === "whole") return yield* Effect.timeoutOption(this.#hasNews.await, LOOK_MS)
+    const goesOn = build.phase !== "void" && build.failure === null && this.#isBuilder()
+    yield* Effect.sleep(goesOn ? PAUSE * (nowMs() - sinceMs) : RETRY_MS)
+  }))
+
+  // ---- queries
+
+  #error(reason: IndexUnavailable["reason"], detail: string): IndexUnavailable {
+    return new IndexUnavailable({ sworm: this.index.sworm, index: this.index.declared.name, reason, detail })
+  }
+
+  #whyNotWhole({ failure, from }: Build): IndexUnavailable {
+    if (this.#lack !== undefined) return this.#error("HostLacksIt", this.#lack)
+    return failure === null
+      ? this.#error("Building", "it is being built. Try again later")
+      : this.#error("UnreadableState", `"${from}" can't be indexed: ${failure}. ${REPAIR}`)
+  }
+
+  /** Returns the generation of the index, if it is whole. */
+  readonly #generation: Effect.Effect<number, IndexUnavailable | Unstored> = Effect.gen({ self: this }, function* () {
+    const { prefix, rows } = this.index
+    const invalid = readItems(rows, invalidFrom(prefix), endOfPrefix(prefix), 1)
+    for (let steps = 0;; steps++) {
+      const [{ build, holds }, [entry]] = yield* Effect.all([this.#read, invalid], { concurrency: 2 })
+      if (holds && build.phase === "whole") {
+        if (entry === undefined) return build.generation
+        const from = decodeIndexEntry(prefix, entry[0]).name
+        return yield* this.#whyNotWhole({ ...build, from, failure: "its state has no valid key" })
+      }
+      this.look()
+      if (steps === FIRST_STEPS || build.from !== "" || this.#lack !== undefined) return yield* this.#whyNotWhole(build)
+      yield* Effect.ignore(this.#step(({ from }) => from === ""))
+    }
+  })
+
+  /** A page counts only if one generation was whole before and after it. */
+  find(first: string, to: string): Stream.Stream<IndexEntry, IndexUnavailable> {
+    const { prefix, rows } = this.index
+    const pageOf = (generation: number, from: string) =>
+      Effect.gen({ self: this }, function* () {
+        const page = yield* readItems(rows, from, to, PAGE)
+        if ((yield* this.#generation) !== generation) return yield* this.#whyNotWhole(NO_BUILD)
+        return [page.map(([entry]) => decodeIndexEntry(prefix, entry)), nextFrom(page, PAGE)] as const
+      })
+    return this.#core.warming.knowing(Stream.make(first)).pipe(
+      Stream.mapEffect(() => this.#generation),
+      Stream.flatMap((generation) => Stream.paginate(first, (from) => pageOf(generation, from))),
+      Stream.mapError((error) => error instanceof IndexUnavailable ? error : this.#error("Store", error.detail))
+    )
+  }
+}

@@ -1,0 +1,33 @@
+/** The entries of a row in the indexes of its type (`protocol/rules/indexes.ts`). */
+import type { HostedType } from "../../model/hosted/hosted.ts"
+import { indexesOf, keyIn } from "../../model/hosted/indexes.ts"
+import type { ItemWrite } from "../../model/rows/transactions.ts"
+import { encodeIndexEntry, indexPrefix } from "../../protocol/rules/indexes.ts"
+import { NO_HEAD, type RowHead } from "../../protocol/rules/rows.ts"
+import type { NamedProcess } from "./storedAnswers.ts"
+import { stateIn } from "./storeScan.ts"
+
+/** Takes the keys from the bytes that are stored, since a later turn may have changed the state in place. */
+export const indexEntriesOf = (
+  { name, sworm }: NamedProcess,
+  type: HostedType,
+  state: Uint8Array
+): RowHead["indexed"] => {
+  if (indexesOf(type).length === 0) return NO_HEAD.indexed
+  const decoded = stateIn({ state, type: type.name }, type)
+  return indexesOf(type).flatMap((index) => {
+    const key = decoded._tag === "Success" ? keyIn(index, decoded.success) : decoded.failure
+    const prefix = indexPrefix(sworm, type.name, index.name)
+    return key === undefined ? [] : encodeIndexEntry(prefix, typeof key === "string" ? "invalid" : key, name)
+  })
+}
+
+/** Some drivers make `NULL` of empty bytes. */
+const PRESENT = Uint8Array.of(0)
+
+/** The writes that take the entries of one head to those of the next. */
+export const indexWrites = ({ indexed: before }: RowHead, { indexed: after }: RowHead): ReadonlyArray<ItemWrite> =>
+  before === after ? [] : [
+    ...before.filter((entry) => !after.includes(entry)).map((entry): ItemWrite => [entry, undefined]),
+    ...after.filter((entry) => !before.includes(entry)).map((entry): ItemWrite => [entry, PRESENT])
+  ]

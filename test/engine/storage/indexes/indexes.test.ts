@@ -1,0 +1,156 @@
+// An index follows the stored states, and answers completely or not at all.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Stream } from "effect"
+import { Index, Memory, SnapshotStore } from "@sworm/sworm"
+import * as Setup from "@sworm/sworm/setup"
+import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
+import { correct, open, refusal } from "./cluster.ts"
+import { bySite, indexed, listed, onceBuilt } from "./twins.ts"
+
+const same = assert.deepStrictEqual
+const { Fleet, Twin, client, create, end, move, register } = indexed
+const reset = (name: string) => Effect.flatMap(Fleet, (fleet) => fleet.reset(name, { dropState: true }))
+
+describe("an index in memory", () => {
+  const inMemory = Effect.provide(Layer.provide(indexed.layer, Setup.layer({ database: ":memory:" })))
+
+  it.effect("finds names by leading fields and a range, from their registration to their end", () =>
+    inMemory(Effect.gen(function* () {
+      yield* Effect.all([register("c", "oslo", 1), register("b", "oslo", 10), register("a", "oslo", 2)])
+      yield* Effect.all([register("d", "oslo2"), register("e", "")])
+      same(yield* listed, ["c oslo", "a oslo", "b oslo", "d oslo2"])
+      same(yield* Stream.runCollect(Index.find(Fleet, bySite, { prefix: ["oslo"], before: 2 })), [{
+        name: "c",
+        key: ["oslo", 1]
+      }])
+      same(yield* Index.count(Fleet, bySite, { prefix: ["oslo"], after: 1 }), 2)
+      same(yield* Index.count(Fleet, bySite, { prefix: ["oslo", 10] }), 1)
+      same(yield* Index.count(Fleet, bySite, { after: "oslo" }), 1)
+      yield* Effect.all([move("a", ""), move("e", "bergen"), end("b")])
+      same(yield* listed, ["e bergen", "c oslo", "d oslo2"])
+    })))
+
+  it.effect("refuses a wrong query, and a second declaration", () =>
+    inMemory(Effect.gen(function* () {
+      const queries = [
+        // @ts-expect-error: no such option
+        Index.count(Fleet, bySite, { befor: "x" }),
+        // @ts-expect-error: a prefix is a list
+        Index.count(Fleet, bySite, { prefix: "oslo" }),
+        // @ts-expect-error: the first field is a text
+        Index.count(Fleet, bySite, { after: NaN }),
+        Index.count(Fleet, { ...bySite })
+      ]
+      for (const query of queries) same((yield* Effect.flip(query))._tag, "InvalidInput")
+      assert.throws(() => Index.of(Twin, "bySite", () => []), /no other index/)
+    })))
+
+  it.effect("needs a store with transactions", () =>
+    Effect.gen(function* () {
+      const wrapped = Layer.succeed(SnapshotStore.SnapshotStore)({ ...SnapshotStore.makeMemory() })
+      const built = Layer.build(indexed.layer.pipe(Layer.provide(Memory.layer), Layer.provide(wrapped)))
+      assert.include(String(yield* Effect.exit(built)), "has an index, but")
+    }))
+})
+
+describe("an index", () => {
+  it("has a name whose node is killed by the commit of its registration", async () => {
+    const { exitOn, join, run, world } = await open("strict", "a")
+    world.stores.observe(({ method, node }) => void (method === "commit" && node === "a" && world.crash("a")))
+    same(await exitOn("a", register("x", "oslo")), undefined)
+    await join("b")
+    same(await run("b", listed), ["x oslo"])
+  })
+
+  it("is written in the turn's one request, and only if its key changes", async () => {
+    const { pass, requests, run } = await open("strict", "a")
+    await run("a", create("x", "oslo"))
+    await pass(1000)
+    requests.length = 0
+    await run("a", Effect.all([create("x", "oslo"), move("x", "rome")]))
+    same(requests.map(({ args }) => (args[0] as RowCommit).items.length), [0, 2])
+  })
+
+  it("lacks turns that are undone, or that leave no valid key", async () => {
+    const { pass, run } = await open("strict", "a")
+    await run("a", register("x", "oslo"))
+    const twin = await run("a", client("x"))
+    await run("a", Effect.flip(twin.MoveAndHang({ site: "rome" })))
+    for (const site of ["nowhere", "x".repeat(500)]) {
+      const once = twin.MoveOnce({ site })
+      for (const call of [twin.Move({ site }), once, once, Stream.runDrain(twin.MoveInStream({ site }))]) {
+        assert.match(String(await run("a", Effect.flip(call))), /Encoding.*in the index "bySite"/)
+        await pass(100)
+      }
+      await run("a", twin.MoveBySend({ site }))
+      same((await run("a", Effect.flip(register("y", site))))._tag, "StartFailed")
+      assert.include(await run("a", Effect.flip(correct("x", site))), "bySite")
+      await pass(20_000)
+      same([await run("a", listed), (await run("a", twin.Report())).site], [["x oslo"], "oslo"])
+    }
+  })
+
+  it("fails by name while a change outside turns has no valid key", async () => {
+    const { pass, run } = await open("strict", "a")
+    await run(
+      "a",
+      Effect.andThen(register("x", "oslo"), Effect.flatMap(client("x"), (twin) => twin.MoveLater({ site: "nowhere" })))
+    )
+    await pass(3000)
+    assert.match((await run("a", refusal)).message, /UnreadableState.*"x"/)
+    same(await run("a", Effect.andThen(move("x", "rome"), listed)), ["x rome"])
+  })
+
+  it("follows corrections and resets, and wakes nothing", async () => {
+    const { pass, run } = await open("strict", "a")
+    await run("a", register("x", "oslo"))
+    same(await run("a", Effect.andThen(correct("x", "rome"), listed)), ["x rome"])
+    await pass(20_000)
+    same(await run("a", Effect.andThen(correct("x", "bern"), listed)), ["x bern"])
+    same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.count())), 0)
+    same(await run("a", Effect.andThen(reset("x"), listed)), ["x oslo"])
+  })
+
+  it("drops the entry of a damaged row that is reset", async () => {
+    const { pass, run } = await open("strict", "a")
+    await run("a", Effect.andThen(register("x", "oslo"), move("x", "rome")))
+    await pass(20_000)
+    await run("a", SnapshotStore.SnapshotStore.use((store) => store.put("Fleet", "x", Uint8Array.of(1))))
+    await run("a", reset("x"))
+    await pass(5000)
+    same(await run("a", listed), ["x oslo"])
+  })
+
+  it("is built again after a program without it has run alone", async () => {
+    const { join, leave, run } = await open("strict", "a")
+    same(await run("a", Effect.andThen(register("x", "oslo"), listed)), ["x oslo"])
+    await leave("a")
+    await join("old")
+    await run("old", Effect.all([move("x", "rome"), create("y", "bern")]))
+    await leave("old")
+    await join("a")
+    same(await run("a", onceBuilt), ["y bern", "x rome"])
+  })
+
+  it("is void before the first commit of such a program, also if that starts while the store is away", async () => {
+    const { join, leave, requests, run, world } = await open("strict", "a")
+    await run("a", Effect.andThen(register("x", "oslo"), listed))
+    await leave("a")
+    world.stores.change({ away: "refusing" }, { store: "snapshots" })
+    await join("old")
+    world.stores.heal()
+    requests.length = 0
+    await run("old", move("x", "rome"))
+    assert.match((requests.find(({ method }) => method === "commit")!.args[0] as RowCommit).name, /^build of/)
+  })
+
+  it("is refused while a host lacks it, and while the store is away", async () => {
+    const { leave, run, world } = await open("strict", "a", "old")
+    await run("old", create("x", "oslo"))
+    assert.match((await run("a", refusal)).message, /HostLacksIt.*"old"/)
+    await leave("old")
+    same(await run("a", onceBuilt), ["x oslo"])
+    world.stores.change({ away: "silent" }, { store: "snapshots" })
+    same((await run("a", refusal)).reason, "Store")
+  })
+})

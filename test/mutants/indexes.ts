@@ -1,0 +1,40 @@
+/** Mutants of indexes. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const TESTS = "test/engine/storage/indexes/indexes.test.ts"
+const rule = "indexes"
+
+export const indexMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "first-state-unindexed",
+    what: "the life of an indexed process begins with an empty row",
+    rule,
+    edits: edit("src/storage/names/lives.ts", "withFirstState(process, claim, row)", "row"),
+    test: [TESTS, "killed by the commit of its registration"]
+  },
+  {
+    id: "index-not-voided",
+    what: "a program without an index leaves its build valid",
+    rule,
+    edits: edit("src/storage/indexes/indexing.ts", "if (!prefixes.includes(prefix))", "if (false)"),
+    test: [TESTS, "has run alone"]
+  },
+  {
+    id: "index-beside-lacking-host",
+    what: "an index is built and queried while a host lacks it",
+    rule,
+    edits: edit(
+      "src/storage/indexes/hostedIndex.ts",
+      "!Array.isArray(announced) || !announced.includes(prefix)",
+      "false"
+    ),
+    test: [TESTS, "while a host lacks it"]
+  },
+  {
+    id: "orphan-entries-stay",
+    what: "a build keeps the entries that no row lists",
+    rule,
+    edits: edit("src/storage/indexes/builder.ts", "row?.head.indexed.includes(entry) !== true", "false"),
+    test: [TESTS, "damaged row"]
+  }
+]
