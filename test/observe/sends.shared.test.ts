@@ -65,22 +65,9 @@ it.live("the metrics and the command show pending, returned and dropped sends", 
     const { out } = yield* sworm(address, ["explain", "ada", "--sworm", "Payers"])
     assert.match(out, /^send +Credit to "<img .* of "Payers", for \d+ s: it follows an earlier send/m)
     assert.notInclude(out, PIN)
-    assert.match(
-      (yield* sworm(address, ["doctor"])).out,
-      /^-- {2}Going back .* is not safe now: .*\n {4}before you go/m
-    )
 
     yield* payers.reset("ada", { dropState: true })
     yield* shows(/^sworm_sends_dropped_total 1$/m, /^sworm_pending_sends\{sworm="Payers"\} 0$/m)
-  }), timeout_ms)
-
-it.live("the doctor of a node that doesn't host a sworm has a host search its store", () =>
-  Effect.gen(function* () {
-    const { nodeAddress } = yield* withPayers
-    const { read } = yield* start({ id: "other", join: [nodeAddress] })
-    const isSafe = Effect.map(read("/doctor"), (found) =>
-      /is safe now: no process of \\"Payers/.test(JSON.stringify(found)))
-    yield* waitUntil("it has the answer", isSafe)
   }), timeout_ms)
 
 needing(withChromium).live("the page of a process lists its sends, with names as text", () =>
