@@ -47,7 +47,7 @@ await Effect.gen(function* () {
   yield* Order.execute({ id: "order-1042", cents: 4990, card: Redacted.make("4242") }, { discard: true })
   yield* Effect.sleep("5 seconds")
   yield* Effect.promise(async () => {
-    const page = await browser.open(`http://${address}/#/execution/Order/order-1042`, { width: 1000, height: 635 })
+    const page = await browser.open(`http://${address}/#/execution/Order/order-1042`, { width: 1000, height: 665 })
     await page.until(`document.querySelector("#token")`)
     await page.evaluate(`Object.assign(document.querySelector("#token"), { value: "${token}" }).form.requestSubmit()`)
     await page.until(
