@@ -193,6 +193,14 @@ export interface AdoptOptions<Metadata = unknown> {
   readonly lease?: Duration.Input | undefined
 }
 
+/** Options of `adopt` for connections that follow each other under one name. */
+export interface ReplaceOptions {
+  /** Takes the name from an earlier adoption, on any node. A process keeps its name. Default `false`. */
+  readonly replace?: boolean | undefined
+  /** Runs once if the name ends before its scope closes: it was replaced or unregistered, or its lease has expired. Default: nothing. */
+  readonly onLost?: Effect.Effect<unknown> | undefined
+}
+
 /**
  * Knows who has which name. On a node that has just started, look-ups wait until it has caught up with the cluster, for
  * at most 5 seconds.
@@ -224,7 +232,7 @@ export interface Registry {
   readonly adopt: (
     sworm: string,
     name: string,
-    options?: AdoptOptions,
+    options?: AdoptOptions & ReplaceOptions,
     /** Created by the sworm's client from the arguments of its `adopt`. */
     answering?: Answering
   ) => Effect.Effect<ProcessRef, RegisterError, Scope.Scope>

@@ -372,7 +372,7 @@ export const warnOfUnknownOptions = (of: string, known: ReadonlyArray<string>, o
 
 export { type Daemon, type DaemonOptions, daemons, type DaemonsOptions, singleton } from "./Daemons.ts"
 export type { CallOptions } from "./Dispatch.ts"
-export type { AdoptOptions } from "./Registry.ts"
+export type { AdoptOptions, ReplaceOptions } from "./Registry.ts"
 export type {
   EnsureError,
   FollowOptions,

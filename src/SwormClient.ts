@@ -13,6 +13,7 @@ import type {
   MonitorEvent,
   Query,
   RegistryChange,
+  ReplaceOptions,
   WatchEvent
 } from "./Registry.ts"
 import type {
@@ -143,9 +144,9 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
       name: Key,
       type: Q,
       handlers: H & Process.NoOthers<H, RpcsOf<Q>["_tag"]>,
-      options?: AdoptOptions<Metadata>
+      options?: AdoptOptions<Metadata> & ReplaceOptions
     ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope | Process.UnprovidedServices<H, RpcsOf<Q>>>
-    (name: Key, options?: AdoptOptions<Metadata>): Effect.Effect<ProcessRef, RegisterError, Scope.Scope>
+    (name: Key, options?: AdoptOptions<Metadata> & ReplaceOptions): Effect.Effect<ProcessRef, RegisterError, Scope.Scope>
   }
   /** Gives a process an additional name, under which it can be found and called too. */
   readonly alias: (

@@ -24,7 +24,7 @@ const sources: Readonly<Record<string, string>> = {
   daemons: "src/Daemons.ts#DaemonsOptions",
   singleton: "src/Daemons.ts#DaemonOptions",
   register: `${REGISTER} ${CALL}`,
-  adopt: "src/Registry.ts#AdoptOptions",
+  adopt: "src/Registry.ts#AdoptOptions src/Registry.ts#ReplaceOptions",
   call: CALL,
   follow: "src/SwormClient.ts#FollowOptions",
   select: "src/Registry.ts#Query",

@@ -53,8 +53,10 @@ export const sections = (): ReadonlyArray<string> => [
   "## Registrations",
   "`register`, `whereisOrRegister`, `registerAll`, `ensure` and `ensureAll` take these, and for this one process `restart`,\n" +
   "`restartLimit`, `startTimeout`, `mailboxCapacity`, `handoff`, `shutdownTimeout` and `idleTimeout` of\n" +
-  "[`Process.make`](#processmake). `adopt` takes only these.",
+  "[`Process.make`](#processmake).",
   tableOf("src/Registry.ts", ["AdoptOptions"]),
+  "`adopt` takes those two, and:",
+  tableOf("src/Registry.ts", ["ReplaceOptions"]),
   "`link` takes:",
   tableOf("src/Supervisor.ts", ["LinkOptions"]),
   "`reset` takes:",

@@ -29,6 +29,10 @@ export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailabl
 /** An adopted name: something that runs here and was not started by Sworm. */
 export interface Adopted {
   readonly ref: ProcessRef
+  /** The stamp of its `adopt`, which orders adoptions. Its claims have it as their `continuity`. */
+  readonly since: number
+  /** Ends it at once. The result waits until other nodes know. */
+  readonly end: () => Effect.Effect<void>
   /** Called just before its claim is written. Returns `false` for a registration that it does not wait for. */
   readonly accept: (reg: RegistrationId) => boolean
   /** Called when a registration of its name has ended here. */

@@ -7,8 +7,9 @@
  * only the registration that it waits for, and ends by a local write, which needs neither a store nor another node.
  */
 import { Duration, Effect, Exit, Latch, Scope } from "effect"
-import type { AdoptOptions } from "../Registry.ts"
+import type { AdoptOptions, ReplaceOptions } from "../Registry.ts"
 import type { Answering } from "../model/hosted/hosted.ts"
+import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"
 import { AdoptedProcess } from "../process/adoptedProcess.ts"
@@ -17,8 +18,10 @@ import type { RegistrationId } from "../protocol/rules/ids.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
 import { NameTaken, type ProcessRef, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
+import { warn } from "../util/log.ts"
 import { registerMillis } from "./limits.ts"
 import type { Registering } from "./register.ts"
+import { endEarlierAdoption } from "./replacing.ts"
 import type { Ends } from "./ends.ts"
 
 export interface AdoptingParts {
@@ -30,11 +33,13 @@ export interface AdoptingParts {
 /** Retry interval for a lost name that could not be registered again. */
 const RETRY_MS = 1000
 
+const logged = Effect.catchDefect((defect) => warn(`The onLost of an adopted name died: ${String(defect)}`))
+
 export const adopt = (
   parts: AdoptingParts,
   sworm: string,
   name: string,
-  { lease, metadata }: AdoptOptions,
+  { lease, metadata, onLost, replace = false }: AdoptOptions & ReplaceOptions,
   answering: Answering | undefined
 ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
@@ -43,7 +48,10 @@ export const adopt = (
     // a child scope, so that a failed adoption leaves no finalizer in the caller's
     const scope = yield* Scope.fork(yield* Effect.scope)
     yield* Scope.addFinalizer(scope, Effect.suspend(() => adoption.end()))
-    return yield* Effect.onError(interruptible(adoption.begin()), () => Scope.close(scope, Exit.void))
+    const ref = yield* Effect.onError(interruptible(adoption.begin(replace)), () => Scope.close(scope, Exit.void))
+    // a scope that closes interrupts this before it ends the adoption
+    if (onLost !== undefined) yield* Effect.forkIn(Effect.andThen(adoption.over.await, logged(onLost)), scope)
+    return ref
   }))
 
 class Adoption implements Adopted {
@@ -51,6 +59,8 @@ class Adoption implements Adopted {
   readonly #registration: Registration
   readonly #key: string
   readonly #process: AdoptedProcess | undefined
+  readonly since: number
+  readonly over = Latch.makeUnsafe(false)
   readonly settled = Latch.makeUnsafe(false)
   #status: "beginning" | "holding" | "restoring" | "over" = "beginning"
   /** The latest registration that it has asked for. */
@@ -63,6 +73,9 @@ class Adoption implements Adopted {
 
   constructor(parts: AdoptingParts, registration: Registration, answering: Answering | undefined) {
     const { name, sworm } = this.#registration = registration
+    const { directory, stamps, wallMs } = parts.core.parts
+    // later than the known holder, even if that one's clock is ahead
+    this.since = Math.max(stamps.next(wallMs()), (directory.view(sworm, name).claims[0]?.claim.continuity ?? 0) + 1)
     this.#parts = parts
     this.#key = keyOf(sworm, name)
     this.#process = answering && new AdoptedProcess(parts.core.parts.owner.part, sworm, name, answering)
@@ -81,8 +94,8 @@ class Adoption implements Adopted {
 
   // ---- getting the name
 
-  begin(): Effect.Effect<ProcessRef, RegisterError> {
-    const { adopted, parts: { nowMs } } = this.#parts.core
+  begin(replaces: boolean): Effect.Effect<ProcessRef, RegisterError> {
+    const { adopted, parts: { fork, nowMs } } = this.#parts.core
     const { name, sworm } = this.#registration
     return Effect.gen({ self: this }, function* () {
       if (this.#process?.status === "starting") yield* Effect.orDie(this.#process.code.start(undefined))
@@ -90,15 +103,31 @@ class Adoption implements Adopted {
         if (this.#status === "over") return yield* new Unregistered({ sworm, name })
         const first = adopted.get(this.#key) ?? this
         adopted.set(this.#key, first)
-        if (first !== this) {
+        if (first !== this && replaces) fork(first.end())
+        else if (first !== this) {
           yield* first.settled.await
           if (adopted.get(this.#key) === first) return yield* new NameTaken({ ref: first.ref })
-        } else if (yield* this.#register()) return this.ref
+        } else if (yield* replaces ? this.#replace(untilMs) : this.#register()) return this.ref
         else if (adopted.get(this.#key) === this) yield* Effect.sleep(RETRY_MS)
       }
       const detail = "this node could not keep the name, since it is losing contact with its cluster. Try again"
       return yield* new Unavailable({ operation: `adopt "${name}"`, detail })
     })
+  }
+
+  /** Like `#register`, but ends the earlier adoptions of other nodes. */
+  #replace(untilMs: number): Effect.Effect<boolean, RegisterError> {
+    const { core } = this.#parts
+    const { name, sworm } = this.#registration
+    const refused = (refusal: NameTaken): Effect.Effect<boolean | typeof AGAIN, NameTaken> =>
+      this.#status === "over" ? Effect.succeed(false) : endEarlierAdoption(core, name, this.since, refusal)
+    // after a registrar has not answered, a refusal comes as `Unavailable`
+    const unsure = (error: Unavailable): Effect.Effect<typeof AGAIN, Unavailable> =>
+      core.parts.directory.isClaimed(sworm, name) ? again : Effect.fail(error)
+    const register = () => Effect.catchTags(this.#register(), { NameTaken: refused, Unavailable: unsure })
+    const attempt = () => this.#status === "over" ? Effect.succeed(false) : register()
+    const why = () => "the node of its earlier adoption, or the store, does not answer. Try again"
+    return retrying<boolean, RegisterError>(core, `adopt "${name}"`, untilMs - core.parts.nowMs(), attempt, undefined, why)
   }
 
   /** Registers the name, or confirms the claim of an earlier attempt. Returns `false` if the claim was lost meanwhile. */
@@ -146,6 +175,7 @@ class Adoption implements Adopted {
     if (this.#process !== undefined) processes.dismiss(this.#process)
     const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false })
     this.settled.openUnsafe()
+    this.over.openUnsafe()
     const closed = this.#process?.close("Unregistered") ?? Effect.void
     // an `adopt` that has timed out must not wait for the store once more
     return version !== undefined && hasBegun ? Effect.ensuring(ends.published(name, version), closed) : closed

@@ -264,13 +264,14 @@ export class Starter {
     const epoch = Math.max(this.#above(asked), (stored?.epoch ?? 0) + 1, least)
     const continued = continuedOf(stored)
     const isJoined = continued !== undefined && process?.snapshots?.storage.storesOrders(process) === true
+    const adopted = process === undefined ? core.adopted.get(keyOf(sworm, name)) : undefined
     return {
       epoch,
       start,
       registrations: isJoined ? joinedRegistrations(stored!.base.head, reg) : [reg],
       mode: process === undefined ? "adopted" : "live",
       merged: NONE,
-      continuity: continued?.continuity ?? stamps.next(wallMs()),
+      continuity: continued?.continuity ?? adopted?.since ?? stamps.next(wallMs()),
       // an adopted name has a spec if it answers messages
       spec: spec ?? core.parts.processes.adopted(sworm, name)?.spec,
       metadata,

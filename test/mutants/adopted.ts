@@ -7,10 +7,24 @@ const scopes = "test/engine/registry/adoptedScopes.test.ts"
 
 export const adoptedMutants: ReadonlyArray<Mutant> = [
   {
+    id: "adopted-replaces-process",
+    what: "an adopt with replace ends a process",
+    rule: "R1",
+    edits: edit("src/registry/replacing.ts", 'mode !== "adopted" || ', ""),
+    test: ["test/engine/registry/replacing.test.ts", "leaves a process"]
+  },
+  {
+    id: "adopted-replaces-later",
+    what: "an adopt that has waited replaces a later one",
+    rule: "R1",
+    edits: edit("src/registry/replacing.ts", " || continuity > since", ""),
+    test: ["test/engine/registry/replacing.test.ts", "the later of two"]
+  },
+  {
     id: "adopted-uninterruptible",
     what: "an adopt that has timed out goes on, and gets the name",
     rule: "R1",
-    edits: edit(adopting, "interruptible(adoption.begin())", "interruptible(Effect.uninterruptible(adoption.begin()))"),
+    edits: edit(adopting, "adoption.begin(replace)", "Effect.uninterruptible(adoption.begin(replace))"),
     test: [scopes, "has timed out at any moment"]
   },
   {

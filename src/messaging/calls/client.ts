@@ -195,7 +195,7 @@ export const makeClient = (parts: ClientParts): Erased => {
       checked(() => {
         const known = type === undefined ? undefined : typeOf(type)
         const answering = known === undefined || handlers === undefined ? undefined : { type: known, handlers, context }
-        const adoption = { metadata: metadata.encode(options.metadata), lease: options.lease }
+        const adoption = { ...options, metadata: metadata.encode(options.metadata) }
         return registry.adopt(sworm, nameOf(key), adoption, answering)
       }))
   }

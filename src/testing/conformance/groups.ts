@@ -226,6 +226,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* seenBy([a, b], "ear", undefined)
   }, { needs: ["reliable"] }),
 
+  define(2, "an adopt with replace takes the name on any node, and the earlier holder is told", function* ([a, b]) {
+    const lost: Array<number> = []
+    for (const [turn, node] of [a, a, b, a].entries()) {
+      const ref = yield* node.workers.adopt("ear", { replace: true, onLost: Effect.sync(() => lost.push(turn)) })
+      yield* seenBy([a, b], "ear", ref)
+    }
+    yield* eventuallyEqual(Effect.succeed(lost), [0, 1, 2], "the holders that were told")
+  }, { needs: ["reliable"] }),
+
   define(3, "[P10] [P19] one of several concurrent adopts of a name succeeds", function* (nodes) {
     const exits = yield* Effect.forEach(
       Array.from({ length: 30 }, (_, i) => nodes[i % 3]!),

@@ -42,11 +42,11 @@ export const startGateways = async ({ backend, durable = true, ids = ["a", "b", 
 export type Gateways = Awaited<ReturnType<typeof startGateways>>
 
 /** A connection of a device. Its label is its answer, and its metadata. */
-export const socketOf = (name: string, label: string) => {
+export const socketOf = (name: string, label: string, options?: Sworm.ReplaceOptions) => {
   const scope = Scope.makeUnsafe()
   const handlers = { Who: () => Effect.succeed(label), Label: () => Effect.void }
   return {
-    open: (devices: DevicesClient) => Scope.provide(devices.adopt(name, Device, handlers, { metadata: label }), scope),
+    open: (devices: DevicesClient) => Scope.provide(devices.adopt(name, Device, handlers, { ...options, metadata: label }), scope),
     close: () => Scope.close(scope, Exit.void)
   }
 }

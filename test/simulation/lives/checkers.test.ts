@@ -46,6 +46,8 @@ const marked = (kind: RequestKind, outcome = "ok") => [...one, call(2, kind, out
 const hasMark = call(5, "read", saw(4, [4], { marks: [2] }))
 const open = [call(1, "adopt")]
 const closed = [...open, call(2, "close", "ok", { id: 1 })]
+const replacing = { replaces: true }
+const replaced = [call(1, "adopt", "ok", replacing), call(2, "adopt", "ok", replacing)]
 const pong: Answer = { outcome: "ok", socket: 1 }
 const taken: Answer = { outcome: "NameTaken", holder: "a" }
 const failed = call(1, "renew", "Unavailable")
@@ -100,6 +102,11 @@ const cases: ReadonlyArray<Case> = [
   ["a send that reset drops", "right", [...sent, call(3, "reset"), notes()]],
   ["a send of a refused call", "executed", [call(1, "send", "Stopped"), notes(1)]],
   ["an open socket", "right", [...open, call(2, "ping", pong), call(3, "adopt", taken)]],
+  ["a replaced socket that answers", "outlived", [...replaced, call(3, "ping", pong)]],
+  ["a replaced socket that is not told", "outlived", [...replaced, call(3, "close", "ok", { id: 1 })]],
+  ["one that is told", "right", [...replaced, call(3, "close", "ok", { id: 1, wasTold: true })]],
+  ["the newest socket is told", "deaf", [...replaced, call(3, "close", "ok", { id: 2, wasTold: true })]],
+  ["an earlier socket that refuses a replacement", "locked out", [...open, call(2, "adopt", taken, replacing)], split],
   ["a silent socket", "deaf", [...open, call(2, "ping", "Timeout")]],
   ["a silent socket in a split", "right", [...open, call(2, "ping", "Timeout")], split],
   ["a closed socket that answers", "outlived", [...closed, call(3, "ping", pong)]],

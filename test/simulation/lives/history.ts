@@ -25,6 +25,8 @@ export interface Answer {
   readonly seen?: Seen
   /** The socket that has answered a ping. */
   readonly socket?: number
+  /** Whether the `onLost` of a closed socket has run. Only sockets that replace have one. */
+  readonly wasTold?: boolean
   /** The sends that the post office has got. */
   readonly notes?: ReadonlyArray<number>
   /** The node that a `NameTaken` names. */

@@ -30,6 +30,8 @@ export interface Request {
   readonly name: string
   /** Names what the request makes: a life, a value, an alias, a socket. `again`, `byAlias` and `close` refer to an earlier id. */
   readonly id: number
+  /** Whether an `adopt` or `abandon` takes the name from an earlier socket. */
+  readonly replaces?: boolean
 }
 
 export interface Fault {
@@ -222,12 +224,27 @@ const socketScriptOf = (dice: Dice, { nodes }: Setup, firstId: number, untilMs: 
   return script
 }
 
+/** Lower seeds have no adoptions that replace, since tests name some of them for their scripts. */
+const FIRST_REPLACING_SEED = 30_000
+
+/** Makes most adoptions replace, and delays some closes, as when a gateway has not noticed that its device is gone. */
+const withReplacing = (dice: Dice, script: ReadonlyArray<Step>): Array<Step> =>
+  script.map((step) => {
+    const { atMs, operation } = step
+    if (operation.kind === "close") return { ...step, atMs: atMs + dice.pick([0, 5, 3000]) }
+    const replaces = ["adopt", "abandon"].includes(operation.kind) && dice.chance(0.8)
+    return replaces ? { ...step, operation: { ...operation, replaces } } : step
+  })
+
 export const planOf = (seed: number, { steps = STEPS, without = [] }: Shape = {}): Plan => {
   const dice = new Dice(seed)
   const kinds = kindsOf(dice)
   const setup = setupOf(dice, seed, kinds)
   const boxes = boxScriptOf(dice, setup, kinds, steps)
   const sockets = dice.chance(0.3) ? socketScriptOf(dice, setup, steps + 1, boxes.at(-1)?.atMs ?? 0) : []
-  const script = [...boxes, ...sockets].filter(({ operation }) => !without.includes(operation.kind))
+  const replacing = seed >= FIRST_REPLACING_SEED && sockets.length === 0 && dice.chance(0.4)
+    ? withReplacing(dice, socketScriptOf(dice, setup, steps + 1, boxes.at(-1)?.atMs ?? 0))
+    : []
+  const script = [...boxes, ...sockets, ...replacing].filter(({ operation }) => !without.includes(operation.kind))
   return { seed, setup, script: script.sort((a, b) => a.atMs - b.atMs) }
 }

@@ -16,7 +16,7 @@ const answerOf = ({ holder, notes, outcome, seen, socket }: Call): string => {
 
 const lineOf = (one: Finding["at"]): string =>
   "kind" in one
-    ? `${ms(one.fromMs)}..${ms(one.toMs)} ${one.node}: ${one.kind} ${one.name} ${one.id} -> ${answerOf(one)}`
+    ? `${ms(one.fromMs)}..${ms(one.toMs)} ${one.node}: ${one.kind} ${one.name} ${one.id}${one.replaces ? " replacing" : ""} -> ${answerOf(one)}`
     : "entries" in one
     ? `${ms(one.atMs)} ${one.node}: commits ${one.name}`
     : `${ms(one.atMs)} ${one.node}: a timer of life ${one.setIn} of ${one.name} fires in life ${one.firedIn}`

@@ -25,8 +25,11 @@ export type Perform = (request: Request) => Effect.Effect<Answer, never, Service
 export const performerOf = ({ Box, Boxes, byLength }: Program, { leaseMs }: Setup): Perform => {
   /** For each socket, the effect that closes its scope once `adopt` has returned. */
   const closers = new Map<number, Effect.Effect<void>>()
-  const adopt = ({ id, name }: Request) =>
-    Effect.flatMap(Sockets, (sockets) => sockets.adopt(name, Socket, { Ping: () => Effect.succeed(id) }))
+  const told = new Set<number>()
+  const adopt = ({ id, name, replaces }: Request) => {
+    const options = replaces === true ? { replace: true, onLost: Effect.sync(() => told.add(id)) } : {}
+    return Effect.flatMap(Sockets, (sockets) => sockets.adopt(name, Socket, { Ping: () => Effect.succeed(id) }, options))
+  }
   const open = Effect.fnUntraced(function* (request: Request) {
     const scope = yield* Scope.make()
     const close = Scope.close(scope, Exit.void)
@@ -69,7 +72,7 @@ export const performerOf = ({ Box, Boxes, byLength }: Program, { leaseMs }: Setu
       reset: () => done(boxes.reset(name, { dropState: true })),
       adopt: () => done(open(request)),
       abandon: () => done(Effect.scoped(Effect.timeout(adopt(request), ABANDON_MS))),
-      close: () => done(closers.get(id) ?? Effect.void),
+      close: () => Effect.map(closers.get(id) ?? Effect.void, () => told.has(id) ? { ...OK, wasTold: true } : OK),
       ping: () => Effect.map(sockets.client(Socket, name).Ping(), (socket) => ({ ...OK, socket }))
     }
     return yield* effects[kind]()

@@ -1,0 +1,55 @@
+// The newest connection gets an adopted name, and the earlier holder learns of it.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Device, socketOf, startGateways, who } from "./devices.ts"
+
+describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s backend", (backend) => {
+  const open = async () => {
+    const cluster = await startGateways({ backend })
+    const lost: Array<string> = []
+    const socket = (label: string, name = "d") =>
+      socketOf(name, label, { replace: true, onLost: Effect.sync(() => lost.push(label)) })
+    return { cluster, lost, socket }
+  }
+
+  it("takes the name on any node, and only the earlier holder is told", async () => {
+    const { cluster, lost, socket } = await open()
+    const sockets = [..."01234"].map((label) => socket(label))
+    for (const [at, id] of [..."aabca"].entries()) {
+      await cluster.get(id, sockets[at]!.open)
+      assert.strictEqual(await cluster.get("b", who("d")), `${at}`)
+    }
+    await cluster.get("a", sockets[0]!.close)
+    assert.strictEqual(await cluster.get("c", who("d")), "4")
+    await cluster.get("a", sockets[4]!.close)
+    await cluster.pass(100)
+    assert.deepStrictEqual(lost, [..."0123"])
+  })
+
+  it("leaves a process its name and its alias, also while it sleeps", async () => {
+    const { cluster, socket } = await open()
+    await cluster.get("a", (devices) => Effect.andThen(devices.register("d", Device, {}), devices.alias("e", "d")))
+    for (const idleMs of [0, 70_000]) {
+      await cluster.pass(idleMs)
+      for (const name of ["d", "e"]) assert.include(String(await cluster.ask("b", socket("new", name).open)), "NameTaken")
+    }
+    assert.strictEqual(await cluster.get("c", who("e")), "a process")
+  })
+
+  it("gives the name to the later of two that wait for a node that is cut off", async () => {
+    const { cluster, lost, socket } = await open()
+    const names = [..."defghi"]
+    for (const name of names) await cluster.get("a", socket("first", name).open)
+    cluster.world.network.partition(["a"], ["b", "c"])
+    if (backend === "strict") cluster.world.crash("a")
+    const waiting = []
+    for (const id of ["b", "c"]) {
+      await cluster.pass(700)
+      waiting.push(...names.map((name) => cluster.begin(id, socket(id, name).open)))
+    }
+    for (const one of waiting) assert.notInclude(String(await cluster.ended(one)), "Unavailable")
+    await cluster.heal()
+    if (backend === "gossip") await cluster.until("a is told", () => lost.filter((one) => one === "first").length === 6)
+    for (const name of names) assert.strictEqual(await cluster.get("b", who(name)), "c")
+  })
+})
