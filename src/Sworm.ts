@@ -99,11 +99,27 @@ export type HandlersOf<Q extends Process.Any, Held, Sender = unknown> =
   | Process.Handlers<Q["state"]["Type"], RpcsOf<Q>, never, Q["args"]["Type"], Held, Sender>
   | Process.Handlers<Q["state"]["Type"], RpcsOf<Q>, unknown, Q["args"]["Type"], Held, Sender>
 
+/**
+ * The `self` of a process type's handlers, for helper functions: `Sworm.SelfOf<typeof Counter>`. It has `send` if the type is a
+ * result of `Sends.from`. `Held` is the result of `acquire`, and `Key` the type of the sworm's names.
+ */
+export type SelfOf<Q extends Process.Any, Held = unknown, Key = string> =
+  & Process.Self<Q["state"]["Type"], RpcsOf<Q>, Q["args"]["Type"], Held>
+  & Sends.SenderOf<Q, Key>
+
+/**
+ * Marks the constraint of handlers, which TypeScript uses in their place if one has a type error. The layer then needs no
+ * services for them: otherwise each use of it would be an error, too.
+ */
+export interface UnfitHandlers {
+  readonly "~sworm/UnfitHandlers"?: never
+}
+
 export type ImplementationOf<Q extends Process.Any, Held, H, EI, RI, ER, RR> = Process.Implementation<
   Q["args"]["Type"],
   Q["state"]["Type"],
   RpcsOf<Q>,
-  H & Process.NoOthers<H, RpcsOf<Q>["_tag"]>,
+  H & Process.NoOthers<H, RpcsOf<Q>["_tag"] | keyof UnfitHandlers>,
   EI,
   RI,
   ER,
@@ -126,7 +142,7 @@ export type AcquireContextOf<Q extends Process.Any> = Process.AcquireContext<
 
 /** Services that an implementation needs besides those that each process has, or that middleware provides. */
 export type Needed<Self, H, R, Rpcs extends Rpc.Any = never> = Exclude<
-  R | Process.UnprovidedServices<H, Rpcs>,
+  R | (keyof UnfitHandlers extends keyof H ? never : Process.UnprovidedServices<H, Rpcs>),
   Scope.Scope | Self
 >
 
@@ -155,7 +171,7 @@ export interface ServiceClass<
   readonly toLayer: {
     <
       Q extends P,
-      H extends HandlersOf<Q, undefined, Sends.SenderOf<Q, Key>>,
+      H extends HandlersOf<Q, undefined, Sends.SenderOf<Q, Key>> & UnfitHandlers,
       EI = never,
       RI = never,
       ER = never,
@@ -170,7 +186,7 @@ export interface ServiceClass<
       Held,
       EA,
       RA,
-      H extends HandlersOf<Q, Held, Sends.SenderOf<Q, Key>>,
+      H extends HandlersOf<Q, Held, Sends.SenderOf<Q, Key>> & UnfitHandlers,
       EI = never,
       RI = never,
       ER = never,

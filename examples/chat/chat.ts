@@ -1,6 +1,6 @@
 /** The code of a conversation. A turn stores its state, its entries and its sends together, or none of them. */
 import { Clock, Effect, Latch, Layer, Option, Ref, Schedule, Stream, SubscriptionRef } from "effect"
-import { Process, Sends } from "@sworm/sworm"
+import { Process, Sends, type Sworm } from "@sworm/sworm"
 import { Account, Accounts } from "./billing.ts"
 import { Chats, Conversation, type Message, messages, questions } from "./conversation.ts"
 import { Outside } from "./outside.ts"
@@ -10,12 +10,7 @@ const Metered = Sends.from(Conversation, [Accounts.receiver(Account)])
 /** The signal for the bot and its unfinished answer, which are in memory only. */
 const held = Effect.all({ asked: Latch.make(), draft: SubscriptionRef.make("") })
 
-type Self = Process.Self<
-  typeof Conversation.state.Type,
-  typeof Conversation.protocol[number],
-  typeof Conversation.args.Type,
-  Effect.Success<typeof held>
->
+type Self = Sworm.SelfOf<typeof Conversation, Effect.Success<typeof held>>
 
 const post = Effect.fnUntraced(function* (self: Self, message: typeof Message.Type) {
   const state = yield* Ref.get(self.state)
