@@ -41,7 +41,7 @@ import {
   type EntryScan
 } from "./model/hosted/collections.ts"
 import { internalsOf } from "./model/hosted/ownCode.ts"
-import type { EntryKey } from "./protocol/rules/collections.ts"
+import { type EntryKey, justAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
 import { EntryCoder, UnfitEntry } from "./model/schemas/entryCoder.ts"
 import { versionedCodec } from "./model/schemas/versionedCodec.ts"
 import { refusalOf, reportOptions } from "./util/mistakes.ts"
@@ -60,13 +60,16 @@ export interface CollectionOptions<Keys extends "text" | "integer" = "text" | "i
   readonly versions?: VersionList<Value> | undefined
 }
 
-export interface ListOptions<Key = string | number> {
+export interface KeyRange<Key = string | number> {
   /** Only keys that begin with this text. Default: all. */
   readonly prefix?: (Key & string) | undefined
   /** Only keys above this one. Default: all. */
   readonly after?: Key | undefined
   /** Only keys below this one. Default: all. */
   readonly before?: Key | undefined
+}
+
+export interface ListOptions<Key = string | number> extends KeyRange<Key> {
   /** Whether the highest key comes first. Default `false`. */
   readonly reverse?: boolean | undefined
   /** From 1 to 1,000. Default 100. */
@@ -105,6 +108,26 @@ export interface Collection<State, Key, Value> {
   readonly clear: (self: CollectionOwner<State>) => Effect.Effect<void>
 }
 
+/** A collection as `of` returns it, with the operations on ranges of keys. */
+export interface RangedCollection<State, Key, Value> extends Collection<State, Key, Value> {
+  /** Counts entries by reading them, 1,000 at a time. */
+  readonly count: (self: CollectionOwner<State>, range?: KeyRange<Key>) => Effect.Effect<number>
+  /** Removes the entries that `list` would return, so `limit` at most. `hasMore`: whether others are left in the range. */
+  readonly removeRange: (
+    self: CollectionOwner<State>,
+    options: ListOptions<Key>
+  ) => Effect.Effect<{ readonly removed: number; readonly hasMore: boolean }>
+}
+
+const count = Effect.fnUntraced(function* (access: EntryAccess, name: string, range: ReturnType<EntryCoder["range"]>) {
+  const scan: EntryScan = {}
+  for (let total = 0, { from } = range;; total += MAX_PAGE_ENTRIES) {
+    const page = yield* access.list(name, { from, to: range.to, limit: MAX_PAGE_ENTRIES }, scan)
+    if (page.length < MAX_PAGE_ENTRIES) return total + page.length
+    from = justAfter(page.at(-1)![0])
+  }
+})
+
 /**
  * Declares a collection of a process type with a state. Its sworm needs `durable: true`, and a SQL store or the one in memory: the
  * sworm's layer dies otherwise. Throws `InvalidInput` if the type has a collection with this name already.
@@ -114,7 +137,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   name: string,
   schema: S,
   options: CollectionOptions<Keys, S["Type"]> = {}
-): Collection<T["state"]["Type"], Keys extends "integer" ? number : string, S["Type"]> => {
+): RangedCollection<T["state"]["Type"], Keys extends "integer" ? number : string, S["Type"]> => {
   const what = `collection "${name}" of "${type.name}"`
   const refusal = refusalOf(mistakesIn(what, { ...Known.collection, keys: { words: ["text", "integer"] } }, options))
   if (refusal !== undefined) throw refusal
@@ -159,8 +182,17 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     if (next !== undefined) scans.set(next, scan)
     return { entries, next }
   })
+  const removeRange = Effect.fnUntraced(function* (access: EntryAccess, given: ListOptions) {
+    // a misspelt bound would remove entries outside the range
+    const mistake = refusalOf(mistakesIn("removeRange", Known.list, given))
+    if (mistake !== undefined) return yield* access.refuse(mistake.message)
+    const { limit, ...range } = coder.range(given)
+    const found = yield* access.list(name, { ...range, limit: limit + 1 }, {})
+    for (const [key] of found.slice(0, limit)) yield* access.write(name, key)
+    return { removed: Math.min(limit, found.length), hasMore: found.length > limit }
+  })
 
-  const collection: Collection<unknown, EntryKey, unknown> = {
+  const collection: RangedCollection<unknown, EntryKey, unknown> = {
     type,
     name,
     getAll,
@@ -169,6 +201,8 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     set: (self, key, value) =>
       checked(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value, entries.owner))),
     remove: (self, key) => checked(self, (entries) => entries.write(name, coder.key(key))),
+    count: (self, given = {}) => checked(self, (access) => count(access, name, coder.range(reportOptions("count", Known.keyRange, given)))),
+    removeRange: (self, given) => checked(self, (access) => removeRange(access, given)),
     clear: (self) => checked(self, (entries) => entries.write(name))
   }
   return collection as never

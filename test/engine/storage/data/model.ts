@@ -28,7 +28,7 @@ const selected = (model: Model, { after, before, prefix = "", reverse }: Collect
 export const agreesWithMap = Effect.fnUntraced(function* (program: ReturnType<typeof plainProgram>, seed: number) {
   const [dice, name] = [diceOf(seed), `model ${seed}`]
   const collections = [program.texts, program.numbers] as unknown as ReadonlyArray<
-    Collection.Collection<number, Key, string>
+    Collection.RangedCollection<number, Key, string>
   >
   const chars = dice.shuffled(CHARS).slice(0, 6)
   const texts = [
@@ -55,8 +55,14 @@ export const agreesWithMap = Effect.fnUntraced(function* (program: ReturnType<ty
       return seen.push([found.map(Option.getOrUndefined), [key, ...keys].map((one) => model.get(one)), [key, keys]])
     }
     const [limit, prefix] = [dice.pick([1, 3, 7, 1000]), at === 0 ? maybe(dice.pick(chars)) : undefined]
-    const options = { limit, prefix, after: maybe(pick()), before: maybe(pick()), reverse: dice.chance(0.5) }
+    const range = { prefix, after: maybe(pick()), before: maybe(pick()) }
+    const options = { ...range, limit, reverse: dice.chance(0.5) }
     const left = selected(model, options)
+    if (roll < 85) {
+      const removed = left.splice(0, limit).filter(({ key }) => model.delete(key)).length
+      seen.push([yield* collection.removeRange(self, options), { removed, hasMore: left.length > 0 }, options])
+    }
+    if (roll < 90) seen.push([yield* collection.count(self, range), left.length, range])
     for (let next: Collection.ListOptions | undefined = options; next !== undefined;) {
       const page: Collection.CollectionPage<Key, string> = yield* collection.list(self, next)
       seen.push([[page.entries, page.next === undefined], [left.splice(0, limit), left.length === 0], next])

@@ -207,3 +207,25 @@ describe("a collection that is replaced", () => {
     same(Exit.map(await depot.ended(checked), ({ entries }) => entries), Exit.succeed(5))
   })
 })
+
+describe("a range of keys", () => {
+  it("is counted over several pages, and removed up to a limit", async () => {
+    const { call, depot } = await open()
+    const run = (code: Code) => depot.run(call("Run", code))
+    await run(replaceBy(upTo(2001)))
+    same(await depot.run(call("Look", (self) => numbers.count(self))), 2001)
+    same(await run((self) => numbers.count(self, { after: 0 })), 2000)
+    same(await run((self) => numbers.removeRange(self, { before: 1100 })), { removed: 100, hasMore: true })
+    same(await run((self) => numbers.removeRange(self, { before: 1100, limit: 1000 })), { removed: 1000, hasMore: false })
+    same(await run((self) => numbers.count(self)), 901)
+  })
+
+  it("is not removed by a reader, or with a misspelt bound", async () => {
+    const { call, depot } = await open()
+    const refusal = async (tag: "Look" | "Run", options: object) =>
+      String(await depot.run(Effect.flip(call(tag, (self) => numbers.removeRange(self, options)))))
+    assert.include(await refusal("Look", {}), "only a handler that may change the state")
+    assert.include(await refusal("Run", { befor: 1 }), "befor")
+    same(await depot.run(call("Run", count)), 3)
+  })
+})
