@@ -5,9 +5,11 @@
  */
 import {
   Context,
+  type Cron,
   type DateTime,
   Duration,
   type Effect,
+  type Option,
   type Ref,
   type Schedule,
   Schema,
@@ -152,7 +154,27 @@ export interface Timers<Rpcs extends Rpc.Any> {
    * mailbox already, that is dropped.
    */
   readonly cancel: (id: string) => Effect.Effect<void>
+  /**
+   * Sends a message at each time of a schedule, in its time zone or else in UTC. A failed run skips no later one, and runs that
+   * were missed fire once.
+   */
+  readonly cron?: <Tag extends Rpcs["_tag"]>(
+    tag: Tag,
+    schedule: Cron.Cron,
+    ...payload: MessageArguments<Tagged<Rpcs, Tag>, TimerOptions>
+  ) => Effect.Effect<void>
+  /** When the timer with this id is due next, with the changes of the running handler. `init` may not see earlier timers. */
+  readonly dueAt?: (id: string) => Effect.Effect<Option.Option<DateTime.Utc>>
 }
+
+/**
+ * Returns the timers of a process with `cron` and `dueAt`. A process always has both: they are optional in `Timers` so that a
+ * program's own implementations of that need neither.
+ *
+ * @param self - The `self` of a handler or of `run`, or the argument of `init`.
+ */
+export const timers = <Rpcs extends Rpc.Any>(self: { readonly timers: Timers<Rpcs> }): Required<Timers<Rpcs>> =>
+  self.timers as Required<Timers<Rpcs>>
 
 /**
  * Annotation of a message that only reads: it doesn't wait for the message that is being handled, and sees the state

@@ -24,7 +24,7 @@ export const sections = (): ReadonlyArray<string> => [
   "`toLayer(type, implementation)` of a sworm implements a process type. With `toLayer(type, acquire, implementation)`,\n" +
   "`acquire` opens what the process needs on its node, and handlers get the result as `held`.",
   tableOf("src/Process.ts", ["Implementation"]),
-  "A timer (`timers.after`, `every` and `at`) takes:",
+  "A timer (`timers.after`, `every`, `at` and `cron`) takes:",
   tableOf("src/Process.ts", ["TimerOptions"]),
   "`Process.commit` takes:",
   tableOf("src/Process.ts", ["CommitOptions"]),

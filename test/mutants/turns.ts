@@ -21,6 +21,13 @@ const withoutUndo = edit(commits, "isUndone: storage.hasStore", "isUndone: false
 
 export const turnMutants: ReadonlyArray<Mutant> = [
   {
+    id: "cron-pauses-past-run",
+    what: "the pause after a failed run delays the next one",
+    rule: "R1",
+    edits: edit("src/process/timers/retries.ts", "nextRunMs(timer, wallMs)", "Infinity"),
+    test: ["test/engine/process/turns/cron.test.ts", "skips no run"]
+  },
+  {
     id: "starts-without-store",
     what: "a process starts from its args while the store is away",
     rule: "rule 1",

@@ -2,7 +2,7 @@
  * A node with sends, logs, workflows, queues and sleeping names, which a test drives. It runs on 9e2a6c6 and on all later
  * versions. `shops.ts` starts it.
  */
-import { Cause, Effect, Latch, Layer, Option, Schema, Stream } from "effect"
+import { Cause, Effect, Latch, Layer, Option, Schema, Scope, Stream } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { DurableDeferred } from "effect/workflow"
 import { parseArgs } from "node:util"
@@ -88,6 +88,10 @@ const main = Effect.gen(function* () {
     note: ({ line, name }: Named & { readonly line: string }) => wallet(name).Note({ line }),
     remind: ({ name, ...timer }: Named & { readonly inMs: number; readonly bell: string }) =>
       wallet(name).Remind(timer),
+    repeat: ({ name, ...timer }: Named & { readonly cron: string; readonly bell: string }) => wallet(name).Repeat(timer),
+    adopt: ({ name, ...options }: Named & { readonly replace?: boolean }) =>
+      Scope.provide(wallets.adopt(name, options), Scope.makeUnsafe()),
+    nodeOf: (name: string) => Effect.map(wallets.whereis(name), (ref) => Option.getOrNull(ref)?.node ?? null),
     read: (name: string) => wallet(name).Read(),
     isInMemory: (name: string) => Effect.map(wallets.whereis(name), Option.isSome),
     storedIn: (group: string) =>

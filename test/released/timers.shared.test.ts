@@ -27,4 +27,27 @@ describe.concurrent(`a postponed timer fires on ${latest} after a kill`, () => {
   needing(withPostgres).live("on PostgreSQL", () => goesBack("postgres"), timeout_ms)
 })
 
+const carriesCron = Effect.fnUntraced(function* (backend: Backend) {
+  const YEAR_MS = 366 * 86_400_000
+  const start = yield* makeShops(backend)
+  const writer = yield* start("today", "writer")
+  yield* writer.ask("open", name)
+  yield* writer.ask("repeat", { name, cron: `0 0 1 ${(new Date().getUTCMonth() + 6) % 12 + 1} *`, bell: "yearly" })
+  yield* writer.kill
+  const carrier = yield* start(latest, "carrier", { aheadMs: 2 * YEAR_MS })
+  // makes it write its own list of timers
+  yield* carrier.ask("remind", { name, inMs: 0, bell: "single" })
+  yield* haveBegun(carrier, `${name}: single`)
+  assert.deepStrictEqual(yield* linesOf(carrier, name), ["single"])
+  yield* carrier.kill
+  const reader = yield* start("today", "reader", { aheadMs: 2 * YEAR_MS })
+  yield* haveBegun(reader, `${name}: yearly`)
+  assert.deepStrictEqual(yield* linesOf(reader, name), ["single", "yearly"])
+})
+
+describe.concurrent(`an overdue cron timer is kept by ${latest}, and fires once afterwards`, () => {
+  it.live("with SQLite", () => carriesCron("gossip"), timeout_ms)
+  needing(withPostgres).live("on PostgreSQL", () => carriesCron("postgres"), timeout_ms)
+})
+
 afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))

@@ -1,5 +1,5 @@
 /** The wallets of `shop.ts`: keyed payments that are booked in a log, and credited by a send. */
-import { Effect, Layer, Ref, Schema } from "effect"
+import { Cron, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, Sends, Sworm } from "@sworm/sworm"
 
@@ -15,6 +15,7 @@ export const Wallet = Process.make("Wallet", {
     Rpc.make("Credit", { payload: { order: text, from: text } }),
     Rpc.make("Note", { payload: { line: text }, success: text, primaryKey: ({ line }) => line.slice(0, 20) }),
     Rpc.make("Remind", { payload: { inMs: Schema.Int, bell: text } }),
+    Rpc.make("Repeat", { payload: { cron: text, bell: text } }),
     Rpc.make("Ring", { payload: { bell: text } }),
     Rpc.make("Read", { success: Schema.Struct({ owner: text, lines: Schema.Array(text), parts: Schema.Int }) })
   ]
@@ -39,6 +40,7 @@ export const layerWallets = (step: Step) => {
         Credit: ({ from, order }, self) => Effect.asVoid(book(self, `${order} from ${from}`)),
         Note: ({ line }, self) => book(self, line),
         Remind: ({ bell, inMs }, { timers }) => timers.after("Ring", inMs, { bell }),
+        Repeat: ({ bell, cron }, { timers }) => timers.cron!("Ring", Cron.parseUnsafe(cron), { bell }, { id: bell }),
         Ring: ({ bell }, self) => Effect.asVoid(book(self, bell)),
         Read: (_, self) =>
           Effect.map(

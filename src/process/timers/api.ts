@@ -10,6 +10,7 @@ import type { BusyTimers } from "../../model/hosted/ownCode.ts"
 import { describe } from "../../util/describe.ts"
 import { unfitPayload } from "../../model/schemas/misfits.ts"
 import { CurrentTurn, type Turn } from "../turn.ts"
+import { encodeSchedule, nextInSchedule } from "./cron.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
 
@@ -24,6 +25,7 @@ interface TimerOwner {
   wallMs(): number
   readonly timetable: {
     timersBeside(id: string): ReadonlyArray<Timer>
+    dueMs(id: string): number
     setTimer(timer: Timer): void
     clearTimer(id: string): void
     setBusy(isBusy: boolean): void
@@ -31,7 +33,7 @@ interface TimerOwner {
   readonly handlers: { changeFor(turn: Turn | undefined, what: string, change: () => void): void }
 }
 
-type When = (wallMs: number) => { readonly atMs: number; readonly everyMs: number | undefined }
+type When = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
 
 /** Each process gets this object, but few use it: the methods are getters, so that closures are created only on use. */
 export class ProcessTimers implements Timers<never>, BusyTimers {
@@ -71,6 +73,20 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       }))
   }
 
+  get cron(): Required<Timers<never>>["cron"] {
+    return (tag, cron, payload, options) =>
+      this.#set(tag, payload, options, (sinceMs) => {
+        const schedule = encodeSchedule(cron)
+        const atMs = nextInSchedule(schedule, sinceMs)
+        if (atMs === Infinity) throw new InvalidInput({ what: "cron", detail: `no date matches ${schedule}` })
+        return { atMs, everyMs: undefined, cron: { schedule, sinceMs } }
+      })
+  }
+
+  get dueAt(): Required<Timers<never>>["dueAt"] {
+    return (id) => Effect.sync(() => DateTime.make(this.#process.timetable.dueMs(id)))
+  }
+
   get cancel(): Timers<never>["cancel"] {
     return (id) =>
       Effect.map(
@@ -96,10 +112,10 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       }
       const encoded = message.payload.encode(payloadOf(message, input))
       if (encoded._tag === "Failure") throw new InvalidInput({ what: "timer", detail: describe(encoded) })
-      const { atMs, everyMs } = when(process.wallMs())
-      if (!Number.isFinite(atMs)) throw new InvalidInput({ what: "time", detail: String(atMs) })
+      const due = when(process.wallMs())
+      if (!Number.isFinite(due.atMs)) throw new InvalidInput({ what: "time", detail: String(due.atMs) })
       reportOptions("a timer", Known.timer, options)
-      const timer: Timer = { id: options?.id ?? tag, atMs, everyMs, tag, payload: encoded.value }
+      const timer: Timer = { id: options?.id ?? tag, ...due, tag, payload: encoded.value }
       checkRoom(process, timer)
       process.handlers.changeFor(turn, `timer ${timer.id}`, () => process.timetable.setTimer(timer))
     })

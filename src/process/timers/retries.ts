@@ -4,6 +4,7 @@
  */
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { ownId } from "../../protocol/rules/timers.ts"
+import { nextRunMs } from "./cron.ts"
 
 /** How often a timer whose turn fails is tried before it is reported. The pauses double from `FIRST_RETRY_MS`, to a minute in all. */
 export const QUICK_TRIES = 7
@@ -79,6 +80,7 @@ export const countFailure = (
   const failures = ++one.failures
   const slowMs = persists ? Math.min(MINUTE_MS * 2 ** (failures - QUICK_TRIES), DAY_MS) : Infinity
   one.untilMs = wallMs + (failures < QUICK_TRIES ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowMs)
+  one.untilMs = Math.min(one.untilMs, nextRunMs(timer, wallMs))
   return one
 }
 

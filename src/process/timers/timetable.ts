@@ -8,7 +8,7 @@
  * A timer that fires stays in the list until its handler has ended, or with `"eachCall"` until its turn commits. So its
  * message is not forwarded by a move, and not kept over a restart: the timer fires again.
  */
-import { Cause, Duration, type Exit } from "effect"
+import { Cause, Duration, Exit } from "effect"
 import { CallError, StoreUnavailable } from "../../SwormError.ts"
 import { agendaOf, setAgenda } from "../image/image.ts"
 import type { Change } from "../../protocol/rules/claimExtras.ts"
@@ -21,6 +21,7 @@ import type { ProcessBasics } from "../basics.ts"
 import { type Envelope, NO_CHAIN } from "../envelope.ts"
 import type { OwnerOf } from "../owner.ts"
 import * as List from "../../protocol/rules/timers.ts"
+import { nextRunMs } from "./cron.ts"
 import * as Retries from "./retries.ts"
 
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
@@ -114,6 +115,15 @@ export class Timetable<P extends TimedProcess<P>> {
   /** All timers of the process except the one with this id. */
   timersBeside(id: string): List.TimerList {
     return List.withoutBusy(this.#present).filter((timer) => List.ownId(timer) !== id)
+  }
+
+  /** When the timer with this id is due next, after the message that is being handled; `Infinity` if there is none. */
+  dueMs(id: string): number {
+    const [{ atHand, isAtomic }, wallMs] = [this.#process, this.#process.wallMs()]
+    const timers = this.#present.filter((timer) => List.ownId(timer) === id)
+    if (isAtomic) return List.earliestMs(timers)
+    const left = atHand?.firing && List.consumed(timers, atHand.firing, wallMs, nextRunMs)
+    return List.earliestMs(List.madeExact(left ?? timers, wallMs))
   }
 
   /** Whether its code has marked it as busy. */
@@ -241,7 +251,8 @@ export class Timetable<P extends TimedProcess<P>> {
     const process = this.#process
     const { payload: encoded, tag } = timer
     const message = process.type.messages.get(tag)
-    const payload = message?.payload.decode(encoded)
+    const lacksZone = List.scheduleOf(timer) !== undefined && nextRunMs(timer, timer.atMs) === Infinity
+    const payload = lacksZone ? Exit.fail("this runtime lacks its time zone") : message?.payload.decode(encoded)
     if (message === undefined || payload?._tag !== "Success") {
       Retries.suspend(process, timer, process.wallMs())
       const why = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
@@ -313,7 +324,7 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   #consume(firing: Timer): boolean {
-    const timers = List.consumed(this.#present, firing, this.#process.wallMs())
+    const timers = List.consumed(this.#present, firing, this.#process.wallMs(), nextRunMs)
     if (timers !== undefined) this.#change(timers)
     return timers !== undefined
   }
@@ -322,7 +333,7 @@ export class Timetable<P extends TimedProcess<P>> {
   timerDied(firing: Timer, detail: string): boolean {
     const process = this.#process
     if (!process.isAtomic) {
-      const what = `has crashed its process, and is dropped: only "eachCall" processes try again.`
+      const what = `has crashed its process, and ${firing.cron ? "this run " : ""}is dropped: only "eachCall" processes try again.`
       this.#report(firing, `${what} ${detail}`)
       return true
     }

@@ -73,6 +73,8 @@ export interface Timer {
   readonly atMs: number
   /** Period of a repeated timer: it fires at `atMs` plus every multiple of this. */
   readonly everyMs: number | undefined
+  /** A cron timer has no period: its schedule gives it the next time when it is consumed. `sinceMs`: when it was set. */
+  readonly cron?: { readonly schedule: string; readonly sinceMs: number } | undefined
   readonly tag: string
   /** Encoded by the message's schema. */
   readonly payload: unknown

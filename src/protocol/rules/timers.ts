@@ -54,16 +54,20 @@ export const withTimer = (timers: TimerList, timer: Timer, isOwed: (replaced: Ti
 const isSameMessage = (a: Timer, b: Timer): boolean =>
   a.tag === b.tag && areSame(new Uint8Array(msgpack.encode(a.payload ?? null)), msgpack.encode(b.payload ?? null))
 
+/** The schedule of a cron timer. One that was replaced while it was due has no further runs. */
+export const scheduleOf = ({ cron, id }: Timer): string | undefined => id.endsWith(FIRED) ? undefined : cron?.schedule
+
+/** Whether two timers were set alike. Repeated ones may be at different ticks. */
+const isSameSetting = (a: Timer, b: Timer): boolean =>
+  ownId(a) === ownId(b) && a.everyMs === b.everyMs && scheduleOf(a) === scheduleOf(b) &&
+  ((a.everyMs ?? scheduleOf(a)) !== undefined || a.atMs === b.atMs) && isSameMessage(a, b)
+
 /**
  * Sets a timer for `init`, which runs at each start and can't see the timers that there are. So it replaces no overdue one,
  * and one that it sets again stays as it is: a repeated one keeps its phase.
  */
 export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number, isExact: boolean): TimerList => {
-  const { atMs, everyMs, id } = timer
-  const isKnown = (other: Timer): boolean =>
-    ownId(other) === id && other.everyMs === everyMs && (everyMs !== undefined || other.atMs === atMs) &&
-    isSameMessage(other, timer)
-  if (timers.some(isKnown) || (id === BUSY_ID && isBusy(timers))) return timers
+  if (timers.some((other) => isSameSetting(other, timer)) || (timer.id === BUSY_ID && isBusy(timers))) return timers
   return withTimer(timers, timer, (before) => before.atMs <= wallMs && (isExact || before.everyMs === undefined))
 }
 
@@ -71,14 +75,16 @@ export const withoutTimer = (timers: TimerList, id: string): TimerList =>
   timers.some((timer) => ownId(timer) === id) ? timers.filter((timer) => ownId(timer) !== id) : timers
 
 /** Removes a single timer, or advances a repeated one; `undefined` if it was cancelled or replaced since it fired. */
-export const consumed = (timers: TimerList, firing: Timer, wallMs: number): TimerList | undefined => {
+export const consumed = (timers: TimerList, firing: Timer, wallMs: number, nextRunMs: (timer: Timer, afterMs: number) => number = () => Infinity): TimerList | undefined => {
   const matching = timers.filter((timer) => isSameFiring(timer, firing))
   const timer = matching.find(({ id }) => id.endsWith(FIRED)) ?? matching[0]
   if (timer === undefined) return undefined
   const { atMs, everyMs } = timer
-  return everyMs === undefined
+  const afterMs = Math.max(atMs, wallMs)
+  const nextMs = everyMs === undefined ? nextRunMs(timer, afterMs) : nextAt(atMs, everyMs, afterMs)
+  return nextMs === Infinity
     ? timers.filter((other) => other !== timer)
-    : timers.map((other) => other === timer ? { ...timer, atMs: nextAt(atMs, everyMs, Math.max(atMs, wallMs)) } : other)
+    : timers.map((other) => other === timer ? { ...timer, atMs: nextMs } : other)
 }
 
 /** Gives each repeated timer of a claim the time of its next tick. */
@@ -102,7 +108,7 @@ const MAX_ENDED = 64
 
 /** Identifies a timer in all copies of a process, and a repeated one over all its ticks. */
 const keyOf = (timer: Timer): string =>
-  `${timer.everyMs === undefined ? timer.atMs : `${timer.atMs % timer.everyMs}/${timer.everyMs}`} ${ownId(timer)}`
+  scheduleOf(timer) !== undefined ? `${timer.cron!.sinceMs}/cron ${timer.id}` : `${timer.everyMs === undefined ? timer.atMs : `${timer.atMs % timer.everyMs}/${timer.everyMs}`} ${ownId(timer)}`
 
 /** Adds to a list of ended timers those that a change has consumed, cancelled or replaced. */
 export const endedBy = (ended: ReadonlyArray<string>, before: TimerList, after: TimerList): ReadonlyArray<string> => {
@@ -134,14 +140,9 @@ export const mergedTimers = (mine: TimersOfCopy, theirs: TimersOfCopy): TimersOf
  * The timers of one copy that a merge has dropped: they are neither in its result nor ended there. A repeated timer that goes on
  * with another phase is not dropped.
  */
-export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList => {
-  const standsFor = (kept: Timer, timer: Timer): boolean =>
-    ownId(kept) === ownId(timer) && isSameMessage(kept, timer) && kept.everyMs === timer.everyMs &&
-    (timer.everyMs !== undefined || kept.atMs === timer.atMs)
-  return withoutBusy(withoutWake(timers)).filter((timer) =>
-    !result.ended.includes(keyOf(timer)) && !result.timers.some((kept) => standsFor(kept, timer))
+export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList => withoutBusy(withoutWake(timers)).filter((timer) =>
+    !result.ended.includes(keyOf(timer)) && !result.timers.some((kept) => isSameSetting(kept, timer))
   )
-}
 
 /** `Infinity` for an empty list. */
 export const earliestMs = (timers: TimerList): number => Math.min(...timers.map(({ atMs }) => atMs))
@@ -155,4 +156,4 @@ export const areSameTimers = (a: TimerList, b: TimerList): boolean =>
   a === b || (a.length === b.length && a.every((timer, at) => isSameTimer(timer, b[at]!)))
 
 const isSameTimer = (a: Timer, b: Timer): boolean =>
-  a === b || (a.id === b.id && a.atMs === b.atMs && a.everyMs === b.everyMs && isSameMessage(a, b))
+  a === b || (a.id === b.id && a.atMs === b.atMs && isSameSetting(a, b))

@@ -61,11 +61,14 @@ export const decodeSpec = (u: unknown): Spec => {
   return options === null ? spec : { ...spec, options: specOptions.decode(options) }
 }
 
-export const encodeTimer = ({ atMs, everyMs, id, payload, tag }: Timer): ReadonlyArray<unknown> => [
+/** A cron's schedule is written into its tag. Release 0.1.3 refuses further fields, but keeps a timer with an unknown message. */
+const CRON = "\ncron "
+
+export const encodeTimer = ({ atMs, cron, everyMs, id, payload, tag }: Timer): ReadonlyArray<unknown> => [
   id,
   atMs,
   everyMs ?? null,
-  tag,
+  cron === undefined ? tag : [tag, cron.schedule, cron.sinceMs].join(CRON),
   payload ?? null
 ]
 
@@ -73,7 +76,9 @@ export const decodeTimer = (u: unknown): Timer => {
   const [id, atMs, everyMs, tag, payload] = asArray(u, 5)
   const period = optional(everyMs, asMillis)
   if (period !== undefined && period < SHORTEST_PERIOD_MS) fail("a period that leaves time for anything else")
-  return { id: asText(id), atMs: asMillis(atMs), everyMs: period, tag: asText(tag), payload }
+  const [message, schedule, since] = asText(tag).split(CRON)
+  const timer = { id: asText(id), atMs: asMillis(atMs), everyMs: period, tag: message!, payload }
+  return schedule === undefined ? timer : { ...timer, cron: { schedule, sinceMs: asMillis(Number(since)) } }
 }
 
 const maybeLink: Wire.WireFormat<Link | undefined> = Wire.maybe(Wire.exactFields({

@@ -1,0 +1,134 @@
+// A cron timer keeps its schedule, whatever happens to its runs, its process and its node.
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Cron, DateTime, Effect, Layer, Option, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, Sworm } from "@sworm/sworm"
+import { encodeSchedule, nextInSchedule, nextRunMs } from "../../../../src/process/timers/cron.ts"
+import { consumed, endedBy, mergedTimers, withTimerOfInit } from "../../../../src/protocol/rules/timers.ts"
+import { steer } from "../../support.ts"
+import { TestCluster } from "../../testCluster.ts"
+
+const same = assert.deepStrictEqual
+const NAME = "job@b,a"
+const MINUTE_MS = 60_000
+const EACH_MINUTE = Cron.parseUnsafe("* * * * *")
+
+const Job = Process.make("Job", {
+  state: Schema.Int,
+  protocol: [Rpc.make("Run"), Rpc.make("Set", { payload: { cron: Schema.String } }), Rpc.make("Ask", { success: Schema.Unknown })]
+})
+
+const dueMs = (self: Sworm.SelfOf<typeof Job>, id = "Run") =>
+  Effect.map(Process.timers(self).dueAt(id), (due) => Option.getOrNull(Option.map(due, DateTime.toEpochMillis)))
+
+const ask = Effect.fnUntraced(function* (_: void, self: Sworm.SelfOf<typeof Job>) {
+  const nowMs = yield* Clock.currentTimeMillis
+  yield* self.timers.after("Ask", 5000, undefined, { id: "after" })
+  yield* self.timers.every("Ask", 7000, undefined, { id: "every" })
+  yield* self.timers.cancel("Run")
+  const due = yield* Effect.forEach(["after", "every", "Run"], (id) => dueMs(self, id))
+  return due.map((ms) => ms && Math.round((ms - nowMs) / 1000))
+})
+
+/** A job of each minute, just after its first run. */
+const open = async (durable: boolean, setBy: "init" | "a handler") => {
+  class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable, placement: steer, idleTimeout: 1000 }) {}
+  const job = { dies: false, runsMs: [] as Array<number>, nextMs: null as number | null }
+  const layer = Jobs.toLayer(Job, {
+    init: (context) => Effect.as(setBy === "init" ? Process.timers(context).cron("Run", EACH_MINUTE) : Effect.void, 0),
+    handlers: {
+      Set: ({ cron }, self) => Process.timers(self).cron("Run", Cron.parseUnsafe(cron)),
+      Ask: ask,
+      Run: Effect.fnUntraced(function* (_, self) {
+        job.runsMs.push(yield* Clock.currentTimeMillis)
+        job.nextMs = yield* dueMs(self)
+        if (job.dies) yield* Effect.die("the mail server is down")
+      })
+    }
+  })
+  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+    transactions: true,
+    strict: () => durable ? { sleepingNames: true } : undefined
+  })
+  await cluster.form("a")
+  await cluster.get("a", (jobs) => jobs.register(NAME, Job, {}))
+  if (setBy !== "init") await cluster.get("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "* * * * *" }))
+  const ran = async (times: number) => {
+    await cluster.until(`it has run ${times} times`, () => job.runsMs.length >= times, 3 * MINUTE_MS)
+    await cluster.pass(200)
+  }
+  await ran(1)
+  const firstMs = job.runsMs[0]! - job.runsMs[0]! % MINUTE_MS
+  same(job.nextMs, firstMs + MINUTE_MS)
+  return { cluster, job, ran, seconds: () => job.runsMs.map((ms) => Math.floor((ms - firstMs) / 1000)) }
+}
+
+describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
+  it("keeps its times while it is idle, moves and loses its node", async () => {
+    const { cluster, ran, seconds } = await open(durable, "a handler")
+    await cluster.form("b")
+    await ran(2)
+    same(cluster.whereis("a", NAME), "b")
+    cluster.world.crash("b")
+    await ran(3)
+    same(seconds(), [0, 60, 120])
+  })
+
+  it("skips no run after one that has failed", async () => {
+    const { job, ran, seconds } = await open(durable, "init")
+    const failed = durable ? [60, 61, 63, 67, 75, 91] : [60]
+    job.dies = true
+    await ran(failed.length + 1)
+    job.dies = false
+    await ran(failed.length + 3)
+    same(seconds(), [0, ...failed, 120, 180])
+  })
+
+  it("needs a date that exists, and is not due once it is cancelled", async () => {
+    const { cluster } = await open(durable, "a handler")
+    same(await cluster.get("a", (jobs) => jobs.client(Job, NAME).Ask()), [5, 7, null])
+    const set = await cluster.ask("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "0 0 30 2 *" }))
+    assert.include(String(set), "no date matches")
+  })
+})
+
+describe("a cron timer", () => {
+  it.each(["init", "a handler"] as const)("of %s fires once for all runs that it has missed", async (setBy) => {
+    const { cluster, ran, seconds } = await open(true, setBy)
+    cluster.world.crash("a")
+    await cluster.pass(190_000)
+    await cluster.form("b")
+    await ran(3)
+    same(seconds().map((second) => Math.floor(second / 60)), [0, 3, 4])
+  })
+
+  const timerOf = (cron: Cron.Cron, sinceMs: number) => {
+    const schedule = encodeSchedule(cron)
+    const atMs = nextInSchedule(schedule, sinceMs)
+    return { id: "Run", tag: "Run", payload: null, atMs, everyMs: undefined, cron: { schedule, sinceMs } }
+  }
+  const first = timerOf(EACH_MINUTE, 0)
+
+  it("fires an overdue run once if init changes its schedule", () => {
+    const hourly = timerOf(Cron.parseUnsafe("0 * * * *"), 90_000)
+    same(consumed(withTimerOfInit([first], hourly, 90_000, true), first, 90_000, nextRunMs), [hourly])
+  })
+
+  it("stays cancelled in a merge with a copy that has run it, unless that has set it anew", () => {
+    const cancelled = { timers: [], ended: endedBy([], [first], []) }
+    same(mergedTimers(cancelled, { timers: consumed([first], first, MINUTE_MS, nextRunMs)!, ended: [] }).timers, [])
+    assert.lengthOf(mergedTimers(cancelled, { timers: [timerOf(EACH_MINUTE, 1)], ended: [] }).timers, 1)
+  })
+
+  it.each([
+    ["a skipped hour", "30 2 * * *", "Europe/Amsterdam", ["03-27T01:30", "03-28T01:30", "03-29T00:30"]],
+    ["a repeated hour", "30 2 * * *", "Europe/Amsterdam", ["10-30T00:30", "10-31T00:30", "11-01T01:30"]],
+    ["an offset", "0 6 * * *", "+05:30", ["01-01T00:30", "01-02T00:30"]],
+    ["a day or a weekday", "0 0 5 * 1", undefined, ["01-04T00:00", "01-05T00:00", "01-11T00:00"]],
+    ["a day and a weekday", "0 0 */2 * 1", undefined, ["01-11T00:00", "01-25T00:00"]]
+  ])("follows its stored schedule with %s", (_, cron, zone, times) => {
+    const schedule = encodeSchedule(Cron.parseUnsafe(cron, zone))
+    const runsMs = times.map((time) => Date.parse(`2027-${time}Z`))
+    same(runsMs.slice(0, -1).map((ms) => nextInSchedule(schedule, ms)), runsMs.slice(1))
+  })
+})
