@@ -23,7 +23,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
   {
     id: "cron-pauses-past-run",
     what: "the pause after a failed run delays the next one",
-    rule: "R1",
+    rule: "rule 4",
     edits: edit("src/process/timers/retries.ts", "nextRunMs(timer, wallMs)", "Infinity"),
     test: ["test/engine/process/turns/cron.test.ts", "skips no run"]
   },

@@ -40,12 +40,13 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, changeNothin
   ["Supervisor.Supervisor", `supervisor|${CLIENT}`, "which countChildren givenUp explain plan events"],
   ["Handoff.Handoff", "handoff", "moves"],
   ["Membership.Membership", "membership", "self members changes awaitSynced"],
-  ["Process", "Process", "make"],
+  ["Process", "Process", "make timers"],
   ["Process.Self", "self", "sworm name args held node epoch token"],
-  ["Process.Timers", "timers", ""],
+  ["Process.Timers", "timers", "dueAt"],
   ["Sends.Sender", "self", ""],
   ["Log.LogOf", "log", "read"],
   ["Collection.Collection", "statement", "type name get getAll list"],
+  ["Collection.RangedCollection", "recent", "count"],
   ["Fenced.Fenced", "fenced", "read"],
   ["Daemons", "Sworm", ""]
 ]

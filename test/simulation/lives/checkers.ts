@@ -1,5 +1,6 @@
 /** All checkers of lives, with the code of those that judge one answer at a time. */
 import { about, type Call, callsOf, type Finding, type History, isOk, isRefused } from "./history.ts"
+import { checkChores } from "./chores.ts"
 import { checkOrder } from "./order.ts"
 import { BOXES, SOCKET } from "./plan.ts"
 import { checkSends, owedSends } from "./sends.ts"
@@ -60,7 +61,7 @@ export const checkers: ReadonlyArray<Checker> = [
     name: "answers",
     unit: "requests",
     units: ({ calls }) => calls,
-    check: (history) => history.calls.flatMap((call) => checkAnswer(call, history))
+    check: (history) => history.calls.flatMap((call) => [...checkAnswer(call, history), ...checkChores(call, history)])
   },
   {
     name: "marks",

@@ -14,6 +14,8 @@ export const Seen = Schema.Struct({
   /** The life that its args name. */
   args: Schema.Int,
   entries: Ids,
+  /** The count of its recent values, and the time until its cron timer is due. */
+  chores: Schema.optionalKey(Schema.Struct({ recent: Schema.Int, dueInMs: Schema.NullOr(Schema.Number) })),
   /** The ids of its aliases, groups and metadata. */
   marks: Ids
 })

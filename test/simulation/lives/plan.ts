@@ -58,6 +58,8 @@ export interface Setup {
   readonly hasEntries: boolean
   /** Whether boxes have an index. `"mostly"`: every third start of a node during the script is that of a program without it. */
   readonly index?: "always" | "mostly" | undefined
+  /** Whether a box keeps its last values in a collection that it prunes, and `arm` also sets a cron timer. */
+  readonly hasChores?: boolean
   readonly groupCommit: boolean
   readonly idleMs: number
   readonly leaseMs: number
@@ -107,6 +109,9 @@ const kindsOf = (dice: Dice): ReadonlyArray<RequestKind> => {
   return ["append", "append", "ensure", begin, end, end, ...dice.some(boxKinds, dice.pick([0.1, 0.3, 0.5]))]
 }
 
+/** Lower seeds have no chores, and no adoptions that replace, since tests name some of them for their scripts. */
+const FIRST_FULL_SEED = 30_000
+
 const setupOf = (dice: Dice, seed: number, kinds: ReadonlyArray<RequestKind>): Setup => {
   const backend = seed % 2 === 0 ? "strict" : seed % 8 === 1 ? "alone" : "gossip"
   return {
@@ -114,6 +119,7 @@ const setupOf = (dice: Dice, seed: number, kinds: ReadonlyArray<RequestKind>): S
     nodes: ["a", "b", "c"].slice(0, backend === "alone" ? 1 : dice.pick([2, 2, 3])),
     restart: kinds.includes("die") && dice.chance(0.7) ? "temporary" : "transient",
     hasEntries: dice.chance(0.3),
+    ...seed >= FIRST_FULL_SEED && seed % 3 === 0 ? { hasChores: true } : {},
     groupCommit: dice.chance(0.3),
     idleMs: dice.pick([50, 1000, 60_000]),
     leaseMs: dice.pick([3000, 3000, 8000, 40_000]),
@@ -224,9 +230,6 @@ const socketScriptOf = (dice: Dice, { nodes }: Setup, firstId: number, untilMs: 
   return script
 }
 
-/** Lower seeds have no adoptions that replace, since tests name some of them for their scripts. */
-const FIRST_REPLACING_SEED = 30_000
-
 /** Makes most adoptions replace, and delays some closes, as when a gateway has not noticed that its device is gone. */
 const withReplacing = (dice: Dice, script: ReadonlyArray<Step>): Array<Step> =>
   script.map((step) => {
@@ -242,7 +245,7 @@ export const planOf = (seed: number, { steps = STEPS, without = [] }: Shape = {}
   const setup = setupOf(dice, seed, kinds)
   const boxes = boxScriptOf(dice, setup, kinds, steps)
   const sockets = dice.chance(0.3) ? socketScriptOf(dice, setup, steps + 1, boxes.at(-1)?.atMs ?? 0) : []
-  const replacing = seed >= FIRST_REPLACING_SEED && sockets.length === 0 && dice.chance(0.4)
+  const replacing = seed >= FIRST_FULL_SEED && sockets.length === 0 && dice.chance(0.4)
     ? withReplacing(dice, socketScriptOf(dice, setup, steps + 1, boxes.at(-1)?.atMs ?? 0))
     : []
   const script = [...boxes, ...sockets, ...replacing].filter(({ operation }) => !without.includes(operation.kind))

@@ -2,6 +2,7 @@
 import { Effect, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, Index, Process, Registry, Sends, Sworm } from "@sworm/sworm"
+import { choresOf, CRON_ID, SCHEDULE } from "./chores.ts"
 import { Content, type Ending, type Firing, Ids, Seen } from "./history.ts"
 import type { Setup } from "./plan.ts"
 import { indexKeyOf } from "./indexes.ts"
@@ -66,6 +67,7 @@ export const programOf = (setup: Setup, witness: Witness) => {
   const Box = boxOf(setup)
   const values = setup.hasEntries ? Collection.of(Box, "values", Schema.Int, { keys: "integer" }) : undefined
   const byLength = setup.index && Index.of(Box, "byLength", indexKeyOf)
+  const chores = setup.hasChores === true ? choresOf(Box) : undefined
   class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box, Office], durable: true }) {}
 
   const look = Effect.fnUntraced(function* (self: Self) {
@@ -73,11 +75,12 @@ export const programOf = (setup: Setup, witness: Witness) => {
     const { life, log } = yield* Ref.get(self.state)
     const page = values === undefined ? undefined : yield* values.list(self, { limit: 1000 })
     const entries = page?.entries.map(({ key }) => key) ?? log
-    return { life, log, entries, args: self.args.life, marks: yield* marksOf(self) }
+    return { ...chores && (yield* chores.look(self)), life, log, entries, args: self.args.life, marks: yield* marksOf(self) }
   })
   const append = Effect.fnUntraced(function* (self: Self, id: number, isDoomed: boolean = false) {
     yield* Ref.update(self.state, ({ life, log }) => ({ life, log: [...log, id], isDoomed }))
     if (values !== undefined) yield* values.set(self, id, id)
+    if (chores !== undefined) yield* chores.note(self, (yield* Ref.get(self.state)).log.length)
     return yield* look(self)
   })
   const eventOf = ({ name, node }: Self) => ({ name, node, atMs: witness.nowMs() })
@@ -102,7 +105,11 @@ export const programOf = (setup: Setup, witness: Witness) => {
       Arm: ({ id }, self) =>
         Effect.tap(
           append(self, id),
-          ({ life }) => self.timers.after("Fire", TIMER_MS, { setIn: life }, { id: `${id}` })
+          ({ life }) => {
+            const timers = Process.timers(self)
+            const single = timers.after("Fire", TIMER_MS, { setIn: life }, { id: `${id}` })
+            return chores ? Effect.andThen(single, timers.cron("Fire", SCHEDULE, { setIn: life }, { id: CRON_ID })) : single
+          }
         ),
       Fire: ({ setIn }, self) =>
         Effect.sync(() => void witness.firings.push({ ...eventOf(self), setIn, firedIn: self.args.life })),

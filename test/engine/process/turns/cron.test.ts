@@ -9,7 +9,7 @@ import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 
 const same = assert.deepStrictEqual
-const NAME = "job@b,a"
+const NAME = "job@b"
 const MINUTE_MS = 60_000
 const EACH_MINUTE = Cron.parseUnsafe("* * * * *")
 
