@@ -60,7 +60,7 @@ export interface CollectionOptions<Keys extends "text" | "integer" = "text" | "i
   readonly versions?: VersionList<Value> | undefined
 }
 
-export interface KeyRange<Key = string | number> {
+export interface KeyBounds<Key = string | number> {
   /** Only keys that begin with this text. Default: all. */
   readonly prefix?: (Key & string) | undefined
   /** Only keys above this one. Default: all. */
@@ -69,7 +69,7 @@ export interface KeyRange<Key = string | number> {
   readonly before?: Key | undefined
 }
 
-export interface ListOptions<Key = string | number> extends KeyRange<Key> {
+export interface ListOptions<Key = string | number> extends KeyBounds<Key> {
   /** Whether the highest key comes first. Default `false`. */
   readonly reverse?: boolean | undefined
   /** From 1 to 1,000. Default 100. */
@@ -111,7 +111,7 @@ export interface Collection<State, Key, Value> {
 /** A collection as `of` returns it, with the operations on ranges of keys. */
 export interface RangedCollection<State, Key, Value> extends Collection<State, Key, Value> {
   /** Counts entries by reading them, 1,000 at a time. */
-  readonly count: (self: CollectionOwner<State>, range?: KeyRange<Key>) => Effect.Effect<number>
+  readonly count: (self: CollectionOwner<State>, range?: KeyBounds<Key>) => Effect.Effect<number>
   /** Removes the entries that `list` would return, so `limit` at most. `hasMore`: whether others are left in the range. */
   readonly removeRange: (
     self: CollectionOwner<State>,
@@ -201,7 +201,8 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     set: (self, key, value) =>
       checked(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value, entries.owner))),
     remove: (self, key) => checked(self, (entries) => entries.write(name, coder.key(key))),
-    count: (self, given = {}) => checked(self, (access) => count(access, name, coder.range(reportOptions("count", Known.keyRange, given)))),
+    count: (self, given = {}) =>
+      checked(self, (access) => count(access, name, coder.range(reportOptions("count", Known.keyRange, given)))),
     removeRange: (self, given) => checked(self, (access) => removeRange(access, given)),
     clear: (self) => checked(self, (entries) => entries.write(name))
   }

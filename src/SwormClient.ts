@@ -146,7 +146,10 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
       handlers: H & Process.NoOthers<H, RpcsOf<Q>["_tag"]>,
       options?: AdoptOptions<Metadata> & ReplaceOptions
     ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope | Process.UnprovidedServices<H, RpcsOf<Q>>>
-    (name: Key, options?: AdoptOptions<Metadata> & ReplaceOptions): Effect.Effect<ProcessRef, RegisterError, Scope.Scope>
+    (
+      name: Key,
+      options?: AdoptOptions<Metadata> & ReplaceOptions
+    ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope>
   }
   /** Gives a process an additional name, under which it can be found and called too. */
   readonly alias: (

@@ -11,7 +11,7 @@ const CALL = "src/Dispatch.ts#CallOptions"
 const SERVED = "adapters/web/served.ts#ServedOptions adapters/web/served.ts#NameOptions"
 const sources: Readonly<Record<string, string>> = {
   collection: "src/Collection.ts#CollectionOptions",
-  keyRange: "src/Collection.ts#KeyRange",
+  keyRange: "src/Collection.ts#KeyBounds",
   list: "src/Collection.ts#ListOptions",
   find: "src/Index.ts#FindOptions",
   states: "src/States.ts#StatesOptions",

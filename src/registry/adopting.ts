@@ -127,7 +127,14 @@ class Adoption implements Adopted {
     const register = () => Effect.catchTags(this.#register(), { NameTaken: refused, Unavailable: unsure })
     const attempt = () => this.#status === "over" ? Effect.succeed(false) : register()
     const why = () => "the node of its earlier adoption, or the store, does not answer. Try again"
-    return retrying<boolean, RegisterError>(core, `adopt "${name}"`, untilMs - core.parts.nowMs(), attempt, undefined, why)
+    return retrying<boolean, RegisterError>(
+      core,
+      `adopt "${name}"`,
+      untilMs - core.parts.nowMs(),
+      attempt,
+      undefined,
+      why
+    )
   }
 
   /** Registers the name, or confirms the claim of an earlier attempt. Returns `false` if the claim was lost meanwhile. */

@@ -20,5 +20,8 @@ export const endEarlierAdoption = (
   if (top === undefined || top.claim.epoch < ref.epoch) return again
   const { continuity, mode, registrations } = top.claim
   if (mode !== "adopted" || continuity > since) return Effect.fail(refusal)
-  return Effect.as(tryAsk(core, nodeOf(top.section), Method.unregister, { sworm: ref.sworm, name, registrations }), AGAIN)
+  return Effect.as(
+    tryAsk(core, nodeOf(top.section), Method.unregister, { sworm: ref.sworm, name, registrations }),
+    AGAIN
+  )
 }

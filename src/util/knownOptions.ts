@@ -3,7 +3,8 @@
 import type { OptionShape } from "./optionMistakes.ts"
 
 export const collection: OptionShape = {keys: {}, versions: {}}
-export const list: OptionShape = {prefix: {}, after: {}, before: {}, reverse: {words: [false, true]}, limit: {}}
+export const keyRange: OptionShape = {prefix: {}, after: {}, before: {}}
+export const list: OptionShape = {reverse: {words: [false, true]}, limit: {}, prefix: {}, after: {}, before: {}}
 export const find: OptionShape = {prefix: {}, after: {}, before: {}}
 export const states: OptionShape = {prefix: {}}
 export const processType: OptionShape = {args: {}, state: {}, versions: {}, protocol: {}, rememberKeys: {}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}, groupCommit: {words: [false, true]}}}}
@@ -16,7 +17,7 @@ export const sworm: OptionShape = {processes: {}, durable: {words: [false, true]
 export const daemons: OptionShape = {size: {}, placement: {}, backoff: {}}
 export const singleton: OptionShape = {placement: {}, backoff: {}}
 export const register: OptionShape = {restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, metadata: {}, lease: {}, timeout: {}, clientMiddleware: {words: [false, true]}}
-export const adopt: OptionShape = {metadata: {}, lease: {}}
+export const adopt: OptionShape = {metadata: {}, lease: {}, replace: {words: [false, true]}, onLost: {}}
 export const call: OptionShape = {timeout: {}, clientMiddleware: {words: [false, true]}}
 export const follow: OptionShape = {atMost: {}, timeout: {}}
 export const select: OptionShape = {prefix: {}, node: {}, type: {}, group: {}, where: {}}

@@ -88,7 +88,8 @@ const main = Effect.gen(function* () {
     note: ({ line, name }: Named & { readonly line: string }) => wallet(name).Note({ line }),
     remind: ({ name, ...timer }: Named & { readonly inMs: number; readonly bell: string }) =>
       wallet(name).Remind(timer),
-    repeat: ({ name, ...timer }: Named & { readonly cron: string; readonly bell: string }) => wallet(name).Repeat(timer),
+    repeat: ({ name, ...timer }: Named & { readonly cron: string; readonly bell: string }) =>
+      wallet(name).Repeat(timer),
     adopt: ({ name, ...options }: Named & { readonly replace?: boolean }) =>
       Scope.provide(wallets.adopt(name, options), Scope.makeUnsafe()),
     nodeOf: (name: string) => Effect.map(wallets.whereis(name), (ref) => Option.getOrNull(ref)?.node ?? null),

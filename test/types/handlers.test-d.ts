@@ -7,7 +7,11 @@ import { Process, Sends, Sworm } from "@sworm/sworm"
 type Equal<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
 const same = <A, B>(_: Equal<A, B>): void => {}
 
-const Twin = Process.make("Twin", { args: { site: Schema.String }, state: Schema.Int, protocol: [Rpc.make("Tell"), Rpc.make("Ping")] })
+const Twin = Process.make("Twin", {
+  args: { site: Schema.String },
+  state: Schema.Int,
+  protocol: [Rpc.make("Tell"), Rpc.make("Ping")]
+})
 const Sender = Sends.from(Twin, [Twin])
 class Fleet extends Sworm.Service<Fleet>()("Fleet", { processes: [Twin], durable: true }) {}
 const init = () => Effect.succeed(0)

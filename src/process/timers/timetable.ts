@@ -333,7 +333,9 @@ export class Timetable<P extends TimedProcess<P>> {
   timerDied(firing: Timer, detail: string): boolean {
     const process = this.#process
     if (!process.isAtomic) {
-      const what = `has crashed its process, and ${firing.cron ? "this run " : ""}is dropped: only "eachCall" processes try again.`
+      const what = `has crashed its process, and ${
+        firing.cron ? "this run " : ""
+      }is dropped: only "eachCall" processes try again.`
       this.#report(firing, `${what} ${detail}`)
       return true
     }

@@ -75,7 +75,12 @@ export const withoutTimer = (timers: TimerList, id: string): TimerList =>
   timers.some((timer) => ownId(timer) === id) ? timers.filter((timer) => ownId(timer) !== id) : timers
 
 /** Removes a single timer, or advances a repeated one; `undefined` if it was cancelled or replaced since it fired. */
-export const consumed = (timers: TimerList, firing: Timer, wallMs: number, nextRunMs: (timer: Timer, afterMs: number) => number = () => Infinity): TimerList | undefined => {
+export const consumed = (
+  timers: TimerList,
+  firing: Timer,
+  wallMs: number,
+  nextRunMs: (timer: Timer, afterMs: number) => number = () => Infinity
+): TimerList | undefined => {
   const matching = timers.filter((timer) => isSameFiring(timer, firing))
   const timer = matching.find(({ id }) => id.endsWith(FIRED)) ?? matching[0]
   if (timer === undefined) return undefined
@@ -108,7 +113,9 @@ const MAX_ENDED = 64
 
 /** Identifies a timer in all copies of a process, and a repeated one over all its ticks. */
 const keyOf = (timer: Timer): string =>
-  scheduleOf(timer) !== undefined ? `${timer.cron!.sinceMs}/cron ${timer.id}` : `${timer.everyMs === undefined ? timer.atMs : `${timer.atMs % timer.everyMs}/${timer.everyMs}`} ${ownId(timer)}`
+  scheduleOf(timer) !== undefined
+    ? `${timer.cron!.sinceMs}/cron ${timer.id}`
+    : `${timer.everyMs === undefined ? timer.atMs : `${timer.atMs % timer.everyMs}/${timer.everyMs}`} ${ownId(timer)}`
 
 /** Adds to a list of ended timers those that a change has consumed, cancelled or replaced. */
 export const endedBy = (ended: ReadonlyArray<string>, before: TimerList, after: TimerList): ReadonlyArray<string> => {
@@ -140,7 +147,8 @@ export const mergedTimers = (mine: TimersOfCopy, theirs: TimersOfCopy): TimersOf
  * The timers of one copy that a merge has dropped: they are neither in its result nor ended there. A repeated timer that goes on
  * with another phase is not dropped.
  */
-export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList => withoutBusy(withoutWake(timers)).filter((timer) =>
+export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList =>
+  withoutBusy(withoutWake(timers)).filter((timer) =>
     !result.ended.includes(keyOf(timer)) && !result.timers.some((kept) => isSameSetting(kept, timer))
   )
 

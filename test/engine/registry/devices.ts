@@ -46,7 +46,8 @@ export const socketOf = (name: string, label: string, options?: Sworm.ReplaceOpt
   const scope = Scope.makeUnsafe()
   const handlers = { Who: () => Effect.succeed(label), Label: () => Effect.void }
   return {
-    open: (devices: DevicesClient) => Scope.provide(devices.adopt(name, Device, handlers, { ...options, metadata: label }), scope),
+    open: (devices: DevicesClient) =>
+      Scope.provide(devices.adopt(name, Device, handlers, { ...options, metadata: label }), scope),
     close: () => Scope.close(scope, Exit.void)
   }
 }

@@ -31,7 +31,9 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
     await cluster.get("a", (devices) => Effect.andThen(devices.register("d", Device, {}), devices.alias("e", "d")))
     for (const idleMs of [0, 70_000]) {
       await cluster.pass(idleMs)
-      for (const name of ["d", "e"]) assert.include(String(await cluster.ask("b", socket("new", name).open)), "NameTaken")
+      for (const name of ["d", "e"]) {
+        assert.include(String(await cluster.ask("b", socket("new", name).open)), "NameTaken")
+      }
     }
     assert.strictEqual(await cluster.get("c", who("e")), "a process")
   })

@@ -13,7 +13,8 @@ export const choresOf = <T extends Process.Any>(type: T) => {
   type Self = Process.Self<T["state"]["Type"], never>
   const recent = Collection.of(type, "recent", Schema.Int, { keys: "integer" })
   return {
-    note: (self: Self, at: number) => Effect.andThen(recent.set(self, at, at), recent.removeRange(self, { before: at - RECENT + 1 })),
+    note: (self: Self, at: number) =>
+      Effect.andThen(recent.set(self, at, at), recent.removeRange(self, { before: at - RECENT + 1 })),
     look: Effect.fnUntraced(function* (self: Self) {
       const [due, nowMs] = [yield* Process.timers(self).dueAt(CRON_ID), yield* Clock.currentTimeMillis]
       const dueInMs = Option.getOrNull(Option.map(due, (time) => DateTime.toEpochMillis(time) - nowMs))

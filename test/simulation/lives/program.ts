@@ -75,7 +75,14 @@ export const programOf = (setup: Setup, witness: Witness) => {
     const { life, log } = yield* Ref.get(self.state)
     const page = values === undefined ? undefined : yield* values.list(self, { limit: 1000 })
     const entries = page?.entries.map(({ key }) => key) ?? log
-    return { ...chores && (yield* chores.look(self)), life, log, entries, args: self.args.life, marks: yield* marksOf(self) }
+    return {
+      ...chores && (yield* chores.look(self)),
+      life,
+      log,
+      entries,
+      args: self.args.life,
+      marks: yield* marksOf(self)
+    }
   })
   const append = Effect.fnUntraced(function* (self: Self, id: number, isDoomed: boolean = false) {
     yield* Ref.update(self.state, ({ life, log }) => ({ life, log: [...log, id], isDoomed }))
@@ -108,7 +115,9 @@ export const programOf = (setup: Setup, witness: Witness) => {
           ({ life }) => {
             const timers = Process.timers(self)
             const single = timers.after("Fire", TIMER_MS, { setIn: life }, { id: `${id}` })
-            return chores ? Effect.andThen(single, timers.cron("Fire", SCHEDULE, { setIn: life }, { id: CRON_ID })) : single
+            return chores
+              ? Effect.andThen(single, timers.cron("Fire", SCHEDULE, { setIn: life }, { id: CRON_ID }))
+              : single
           }
         ),
       Fire: ({ setIn }, self) =>

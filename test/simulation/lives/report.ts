@@ -6,6 +6,7 @@ const STORY_LINES = 40
 
 const ms = (time: number): string => time === Infinity ? "" : time.toFixed()
 const contentOf = ({ life, log }: Content): string => `life ${life} [${log}]`
+const kindOf = ({ kind, replaces }: Call): string => replaces === true ? `${kind} replacing` : kind
 
 const answerOf = ({ holder, notes, outcome, seen, socket }: Call): string => {
   if (seen !== undefined) return `${contentOf(seen)}${seen.marks.length > 0 ? ` marks ${seen.marks}` : ""}`
@@ -16,7 +17,7 @@ const answerOf = ({ holder, notes, outcome, seen, socket }: Call): string => {
 
 const lineOf = (one: Finding["at"]): string =>
   "kind" in one
-    ? `${ms(one.fromMs)}..${ms(one.toMs)} ${one.node}: ${one.kind} ${one.name} ${one.id}${one.replaces ? " replacing" : ""} -> ${answerOf(one)}`
+    ? `${ms(one.fromMs)}..${ms(one.toMs)} ${one.node}: ${kindOf(one)} ${one.name} ${one.id} -> ${answerOf(one)}`
     : "entries" in one
     ? `${ms(one.atMs)} ${one.node}: commits ${one.name}`
     : `${ms(one.atMs)} ${one.node}: a timer of life ${one.setIn} of ${one.name} fires in life ${one.firedIn}`

@@ -28,7 +28,10 @@ export const performerOf = ({ Box, Boxes, byLength }: Program, { leaseMs }: Setu
   const told = new Set<number>()
   const adopt = ({ id, name, replaces }: Request) => {
     const options = replaces === true ? { replace: true, onLost: Effect.sync(() => told.add(id)) } : {}
-    return Effect.flatMap(Sockets, (sockets) => sockets.adopt(name, Socket, { Ping: () => Effect.succeed(id) }, options))
+    return Effect.flatMap(
+      Sockets,
+      (sockets) => sockets.adopt(name, Socket, { Ping: () => Effect.succeed(id) }, options)
+    )
   }
   const open = Effect.fnUntraced(function* (request: Request) {
     const scope = yield* Scope.make()

@@ -63,7 +63,9 @@ const checkClose = (at: Call, sockets: ReadonlyArray<Socket>): ReadonlyArray<Fin
   const socket = sockets.find(({ call }) => call.id === at.id && call.replaces === true && isOk(call))
   if (socket === undefined) return []
   if (at.wasTold === true) {
-    return replacersOf(socket, sockets, at.toMs).length > 0 ? [] : [{ kind: "deaf", why: "nothing had replaced it", at }]
+    return replacersOf(socket, sockets, at.toMs).length > 0
+      ? []
+      : [{ kind: "deaf", why: "nothing had replaced it", at }]
   }
   return isReplaced(socket, sockets, at.fromMs) ? [{ kind: "outlived", why: "it was replaced, and not told", at }] : []
 }

@@ -15,7 +15,11 @@ const EACH_MINUTE = Cron.parseUnsafe("* * * * *")
 
 const Job = Process.make("Job", {
   state: Schema.Int,
-  protocol: [Rpc.make("Run"), Rpc.make("Set", { payload: { cron: Schema.String } }), Rpc.make("Ask", { success: Schema.Unknown })]
+  protocol: [
+    Rpc.make("Run"),
+    Rpc.make("Set", { payload: { cron: Schema.String } }),
+    Rpc.make("Ask", { success: Schema.Unknown })
+  ]
 })
 
 const dueMs = (self: Sworm.SelfOf<typeof Job>, id = "Run") =>
@@ -32,7 +36,8 @@ const ask = Effect.fnUntraced(function* (_: void, self: Sworm.SelfOf<typeof Job>
 
 /** A job of each minute, just after its first run. */
 const open = async (durable: boolean, setBy: "init" | "a handler") => {
-  class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable, placement: steer, idleTimeout: 1000 }) {}
+  class Jobs
+    extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable, placement: steer, idleTimeout: 1000 }) {}
   const job = { dies: false, runsMs: [] as Array<number>, nextMs: null as number | null }
   const layer = Jobs.toLayer(Job, {
     init: (context) => Effect.as(setBy === "init" ? Process.timers(context).cron("Run", EACH_MINUTE) : Effect.void, 0),
@@ -71,7 +76,8 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
     same(cluster.whereis("a", NAME), "b")
     cluster.world.crash("b")
     await ran(3)
-    same(seconds(), [0, 60, 120])
+    // the next node finds a sleeping name by a periodic search of the store
+    same(seconds().map((second) => second - second % 5), [0, 60, 120])
   })
 
   it("skips no run after one that has failed", async () => {

@@ -216,7 +216,10 @@ describe("a range of keys", () => {
     same(await depot.run(call("Look", (self) => numbers.count(self))), 2001)
     same(await run((self) => numbers.count(self, { after: 0 })), 2000)
     same(await run((self) => numbers.removeRange(self, { before: 1100 })), { removed: 100, hasMore: true })
-    same(await run((self) => numbers.removeRange(self, { before: 1100, limit: 1000 })), { removed: 1000, hasMore: false })
+    same(await run((self) => numbers.removeRange(self, { before: 1100, limit: 1000 })), {
+      removed: 1000,
+      hasMore: false
+    })
     same(await run((self) => numbers.count(self)), 901)
   })
 
