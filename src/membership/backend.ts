@@ -180,7 +180,7 @@ export interface Authority {
   readonly release: (sworm: string, name: string) => void
   /** Whether this node owns the name. If not, the process serves, or is closed, once that is decided. */
   readonly admits: (process: LocalProcess, epoch: number) => boolean
-  /** Whether another registered process has this name or alias than the one named `of`, as far as this node knows. */
+  /** Whether another registered process has this name or alias than the one named `of` (`""`: any), as far as this node knows. */
   readonly isOthers: (sworm: string, alias: string, of: string) => boolean
   /** Whether a process waits for its name. */
   readonly awaits: (process: LocalProcess) => boolean

@@ -28,8 +28,8 @@ export class Names {
   readonly #parts: CoreParts
   /** Names with a tombstone in this node's section, oldest first. */
   readonly tombs: OrderedMap<Aging> = new OrderedMap()
-  /** Entries with timers that the section lacks, by sworm and name. This node reads them instead, and writes them with the next event. */
-  readonly #deferred = new Map<string, Map<string, NameEntry>>()
+  /** Entries with timers that the section lacks, by sworm and name. This node reads them instead of `written`, and writes them with the next event. */
+  readonly #deferred = new Map<string, Map<string, { readonly written: NameEntry; readonly entry: NameEntry }>>()
   #latestEpoch = 0
 
   constructor(parts: CoreParts) {
@@ -38,7 +38,11 @@ export class Names {
 
   entry(sworm: string, name: string): NameEntry | undefined {
     const { directory, sections } = this.#parts
-    return this.#deferred.get(sworm)?.get(name) ?? directory.entryAt(sections.replica.own, sworm, name)
+    const written = directory.entryAt(sections.replica.own, sworm, name)
+    const deferred = this.#deferred.get(sworm)?.get(name)
+    if (deferred === undefined || deferred.written === written) return deferred?.entry ?? written
+    // a strict backend has undone a write that it has refused
+    return this.deferTimers(sworm, name, extrasOf(deferred.entry.claim!).timers) ?? written
   }
 
   /** The claim under which a process serves; `undefined` if it has lost its name, or is about to get another epoch. */
@@ -52,19 +56,25 @@ export class Names {
   /** The extras of this node's claim. Faster than `entry`: names in cold storage have none, and are not read. */
   extras(sworm: string, name: string): Extras | undefined {
     const { directory, sections } = this.#parts
-    const entry = this.#deferred.get(sworm)?.get(name) ?? directory.warmSlot(sworm, name)?.entryOf(sections.replica.own)
-    return entry?.claim?.extras
+    if (this.#deferred.get(sworm)?.has(name) === true) return this.entry(sworm, name)?.claim?.extras
+    return directory.warmSlot(sworm, name)?.entryOf(sections.replica.own)?.claim?.extras
   }
 
   /** Changes the timers of a claim for this node alone. Other nodes must find them in the row. */
-  deferTimers(sworm: string, name: string, timers: Extras["timers"]): void {
-    const entry = transition(this.entry(sworm, name), { _tag: "Change", change: { _tag: "Timers", timers } })
-    if (entry !== undefined) this.#deferred.set(sworm, (this.#deferred.get(sworm) ?? new Map()).set(name, entry))
+  deferTimers(sworm: string, name: string, timers: Extras["timers"]): NameEntry | undefined {
+    const written = this.#parts.directory.entryAt(this.#parts.sections.replica.own, sworm, name)
+    const entry = transition(written, { _tag: "Change", change: { _tag: "Timers", timers } })
+    if (entry === undefined) return void this.#deferred.get(sworm)?.delete(name)
+    this.#deferred.set(sworm, (this.#deferred.get(sworm) ?? new Map()).set(name, { written, entry }))
+    return entry
   }
 
   /** Writes the claims of a sworm whose timers are deferred. */
   writeDeferred(sworm: string): void {
-    for (const [name, entry] of this.#deferred.get(sworm) ?? []) this.#write(sworm, name, entry, entry)
+    for (const name of this.#deferred.get(sworm)?.keys() ?? []) {
+      const entry = this.entry(sworm, name)
+      if (entry !== undefined) this.#write(sworm, name, entry, entry)
+    }
   }
 
   /** Applies an event that must be valid; returns the version of this node's section that contains the result. */

@@ -1,7 +1,6 @@
 /** Builds the parts that look after running processes, and after the names of dead nodes. */
 import { Effect, type Scope } from "effect"
 import type { DurableParts } from "../storage/names/parts.ts"
-import { makeReplaceStale } from "../storage/names/staleClaims.ts"
 import type { Core } from "../node/core.ts"
 import { Residency } from "../process/passivation.ts"
 import * as SnapshotQueues from "../process/snapshotQueue.ts"
@@ -37,8 +36,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
   const outdated = new OutdatedCopies(core, ends, merger, rows, durable)
   durable.onRefusal.connect((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
   const resolver = new ConflictResolver(core, merger, sharing)
-  const replaceStale = makeReplaceStale(core, durable)
-  const reconciler = new Reconciler({ core, resolver, recall, merger, sharing, leases, replaceStale })
+  const reconciler = new Reconciler({ core, resolver, recall, merger, sharing, leases, durable, rows })
   const { takeovers } = reconciler
   waking.starter.connect((sworm, name) => takeovers.startWoken(sworm, name))
   const givenUps = new GivenUps(core)

@@ -16,7 +16,7 @@ import { nameKey } from "../protocol/wire/wire.ts"
 import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { resolveAliasConflicts } from "../registry/aliases.ts"
-import type { ReplaceStale } from "../storage/names/staleClaims.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
 import type { Leases } from "../registry/leases.ts"
@@ -37,11 +37,11 @@ const MAX_ERASED = 1000
 /** Batch size of decisions: messages are read in between, and some of them settle names that wait. */
 const MAX_DECIDED = 500
 
-interface ReconcilerParts extends Pick<SnapshotParts, "merger" | "recall" | "sharing"> {
+interface ReconcilerParts extends Pick<SnapshotParts, "merger" | "recall" | "rows" | "sharing"> {
   readonly core: Core
   readonly resolver: ConflictResolver
   readonly leases: Leases
-  readonly replaceStale: ReplaceStale
+  readonly durable: DurableNames
 }
 
 export class Reconciler {
@@ -63,7 +63,7 @@ export class Reconciler {
   #mayTakeOver = true
 
   constructor(parts: ReconcilerParts) {
-    const { core, recall, replaceStale } = this.#parts = parts
+    const { core } = this.#parts = parts
     this.#core = core
     this.#unsettled = new UnsettledNames(core)
     this.#orphans = new ColdOrphans(
@@ -71,11 +71,11 @@ export class Reconciler {
       (sworm, name, type) => this.#isHomeOf(sworm, name, type),
       (slot) => this.look(slot)
     )
-    this.takeovers = new Takeovers(core, recall, {
+    this.takeovers = new Takeovers({
+      ...parts,
       decide: (slot, isHome) => this.#decide(slot, isHome),
       mayStart: () => this.#mayStart(),
-      look: (slot) => this.look(slot),
-      replaceStale
+      look: (slot) => this.look(slot)
     })
     this.line = new TakeoverLine(core.parts, (sworm, name) => this.#onTurn(sworm, name))
     core.wanted.listener.connect((sworm, name) =>

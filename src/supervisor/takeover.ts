@@ -23,18 +23,14 @@ import { doing } from "../process/tracing.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import type { ReplaceStale } from "../storage/names/staleClaims.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
+import type { SnapshotParts } from "../storage/snapshots/parts.ts"
+import { orMissing } from "../storage/snapshots/storeRequests.ts"
+import { replaceStale } from "../storage/names/staleClaims.ts"
 import type { Host } from "../node/placement/hosts.ts"
 import { Quorum } from "../node/placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
-import {
-  applyRecalled,
-  isUndecodable,
-  isUnread,
-  type Recall,
-  type Recalled,
-  type Recovery
-} from "../storage/snapshots/recall.ts"
+import { applyRecalled, isUndecodable, isUnread, type Recalled, type Recovery } from "../storage/snapshots/recall.ts"
 import type { UndecodableSnapshot } from "../storage/snapshots/gathering.ts"
 import { startMillis } from "../registry/limits.ts"
 import { Method } from "../messaging/requests/table.ts"
@@ -42,10 +38,10 @@ import type { Slot } from "../node/directory/nameEntries.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
 import { storeTrouble, UndecodableNames } from "./unreadable.ts"
 import { countTakeover } from "./probations.ts"
-import { LOST } from "../protocol/rules/durableNames.ts"
-import { overlap } from "../protocol/rules/lives.ts"
+import { isUnstored, LOST } from "../protocol/rules/durableNames.ts"
+import { hasLife, overlap } from "../protocol/rules/lives.ts"
 import { hasEndOf, withDetails } from "../protocol/rules/rows.ts"
-import { withTimersOf } from "../storage/commit/rowTimers.ts"
+import { ofLastCopy, withTimersOf } from "../storage/commit/rowTimers.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
 
 const RETRY_MIN_MS = 200
@@ -67,12 +63,13 @@ const UNSEEN_RESTARTS = 100_000
 export type TakeOver = Decision & { readonly _tag: "TakeOver" }
 
 /** The parts of the reconciler that failover needs. */
-export interface Care {
+export interface Care extends Pick<SnapshotParts, "recall" | "rows"> {
+  readonly core: Core
   readonly decide: (slot: Slot, isHome?: () => boolean) => Decision | undefined
   readonly mayStart: () => boolean
   /** Schedules another decision about the name. */
   readonly look: (slot: Slot) => void
-  readonly replaceStale: ReplaceStale
+  readonly durable: DurableNames
 }
 
 interface Delay {
@@ -101,16 +98,14 @@ type Unreadable = string | undefined
 
 export class Takeovers {
   readonly #core: Core
-  readonly #recall: Recall
   readonly #care: Care
   readonly #undecodable: UndecodableNames
   readonly #unreachable: UnreachableStates
   /** Backoff of names that could not be started. */
   readonly #delays = new Map<string, Delay>()
 
-  constructor(core: Core, recall: Recall, care: Care) {
-    this.#core = core
-    this.#recall = recall
+  constructor(care: Care) {
+    const core = this.#core = care.core
     this.#care = care
     this.#undecodable = new UndecodableNames(core)
     this.#unreachable = new UnreachableStates(core)
@@ -279,7 +274,7 @@ export class Takeovers {
       return still?._tag === "TakeOver" ? this.#startHere(now!, still, how) : Effect.undefined
     })
     // a claim that is replaced makes the reconciler decide again
-    const unlessStale = Effect.matchEffect(Effect.suspend(() => this.#care.replaceStale(slot)), {
+    const unlessStale = Effect.matchEffect(Effect.suspend(() => replaceStale(this.#core, this.#care.durable, slot)), {
       onFailure: (why) => this.#later(slot, why, STORE_RETRY_MAX_MS),
       onSuccess: (isReplaced) => isReplaced ? Effect.undefined : start
     })
@@ -318,7 +313,7 @@ export class Takeovers {
       return still?._tag === "TakeOver" && overlap(still.registrations, decision.registrations) ? still : undefined
     }
     let dropped: Pick<Recalled, "after" | "epoch" | "ledger"> | undefined
-    let stored: Omit<Recovery, "found"> | undefined
+    let stored: Recovery | undefined
     const start = (decided: TakeOver, recalled?: Recalled, missing?: MissingState): Effect.Effect<Unreadable> => {
       const taken = (process: LocalProcess, latest: TakeOver): Effect.Effect<undefined> => {
         if (this.#delays.size > 0) this.#delays.delete(keyOf(sworm, name))
@@ -329,7 +324,7 @@ export class Takeovers {
         // a reset doesn't undo a `stop`, which may have been answered
         if (isAnew && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) process.timetable.noteStop()
         // a reset keeps the timers. The claim of a lost node may have earlier ones, which would make the record overdue
-        const needsTimers = recalled === undefined || extrasOf(latest.from).timers.length > 0
+        const needsTimers = recalled === undefined || (recalled.agenda && extrasOf(latest.from).timers.length > 0)
         const timed = needsTimers ? withTimersOf(stored?.row, latest.from) : latest.from
         const from = stored?.details === undefined ? timed : withDetails(timed, stored.details, [])
         this.#taken(process, { ...latest, from, epoch: least }, recalled, { missing, isAnew })
@@ -358,13 +353,15 @@ export class Takeovers {
         }
       })
     }
-    if (!this.#recall.mayFind(slot, spec)) return start(decision)
-    const recalled = this.#recall.recall(slot, spec, epoch, isAnew)
+    const recalled = this.#care.recall.mayFind(slot, spec)
+      ? this.#care.recall.recall(slot, spec, epoch, isAnew)
+      : this.#lastRow(slot, decision.from)
+    if (recalled === undefined) return start(decision)
     const secured = isAnew && !dropsState
-      ? Effect.flatMap(recalled, (recovery) => this.#recall.setAside(slot, recovery))
+      ? Effect.flatMap(recalled, (recovery) => this.#care.recall.setAside(slot, recovery))
       : recalled
-    return Effect.flatMap(secured, ({ base, details, found, row }): Effect.Effect<Unreadable> => {
-      stored = { base, details, row }
+    return Effect.flatMap(secured, (recovery): Effect.Effect<Unreadable> => {
+      const { base, found } = stored = recovery
       const still = decideAgain()
       // a change meanwhile makes the reconciler decide again
       if (still === undefined) return Effect.undefined
@@ -386,10 +383,20 @@ export class Takeovers {
       if (isUndecodable(found)) {
         return isAnew ? start(still, undefined, found) : Effect.succeed(found.undecodable)
       }
-      const replicas = found === undefined ? this.#recall.keepers(slot) : []
+      const replicas = found === undefined ? this.#care.recall.keepers(slot) : []
       if (replicas.length === 0) return start(still, found)
       const holders = slot.view.claims.filter(({ claim }) => claim.mode === "live").map(({ section }) => section)
       return start(still, undefined, { keepers: [...new Set([...holders, ...replicas])] })
+    })
+  }
+
+  /** Reads the row of a life whose type has lost its snapshot option, since it may have later timers than the claim. */
+  #lastRow(slot: Slot, claim: Claim): Effect.Effect<Recovery> | undefined {
+    const { durable, rows } = this.#care
+    if (rows === undefined || !durable.keeps(slot.sworm) || !hasLife(claim) || isUnstored(claim)) return undefined
+    return Effect.match(Effect.zipWith(orMissing(rows.load(slot)), durable.read(slot.sworm, slot.name), ofLastCopy), {
+      onFailure: (why) => ({ found: { unread: typeof why === "string" ? why : why.detail } }),
+      onSuccess: (row) => ({ found: undefined, row })
     })
   }
 

@@ -22,6 +22,34 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/timers.test.ts", "the reset of an unreadable state"]
   },
   {
+    id: "row-timers-lost-by-refusal",
+    what: "a refused alias takes the timers back",
+    rule: "timers",
+    edits: edit("src/membership/strict/sections.ts", "{ timers: extras?.timers ?? [] }", "{}"),
+    test: ["test/engine/storage/lives/refusedAliases.test.ts", "leaves the timers"]
+  },
+  {
+    id: "row-timers-hide-refusal",
+    what: "a claim with deferred timers keeps a refused alias",
+    rule: "timers",
+    edits: edit("src/node/names.ts", "deferred.written === written", "true"),
+    test: ["test/engine/storage/lives/refusedAliases.test.ts", "exists once it is answered"]
+  },
+  {
+    id: "row-timers-lost-by-deploy",
+    what: "a type without snapshots takes the timers of a lost node's claim",
+    rule: "timers",
+    edits: edit("src/supervisor/takeover.ts", "this.#lastRow(slot, decision.from)", "undefined"),
+    test: ["test/engine/storage/lives/timers.test.ts", "a deploy without snapshots"]
+  },
+  {
+    id: "row-timers-left-behind",
+    what: "the timers of an earlier copy's row come back",
+    rule: "timers",
+    edits: edit("src/storage/commit/rowTimers.ts", "row.epoch >= (record?.epoch ?? 0)", "true"),
+    test: ["test/engine/storage/lives/timers.test.ts", "has left behind"]
+  },
+  {
     id: "row-timers-record-overdue",
     what: "the record of a postponed timer stays overdue",
     rule: "timers",

@@ -14,7 +14,7 @@ import {
   supersedes,
   type Tombstone
 } from "../../protocol/rules/claims.ts"
-import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
 import { Unavailable } from "../../SwormError.ts"
@@ -183,11 +183,14 @@ export class StoreSections implements Contract {
     this.#settled(key, version)
     if (!isLatest) return
     const before = this.#accepted.get(key) as NameEntry | undefined
-    const hasServed = before?.claim !== undefined && before.claim.mode !== "released"
+    if (!isName && !key.startsWith("n")) return void this.write(key, before)
+    const { extras, mode } = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim ?? {}
     // an alias was refused: a first claim has none to go back to, so its process starts again
-    if (!isName && (hasServed || !key.startsWith("n"))) return void this.write(key, before)
+    if (!isName && before?.claim !== undefined && before.claim.mode !== "released") {
+      // the timers stay: the turns that have changed them may have been answered
+      return void this.write(key, { ...before, claim: withExtras(before.claim, { timers: extras?.timers ?? [] }) })
+    }
     // the claim is void; its tombstone, and a process that waits for a node, still count
-    const mode = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim?.mode
     const left = mode === "live" || mode === "adopted" ? this.#keptClaim(key, before?.claim) : undefined
     this.#accepted.delete(key)
     this.#rewrite(key, left, before?.tombstone)

@@ -6,7 +6,7 @@ import { entryOf, type Slot } from "../../node/directory/nameEntries.ts"
 import { compareNames } from "../../util/compareNames.ts"
 import { inSlices } from "../../util/slices.ts"
 
-export interface StoredPartss {
+export interface FoundNames {
   readonly names: ReadonlyArray<Entry>
   /** Number of names that match, or `MAX_COUNTED` if there are more. */
   readonly matches: number
@@ -95,7 +95,7 @@ export const findNames = (
   text: string,
   sworm: string | undefined,
   { found, looked }: FindLimits
-): Effect.Effect<StoredPartss> =>
+): Effect.Effect<FoundNames> =>
   Effect.suspend(() => {
     const search = new NameSearch(directory, text, found)
     /** The equal name of each sworm, which an alias may stand for. */

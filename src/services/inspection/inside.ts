@@ -16,7 +16,7 @@ import { type ClusterRecord, makeClusterRecord } from "./clusterRecord.ts"
 import { type ConditionRequests, makeConditions } from "./conditions.ts"
 import { type DetailsOf, makeDetails } from "./details.ts"
 import type { InspectedParts } from "./parts.ts"
-import { type FindLimits, findNames, type StoredPartss } from "./finding.ts"
+import { type FindLimits, findNames, type FoundNames } from "./finding.ts"
 import { findMessage } from "./messages.ts"
 import { type SendTotals, sendTotals } from "./pendingSends.ts"
 import { type Obstacle, obstaclesOf } from "./problems.ts"
@@ -98,7 +98,7 @@ export interface Inside extends ConditionRequests {
    */
   readonly search: (sworm: string, text: string, from: number, limits: { found: number; looked: number }) => Page
   /** Finds names of one sworm or of all, the best matches first. */
-  readonly find: (text: string, sworm: string | undefined, limits: FindLimits) => Effect.Effect<StoredPartss>
+  readonly find: (text: string, sworm: string | undefined, limits: FindLimits) => Effect.Effect<FoundNames>
 }
 
 export const inside: unique symbol = Symbol("sworm/inside")

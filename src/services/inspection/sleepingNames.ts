@@ -4,7 +4,7 @@ import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { withoutBusy } from "../../protocol/rules/timers.ts"
 import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
-import { withTimersOf } from "../../storage/commit/rowTimers.ts"
+import { ofLastCopy, withTimersOf } from "../../storage/commit/rowTimers.ts"
 import type { InspectedParts } from "./parts.ts"
 
 const ASK_MS = 3000
@@ -33,7 +33,7 @@ export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durab
   if (own?.mode === "live") return summaryOf(name, own)
   const found = yield* waking.find(sworm, name)
   const row = found && rows && (yield* Effect.orElseSucceed(rows.read({ sworm, name: found.name }), () => undefined))
-  return found && summaryOf(found.name, withTimersOf(row, found.claim))
+  return found && summaryOf(found.name, withTimersOf(ofLastCopy(row, found.record), found.claim))
 }, Effect.catch(Effect.succeed))
 
 /** `undefined` if there is no such name, or nobody can tell. */

@@ -22,6 +22,10 @@ export const movesRecord = (process: LocalProcess, before: TimerList, after: Tim
   return dueMs < earliestMs(before) || (recordedMs <= process.wallMs() && recordedMs < dueMs)
 }
 
+/** Returns the row unless a later copy has written the record. A type that has lost its snapshot option leaves its row behind. */
+export const ofLastCopy = <Row extends ProcessRow>(row?: Row, record?: { readonly epoch: number }): Row | undefined =>
+  row !== undefined && row.epoch >= (record?.epoch ?? 0) ? row : undefined
+
 /** Gives a claim the timers of its row. Those of `init` are in the claim alone until a turn changes a timer. */
 export const withTimersOf = (row: ProcessRow | undefined, claim: Claim): Claim => {
   const agenda = row !== undefined && isOfRegistration(row, claim.registrations) ? agendaIn(row.state) : undefined

@@ -14,9 +14,8 @@ import type { DurableNames } from "./durableNames.ts"
  * Replaces a stale claim by that of the record, or ends it; returns whether it did. Fails if the record can't be read. This
  * node must own the name.
  */
-export type ReplaceStale = (slot: Slot) => Effect.Effect<boolean, string>
-
-export const makeReplaceStale = (core: Core, durable: DurableNames): ReplaceStale => ({ name, sworm, view }) => {
+export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Effect.Effect<boolean, string> => {
+  const { name, sworm, view } = slot
   const { directory, wallMs } = core.parts
   // a living node has made its claim from the record
   if (!durable.keeps(sworm) || !view.claims.every(({ section }) => directory.isGone(section))) {

@@ -94,11 +94,11 @@ const isRowOnly = (found: Recollection): boolean =>
 /** The result of a search for the state of a name. */
 export interface Recovery {
   readonly found: Recollection
-  readonly row: LoadedRow | undefined
+  readonly row?: LoadedRow | undefined
   /** `undefined` without the answer of a store. */
-  readonly base: RowBase | undefined
+  readonly base?: RowBase | undefined
   /** Set if they may be newer than those of the name's claims. */
-  readonly details: ClaimDetails | undefined
+  readonly details?: ClaimDetails | undefined
 }
 
 /** The stored state; its epoch counts even if the state is unusable. */

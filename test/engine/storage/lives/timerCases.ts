@@ -15,6 +15,10 @@ const events: Record<string, (dog: Watchdog) => Promise<unknown>> = {
   },
   "sleep": ({ cluster }) => cluster.until("it sleeps", () => cluster.names("b").length === 0),
   "the loss of all nodes": ({ restart }) => restart(),
+  "a deploy without snapshots": ({ cluster, program, restart }) => {
+    program.hasSnapshots = false
+    return restart().then(() => cluster.get("b", (dogs) => dogs.whereis(DOG, "owner")))
+  },
   "the reset of an unreadable state": async ({ cluster, program }) => {
     cluster.world.crash("a")
     program.isReadable = false
@@ -36,6 +40,21 @@ export const timerCases = (backend: typeof backends[number]): void => {
     same(await dog.shown(), ["added", "postponed"])
     await dog.cluster.pass(nowMs + 65_000 - dog.cluster.nowMs)
     same(dog.barks, ["postponed 60000", "added 61000"])
+  })
+
+  it("are not taken from a row that a copy without snapshots has left behind", async () => {
+    const { barks, cluster, program, restart, set, shown } = await openWatchdog(backend, ["a"])
+    await set("cancelled", 30_000)
+    program.hasSnapshots = false
+    await cluster.form("b")
+    await cluster.leave("a")
+    await set("cancelled", null)
+    await set("added", 31_000)
+    await cluster.pass(100)
+    await restart()
+    same(await shown(), ["added"])
+    await cluster.pass(35_000)
+    same(barks, ["added 31000"])
   })
 
   // each write of a claim also writes the record

@@ -10,8 +10,8 @@ import type { backends } from "./carts.ts"
 export const DOG = "dog@a"
 
 export const openWatchdog = async (backend: typeof backends[number], ids = ["a", "b"]) => {
-  /** `isReadable`: whether a state that has had a turn fits its schema. */
-  const program = { isReadable: true }
+  /** `isReadable`: whether a state that has had a turn fits its schema. `hasSnapshots` counts when a node starts. */
+  const program = { isReadable: true, hasSnapshots: true, init: Effect.succeed(0) }
   const Dog = Process.make("Dog", {
     state: Schema.Int.check(Schema.makeFilter((turns) => turns === 0 || program.isReadable)),
     idleTimeout: "20 seconds",
@@ -20,26 +20,30 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
       Rpc.make("Bark", { payload: { text: Schema.String } })
     ]
   })
-  class Dogs extends Sworm.Service<Dogs>()("Dogs", {
-    processes: [Dog],
-    durable: true,
-    placement: steer,
-    redistribution: "passive"
-  }) {}
   /** The id and the delay of each timer that has fired. */
   const barks: Array<string> = []
-  const layer = Dogs.toLayer(Dog, {
-    init: () => Effect.succeed(0),
-    handlers: {
-      Set: ({ id, inMs }, { state, timers }) =>
-        Effect.andThen(
-          Ref.update(state, (turns) => turns + 1),
-          inMs === null ? timers.cancel(id) : timers.after("Bark", inMs, { text: `${id} ${inMs}` }, { id })
-        ),
-      Bark: ({ text }) => Effect.sync(() => void barks.push(text))
-    }
-  })
-  const cluster = new TestCluster({ service: Dogs, layer: Layer.provide(Dogs.layer, layer) }, {
+  const build = () => {
+    class Dogs extends Sworm.Service<Dogs>()("Dogs", {
+      processes: [Dog],
+      durable: program.hasSnapshots,
+      names: "durable",
+      placement: steer,
+      redistribution: "passive"
+    }) {}
+    const layer = Dogs.toLayer(Dog, {
+      init: () => program.init,
+      handlers: {
+        Set: ({ id, inMs }, { state, timers }) =>
+          Effect.andThen(
+            Ref.update(state, (turns) => turns + 1),
+            inMs === null ? timers.cancel(id) : timers.after("Bark", inMs, { text: `${id} ${inMs}` }, { id })
+          ),
+        Bark: ({ text }) => Effect.sync(() => void barks.push(text))
+      }
+    })
+    return { service: Dogs, layer: Layer.provide(Dogs.layer, layer) }
+  }
+  const cluster = new TestCluster(build, {
     transactions: true,
     // with two stores the node "old" announces no lives, like one of 0.1.3
     stores: ({ names, snapshots }, id) => ({ snapshots, names: id === "old" ? { ...names } : names }),
@@ -49,7 +53,7 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
   const { world } = cluster
   const last = (): string => world.running.at(-1)!.id
   return {
-    ...{ barks, cluster, program },
+    ...{ barks, cluster, Dog, program },
     set: (id: string, inMs: number | null) =>
       cluster.get(last(), (dogs) => dogs.ensure(Dog, DOG, {}).Set({ id, inMs })),
     /** The ids of the timers that inspection shows. */

@@ -1,0 +1,36 @@
+// A strict backend undoes a claim whose alias it refuses. The claim before it lacks the timers that only the row has.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { DOG, openWatchdog } from "./watchdogs.ts"
+
+const ALIAS = "rex@b"
+
+/** The backend refuses the alias for a while, since a node was killed while it started a process of that name. */
+const open = async () => {
+  const dog = await openWatchdog("strict")
+  const { cluster, Dog, program } = dog
+  await dog.set("early", 15_000)
+  program.init = Effect.never
+  cluster.begin("b", (dogs) => dogs.register(ALIAS, Dog, {}))
+  await cluster.pass(200)
+  cluster.world.crash("b")
+  return { ...dog, aliasing: cluster.begin("a", (dogs) => dogs.alias(ALIAS, DOG)) }
+}
+
+describe("an alias that is refused at first", () => {
+  it("leaves the timers as they are", async () => {
+    const { barks, cluster } = await open()
+    await cluster.pass(16_000)
+    assert.deepStrictEqual(barks, ["early 15000"])
+  })
+
+  it("exists once it is answered, although timers have changed meanwhile", async () => {
+    const { aliasing, cluster, set } = await open()
+    cluster.world.stores.change({ delay: { minMs: 30, maxMs: 30 } }, { store: "strict" })
+    while (aliasing.exit === undefined) {
+      await set("watch", 60_000)
+      await cluster.pass(30)
+    }
+    assert.deepStrictEqual([aliasing.exit._tag, cluster.whereis("a", ALIAS)], ["Success", "a"])
+  })
+})
