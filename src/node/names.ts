@@ -28,7 +28,7 @@ export class Names {
   readonly #parts: CoreParts
   /** Names with a tombstone in this node's section, oldest first. */
   readonly tombs: OrderedMap<Aging> = new OrderedMap()
-  /** Entries with timers that the section lacks, by sworm and name. This node reads them instead of `written`, and writes them with the next event. */
+  /** Entries with timers that the section lacks, by sworm and name. They stand in for `written` until the next event writes them. */
   readonly #deferred = new Map<string, Map<string, { readonly written: NameEntry; readonly entry: NameEntry }>>()
   #latestEpoch = 0
 

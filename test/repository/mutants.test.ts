@@ -1,6 +1,7 @@
 // The mutants of `npm run sim:mutants` still apply to the sources, and `npm test` has the tests that catch them.
 import { assert, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
+import { dirname, join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { mutants } from "../mutants/all.ts"
 import { suiteOf, testFiles } from "../suites.ts"
@@ -15,7 +16,7 @@ it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits
   if (test === undefined) return assert.isNotEmpty(seeds ?? [], "a test or a seed that catches it")
   const [file, title] = test
   assert.strictEqual(suiteOf(file), "quick", `${file} catches a mutant, so it belongs into "npm test"`)
-  assert.include(textOf(file), title, "a title of the file, or a part of one")
+  assert.include(withCases(file), title, "a title of the file, or a part of one")
   assert.notMatch(title, /%[sdifj]|\$\{/, "a placeholder is not in the title of any test that runs")
 })
 
@@ -32,3 +33,9 @@ it("each mutant has an id of its own, and names only rules and histories that th
 })
 
 const textOf = (file: string): string => readFileSync(fileURLToPath(new URL(`../../${file}`, import.meta.url)), "utf8")
+
+/** The text of a test, with that of the cases which it shares with another backend's test. */
+const withCases = (file: string): string => {
+  const cases = [...textOf(file).matchAll(/from "(\.\/\w+Cases\.ts)"/g)].map(([, path]) => join(dirname(file), path!))
+  return [file, ...cases].map(textOf).join("\n")
+}
