@@ -64,6 +64,9 @@ export const purposeOf = (source: string): string => {
   return text.split("\n\n")[0]!.replaceAll("\n", " ").replaceAll("|", "\\|")
 }
 
+/** The name of a module's page. Vitepress, and disks that ignore case, take `Index` for the first page of its folder. */
+export const pageOfModule = (path: string): string => path.replace(/\bIndex$/, "Indexes")
+
 /** The first page of the API: the purpose of each entry of the package, and of each module of the main one. */
 const apiIndex = (): string => {
   const { exports } = JSON.parse(read("package.json")) as { readonly exports: Readonly<Record<string, string>> }
@@ -84,7 +87,9 @@ const apiIndex = (): string => {
       ).join("\n"),
     "## What `@sworm/sworm` has",
     ["| module | for |", "| --- | --- |"].concat(
-      modules.map(([, name, path]) => `| [\`${name}\`](./sworm/namespaces/${name}) | ${purposeOf(read(path!))} |`)
+      modules.map(([, name, path]) =>
+        `| [\`${name}\`](./sworm/namespaces/${pageOfModule(name!)}) | ${purposeOf(read(path!))} |`
+      )
     ).join("\n")
   ].join("\n\n") + "\n"
 }

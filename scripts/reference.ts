@@ -8,10 +8,13 @@ import {
   DeclarationReflection,
   PageEvent,
   type ProjectReflection,
+  type Reflection,
   ReflectionFlag,
   ReflectionKind
 } from "typedoc"
+import { ModuleRouter } from "typedoc-plugin-markdown"
 import { ofProcessMake, ofSwormService } from "./options/sections.ts"
+import { pageOfModule } from "./pages.ts"
 
 /** Interfaces whose members are what users call, each with the variable by which they call them. */
 const services: Readonly<Record<string, string>> = {
@@ -126,7 +129,14 @@ const tidied = (page: string): string =>
     .replace(/^## Variables$/m, "## Values")
     .replace(/^## Type Aliases$/m, "## Other types")
 
+class Router extends ModuleRouter {
+  override getIdealBaseName(reflection: Reflection): string {
+    return pageOfModule(super.getIdealBaseName(reflection))
+  }
+}
+
 export const load = (app: Application): void => {
+  app.renderer.defineRouter("sworm", Router)
   // before typedoc groups and sorts the members
   app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => shape(project), 100)
   app.renderer.on(PageEvent.END, (page) => {
