@@ -7,6 +7,7 @@ import { inGroups } from "../util/slices.ts"
 import { inBatches, inTurn, type MovePace, paceOf } from "./pacing.ts"
 import { goesAtOnce, isLarge } from "./packing.ts"
 import type { Mover } from "./source.ts"
+import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** Maximum size of a batch. Each process is frozen until the whole batch is prepared. */
 export const GROUP = 32
@@ -62,9 +63,7 @@ export const moveGrouped = (
       if (to === undefined) continue
       // one batch for each type: a slow `init` delays no other type
       const key = `${to} ${process.type.name}`
-      const group = groups.get(key)
-      if (group === undefined) groups.set(key, { to, processes: [process] })
-      else group.processes.push(process)
+      getOrInsert(groups, key, () => ({ to, processes: [] })).processes.push(process)
       const section = core.hosts.at(process.sworm, to)?.section
       if (section !== undefined) arrived.push(core.hosts.expect(process.sworm, section))
     }

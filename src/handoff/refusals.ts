@@ -7,6 +7,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure } from "../SwormError.ts"
 import type { Members } from "../membership/backend.ts"
 import { sectionOf } from "../membership/views.ts"
+import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** Reasons that last as long as the target runs. */
 const lasting: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]
@@ -32,9 +33,7 @@ export class Refusals {
   note(process: LocalProcess, by: SectionId, reason: HandoffFailure, detail: string): void {
     const isLasting = lasting.includes(reason)
     if (!isLasting && !passing.includes(reason)) return
-    let refused = this.#refused.get(process)
-    if (refused === undefined) this.#refused.set(process, refused = new Map())
-    refused.set(by, { isLasting, detail })
+    getOrInsert(this.#refused, process, () => new Map()).set(by, { isLasting, detail })
   }
 
   noteUnopened(process: LocalProcess, by: ReadonlyArray<string>): void {

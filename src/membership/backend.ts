@@ -139,6 +139,12 @@ export interface Refused {
   readonly ref: ProcessRef | undefined
 }
 
+/** Why this node has not got a name. */
+export type Unowned = Refused | Unavailable
+
+/** Who has a name, or the epoch of a name that waits for a node. */
+export type Holder = ProcessRef | { readonly waitsAt: number } | undefined
+
 /** This node owns the name. */
 export interface Acquired {
   /** At least the requested epoch. */
@@ -165,7 +171,7 @@ export interface Authority {
   /** When this node has last failed to get or to renew its lease, by the steady clock. */
   readonly failedMs?: number
   /** Acquires a name for this node, before its process starts. */
-  readonly acquire: (sworm: string, name: string, epoch: number) => Effect.Effect<Acquired, Refused | Unavailable>
+  readonly acquire: (sworm: string, name: string, epoch: number) => Effect.Effect<Acquired, Unowned>
   /**
    * Runs `use` while this node owns the name and knows all that happened to it before, so that nothing stored of the name can
    * change. `acquire` answers at once meanwhile. Afterwards the name is released, unless it has a claim here.
@@ -175,7 +181,7 @@ export interface Authority {
     name: string,
     epoch: number,
     use: Effect.Effect<A, E>
-  ) => Effect.Effect<A, E | Refused | Unavailable>
+  ) => Effect.Effect<A, E | Unowned>
   /** Releases an acquired name whose process did not start. */
   readonly release: (sworm: string, name: string) => void
   /** Whether this node owns the name. If not, the process serves, or is closed, once that is decided. */
@@ -196,11 +202,8 @@ export interface Authority {
   ) => Effect.Effect<void, NotKept>
   /** Removes that state once the process serves at its target. */
   readonly forget: (sworm: string, name: string) => void
-  /** Reads from the store who has a name, or the epoch of a name that waits for a node. */
-  readonly registered: (
-    sworm: string,
-    name: string
-  ) => Effect.Effect<ProcessRef | { readonly waitsAt: number } | undefined, Unavailable>
+  /** Reads from the store who has a name. */
+  readonly registered: (sworm: string, name: string) => Effect.Effect<Holder, Unavailable>
   /** Runs an operation, and fails it once this node has been cut off from the store for longer than its lease. */
   readonly unlessAway: <A, E>(operation: string, effect: Effect.Effect<A, E>) => Effect.Effect<A, E | Unavailable>
   /** Reads from the store who has a name; waits while the name is registered and nobody has it. */

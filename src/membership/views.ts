@@ -50,12 +50,10 @@ export class Views {
 
   /** Latest first. */
   get previous(): ReadonlyArray<View> {
-    if (this.#previous.length === 0) return this.#previousViews
-    const sinceMs = this.#nowMs() - this.#graceMs
     const oldest = this.#previous.at(-1)
-    if (oldest !== undefined && oldest.until < sinceMs) {
-      this.#remember(this.#previous.filter(({ until }) => until >= sinceMs))
-    }
+    if (oldest === undefined) return this.#previousViews
+    const sinceMs = this.#nowMs() - this.#graceMs
+    if (oldest.until < sinceMs) this.#remember(this.#previous.filter(({ until }) => until >= sinceMs))
     return this.#previousViews
   }
 

@@ -110,9 +110,7 @@ export class Changes {
         return yield* Effect.fail(new NotOwner({ ref }))
       }
       const claim = core.names.entry(sworm, at.name)?.claim
-      if (claim === undefined || core.operations.isUnderWay(sworm, at.name) || this.#isArriving(sworm, at.name)) {
-        return AGAIN
-      }
+      if (claim === undefined || this.#isBusy(sworm, at.name)) return AGAIN
       const metadata = update(claim.metadata)
       const invalid = checkMetadata(at.name, metadata, options.deltaBytes)
       if (invalid !== undefined) return yield* Effect.fail(invalid)
@@ -141,14 +139,15 @@ export class Changes {
     })
   }
 
-  /** Whether the name is arriving by a move. That may still be undone, and a change made here would be lost with it. */
-  #isArriving(sworm: string, name: string): boolean {
-    return this.#core.names.entry(sworm, name)?.claim?.mode === "prepared"
+  /** Whether the name is locked, or arriving by a move. A move may still be undone, and a change made here would be lost with it. */
+  #isBusy(sworm: string, name: string): boolean {
+    const { names, operations } = this.#core
+    return operations.isUnderWay(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
   }
 
   #change(sworm: string, name: string, change: Change): Effect.Effect<number | typeof AGAIN> {
     return Effect.suspend((): Effect.Effect<number | typeof AGAIN> => {
-      if (this.#core.operations.isUnderWay(sworm, name) || this.#isArriving(sworm, name)) return again
+      if (this.#isBusy(sworm, name)) return again
       // an expiry that is on its way to the store would end a lease that was renewed
       if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayHaveEnded === true) return again
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })

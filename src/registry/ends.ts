@@ -14,7 +14,7 @@ import type { HolderAnswer, ToEnd } from "../messaging/requests/messages/registr
 import { isDone } from "../util/done.ts"
 import { countProcess } from "../util/effectInternals.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { STORED } from "../process/storage.ts"
+import { type CommitOutcome, STORED } from "../process/storage.ts"
 import type { ExpiredLease } from "./leases.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
 import type { Waking } from "../storage/names/waking.ts"
@@ -94,15 +94,11 @@ export class Ends {
     const committed = process?.snapshots?.storage.commitEnd(process, isDue)
     if (committed === undefined) return Effect.asVoid(this.#endClosed(sworm, name, end))
     if (nowMs() - process!.snapshots!.row.otherChangedMs < lease.leaseMs) return Effect.void
-    const ended = () =>
-      Effect.flatMap(
-        committed,
-        (outcome) =>
-          outcome === STORED && processes.get(sworm, name) === process
-            ? Effect.asVoid(Effect.flatMapEager(this.#closeFirst(process), end))
-            : Effect.sync(lease.startOver)
-      )
-    return operations.run(sworm, name, ended) ?? Effect.void
+    const afterCommit = (outcome: CommitOutcome) =>
+      outcome === STORED && processes.get(sworm, name) === process
+        ? Effect.asVoid(Effect.flatMapEager(this.#closeFirst(process), end))
+        : Effect.sync(lease.startOver)
+    return operations.run(sworm, name, () => Effect.flatMap(committed, afterCommit)) ?? Effect.void
   }
 
   /** Ends a process of this node whose registration has ended elsewhere. Other claims may be of the next registration. */
@@ -271,11 +267,8 @@ export class Ends {
 
   /** Ends the name, and waits until an external store has accepted that. */
   #endAccepted(sworm: string, name: string, only?: EndedClaim): Effect.Effect<HolderAnswer> {
-    return this.#endClosed(
-      sworm,
-      name,
-      () => Effect.flatMapEager(this.#end(sworm, name, "Unregistered", only), (version) => this.#accepted(version))
-    )
+    const end = () => this.#end(sworm, name, "Unregistered", only)
+    return this.#endClosed(sworm, name, () => Effect.flatMapEager(end(), (version) => this.#accepted(version)))
   }
 
   #accepted(version: number): Effect.Effect<HolderAnswer> {

@@ -202,12 +202,7 @@ export class GarbageCollector {
     }
   }
 
-  #nameNeeds(
-    section: SectionId,
-    sworm: string,
-    name: string,
-    entry: NameEntry
-  ): Need | undefined {
+  #nameNeeds(section: SectionId, sworm: string, name: string, entry: NameEntry): Need | undefined {
     const slot = this.#core.parts.directory.slot(sworm, name)
     if (slot === undefined) return undefined
     const { tombstone } = entry
@@ -238,9 +233,8 @@ export class GarbageCollector {
    */
   #keep({ name, sworm, view }: Slot, section: SectionId, claim: Claim): boolean {
     const core = this.#core
-    if (
-      !core.parts.convergence?.isForgotten(section) || !this.#isMine(name) || core.operations.isUnderWay(sworm, name)
-    ) return false
+    if (!core.parts.convergence?.isForgotten(section)) return false
+    if (!this.#isMine(name) || core.operations.isUnderWay(sworm, name)) return false
     if (claim.spec === undefined || core.names.entry(sworm, name)?.claim !== undefined) return false
     const registrations = registrationsOf(view.claims)
     const epoch = core.names.nextEpoch(sworm, name)

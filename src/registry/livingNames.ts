@@ -24,6 +24,7 @@ import { hasFinalStop } from "../process/image/formats.ts"
 import { agendaOf } from "../process/image/image.ts"
 import type { Waking } from "../storage/names/waking.ts"
 import { Deliver } from "../messaging/calls/sendMessages.ts"
+import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** How long the names of one call may wait while none of them is settled. It outlasts a failover. */
 const WAIT_MS = 30_000
@@ -32,15 +33,11 @@ const PAUSE_MAX_MS = 500
 /** Names in one request. */
 const MAX_NAMES = 500
 
+const NOT_LIVING = `its process has neither run nor ended within ${WAIT_MS} ms: it may wait for its sends, its node ` +
+  `or the store. "sworm explain" says why`
+
 const notLiving = (name: string): EnsureOutcome =>
-  Exit.fail(
-    new Unavailable({
-      operation: `register "${name}"`,
-      detail:
-        `its process has neither run nor ended within ${WAIT_MS} ms: it may wait for its sends, its node or the store. ` +
-        `"sworm explain" says why`
-    })
-  )
+  Exit.fail(new Unavailable({ operation: `register "${name}"`, detail: NOT_LIVING }))
 
 /** Whether the end of a process waits for the caller: that is its own code, or handles one of its sends. */
 const isAwaitedBy = (caller: CallingProcess | undefined, { name, sworm }: ProcessRef): boolean => {
@@ -99,8 +96,7 @@ export class LivingNames {
     for (const ref of refs) {
       const node = isAwaitedBy(caller, ref) ? undefined : this.#witnessOf(ref)
       if (node === undefined) living.add(ref)
-      else if (byNode.has(node)) byNode.get(node)!.push(ref)
-      else byNode.set(node, [ref])
+      else getOrInsert(byNode, node, () => []).push(ref)
     }
     const confirm = Effect.fnUntraced(
       { self: this },

@@ -5,7 +5,7 @@
 import { Effect, Option } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Lookup } from "../Registry.ts"
-import type { Location, RefusableCall } from "../messaging/calls/locator.ts"
+import type { Located, Location, RefusableCall } from "../messaging/calls/locator.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS, retrying, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
@@ -35,11 +35,7 @@ export class Lookups {
    * Locates a name that this node's registry does not have: asks the registrar, which has seen every registration, and
    * just after a change of members also the registrar before it. A durable name that none of them knows is woken.
    */
-  locate<E = never>(
-    sworm: string,
-    name: string,
-    call?: RefusableCall<E>
-  ): Effect.Effect<Location | "moving" | undefined, E> {
+  locate<E = never>(sworm: string, name: string, call?: RefusableCall<E>): Effect.Effect<Located, E> {
     return Effect.gen({ self: this }, function* () {
       const { warming } = this.#core
       if (!warming.isHere) yield* warming.awaited
@@ -65,11 +61,7 @@ export class Lookups {
   }
 
   /** While nobody can tell whether the name exists, it counts as moving: the caller looks again until its deadline. */
-  #wake<E = never>(
-    sworm: string,
-    name: string,
-    call?: RefusableCall<E>
-  ): Effect.Effect<Location | "moving" | undefined, E> {
+  #wake<E = never>(sworm: string, name: string, call?: RefusableCall<E>): Effect.Effect<Located, E> {
     // a node without its lease, as after a freeze, may have missed the registration
     if (this.#core.parts.authority?.holds() === false) return Effect.succeed("moving")
     return Effect.flatMap(this.#waking.wake(sworm, name, call?.timeoutMs), (woken) => {
@@ -79,11 +71,7 @@ export class Lookups {
     })
   }
 
-  #askWhere(
-    sworm: string,
-    name: string,
-    active: View["active"]
-  ): Effect.Effect<Location | "moving" | undefined> {
+  #askWhere(sworm: string, name: string, active: View["active"]): Effect.Effect<Located> {
     const { directory, isVisitor, members, node, requests } = this.#core.parts
     const registrar = registrarOf(members, name, active)
     if (registrar === undefined || registrar === node.id) return Effect.undefined
@@ -98,7 +86,7 @@ export class Lookups {
   }
 
   /** Wakes a durable name for an asker that can't do so itself. */
-  #onLocate(sworm: string, name: string, canWake: boolean): Effect.Effect<Location | "moving" | undefined> {
+  #onLocate(sworm: string, name: string, canWake: boolean): Effect.Effect<Located> {
     const { directory } = this.#core.parts
     const at = directory.find(sworm, name)
     if (at !== undefined) return Effect.succeed(at)

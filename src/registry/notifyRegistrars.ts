@@ -6,16 +6,16 @@ import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { Method } from "../messaging/requests/table.ts"
 
+type WrittenEnd = readonly [name: string, WritePosition]
+type EndNotice = readonly [registrar: string, ...WrittenEnd]
+
 /**
  * Waits until the registrars have the tombstones, if they can be reached, so that everybody can register the names
  * again. A registrar gets one request per holder, about its last tombstone: sections are replicated in order.
  */
-export const notifyRegistrars = (
-  core: Core,
-  ended: ReadonlyArray<readonly [name: string, WritePosition]>
-): Effect.Effect<void> => {
+export const notifyRegistrars = (core: Core, ended: ReadonlyArray<WrittenEnd>): Effect.Effect<void> => {
   const { members, node } = core.parts
-  const last = new Map<string, readonly [registrar: string, name: string, WritePosition]>()
+  const last = new Map<string, EndNotice>()
   for (const [name, written] of ended) {
     const { section, version } = written
     const registrar = registrarOf(members, name)
@@ -24,20 +24,11 @@ export const notifyRegistrars = (
     if (version > (last.get(key)?.[2].version ?? 0)) last.set(key, [registrar, name, written])
   }
   if (last.size === 0) return Exit.void
-  return Effect.forEach(
-    last.values(),
-    ([registrar, name, written]) => notify(core, registrar, name, written),
-    { concurrency: "unbounded", discard: true }
-  )
+  return Effect.forEach(last.values(), (notice) => notify(core, notice), { concurrency: "unbounded", discard: true })
 }
 
 /** Repeats the request if its connection breaks, since a registrar that is still alive goes on refusing the name. */
-const notify = (
-  core: Core,
-  registrar: string,
-  name: string,
-  { section, version }: WritePosition
-): Effect.Effect<void> => {
+const notify = (core: Core, [registrar, name, { section, version }]: EndNotice): Effect.Effect<void> => {
   const { members, requests } = core.parts
   const attempt = (): Effect.Effect<unknown> =>
     Effect.catch(

@@ -4,7 +4,7 @@ import { AGAIN, ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { askInformed } from "./outdatedRefusals.ts"
 import type { NoAnswer } from "../messaging/requests/requests.ts"
-import { Method } from "../messaging/requests/table.ts"
+import { type BodyOf, Method } from "../messaging/requests/table.ts"
 
 const NOWHERE = "nowhere" as const
 
@@ -22,26 +22,20 @@ export class Targets {
   }
 
   /** Applies the placement without nodes that have refused. A node that does not host the sworm asks one that does. */
-  of(
-    sworm: string,
-    name: string,
-    type: string,
-    caller: string,
-    refused: ReadonlyArray<string>
-  ): Effect.Effect<string | typeof AGAIN | undefined> {
+  of(request: BodyOf<typeof Method.home>): Effect.Effect<string | typeof AGAIN | undefined> {
+    const { caller, name, refused, sworm, type } = request
     const { node, processes, requests } = this.#core.parts
     const hosted = processes.hosted(sworm)
     if (hosted !== undefined) {
       // waits until processes of a dead node have certainly stopped
-      return Effect.succeed(
-        this.#core.quorum.isWaiting(hosted) ? AGAIN : this.#core.placing.target(hosted, name, type, caller, refused)?.id
-      )
+      if (this.#core.quorum.isWaiting(hosted)) return Effect.succeed(AGAIN)
+      return Effect.succeed(this.#core.placing.target(hosted, name, type, caller, refused)?.id)
     }
     const host = this.#core.hosts.of(sworm).find(({ id }) => id !== node.id)
     if (host === undefined) return Effect.succeed(undefined)
     const ask = (): Effect.Effect<string, NoAnswer | typeof AGAIN | typeof NOWHERE> =>
       Effect.flatMap(
-        requests.ask(host.id, Method.home, { sworm, name, type, caller, refused }, ASK_TIMEOUT_MS),
+        requests.ask(host.id, Method.home, request, ASK_TIMEOUT_MS),
         ({ isHost, target }) =>
           !isHost ? Effect.fail(AGAIN) : target === undefined ? Effect.fail(NOWHERE) : Exit.succeed(target)
       )

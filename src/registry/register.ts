@@ -35,6 +35,8 @@ import { CurrentProcess } from "../process/currentProcess.ts"
 
 export type RegisterOutcome = Exit.Exit<ProcessRef, RegisterError>
 
+type RegisterResult = Effect.Effect<ProcessRef, RegisterError>
+
 /** A registration in progress. All attempts have the same id, so that it is made once. */
 interface Wanted {
   readonly reg: RegistrationId
@@ -83,12 +85,12 @@ export class Registering {
     this.#line = new Places(PLACES, STALL_MS, core.parts)
   }
 
-  register(registration: Registration): Effect.Effect<ProcessRef, RegisterError> {
+  register(registration: Registration): RegisterResult {
     return Effect.suspend(() => this.registerNow(registration))
   }
 
   /** Like `register`, but begins immediately: the calling fiber must run the result. */
-  registerNow(registration: Registration, reg?: RegistrationId): Effect.Effect<ProcessRef, RegisterError> {
+  registerNow(registration: Registration, reg?: RegistrationId): RegisterResult {
     return this.#begin(this.#want(registration, reg))
   }
 
@@ -127,14 +129,12 @@ export class Registering {
     return wanted.lostAnswers ??= new LostAnswers(this.#core, wanted.reg, wanted.registration)
   }
 
-  #begin(wanted: Wanted | InvalidInput): Effect.Effect<ProcessRef, RegisterError> {
+  #begin(wanted: Wanted | InvalidInput): RegisterResult {
     if (!("reg" in wanted)) return Exit.fail(wanted)
     const { parts: { authority }, warming } = this.#core
     if (authority !== undefined) {
-      return this.#inTurn(
-        wanted,
-        () => authority.unlessAway(operationOf(wanted), Effect.suspend(() => this.#retry(wanted)))
-      )
+      const attempts = Effect.suspend(() => this.#retry(wanted))
+      return this.#inTurn(wanted, () => authority.unlessAway(operationOf(wanted), attempts))
     }
     if (this.#core.parts.directory.isStored(wanted.registration.sworm)) {
       return Effect.andThen(warming.awaited, this.#inTurn(wanted, () => this.#beginHere(wanted)))
@@ -143,10 +143,7 @@ export class Registering {
     return warming.isHere ? this.#beginHere(wanted) : Effect.flatMap(warming.awaited, () => this.#beginHere(wanted))
   }
 
-  #inTurn(
-    wanted: Wanted,
-    begin: () => Effect.Effect<ProcessRef, RegisterError>
-  ): Effect.Effect<ProcessRef, RegisterError> {
+  #inTurn(wanted: Wanted, begin: () => RegisterResult): RegisterResult {
     return Effect.withFiber((fiber) => {
       // an `init` that registers another name has a place already
       if (fiber.getRef(CurrentProcess)?.status === "starting") return begin()
@@ -173,14 +170,14 @@ export class Registering {
   }
 
   /** Makes the first attempt. Nearly all succeed, so nothing is prepared for a retry before one is due. */
-  #beginHere(wanted: Wanted): Effect.Effect<ProcessRef, RegisterError> {
+  #beginHere(wanted: Wanted): RegisterResult {
     const request = this.#firstRequest(wanted)
     if (request !== undefined) return this.#ask(wanted, request)
     const first = this.#attempt(wanted, undefined)
     return isDone(first) && first.value !== AGAIN ? this.#keep(wanted, first.value) : this.#retry(wanted, first)
   }
 
-  #ask(wanted: Wanted, request: Single<RegisterRequest>): Effect.Effect<ProcessRef, RegisterError> {
+  #ask(wanted: Wanted, request: Single<RegisterRequest>): RegisterResult {
     const { nowMs, requests } = this.#core.parts
     wanted.sinceMs = nowMs()
     const retry = (response: FirstResponse["response"]) =>
@@ -195,7 +192,7 @@ export class Registering {
   }
 
   /** Waits until a claim is replicated. Registers the name again if its node dies before that. */
-  #keep(wanted: Wanted, made: Registered): Effect.Effect<ProcessRef, RegisterError> {
+  #keep(wanted: Wanted, made: Registered): RegisterResult {
     const kept = keptUnlessLost(this.#core, made, operationOf(wanted))
     if (!isDone(kept)) wanted.sinceMs ??= this.#core.parts.nowMs()
     return Effect.flatMapEager(
@@ -205,7 +202,7 @@ export class Registering {
   }
 
   /** Registers a name, with as many attempts as it takes. `begun`: the first, if it has begun. */
-  #retry(wanted: Wanted, begun?: StartAttempt): Effect.Effect<ProcessRef, RegisterError> {
+  #retry(wanted: Wanted, begun?: StartAttempt): RegisterResult {
     const kept = this.#attempts(retryingUntilKept, wanted, begun)
     return Effect.flatMapEager(kept, (made) => this.#confirm(wanted.registration, made))
   }
@@ -230,11 +227,8 @@ export class Registering {
     }
     const keeping = [...last.values()].map((made) => keptUnlessLost(this.#core, made, "register names"))
     return Effect.flatMap(outcomes(keeping), (kept) => {
-      const isKept = new Set([...last.keys()].filter((_, at) => {
-        const exit = kept[at]!
-        return exit._tag === "Success" && exit.value !== AGAIN
-      }))
-      return beginEach(exits, (exit, at): Effect.Effect<ProcessRef, RegisterError> => {
+      const isKept = new Set([...last.keys()].filter((_, at) => madeIn(kept[at]!) !== undefined))
+      return beginEach(exits, (exit, at): RegisterResult => {
         const wanted = all[at]!
         if (exit._tag === "Failure" || !("reg" in wanted)) return exit as Exit.Failure<never, RegisterError>
         return isKept.has(exit.value.section) ? this.#confirm(wanted.registration, exit.value) : this.#begin(wanted)
@@ -301,12 +295,7 @@ export class Registering {
   }
 
   /** An attempt at another node, whose refusal is checked. */
-  #attemptAt(
-    registrar: string,
-    view: number,
-    wanted: Wanted,
-    responded: FirstResponse | undefined
-  ): StartAttempt {
+  #attemptAt(registrar: string, view: number, wanted: Wanted, responded: FirstResponse | undefined): StartAttempt {
     const { registration } = wanted
     const { nowMs, requests } = this.#core.parts
     const sinceMs = (responded === undefined ? undefined : wanted.sinceMs) ?? nowMs()

@@ -188,7 +188,7 @@ export class Registrar {
       ? Exit.succeed(nodeOf(before.section))
       : spec === undefined
       ? Exit.succeed(nodeOf(caller))
-      : this.#targets.of(sworm, name, spec.type, nodeOf(caller), refused)
+      : this.#targets.of({ sworm, name, type: spec.type, caller: nodeOf(caller), refused })
     return Effect.flatMapEager(target, (id) => this.#startOn(id, asked, full))
   }
 
@@ -237,12 +237,10 @@ export class Registrar {
     const isOver = (error: RegisterError | NoAnswer): boolean =>
       error._tag === "NameTaken" && known(core, sworm, name, reg) === undefined
     const section = sectionOf(members.member(target)!)
-    return askInformed(core, target, ask, isOver).pipe(
-      Effect.catchTag("NoAnswer", () => {
-        this.#unanswered.note(sworm, name, { reg, section, untilMs: nowMs() + startMillis(spec) })
-        return again
-      })
-    )
+    return Effect.catchTag(askInformed(core, target, ask, isOver), "NoAnswer", () => {
+      this.#unanswered.note(sworm, name, { reg, section, untilMs: nowMs() + startMillis(spec) })
+      return again
+    })
   }
 
   /** Adds an alias. The holder writes it into the claim, so that it moves with the process. */

@@ -26,7 +26,8 @@ import type { Ends } from "./ends.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
 import type { DurableParts } from "../storage/names/parts.ts"
 
-export type UnregisterOutcome = Exit.Exit<void, NotRegistered | Unavailable>
+type EndError = NotRegistered | Unavailable
+export type UnregisterOutcome = Exit.Exit<void, EndError>
 
 /** An end in progress. */
 interface Ending {
@@ -53,6 +54,9 @@ const HAS_SENDS =
   "other ends are back, or drop them by reset with dropState"
 
 const NOT_CONFIRMED = "its node or the store has not confirmed the end, so it may go on. Repeat this when both are back"
+const UNKNOWN_END = "it has ended, but the answer was lost: nobody knows whether this call ended it"
+const LIVES_AGAIN =
+  "the process that this node knew has ended, but the name is registered again. Repeat this to end that one, too"
 
 interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedEnds" | "waking"> {
   readonly ends: Ends
@@ -69,14 +73,12 @@ export class Unregistering {
     this.#parts = parts
   }
 
-  unregister(sworm: string, name: string): Effect.Effect<void, NotRegistered | Unavailable> {
+  unregister(sworm: string, name: string): Effect.Effect<void, EndError> {
     return Effect.suspend(() => {
       const ending = this.#want(sworm, name)
-      return Effect.flatMapEager(
-        this.#begin(ending),
-        (written) =>
-          Effect.flatMapEager(notifyRegistrars(this.#core, [[name, written]]), () => this.#kept(sworm, [ending]))
-      )
+      const finish = (written: WritePosition) =>
+        Effect.flatMapEager(notifyRegistrars(this.#core, [[name, written]]), () => this.#kept(sworm, [ending]))
+      return Effect.flatMapEager(this.#begin(ending), finish)
     })
   }
 
@@ -100,10 +102,8 @@ export class Unregistering {
         (ending) => this.#requestOf(ending),
         (ending, responded) => this.#begin(ending, responded)
       )
-      yield* notifyRegistrars(
-        this.#core,
-        exits.flatMap((exit, at) => exit._tag === "Success" ? [[names[at]!, exit.value] as const] : [])
-      )
+      const ended = exits.flatMap((exit, at) => exit._tag === "Success" ? [[names[at]!, exit.value] as const] : [])
+      yield* notifyRegistrars(this.#core, ended)
       const kept = yield* Effect.exit(this.#kept(sworm, endings.filter((_, at) => exits[at]!._tag === "Success")))
       return exits.map((exit) => exit._tag === "Success" ? kept : Exit.asVoid(exit))
     })
@@ -119,12 +119,9 @@ export class Unregistering {
   }
 
   /** `responded`: the first response, if it came with those of other names. */
-  #begin(
-    ending: Ending,
-    responded?: Responded<ToEnd, HolderAnswer>
-  ): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
+  #begin(ending: Ending, responded?: Responded<ToEnd, HolderAnswer>): Effect.Effect<WritePosition, EndError> {
     let first = responded
-    const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> => {
+    const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, EndError> => {
       if (first === undefined) return this.#attempt(ending)
       const { response } = first
       first = undefined
@@ -140,7 +137,7 @@ export class Unregistering {
     return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true, why)
   }
 
-  #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
+  #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, EndError> {
     if (this.#parts.ends.lacksHost(ending.sworm)) return again
     const at = ending.mayHaveEnded ? undefined : this.#core.parts.directory.find(ending.sworm, ending.name)
     return at?.name === ending.name ? this.#endAt(at.section, ending) : this.#search(ending)
@@ -150,22 +147,22 @@ export class Unregistering {
   readonly #search = Effect.fnUntraced({ self: this }, function* (
     this: Unregistering,
     ending: Ending
-  ): Effect.fn.Return<WritePosition | typeof AGAIN, NotRegistered | Unavailable> {
+  ): Effect.fn.Return<WritePosition | typeof AGAIN, EndError> {
     const { mayHaveEnded, name, sworm } = ending
     const { authority, directory } = this.#core.parts
     const written = mayHaveEnded ? this.#endedAt(ending) : undefined
     // two concurrent calls may both have ended it: an external store can't tell which one did
-    if (written !== undefined && authority !== undefined) return yield* Effect.fail(unknownEnd(ending))
+    if (written !== undefined && authority !== undefined) return yield* unavailable(ending, UNKNOWN_END)
     if (written !== undefined && !hasLife(ending)) return written
     const at = directory.find(sworm, name) ?? (yield* this.#parts.lookups.locate(sworm, name))
     // the life may have ended long before this call, and the next one have begun behind a split
     if (written !== undefined) {
-      return at === undefined ? written : at === "moving" ? AGAIN : yield* Effect.fail(livesAgain(ending))
+      return at === undefined ? written : at === "moving" ? AGAIN : yield* unavailable(ending, LIVES_AGAIN)
     }
     if (at === undefined) {
       if (this.#core.names.isReturning(sworm, name)) return AGAIN
       // a life can end without a tombstone
-      if (mayHaveEnded && (authority !== undefined || hasLife(ending))) return yield* Effect.fail(unknownEnd(ending))
+      if (mayHaveEnded && (authority !== undefined || hasLife(ending))) return yield* unavailable(ending, UNKNOWN_END)
       if (authority === undefined) return yield* Effect.fail(new NotRegistered({ sworm, name }))
       // this node's view may be outdated
       if ((yield* authority.registered(sworm, name)) !== undefined) return AGAIN
@@ -204,12 +201,10 @@ export class Unregistering {
 
   #endAt(section: SectionId, ending: Ending): Effect.Effect<WritePosition | typeof AGAIN> {
     const { node, requests } = this.#core.parts
-    return section === node.section
-      ? Effect.flatMapEager(this.#parts.ends.endIfHeld(ending), (answer) => this.#answered(ending, section, answer))
-      : Effect.flatMap(
-        Effect.exit(requests.ask(nodeOf(section), Method.unregister, ending, ASK_TIMEOUT_MS)),
-        (response) => this.#answered(ending, section, answerOf(response))
-      )
+    const answered = (answer: HolderAnswer) => this.#answered(ending, section, answer)
+    if (section === node.section) return Effect.flatMapEager(this.#parts.ends.endIfHeld(ending), answered)
+    const asked = Effect.exit(requests.ask(nodeOf(section), Method.unregister, ending, ASK_TIMEOUT_MS))
+    return Effect.flatMap(asked, (response) => answered(answerOf(response)))
   }
 
   #answered(ending: Ending, section: SectionId, answer: HolderAnswer): Effect.Effect<WritePosition | typeof AGAIN> {
@@ -227,10 +222,9 @@ export class Unregistering {
   #endedAt({ name, registrations, sworm }: Ending): WritePosition | undefined {
     const { directory, sections } = this.#core.parts
     for (const [section, { tombstone }] of directory.slot(sworm, name)?.entries ?? []) {
-      if (tombstone?.reason !== "Unregistered" || !tombstone.registrations.some((id) => registrations.includes(id))) {
-        continue
+      if (tombstone?.reason === "Unregistered" && tombstone.registrations.some((id) => registrations.includes(id))) {
+        return { section, version: sections.replica.versionOf(section, nameKey(sworm, name)) }
       }
-      return { section, version: sections.replica.versionOf(section, nameKey(sworm, name)) }
     }
     return undefined
   }
@@ -241,15 +235,5 @@ const answerOf = (response: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
 
 const operationOf = ({ name }: Ending): string => `unregister "${name}"`
 
-const unknownEnd = (ending: Ending): Unavailable =>
-  new Unavailable({
-    operation: operationOf(ending),
-    detail: "it has ended, but the answer was lost: nobody knows whether this call ended it"
-  })
-
-const livesAgain = (ending: Ending): Unavailable =>
-  new Unavailable({
-    operation: operationOf(ending),
-    detail:
-      "the process that this node knew has ended, but the name is registered again. Repeat this to end that one, too"
-  })
+const unavailable = (ending: Ending, detail: string): Unavailable =>
+  new Unavailable({ operation: operationOf(ending), detail })

@@ -26,6 +26,7 @@ import { Quorum } from "../node/placement/quorum.ts"
 import type { NoAnswer } from "../messaging/requests/requests.ts"
 import { Method, type ReplyOf } from "../messaging/requests/table.ts"
 import { sectionOf } from "../membership/views.ts"
+import { getOrInsert } from "../util/getOrInsert.ts"
 
 /**
  * Delay after a change: a node that has just joined hosts its sworms within this time, and several changes share one
@@ -228,9 +229,7 @@ export class Comparing {
 
   #differing(theirs: Settings): ReadonlyArray<Differing> {
     const { compared, settings } = this.#mine()
-    let differing = compared.get(theirs)
-    if (differing === undefined) compared.set(theirs, differing = compare(settings, theirs.settings))
-    return differing
+    return getOrInsert(compared, theirs, () => compare(settings, theirs.settings))
   }
 
   /** Groups nodes by setting and by both values. */

@@ -254,10 +254,8 @@ export class Takeovers {
     const take = () => this.#takeOverHere(slot, decision, { isHome, isAnew, dropsState })
     const { node } = this.#core.parts
     const isHere = (): boolean => slot.entryOf(node.section)?.claim?.mode === "live"
-    return Effect.map(
-      this.#core.operations.run(sworm, name, take) ?? Effect.undefined,
-      (unreadable) => unreadable ?? isHere()
-    )
+    const taken = this.#core.operations.run(sworm, name, take) ?? Effect.undefined
+    return Effect.map(taken, (unreadable) => unreadable ?? isHere())
   }
 
   /**
@@ -433,10 +431,8 @@ export class Takeovers {
       extras
     }
     if (recalled?.isComplete === true) applyRecalled(core, process, recalled)
-    const first = core.names.withEarly(
-      process,
-      extras === undefined ? claim : startedAnew(core, process, claim, recalled)
-    )
+    const renewed = extras === undefined ? claim : startedAnew(core, process, claim, recalled)
+    const first = core.names.withEarly(process, renewed)
     core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(core, process, first) })
     const ref = { sworm, name, node: node.id, epoch }
     core.reports.emit({ _tag: "Started", ref })

@@ -12,8 +12,8 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/membership/strict/sections.ts",
-      "    else pending.push(version)\n",
-      "    else for (const one of pending.splice(0, Infinity, version)) this.#unsettled.delete(one)\n"
+      "getOrInsert(this.#pending, key, () => []).push(version)",
+      "getOrInsert(this.#pending, key, () => []).splice(0, Infinity, version).forEach((one) => this.#unsettled.delete(one))"
     ),
     test: [restated, "is no longer stored when that one is"]
   },

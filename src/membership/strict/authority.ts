@@ -12,7 +12,7 @@ import { type Claim, compareClaims, type NameEntry } from "../../protocol/rules/
 import { nameKey } from "../../protocol/wire/wire.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { type ProcessRef, Unavailable } from "../../SwormError.ts"
-import type { Acquired, Authority, NotKept, Refused } from "../backend.ts"
+import type { Acquired, Authority, Holder, NotKept, Unowned } from "../backend.ts"
 import type { OwnedName } from "./commits.ts"
 import { decodeState } from "./layout.ts"
 import { awaitHolder, readHolder, refOf } from "./holders.ts"
@@ -42,6 +42,8 @@ export interface AuthorityParts extends MovingStatesParts {
 }
 
 export class StoreAuthority implements Authority {
+  readonly store: string
+  readonly letsSleep: boolean
   readonly #parts: AuthorityParts
   /** Names acquired for processes that are starting, and have no claim yet. */
   readonly #acquired = new Set<string>()
@@ -54,15 +56,9 @@ export class StoreAuthority implements Authority {
 
   constructor(parts: AuthorityParts) {
     this.#parts = parts
+    this.store = parts.store
+    this.letsSleep = parts.letsSleep
     this.#moving = new MovingStates(parts, this.#pending)
-  }
-
-  get store(): string {
-    return this.#parts.store
-  }
-
-  get letsSleep(): boolean {
-    return this.#parts.letsSleep
   }
 
   get failedMs(): number {
@@ -93,7 +89,7 @@ export class StoreAuthority implements Authority {
     return record?._tag === "Held" && record.holder === this.#parts.sections.replica.own
   }
 
-  acquire(sworm: string, name: string, epoch: number): Effect.Effect<Acquired, Refused | Unavailable> {
+  acquire(sworm: string, name: string, epoch: number): Effect.Effect<Acquired, Unowned> {
     const owned = this.#owned.get(nameKey(sworm, name))
     if (owned !== undefined) return Exit.succeed({ ...owned, epoch: Math.max(epoch, owned.epoch) })
     return Effect.flatMap(this.#acquire(sworm, name, epoch), ({ before, epoch, state }): Effect.Effect<Acquired> => {
@@ -106,12 +102,7 @@ export class StoreAuthority implements Authority {
     })
   }
 
-  owning<A, E>(
-    sworm: string,
-    name: string,
-    epoch: number,
-    use: Effect.Effect<A, E>
-  ): Effect.Effect<A, E | Refused | Unavailable> {
+  owning<A, E>(sworm: string, name: string, epoch: number, use: Effect.Effect<A, E>): Effect.Effect<A, E | Unowned> {
     const key = nameKey(sworm, name)
     const owned = Effect.flatMap(
       Effect.timed(Effect.suspend(() => this.acquire(sworm, name, epoch))),
@@ -150,11 +141,11 @@ export class StoreAuthority implements Authority {
     this.#moving.forget(nameKey(sworm, name))
   }
 
-  #acquire(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Refused | Unavailable> {
+  #acquire(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Unowned> {
     const key = nameKey(sworm, name)
     // the store may be unreachable for nearly as long as a lease lasts
     const limitMs = Math.max(ACQUIRE_TIMEOUT_MS, this.#parts.ttlSeconds * 1000)
-    const acquired = this.#pending.send<OwnedName, Refused | Unavailable>(
+    const acquired = this.#pending.send<OwnedName, Unowned>(
       () => unstarted(name, leaseLost(this.store)),
       (done) => {
         let isWanted = true
@@ -323,7 +314,7 @@ export class StoreAuthority implements Authority {
     )
   }
 
-  registered(sworm: string, name: string): ReturnType<Authority["registered"]> {
+  registered(sworm: string, name: string): Effect.Effect<Holder, Unavailable> {
     return readHolder(this.#parts, sworm, name)
   }
 

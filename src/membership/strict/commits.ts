@@ -182,14 +182,12 @@ export class Commits {
       // nothing is refused yet, since this node's knowledge may be outdated
       return prepared.length < batch.length ? Effect.succeed(false) : this.#commit(prepared)
     })
-    const [change, ...more] = batch
-    const second = change !== undefined && more.length === 0
-      ? this.#writeAlone(change, 1)
+    const only = batch.length === 1 ? batch[0] : undefined
+    const second = only !== undefined
+      ? this.#writeAlone(only, 1)
       : Effect.suspend(() => this.#writeTogether(batch.filter((change) => change.isWanted?.() !== false)))
     const whole = Effect.flatMap(first, (isDone) => isDone ? Effect.void : Effect.andThen(this.#refresh(batch), second))
-    return change !== undefined && more.length === 0 && this.#isTooMuch(change)
-      ? Effect.andThen(this.#writeAliases(change), whole)
-      : whole
+    return only !== undefined && this.#isTooMuch(only) ? Effect.andThen(this.#writeAliases(only), whole) : whole
   }
 
   #isTooMuch(change: StoreChange): boolean {
@@ -217,11 +215,8 @@ export class Commits {
       else prepared.push(one)
     }
     if (prepared.length === 0) return Effect.void
-    return Effect.flatMap(
-      this.#commit(prepared),
-      (isDone) =>
-        isDone ? Effect.void : Effect.forEach(prepared, ({ change }) => this.#writeAlone(change), { discard: true })
-    )
+    const oneByOne = () => Effect.forEach(prepared, ({ change }) => this.#writeAlone(change), { discard: true })
+    return Effect.flatMap(this.#commit(prepared), (isDone) => isDone ? Effect.void : oneByOne())
   }
 
   /** Writes one change. It is repeated until it is written, or refused by what the store contains. */

@@ -5,6 +5,7 @@ import { nameKey } from "../../protocol/wire/wire.ts"
 import { type ProcessRef, Unavailable } from "../../SwormError.ts"
 import { decodeName, type Layout, type NameRecord } from "./layout.ts"
 import type { KeyLookups } from "./lookups.ts"
+import type { Holder } from "../backend.ts"
 
 const LOOKUP_STEP_MS = 50
 const LOOKUP_TIMEOUT_MS = 10_000
@@ -14,14 +15,20 @@ interface HolderSource {
   readonly lookups: KeyLookups
 }
 
-/** Who has a name, or the epoch of a name that waits for a node. */
-type ReadHolder = Effect.Effect<ProcessRef | { readonly waitsAt: number } | undefined, Unavailable>
+type Looked<A> = Effect.Effect<A, Unavailable>
 
-export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, name: string): ReadHolder => {
-  const operation = `look up "${name}"`
-  const read = (asked: string): ReadHolder =>
+const unavailable = (name: string, detail: string): Unavailable =>
+  new Unavailable({ operation: `look up "${name}"`, detail })
+
+const inTime = <A>(read: Looked<A>, name: string, why: string): Looked<A> => {
+  const orElse = () => Effect.fail(unavailable(name, `${why} within ${LOOKUP_TIMEOUT_MS} ms`))
+  return Effect.timeoutOrElse(read, { duration: LOOKUP_TIMEOUT_MS, orElse })
+}
+
+export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, name: string): Looked<Holder> => {
+  const read = (asked: string): Looked<Holder> =>
     lookups.look(layout.name(nameKey(sworm, asked))).pipe(
-      Effect.mapError((error) => new Unavailable({ operation, detail: error.message })),
+      Effect.mapError((error) => unavailable(name, error.message)),
       Effect.flatMap((kv) => {
         const record = kv === undefined ? undefined : decodeName(kv.value)
         if (record === undefined) return Effect.succeed(undefined)
@@ -30,31 +37,15 @@ export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, nam
         return Effect.succeed(refOf(sworm, asked, record) ?? { waitsAt: record.epoch })
       })
     )
-  return Effect.timeoutOrElse(read(name), {
-    duration: LOOKUP_TIMEOUT_MS,
-    orElse: () => Effect.fail(new Unavailable({ operation, detail: `no answer within ${LOOKUP_TIMEOUT_MS} ms` }))
-  })
+  return inTime(read(name), name, "no answer")
 }
 
 /** Like `readHolder`, but waits while the name is registered and nobody has it. */
-export const awaitHolder = (
-  source: HolderSource,
-  sworm: string,
-  name: string
-): Effect.Effect<ProcessRef | undefined, Unavailable> => {
-  const operation = `look up "${name}"`
-  const loop: Effect.Effect<ProcessRef | undefined, Unavailable> = Effect.flatMap(
-    readHolder(source, sworm, name),
-    (found) =>
-      found !== undefined && "waitsAt" in found
-        ? Effect.andThen(Effect.sleep(LOOKUP_STEP_MS), loop)
-        : Effect.succeed(found)
-  )
-  const detail = `it is registered, but no node took it over within ${LOOKUP_TIMEOUT_MS} ms`
-  return Effect.timeoutOrElse(loop, {
-    duration: LOOKUP_TIMEOUT_MS,
-    orElse: () => Effect.fail(new Unavailable({ operation, detail }))
-  })
+export const awaitHolder = (source: HolderSource, sworm: string, name: string): Looked<ProcessRef | undefined> => {
+  const orAgain = (found: Holder): Looked<ProcessRef | undefined> =>
+    found !== undefined && "waitsAt" in found ? Effect.delay(loop, LOOKUP_STEP_MS) : Effect.succeed(found)
+  const loop = Effect.flatMap(readHolder(source, sworm, name), orAgain)
+  return inTime(loop, name, "it is registered, but no node took it over")
 }
 
 /** `undefined` for a name without an owner. */

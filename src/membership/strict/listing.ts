@@ -1,13 +1,13 @@
 /** Lists all keys of a range as of one revision, in pages, so that each request is answered in time. */
 import { Effect } from "effect"
-import type { KeyValue, RangeResult, SharedStore, StoreError } from "./sharedStore.ts"
+import type { Keys, KeyValue, RangeResult, SharedStore, StoreError } from "./sharedStore.ts"
 
 /** Large, since a store may count all keys of the range for each page. */
 const PAGE = 5000
 
 export const listAll = (
   store: Pick<SharedStore, "range">,
-  keys: { readonly from: string; readonly to: string },
+  keys: Keys,
   page = PAGE
 ): Effect.Effect<RangeResult, StoreError> =>
   Effect.gen(function* () {
@@ -17,11 +17,8 @@ export const listAll = (
     let { from } = keys
     while (true) {
       const response = store.range({ from, to: keys.to }, { limit, revision })
-      const read = yield* Effect.catchIf(
-        response,
-        ({ reason }) => reason === "TooLarge" && limit > 1,
-        () => Effect.undefined
-      )
+      const mayHalve = ({ reason }: StoreError): boolean => reason === "TooLarge" && limit > 1
+      const read = yield* Effect.catchIf(response, mayHalve, () => Effect.undefined)
       if (read === undefined) {
         limit = Math.ceil(limit / 2)
         continue

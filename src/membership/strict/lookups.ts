@@ -4,6 +4,7 @@
  */
 import { Cause, Effect, Exit } from "effect"
 import type { KeyValue, SharedStore, StoreError } from "./sharedStore.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 type Resume = (answer: Exit.Exit<KeyValue | undefined, StoreError>) => void
 
@@ -28,9 +29,7 @@ export class KeyLookups {
   /** Reads a key. The value is current: a request that was sent before this call doesn't answer it. */
   look(key: string): Effect.Effect<KeyValue | undefined, StoreError> {
     return Effect.callback((resume) => {
-      const asking = this.#waiting.get(key) ?? new Set()
-      asking.add(resume)
-      this.#waiting.set(key, asking)
+      const asking = getOrInsert(this.#waiting, key, () => new Set()).add(resume)
       if (!this.#isLooking) {
         this.#isLooking = true
         this.#fork(Effect.onInterrupt(this.#all, () => Effect.sync(() => this.#end())))

@@ -79,10 +79,7 @@ export class StoreMembers implements Contract {
   #publish(member: MemberRecord, before: MemberRecord | undefined): void {
     this.#views.change([...this.#all.values()].filter(({ status }) => !isGone(status)))
     this.#parts.onChange(member, before)
-    publish(this.#parts.changes, {
-      member: publicMember(member),
-      before: before === undefined ? undefined : publicMember(before)
-    })
+    publish(this.#parts.changes, { member: publicMember(member), before: before && publicMember(before) })
   }
 
   #forget(): void {

@@ -1,11 +1,13 @@
 /** This node's copy of the store: members, owners of names, and the sections of other nodes, kept up to date by a watch. */
-import { Effect, Latch } from "effect"
+import { type Effect, Latch } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 import type { KeyValue, RangeResult, WatchBatch } from "./sharedStore.ts"
 import { decodeEntry, decodeMember, decodeName, decodeVersion, type Layout, type NameRecord } from "./layout.ts"
 import type { KnownName } from "./nameRules.ts"
+import { Waiters } from "./waiters.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 export interface MirrorHooks {
   /** A member has joined, changed or left. */
@@ -16,10 +18,12 @@ export interface MirrorHooks {
   readonly onArrived: () => void
 }
 
+type VersionedEntries = Array<readonly [key: string, version: number, value: unknown]>
+
 /** Changes of a section, from one revision or from a listing. */
 interface SectionChanges {
   version: number
-  readonly written: Array<readonly [key: string, version: number, value: unknown]>
+  readonly written: VersionedEntries
   readonly erased: Array<string>
 }
 
@@ -33,11 +37,14 @@ export class Mirror {
   readonly stalled: Latch.Latch = Latch.makeUnsafe()
   /** Aliases, by the name that they stand for. */
   readonly #aliases = new Map<string, Set<string>>()
-  #revision = 0
-  #applied = 0
-  #delivered = 0
+  /** The latest revision of the store that this node has seen in any answer. */
+  revision = 0
+  /** All changes up to this revision were applied. */
+  applied = 0
+  /** The last revision that a listing or the watch has delivered. The watch continues after it. */
+  delivered = 0
   #written = 0
-  readonly #waiters = new Set<{ readonly revision: number; readonly resume: () => void }>()
+  readonly #waiters = new Waiters()
 
   constructor(layout: Layout, replica: Replica, hooks: MirrorHooks) {
     this.#layout = layout
@@ -45,28 +52,13 @@ export class Mirror {
     this.#hooks = hooks
   }
 
-  /** The latest revision of the store that this node has seen in any answer. */
-  get revision(): number {
-    return this.#revision
-  }
-
-  /** The last revision that a listing or the watch has delivered. The watch continues after it. */
-  get delivered(): number {
-    return this.#delivered
-  }
-
   observe(revision: number): void {
-    this.#revision = Math.max(this.#revision, revision)
-  }
-
-  /** All changes up to this revision were applied. */
-  get applied(): number {
-    return this.#applied
+    this.revision = Math.max(this.revision, revision)
   }
 
   /** The revision up to which this node knows all, its own writes included, which the watch is about to deliver. */
   get known(): number {
-    return Math.max(this.#applied, this.#written)
+    return Math.max(this.applied, this.#written)
   }
 
   wrote(revision: number): void {
@@ -76,22 +68,14 @@ export class Mirror {
 
   /** Completes when all changes up to a revision were applied. */
   reached(revision: number): Effect.Effect<void> {
-    return Effect.callback<void>((done) => {
-      if (this.#applied >= revision) return done(Effect.void)
-      const waiter = { revision, resume: () => done(Effect.void) }
-      this.#waiters.add(waiter)
-      return Effect.sync(() => void this.#waiters.delete(waiter))
-    })
+    return this.#waiters.until(() => this.applied >= revision)
   }
 
   #arrived(revision: number): void {
+    this.delivered = revision
     this.observe(revision)
-    this.#applied = Math.max(this.#applied, revision)
-    for (const waiter of this.#waiters) {
-      if (waiter.revision > this.#applied) continue
-      this.#waiters.delete(waiter)
-      waiter.resume()
-    }
+    this.applied = Math.max(this.applied, revision)
+    this.#waiters.wake()
     this.#hooks.onArrived()
   }
 
@@ -111,10 +95,7 @@ export class Mirror {
     if (before?.record._tag === "Alias") this.#aliases.get(before.record.of)?.delete(name)
     if (record === undefined) this.names.delete(name)
     else this.names.set(name, { record, revision })
-    if (record?._tag === "Alias") {
-      const all = this.#aliases.get(record.of) ?? new Set()
-      this.#aliases.set(record.of, all.add(name))
-    }
+    if (record?._tag === "Alias") getOrInsert(this.#aliases, record.of, () => new Set()).add(name)
     if (before?.record._tag === "Alias" && this.#aliases.get(before.record.of)?.size === 0) {
       this.#aliases.delete(before.record.of)
     }
@@ -143,7 +124,6 @@ export class Mirror {
     }
     this.#applyChanges(changes)
     for (const section of gone) this.#dropSection(section)
-    this.#delivered = revision
     this.#arrived(revision)
   }
 
@@ -224,7 +204,6 @@ export class Mirror {
     for (const name of names) this.learn(name, undefined, revision)
     for (const section of members) this.#member(section, undefined)
     for (const section of sections) this.#dropSection(section)
-    this.#delivered = revision
     this.#arrived(revision)
   }
 }
@@ -233,11 +212,7 @@ export class Mirror {
  * Gives each erasure a version of its own, by which a section finds its mark. The store has none for a deleted key, but the
  * writer has used one that no written entry has.
  */
-const numbered = (
-  erased: ReadonlyArray<string>,
-  written: SectionChanges["written"],
-  to: number
-): SectionChanges["written"] => {
+const numbered = (erased: ReadonlyArray<string>, written: VersionedEntries, to: number): VersionedEntries => {
   if (erased.length === 0) return []
   const taken = new Set(written.map(([, version]) => version))
   let version = to + 1
@@ -247,8 +222,5 @@ const numbered = (
   })
 }
 
-const changesOf = (changes: Map<SectionId, SectionChanges>, section: SectionId): SectionChanges => {
-  const known = changes.get(section) ?? { version: 0, written: [], erased: [] }
-  changes.set(section, known)
-  return known
-}
+const changesOf = (changes: Map<SectionId, SectionChanges>, section: SectionId): SectionChanges =>
+  getOrInsert(changes, section, () => ({ version: 0, written: [], erased: [] }))

@@ -42,12 +42,7 @@ export class MovingStates {
     this.#pending = pending
   }
 
-  keep(
-    key: string,
-    epoch: number,
-    state: unknown,
-    answers?: Uint8Array
-  ): Effect.Effect<void, NotKept> {
+  keep(key: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
     const { commits, layout, maxKeptBytes, raiseLimit, store } = this.#parts
     const value = encodeState(epoch, state)
     if (value.byteLength > maxKeptBytes) {

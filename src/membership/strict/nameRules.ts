@@ -10,12 +10,16 @@ import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Compare, Step } from "./sharedStore.ts"
 import { encodeName, type Layout, type NameRecord } from "./layout.ts"
 
+/** Own it, at this epoch or above. `isNew`: the name was free, and its process has not started yet. */
+type ToHold = { readonly _tag: "Hold"; readonly epoch: number; readonly isNew: boolean }
+
+/** Pass it to a node, or to none (`""`). It stays registered. */
+type ToPass = { readonly _tag: "Pass"; readonly to: SectionId; readonly epoch: number }
+
 /** A node's request for a name. */
 export type NameRequest =
-  /** Own it, at this epoch or above. `isNew`: the name was free, and its process has not started yet. */
-  | { readonly _tag: "Hold"; readonly epoch: number; readonly isNew: boolean }
-  /** Pass it to a node, or to none (`""`). It stays registered. */
-  | { readonly _tag: "Pass"; readonly to: SectionId; readonly epoch: number }
+  | ToHold
+  | ToPass
   /** Delete it. */
   | { readonly _tag: "Free" }
   | { readonly _tag: "Alias"; readonly of: string }
@@ -130,12 +134,8 @@ const mayTake = (knowledge: StoreKnowledge, name: string, known: KnownName): Rea
   return isLiving(record.holder) ? undefined : [same, absent(layout.member(record.holder))]
 }
 
-const hold = (
-  knowledge: StoreKnowledge,
-  name: string,
-  known: KnownName | undefined,
-  { epoch, isNew }: NameRequest & { readonly _tag: "Hold" }
-): NamePlan => {
+const hold = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined, request: ToHold): NamePlan => {
+  const { epoch, isNew } = request
   const { layout, self } = knowledge
   if (known === undefined) {
     // nodes of 0.1 take the stored epoch as it is
@@ -162,12 +162,8 @@ const hold = (
     : isMine
     ? before.epoch
     : before.epoch + UNSTORED_EPOCHS
-  const plan = writing(knowledge, name, when, {
-    _tag: "Held",
-    holder: self,
-    epoch: Math.max(epoch, least),
-    isNew: staysNew
-  })
+  const becomes: NameRecord = { _tag: "Held", holder: self, epoch: Math.max(epoch, least), isNew: staysNew }
+  const plan = writing(knowledge, name, when, becomes)
   // the name may be in the middle of a handoff: its state is read in the same transaction
   return plan._tag === "Write" && isNew && !staysNew
     ? { ...plan, then: [...plan.then, { range: { key: layout.state(name) } }] }
@@ -178,7 +174,7 @@ const pass = (
   knowledge: StoreKnowledge,
   name: string,
   known: KnownName | undefined,
-  { epoch, to }: NameRequest & { readonly _tag: "Pass" }
+  { epoch, to }: ToPass
 ): NamePlan => {
   if (known?.record._tag !== "Held" || known.record.holder !== knowledge.self) return nothing
   return writing(knowledge, name, [unchanged(knowledge, name, known)], {

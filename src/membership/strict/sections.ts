@@ -25,13 +25,10 @@ import { decodeEntry, encodeEntry, encodeVersion, type Layout } from "./layout.t
 import type { Mirror } from "./mirror.ts"
 import { whileAnswered } from "./whileAnswered.ts"
 import { EPOCHS_PER_REVISION, type NameRequest } from "./nameRules.ts"
+import { Waiters } from "./waiters.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 const STORED_TIMEOUT_MS = 5000
-
-interface VersionWaiter {
-  readonly ready: () => boolean
-  readonly resume: () => void
-}
 
 export interface SectionsParts {
   /** The store's name, for texts. */
@@ -50,7 +47,7 @@ export class StoreSections implements Contract {
   readonly replica: Replica
   synced = false
   readonly #parts: SectionsParts
-  readonly #waiters = new Set<VersionWaiter>()
+  readonly #waiters = new Waiters()
   /**
    * Versions of each key that are neither accepted nor refused. Only the last one is sent; the earlier ones share its
    * result.
@@ -80,9 +77,7 @@ export class StoreSections implements Contract {
     const mode = key.startsWith("n") ? (value as NameEntry | undefined)?.claim?.mode : undefined
     if (mode === "live" || mode === "adopted") this.#parts.onClaimed(key)
     // a version is not sent if a later one replaces it before
-    const pending = this.#pending.get(key)
-    if (pending === undefined) this.#pending.set(key, [version])
-    else pending.push(version)
+    getOrInsert(this.#pending, key, () => []).push(version)
     this.#unsettled.add(version)
     const { commits, layout } = this.#parts
     const own = this.replica.own
@@ -114,7 +109,9 @@ export class StoreSections implements Contract {
     if (claim?.mode === "released") {
       return [[key, { _tag: "Pass", to: claim.successor ?? "", epoch: claim.epoch }]]
     }
-    const { mirror } = this.#parts
+    const unaliased = (kept: ReadonlyArray<string>) =>
+      this.#parts.mirror.aliasesOf(key).filter((name) => !kept.includes(name))
+        .map((name) => [name, { _tag: "Unalias", of: key }] as const)
     if (claim === undefined) {
       const tombstone = entry?.tombstone === mine?.tombstone ? undefined : entry?.tombstone
       // the erased release may not have been sent yet: then this passes the name on; a tombstone deletes it
@@ -124,17 +121,13 @@ export class StoreSections implements Contract {
       }
       if (tombstone === undefined && mine?.claim?.mode !== "live" && mine?.claim?.mode !== "adopted") return []
       if (tombstone !== undefined && this.#isRegisteredAbove(key, tombstone.epoch)) return []
-      return [
-        [key, { _tag: "Free" }],
-        ...mirror.aliasesOf(key).map((name) => [name, { _tag: "Unalias", of: key }] as const)
-      ]
+      return [[key, { _tag: "Free" }], ...unaliased([])]
     }
     const aliases = extrasOf(claim).aliases.map((name) => siblingOf(key, name))
     return [
       [key, { _tag: "Hold", epoch: claim.epoch, isNew: false }],
       ...aliases.map((name) => [name, { _tag: "Alias", of: key }] as const),
-      ...mirror.aliasesOf(key).filter((name) => !aliases.includes(name))
-        .map((name) => [name, { _tag: "Unalias", of: key }] as const)
+      ...unaliased(aliases)
     ]
   }
 
@@ -221,11 +214,8 @@ export class StoreSections implements Contract {
   }
 
   have(section: SectionId, version: number, operation: string): Effect.Effect<void, Unavailable> {
-    return this.#await(
-      operation,
-      () => this.replica.version(section) >= version,
-      `${this.#parts.store} has not delivered the change`
-    )
+    const detail = `${this.#parts.store} has not delivered the change`
+    return this.#await(operation, () => this.replica.version(section) >= version, detail)
   }
 
   /**
@@ -244,12 +234,7 @@ export class StoreSections implements Contract {
   ): Effect.Effect<void, Unavailable> {
     return Effect.suspend(() => {
       if (ready()) return Effect.void
-      const arrived = Effect.callback<void>((resume) => {
-        const waiter: VersionWaiter = { ready, resume: () => resume(Effect.void) }
-        this.#waiters.add(waiter)
-        return Effect.sync(() => void this.#waiters.delete(waiter))
-      })
-      return whileAnswered(arrived, {
+      return whileAnswered(this.#waiters.until(ready), {
         answered,
         limitMs: STORED_TIMEOUT_MS,
         orElse: (ms) => new Unavailable({ operation, detail: `${detail} within ${ms} ms` })
@@ -258,11 +243,7 @@ export class StoreSections implements Contract {
   }
 
   wake(): void {
-    for (const waiter of this.#waiters) {
-      if (!waiter.ready()) continue
-      this.#waiters.delete(waiter)
-      waiter.resume()
-    }
+    this.#waiters.wake()
   }
 
   // ---- a new session

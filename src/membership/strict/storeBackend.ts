@@ -103,12 +103,11 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       onLost: () => session.lose(),
       onTrouble: trouble
     })
+    const shared = { layout, mirror, commits, leaseClock, ttlSeconds: given.ttlSeconds }
     const sections: StoreSections = new StoreSections({
+      ...shared,
       store: store.name,
       replica,
-      layout,
-      mirror,
-      commits,
       onClaimed: (name) => authority.claimed(name),
       onRefused: (name) => {
         authority.lost(name)
@@ -117,17 +116,13 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       }
     })
     const authority: StoreAuthority = new StoreAuthority({
+      ...shared,
       store: store.name,
       raiseLimit: hints.raiseLimit ?? "raise its limit for the size of values",
       lookups: new KeyLookups(store, events.fork),
-      layout,
-      mirror,
-      commits,
       sections,
-      leaseClock,
       maxKeptBytes: given.maxKeptBytes,
       letsSleep: given.sleepingNames,
-      ttlSeconds: given.ttlSeconds,
       isBusy: (name) => {
         const parsed = parseKey(name)
         return parsed?._tag === "Name" && events.isBusy(parsed.sworm, parsed.name)
@@ -138,17 +133,13 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       }
     })
     const session: StoreSession = new StoreSession({
+      ...shared,
       store,
-      layout,
-      mirror,
-      commits,
       sections,
       authority,
       members,
-      leaseClock,
       admitted: admission.awaited,
       self: section,
-      ttlSeconds: given.ttlSeconds,
       onTrouble: trouble,
       onChange: events.lookAgain,
       onCaughtUp: () => {
@@ -166,12 +157,15 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       const linked = new Set(transport.peers().map((peer) => peer.id)).add(id)
       for (const line of sharing.look(members.view().present, linked, nowMs())) events.fork(warn(line))
       const missing = members.view().present.filter((one) => one.address !== "" && !linked.has(one.id))
-      return Effect.forEach(
-        missing,
-        (one) => Effect.ignore(dialler.dial(one.address, DIAL_TIMEOUT_MS)),
-        { concurrency: 16, discard: true }
-      )
+      const dialOne = (address: string) => Effect.ignore(dialler.dial(address, DIAL_TIMEOUT_MS))
+      return Effect.forEach(missing, (one) => dialOne(one.address), { concurrency: 16, discard: true })
     })
+    const sweep = Effect.sync(() => {
+      sections.sweep()
+      authority.sweep()
+      events.tend()
+    })
+
     return {
       members,
       sections,
@@ -195,14 +189,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
         yield* Effect.addFinalizer(() => session.leave)
         yield* Effect.forkScoped(session.drive)
         yield* Effect.forkScoped(Effect.forever(Effect.andThen(dial, Effect.sleep(REDIAL_MS))))
-        yield* Effect.forkScoped(Effect.forever(Effect.andThen(
-          Effect.sleep(options.syncIntervalMs),
-          Effect.sync(() => {
-            sections.sweep()
-            authority.sweep()
-            events.tend()
-          })
-        )))
+        yield* Effect.forkScoped(Effect.forever(Effect.delay(sweep, options.syncIntervalMs)))
       })
     }
   })

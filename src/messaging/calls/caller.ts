@@ -22,7 +22,15 @@ import { CallError, type CallFailure, StoreUnavailable } from "../../SwormError.
 import type { RoutingParts } from "./parts.ts"
 import { asRepeatable } from "./repeatable.ts"
 import type { Callee } from "../../Dispatch.ts"
-import { CALL, CANCEL, type Forwarded, isRefusal, type Reply, STREAM } from "../../protocol/wire/callFrames.ts"
+import {
+  CALL,
+  CANCEL,
+  type Forwarded,
+  isRefusal,
+  type ReceivedAnswer,
+  type Reply,
+  STREAM
+} from "../../protocol/wire/callFrames.ts"
 import type { Location } from "./locator.ts"
 import { type After, Alarms } from "../../util/alarms.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
@@ -30,11 +38,11 @@ import { onExitOfBegun } from "../../util/effectInternals.ts"
 import { within } from "../../util/timeLimit.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { PendingCalls } from "./pendingCalls.ts"
-import { type Detours, LocalCall, type OutgoingCall, timedOut } from "./localCall.ts"
+import { type CallEffect, type Detours, LocalCall, type OutgoingCall, timedOut } from "./localCall.ts"
 import { isOpen } from "../../process/status.ts"
 import { laterFields } from "./headers.ts"
 import type { CallReceiver } from "./receiver.ts"
-import { type EncodedPayload, encodePayload } from "./payloads.ts"
+import { encodePayload } from "./payloads.ts"
 import { readAnswer } from "./responses.ts"
 import { InboundStreams } from "./streams.ts"
 import { failedCall, shedCall } from "../../process/untaken.ts"
@@ -50,6 +58,7 @@ const QUICK_LOOKS = 3
 /** A call is not repeated after this many nodes were lost with it. */
 const MAX_LOST = 2
 const DEADLY = "two nodes were lost with this call under way. It is not repeated, since it may be the cause"
+const NEXT_OVERLOADED = "its node was lost with the call under way, and the next is overloaded"
 /** The lineage of a process whose holder is unknown: it equals no other, so a call to it is not repeated. */
 const UNKNOWN_LINEAGE = NaN
 /** Ends the search for a name that does not exist. */
@@ -142,7 +151,7 @@ export class Caller {
     from: CallingProcess | undefined,
     chain: ReadonlyArray<string>,
     span?: Tracer.AnySpan | undefined
-  ): Effect.Effect<unknown, unknown> {
+  ): CallEffect {
     const called = process !== undefined && isOpen(process)
       ? new LocalCall(this.#detours, process, timeoutMs, message, payload, from, chain, span, headers).begin()
       : this.#remote({ sworm, name, message, payload, from, chain, timeoutMs, span, headers, register })
@@ -183,10 +192,10 @@ export class Caller {
 
   // ---- processes on other nodes
 
-  #remote(call: OutgoingCall): Effect.Effect<unknown, unknown> {
+  #remote(call: OutgoingCall): CallEffect {
     return Effect.suspend(() => {
-      const { headers, message, name, payload, sworm, timeoutMs } = call
-      const encoded = this.encode(name, message, payload, headers)
+      const { message, name, sworm, timeoutMs } = call
+      const encoded = encodePayload(name, call, this.#parts.transport.maxFrameBytes)
       if (encoded._tag === "Failure") return encoded
       const { directory, node, nowMs, processes } = this.#parts
       const deadlineMs = nowMs() + timeoutMs
@@ -205,12 +214,7 @@ export class Caller {
   }
 
   /** Sends a call to the known holder, which is enough for nearly all. */
-  #sendOnce(
-    call: OutgoingCall,
-    encoded: unknown,
-    deadlineMs: number,
-    at: Location
-  ): Effect.Effect<unknown, unknown> {
+  #sendOnce(call: OutgoingCall, encoded: unknown, deadlineMs: number, at: Location): CallEffect {
     const { message, sworm, timeoutMs } = call
     const { nowMs } = this.#parts
     const to = nodeOf(at.section)
@@ -257,13 +261,7 @@ export class Caller {
     return this.#send(nodeOf(at.section), frame)
   }
 
-  #lookAndSend(
-    seq: number,
-    call: OutgoingCall,
-    encoded: unknown,
-    deadlineMs: number,
-    tried?: Tried
-  ): Effect.Effect<unknown, unknown> {
+  #lookAndSend(seq: number, call: OutgoingCall, encoded: unknown, deadlineMs: number, tried?: Tried): CallEffect {
     // registered before it is sent: otherwise another call could report this number as settled
     this.#pending.reserve(seq, tried?.name ?? call.name)
     const { name, timeoutMs } = call
@@ -281,7 +279,7 @@ export class Caller {
   }
 
   /** Registers the name for a call of `ensure`, whose timeout pauses meanwhile. Other calls fail. */
-  #afterAbsence(call: OutgoingCall, timeoutMs: number): Effect.Effect<unknown, unknown> {
+  #afterAbsence(call: OutgoingCall, timeoutMs: number): CallEffect {
     const { chain, from, headers, message, name, payload, register = Exit.succeed(false), span, sworm } = call
     return Effect.flatMap(register, (isRegistered) => {
       if (!isRegistered) return Effect.fail(failedCall(name, "NotRegistered", ""))
@@ -293,10 +291,6 @@ export class Caller {
   #settle(seq: number, message: Message, exit: Exit.Exit<unknown, unknown>): void {
     this.#pending.delete(seq)
     if (message.isStream && exit._tag === "Failure") this.streams.close(seq)
-  }
-
-  encode(name: string, message: Message, payload: unknown, headers: OutgoingCall["headers"]): EncodedPayload {
-    return encodePayload(name, message, payload, headers, this.#parts.transport.maxFrameBytes)
   }
 
   /**
@@ -384,9 +378,7 @@ export class Caller {
       const reply = yield* this.#awaitReply(seq, sworm, at, deadline, transmit)
       const isAnswered = reply._tag === "Answer"
       if (isAnswered && sentTo !== undefined && sentTo.section !== at.section && isRefusal(reply)) {
-        return yield* Effect.fail(
-          callError(name, "OutcomeUnknown", "its node was lost with the call under way, and the next is overloaded")
-        )
+        return yield* Effect.fail(callError(name, "OutcomeUnknown", NEXT_OVERLOADED))
       }
       if (isAnswered) return yield* this.#readAnswer(seq, name, message, reply)
       if (this.#mayHaveRun(seq, reply)) sentTo ??= at
@@ -398,9 +390,8 @@ export class Caller {
 
   /** The number of these nodes that have gone without leaving. */
   #lostAmong(sections: ReadonlySet<SectionId>): number {
-    return sections.size < MAX_LOST
-      ? 0
-      : [...sections].filter((section) => this.#parts.directory.isLost?.(section)).length
+    if (sections.size < MAX_LOST) return 0
+    return [...sections].filter((section) => this.#parts.directory.isLost?.(section)).length
   }
 
   /**
@@ -421,16 +412,12 @@ export class Caller {
     const to = nodeOf(at.section)
     const { node, nowMs } = this.#parts
     return Effect.callback<Reply>((done) => {
-      this.#pending.set(seq, {
-        sworm,
-        name: at.name,
-        node: to,
-        resume: (reply) => done(Effect.succeed(reply)),
-        // not repeated after its deadline: this node may have been suspended, and the holder may have forgotten the
-        // response
-        resend: () => nowMs() < deadlineMs && transmit()
-      })
-      if (!transmit()) done(Effect.succeed({ _tag: "NotHere" }))
+      const resume = (reply: Reply): void => done(Effect.succeed(reply))
+      // not repeated after its deadline: this node may have been suspended, and the holder may have forgotten the
+      // response
+      const resend = () => nowMs() < deadlineMs && transmit()
+      this.#pending.set(seq, { sworm, name: at.name, node: to, resume, resend })
+      if (!transmit()) resume({ _tag: "NotHere" })
       return Effect.sync(() => {
         if (to === node.id) this.#receiver().delivery.cancel(node.section, seq)
         else this.#send(to, [CANCEL, seq])
@@ -454,12 +441,7 @@ export class Caller {
     else this.#send(to, frame)
   }
 
-  #readAnswer(
-    seq: number,
-    name: string,
-    message: Message,
-    answer: { readonly kind: number; readonly value: unknown }
-  ): Exit.Exit<unknown, unknown> {
+  #readAnswer(seq: number, name: string, message: Message, answer: ReceivedAnswer): Exit.Exit<unknown, unknown> {
     if (answer.kind !== STREAM) return readAnswer(name, message, answer)
     const close = Effect.sync(() => this.streams.close(seq))
     return Exit.succeed(Stream.ensuring(this.streams.read(seq), close))

@@ -1,6 +1,5 @@
 /** The sender's side of casts. A process on this node gets them directly, another node in numbered frames. */
-import { Effect, type Exit, type Tracer } from "effect"
-import type { Headers } from "effect/http"
+import { Effect, type Exit } from "effect"
 import { type CastNumber, CastNumbers } from "../../protocol/rules/casts.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import type { CallError } from "../../SwormError.ts"
@@ -9,22 +8,24 @@ import type { Caller } from "./caller.ts"
 import type { CastReceiver } from "./castReceiver.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
 import type { Location } from "./locator.ts"
-import type { Message } from "../../model/hosted/hosted.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { NO_CHAIN } from "../../process/envelope.ts"
 import { isOpen } from "../../process/status.ts"
 import type { RoutingParts } from "./parts.ts"
-import type { OutgoingCall } from "./localCall.ts"
+import { type CallOrCast, encodePayload } from "./payloads.ts"
 
 const SENT = Effect.succeed(true)
 const UNSENT = Effect.succeed(false)
 
 /** A cast, as its sender makes it. */
-type OutgoingCast = Pick<OutgoingCall, "headers" | "message" | "payload" | "span">
+interface OutgoingCast extends CallOrCast {
+  readonly sworm: string
+  readonly name: string
+}
 
 export interface CasterParts extends RoutingParts {
   readonly drops: DroppedCasts
-  readonly caller: Pick<Caller, "awaitChange" | "encode">
+  readonly caller: Pick<Caller, "awaitChange">
   /** Receives this node's own numbered casts, if their process is here. */
   readonly receiver: CastReceiver
 }
@@ -38,36 +39,21 @@ export class Caster {
   }
 
   /** Sends synchronously if the holder is known, as it nearly always is. */
-  cast(
-    sworm: string,
-    name: string,
-    message: Message,
-    payload: unknown,
-    timeoutMs: number,
-    span?: Tracer.AnySpan,
-    headers?: Headers.Headers
-  ): Effect.Effect<boolean, CallError> {
+  cast(sent: OutgoingCast, timeoutMs: number): Effect.Effect<boolean, CallError> {
     return Effect.suspend((): Effect.Effect<boolean, CallError> => {
-      const encoded = this.#parts.caller.encode(name, message, payload, headers)
+      const encoded = encodePayload(sent.name, sent, this.#parts.transport.maxFrameBytes)
       if (encoded._tag === "Failure") return encoded
       const now = this.#parts.nowMs()
-      const sent = { message, payload, span, headers }
-      const known = this.#parts.directory.find(sworm, name)
-      const isSent = timeoutMs <= 0 ? undefined : this.#send(sworm, name, known, sent, encoded.value, now)
+      const known = this.#parts.directory.find(sent.sworm, sent.name)
+      const isSent = timeoutMs <= 0 ? undefined : this.#send(known, sent, encoded.value, now)
       if (isSent !== undefined) return isSent ? SENT : UNSENT
-      return this.#await(sworm, name, sent, encoded.value, now + timeoutMs)
+      return this.#await(sent, encoded.value, now + timeoutMs)
     })
   }
 
   /** Sends to the known holder; `undefined` if there is none just now. */
-  #send(
-    sworm: string,
-    name: string,
-    at: Location | undefined,
-    sent: OutgoingCast,
-    encoded: unknown,
-    now: number
-  ): boolean | undefined {
+  #send(at: Location | undefined, sent: OutgoingCast, encoded: unknown, now: number): boolean | undefined {
+    const { name, sworm } = sent
     const process = this.#parts.processes.answering(sworm, at?.name ?? name)
     if (process !== undefined && isOpen(process)) {
       this.#here(process, sent, encoded, now)
@@ -80,21 +66,20 @@ export class Caster {
 
   readonly #await = Effect.fnUntraced({ self: this }, function* (
     this: Caster,
-    sworm: string,
-    name: string,
     sent: OutgoingCast,
     encoded: unknown,
     deadline: number
   ): Effect.fn.Return<boolean> {
+    const { name, sworm } = sent
     const { caller, directory, nowMs } = this.#parts
     let looks = 0
     for (let now = nowMs(); now < deadline; now = nowMs()) {
       const known = directory.find(sworm, name)
-      const isSent = this.#send(sworm, name, known, sent, encoded, now)
+      const isSent = this.#send(known, sent, encoded, now)
       if (isSent !== undefined) return isSent
       const at = known ?? (yield* directory.locate(sworm, name))
       if (at === undefined) return false
-      const isFound = at === "moving" ? undefined : this.#send(sworm, name, at, sent, encoded, nowMs())
+      const isFound = at === "moving" ? undefined : this.#send(at, sent, encoded, nowMs())
       if (isFound !== undefined) return isFound
       yield* caller.awaitChange(sworm, name, looks++)
     }

@@ -2,6 +2,7 @@
 import type { Floors } from "../../process/image/handled.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { LocalDispatch } from "./dispatch.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 /** Limit of remembered nodes; others get everything again. */
 const MAX_TARGETS = 64
@@ -23,11 +24,8 @@ export class ConfirmedFloors {
   /** Called when a node has confirmed the numbers. */
   know(target: SectionId, floors: Floors): void {
     if (floors.length === 0) return
-    let confirmed = this.#confirmed.get(target)
-    if (confirmed === undefined) {
-      if (this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()
-      this.#confirmed.set(target, confirmed = new Map())
-    }
+    if (!this.#confirmed.has(target) && this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()
+    const confirmed = getOrInsert(this.#confirmed, target, () => new Map())
     for (const [caller, floor] of floors) confirmed.set(caller, Math.max(floor, confirmed.get(caller) ?? 0))
     for (const caller of confirmed.keys()) {
       if (this.#dispatch.calls.floorOf(caller) === undefined) confirmed.delete(caller)

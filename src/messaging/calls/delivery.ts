@@ -13,18 +13,7 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import type { CallFailure } from "../../SwormError.ts"
-import {
-  CALL_ERROR,
-  type Forwarded,
-  isNumbered,
-  KEY_REUSED,
-  NOT_HERE,
-  readReply,
-  REPLY,
-  type Reply,
-  STREAM,
-  timerOf
-} from "../../protocol/wire/callFrames.ts"
+import * as Frame from "../../protocol/wire/callFrames.ts"
 import { findViewMessage, whyUnknownView } from "../../process/views/viewMessages.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
@@ -33,20 +22,23 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { type Envelope, NO_CHAIN } from "../../process/envelope.ts"
 import { wasShed, wasUntaken } from "../../process/untaken.ts"
 import { gather } from "../../process/admission.ts"
-import { type EncodedResponse, encodeExit, encodeReply, TOO_LARGE } from "./responses.ts"
+import { encodeExit, encodeReply, TOO_LARGE } from "./responses.ts"
 import { findSendMessage } from "./sendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
 import { type OnceStored, UnstoredAnswers } from "./unstoredAnswers.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 export interface DeliveryParts extends Omit<CastReceiverParts, "hand"> {
   readonly forkStream: ForkStream
   /** Logs a warning, rate-limited by kind. */
   readonly warn: (kind: string, text: string) => void
   /** Takes responses to calls that this node has made to itself. */
-  readonly caller: { onReply(from: string, seq: number, reply: Reply): void }
+  readonly caller: { onReply(from: string, seq: number, reply: Frame.Reply): void }
   /** Sends a frame of a stream, also to this node itself. */
   readonly transmit: (to: SectionId, frame: ReadonlyArray<unknown>) => void
 }
+
+type CallExit = Exit.Exit<unknown, unknown>
 
 interface RunningCall {
   readonly process: LocalProcess
@@ -56,7 +48,7 @@ interface RunningCall {
 }
 
 /** Response to a call that was cancelled before it was executed. */
-const GIVEN_UP = [CALL_ERROR, ["Timeout", "its caller has given up"]]
+const GIVEN_UP = [Frame.CALL_ERROR, ["Timeout", "its caller has given up"]]
 
 export class CallDelivery {
   /** Deduplicates calls, by caller and number. */
@@ -67,9 +59,8 @@ export class CallDelivery {
   /** Calls that wait or run here, by caller and number. */
   readonly #running = new Map<SectionId, Map<number, RunningCall>>()
   readonly #unstored = new UnstoredAnswers(({ caller, reply, seq }, isAsked) => {
-    const [kind, value] = reply as [number, unknown]
     this.calls.answer(caller, seq, reply)
-    if (isAsked) this.reply(caller, seq, kind, value)
+    if (isAsked) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
   })
 
   constructor(parts: DeliveryParts) {
@@ -83,13 +74,13 @@ export class CallDelivery {
    * Delivers the messages that a move has brought, before those that arrived here meanwhile. Numbered casts keep the order
    * of their numbers.
    */
-  adopt(process: LocalProcess, moved: ReadonlyArray<Forwarded>): void {
+  adopt(process: LocalProcess, moved: ReadonlyArray<Frame.Forwarded>): void {
     const waiting = process.takeWaiting()
     const isLater = ({ cast, isMoved }: Envelope): boolean => cast === undefined && isMoved !== true
     gather(process, () => {
       for (const envelope of waiting) if (!isLater(envelope)) process.receive(envelope)
       for (const message of moved) {
-        if (isNumbered(message)) this.casts.adopt(process, message)
+        if (Frame.isNumbered(message)) this.casts.adopt(process, message)
         else this.deliver(process, message, NO_CHAIN, true)
       }
       for (const envelope of waiting) if (isLater(envelope)) process.receive(envelope)
@@ -99,7 +90,7 @@ export class CallDelivery {
   /** Hands a call to its process, at most once: a copy of an answered call gets the same response again. */
   deliver(
     process: LocalProcess,
-    forwarded: Forwarded,
+    forwarded: Frame.Forwarded,
     chain: ReadonlyArray<string> = NO_CHAIN,
     isMoved = false,
     waitedMs = 0
@@ -109,8 +100,7 @@ export class CallDelivery {
       const known = this.calls.receive(caller, seq, `${process.sworm}\n${process.name}`, deadlineMs)
       if (known?._tag === "Answered") {
         if (this.#unstored.defers(caller, seq)) return
-        const [kind, value] = known.reply as [number, unknown]
-        return void this.reply(caller, seq, kind, value)
+        return void this.reply(caller, seq, ...known.reply as Frame.EncodedResponse)
       }
       if (known !== undefined) {
         const running = this.#running.get(caller)?.get(seq)
@@ -123,7 +113,7 @@ export class CallDelivery {
 
   #hand(
     process: LocalProcess,
-    forwarded: Forwarded,
+    forwarded: Frame.Forwarded,
     chain: ReadonlyArray<string>,
     isMoved: boolean,
     waitedMs: number
@@ -138,7 +128,7 @@ export class CallDelivery {
     }
     const decoded = message.payload.decode(payload)
     if (decoded._tag === "Failure") return this.#refuse(process, forwarded, "Encoding", describe(decoded))
-    const timer = timerOf(forwarded)
+    const timer = Frame.timerOf(forwarded)
     const envelope: Envelope = {
       message,
       payload: decoded.value,
@@ -157,10 +147,10 @@ export class CallDelivery {
       },
       record: seq === undefined || process.snapshots === undefined ? undefined : (exit) => {
         const isStream = message.isStream && Exit.isSuccess(exit)
-        const reply = isStream ? [STREAM, null] : this.#encode(process, message, caller, exit)
+        const reply = isStream ? [Frame.STREAM, null] : this.#encode(process, message, caller, exit)
         return { caller, seq, deadlineMs: forwarded.deadlineMs, reply }
       },
-      cast: isNumbered(forwarded) ? forwarded : undefined,
+      cast: Frame.isNumbered(forwarded) ? forwarded : undefined,
       span: forwarded.span as Tracer.AnySpan | undefined,
       headers: forwarded.headers as Headers.Headers | undefined,
       isAnswered: seq !== undefined,
@@ -171,14 +161,10 @@ export class CallDelivery {
       timeoutMs: undefined,
       timing: undefined
     }
-    if (seq !== undefined) this.#runs(caller, seq, { process, envelope, repeats: 0 })
+    if (seq !== undefined) {
+      getOrInsert(this.#running, caller, () => new Map()).set(seq, { process, envelope, repeats: 0 })
+    }
     process.receive(envelope)
-  }
-
-  #runs(caller: SectionId, seq: number, call: RunningCall): void {
-    const calls = this.#running.get(caller)
-    if (calls === undefined) this.#running.set(caller, new Map([[seq, call]]))
-    else calls.set(seq, call)
   }
 
   #ran(caller: SectionId, seq: number): void {
@@ -219,43 +205,41 @@ export class CallDelivery {
       if (running === undefined) continue
       this.#ran(caller, seq)
       running.process.cancel(running.envelope)
-      const [kind, value] = reply as [number, unknown]
-      if (!this.#unstored.defers(caller, seq)) this.reply(caller, seq, kind, value)
+      if (!this.#unstored.defers(caller, seq)) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
     }
   }
 
   // ---- responses
 
-  #refuse({ name, sworm }: LocalProcess, { caller, seq, tag }: Forwarded, reason: CallFailure, detail: string): void {
+  #refuse(
+    { name, sworm }: LocalProcess,
+    { caller, seq, tag }: Frame.Forwarded,
+    reason: CallFailure,
+    detail: string
+  ): void {
     if (seq === undefined) return this.#parts.drops.add(sworm, name, tag, detail)
-    this.calls.answer(caller, seq, [CALL_ERROR, [reason, detail]])
-    this.reply(caller, seq, CALL_ERROR, [reason, detail])
+    this.calls.answer(caller, seq, [Frame.CALL_ERROR, [reason, detail]])
+    this.reply(caller, seq, Frame.CALL_ERROR, [reason, detail])
   }
 
-  #answered(
-    process: LocalProcess,
-    message: Message,
-    caller: SectionId,
-    seq: number,
-    exit: Exit.Exit<unknown, unknown>
-  ): void {
+  #answered(process: LocalProcess, message: Message, caller: SectionId, seq: number, exit: CallExit): void {
     const repeats = this.#running.get(caller)?.get(seq)?.repeats ?? 0
     this.#ran(caller, seq)
     if (message.isStream && exit._tag === "Success") {
-      this.calls.answer(caller, seq, [STREAM, null])
-      this.reply(caller, seq, STREAM, null)
-      const encodeEnd = (end: Exit.Exit<unknown, unknown>) => this.#encode(process, message, caller, end)
+      this.calls.answer(caller, seq, [Frame.STREAM, null])
+      this.reply(caller, seq, Frame.STREAM, null)
+      const encodeEnd = (end: CallExit) => this.#encode(process, message, caller, end)
       const stream = exit.value as Stream.Stream<unknown, unknown>
       return process.type.inLayer(() => this.streams.start(caller, seq, message, stream, encodeEnd))
     }
     if (wasUntaken(exit)) {
       // the caller looks for the process elsewhere
       this.calls.forget(caller, seq)
-      for (let copies = 0; copies <= repeats; copies++) this.reply(caller, seq, NOT_HERE, null)
+      for (let copies = 0; copies <= repeats; copies++) this.reply(caller, seq, Frame.NOT_HERE, null)
       return
     }
     const [kind, value] = this.#encode(process, message, caller, exit)
-    if (kind === CALL_ERROR && wasShed(exit)) {
+    if (kind === Frame.CALL_ERROR && wasShed(exit)) {
       // the answers of a process are part of its snapshots, which refusals would bloat
       this.calls.forget(caller, seq)
       this.calls.refuse(caller, seq)
@@ -263,15 +247,12 @@ export class CallDelivery {
     if (!this.reply(caller, seq, kind, value)) this.#cannotAnswer(process, message, caller, TOO_LARGE)
   }
 
-  #encode(
-    process: LocalProcess,
-    message: Message,
-    caller: SectionId,
-    exit: Exit.Exit<unknown, unknown>
-  ): EncodedResponse {
+  #encode(process: LocalProcess, message: Message, caller: SectionId, exit: CallExit): Frame.EncodedResponse {
     const answer = encodeExit(process.name, message, exit)
-    const [reason, detail, kind] = answer[0] === CALL_ERROR ? answer[1] as readonly [CallFailure, string, string?] : []
-    if (reason === "Encoding" && kind !== KEY_REUSED) this.#cannotAnswer(process, message, caller, detail)
+    const [reason, detail, kind] = answer[0] === Frame.CALL_ERROR
+      ? answer[1] as readonly [CallFailure, string, string?]
+      : []
+    if (reason === "Encoding" && kind !== Frame.KEY_REUSED) this.#cannotAnswer(process, message, caller, detail)
     return answer
   }
 
@@ -285,14 +266,19 @@ export class CallDelivery {
   reply(caller: SectionId, seq: number, kind: number, value: unknown): boolean {
     const { caller: own, node, transport } = this.#parts
     if (caller === node.section) {
-      own.onReply(node.id, seq, readReply(kind, value))
+      own.onReply(node.id, seq, Frame.readReply(kind, value))
       return true
     }
     const to = nodeOf(caller)
     const frame = encodeReply(seq, kind, value)
     if (transport.send(to, Channel.call, frame, "user")) return true
     // the caller gets an error instead of a timeout
-    transport.send(to, Channel.call, msgpack.encode([REPLY, seq, CALL_ERROR, ["Encoding", TOO_LARGE]]), "user")
+    transport.send(
+      to,
+      Channel.call,
+      msgpack.encode([Frame.REPLY, seq, Frame.CALL_ERROR, ["Encoding", TOO_LARGE]]),
+      "user"
+    )
     return frame.byteLength <= transport.maxFrameBytes
   }
 }

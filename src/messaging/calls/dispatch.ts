@@ -1,17 +1,13 @@
 /** Creates the message routing of one node, and the operations on it that moves and failover need. */
 import { Clock, type Context, Effect, Exit, Fiber, type Scope, Stream, type Tracer } from "effect"
 import { type Callee, DEFAULT_TIMEOUT_MS, type Dispatch, type EnsuredCallee } from "../../Dispatch.ts"
-import type { CallTable, MovedCall } from "../../protocol/rules/calls.ts"
 import type { RoutingParts } from "./parts.ts"
-import type { OnceStored } from "./unstoredAnswers.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import { CallError } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { Caller } from "./caller.ts"
-import type { Forwarded } from "../../protocol/wire/callFrames.ts"
 import { Caster } from "./caster.ts"
-import type { CastReceiver } from "./castReceiver.ts"
 import { steadyMs } from "../../util/clocks.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { afterInScope, later } from "../../util/alarms.ts"
@@ -37,17 +33,18 @@ import { makeRefuse } from "../transport/refusing.ts"
 import type { Workload } from "../../process/workload.ts"
 import { outputGate } from "../../process/outputGate.ts"
 import { forkInScope } from "../../util/forkInScope.ts"
+import type { CallDelivery } from "./delivery.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
   /** Delivers messages that came with a move, before those that arrived here directly. */
-  readonly adopt: (process: LocalProcess, forwarded: ReadonlyArray<Forwarded>) => void
+  readonly adopt: CallDelivery["adopt"]
   /** Responses that a process has given, for its next holder. */
-  readonly calls: CallTable
+  readonly calls: CallDelivery["calls"]
   /** Progress of a process with casts, for its next holder. */
-  readonly casts: Pick<CastReceiver, "progress" | "absorb" | "takeEarly">
+  readonly casts: Pick<CallDelivery["casts"], "progress" | "absorb" | "takeEarly">
   /** Takes over responses of another copy: repeated calls are answered from them. */
-  readonly absorb: (process: string, answered: ReadonlyArray<MovedCall>, onceStored?: OnceStored) => void
+  readonly absorb: CallDelivery["absorb"]
   /** Sets or removes the observer of calls that this node makes. */
   readonly observe: (observer: CallObserver | undefined) => void
   /** Numbers of calls, casts and streams that are in flight or remembered. */
@@ -79,15 +76,8 @@ export const make = Effect.fnUntraced(function* (
   const inScope = yield* forkInScope
   const warn = rareWarnings(nowMs, inScope)
   const drops = new DroppedCasts(inScope, onDropped)
-  const receiver: CallReceiver = new CallReceiver({
-    ...parts,
-    drops,
-    fork: inScope,
-    caller,
-    forkStream: fork,
-    warn,
-    refuse: makeRefuse(nowMs, inScope)
-  })
+  const refuse = makeRefuse(nowMs, inScope)
+  const receiver = new CallReceiver({ ...parts, drops, fork: inScope, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver
   const caster = new Caster({ ...parts, caller, drops, receiver: delivery.casts })
 
@@ -133,7 +123,7 @@ export const make = Effect.fnUntraced(function* (
     Effect.sync(() => {
       endReceive()
       endEvents()
-      caller.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
+      caller.outlive((millis, run) => void fork(later(millis, run)))
       views.close()
       // a stream that waits for a slow reader does not notice that its process has closed
       delivery.streams.lose(() => true)
@@ -193,12 +183,9 @@ export const make = Effect.fnUntraced(function* (
     const from = chain === undefined ? undefined : process
     const here = processes.answering(sworm, name)
     if (needsSpan(fiber, here)) {
-      const made = sending(
-        "client",
-        callee,
-        message,
-        (span) => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
-      )
+      const inSpan = (span: Tracer.AnySpan | undefined) =>
+        caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
+      const made = sending("client", callee, message, inSpan)
       return from === undefined ? made : from.waits.calling(made)
     }
     const span = borrowSpan(fiber)
@@ -213,7 +200,8 @@ export const make = Effect.fnUntraced(function* (
         Effect.tap(() => gateOf(name, timeoutMs) ?? Exit.void),
         Effect.flatMap((payload) => {
           const headers = currentHeaders(message)
-          const cast = (span?: Tracer.AnySpan) => caster.cast(sworm, name, message, payload, timeoutMs, span, headers)
+          const cast = (span?: Tracer.AnySpan) =>
+            caster.cast({ sworm, name, message, payload, span, headers }, timeoutMs)
           const here = processes.answering(sworm, name)
           const sent = needsSpan(Fiber.getCurrent()!, here)
             ? sending("producer", { sworm, name }, message, cast)

@@ -3,6 +3,7 @@ import { Context, Effect, Exit, Random } from "effect"
 import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
 import { CallError } from "../../SwormError.ts"
 import { isUntaken } from "../../process/untaken.ts"
+import type { CallEffect } from "./localCall.ts"
 
 const PAUSE_MS = 10
 const PAUSE_MAX_MS = 500
@@ -12,18 +13,16 @@ export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/I
   defaultValue: () => false
 })
 
-type EnsuredCall = Effect.Effect<unknown, unknown>
-
 /**
  * Repeats the call until a handler has begun, or the timeout. The first start does not count against the timeout, as with
  * `register`. A process that ends after each message is started again for each of its callers. `first`: an attempt that has begun.
  */
 export const ensured = (
   { name, start, sworm, timeoutMs }: EnsuredCallee,
-  call: (callee: Callee) => EnsuredCall,
+  call: (callee: Callee) => CallEffect,
   nowMs: () => number,
-  first?: EnsuredCall
-): EnsuredCall => {
+  first?: CallEffect
+): CallEffect => {
   let deadlineMs = nowMs() + timeoutMs
   /** The outcome of the first start. Its error goes past the call, which would take it for that of a handler. */
   let started: Exit.Exit<boolean, unknown> | undefined
@@ -39,7 +38,7 @@ export const ensured = (
     const detail = `its process ended each time: ${tries} attempts within ${timeoutMs} ms`
     return Effect.fail(new CallError({ name, reason: "Stopped", detail }))
   }
-  const startAgain = (tries: number): EnsuredCall =>
+  const startAgain = (tries: number): CallEffect =>
     Effect.gen(function* () {
       const isStarted = started !== undefined && (yield* started)
       if (tries > 0) {
@@ -53,6 +52,6 @@ export const ensured = (
       if (leftMs <= 0) return yield* late(tries + 1)
       return yield* attempt(call({ sworm, name, timeoutMs: leftMs }), tries + 1)
     })
-  const attempt = (one: EnsuredCall, tries: number) => Effect.catchIf(one, isUntaken, () => startAgain(tries))
+  const attempt = (one: CallEffect, tries: number) => Effect.catchIf(one, isUntaken, () => startAgain(tries))
   return attempt(first ?? call({ sworm, name, timeoutMs, register }), 0)
 }

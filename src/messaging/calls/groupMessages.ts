@@ -24,6 +24,9 @@ export interface AddressedGroup {
   readonly group: string
 }
 
+/** Sends the message to one member. */
+type ToMember<A = unknown, E = unknown> = (name: string) => Effect.Effect<A, E>
+
 /** Lists the members besides those that ran. If that fails, these have still got the message. */
 const othersOf = (
   { group, sworm }: AddressedGroup,
@@ -43,10 +46,7 @@ const drop = (count: number, text: string): Effect.Effect<void> =>
   Effect.andThen(Metric.update(dropped, count), warn(text))
 
 /** Casts to each member; returns how many casts were sent. */
-export const publish = <E>(
-  to: AddressedGroup,
-  cast: (name: string) => Effect.Effect<boolean, E>
-): Effect.Effect<number, E> =>
+export const publish = <E>(to: AddressedGroup, cast: ToMember<boolean, E>): Effect.Effect<number, E> =>
   Effect.flatMap(to.registry.members(to.sworm, to.group), (running) => {
     const { stored } = to
     let sent = 0
@@ -63,7 +63,7 @@ const publishToSleeping = <E>(
   to: AddressedGroup,
   stored: StoredNames,
   running: ReadonlyArray<ProcessRef>,
-  send: (name: string) => Effect.Effect<void, E>
+  send: ToMember<void, E>
 ): Effect.Effect<void, E> =>
   Effect.gen(function* () {
     const { group, sworm } = to
@@ -110,10 +110,7 @@ const publishToSleeping = <E>(
 type MemberResult = MulticallResult<unknown, unknown>
 
 /** Calls each member. One that could not be woken is called as well: its call tries again, and fails with the reason. */
-export const multicall = (
-  to: AddressedGroup,
-  call: (name: string) => Effect.Effect<unknown, unknown>
-): Effect.Effect<ReadonlyArray<MemberResult>> =>
+export const multicall = (to: AddressedGroup, call: ToMember): Effect.Effect<ReadonlyArray<MemberResult>> =>
   Effect.flatMap(to.registry.members(to.sworm, to.group), (running) => {
     const { stored, sworm } = to
     const resultOf = (ref: ProcessRef) => Effect.map(Effect.exit(call(ref.name)), (exit) => ({ ref, exit }))

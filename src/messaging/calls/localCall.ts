@@ -15,6 +15,9 @@ import type { WorkLane } from "../../util/lane.ts"
 import { mayWait, type Pacer } from "../../util/pacer.ts"
 import { errorOf } from "../../util/done.ts"
 
+/** The answer to a call, or the wait for it. */
+export type CallEffect = Effect.Effect<unknown, unknown>
+
 /** A call, as its caller makes it. */
 export interface OutgoingCall {
   readonly sworm: string
@@ -43,7 +46,7 @@ export interface Detours {
   /** Cancels a forwarded call. */
   readonly cancel: (call: LocalCall, seq: number) => void
   /** Locates the process again for a call that no handler has begun. */
-  readonly again: (call: OutgoingCall) => Effect.Effect<unknown, unknown>
+  readonly again: (call: OutgoingCall) => CallEffect
 }
 
 export const timedOut = (name: string, millis: number, why?: string): Effect.Effect<never, CallError> => {
@@ -71,7 +74,7 @@ export class LocalCall implements Envelope {
   readonly #detours: Detours
   readonly timeoutMs: number
   #exit: Exit.Exit<unknown, unknown> | undefined
-  #resume: ((exit: Effect.Effect<unknown, unknown>) => void) | undefined
+  #resume: ((exit: CallEffect) => void) | undefined
   #forwardedAs: number | undefined
   /** Computed only if the call has to wait. */
   deadlineMs: number | undefined
@@ -99,7 +102,7 @@ export class LocalCall implements Envelope {
   }
 
   /** Hands the call to its process. Returns the answer, or an effect that waits for it. */
-  begin(): Effect.Effect<unknown, unknown> {
+  begin(): CallEffect {
     const { pacer } = this.#detours
     const lane = this.from === undefined && this.message.isOfSends !== true ? pacer.messages : pacer.admitted
     if (pacer.holdsBack(lane) && mayWait()) return this.#beginInTurn(lane)
@@ -107,20 +110,20 @@ export class LocalCall implements Envelope {
     return this.#hand()
   }
 
-  #hand(): Effect.Effect<unknown, unknown> {
+  #hand(): CallEffect {
     this.process.receive(this)
     return this.#exit ?? this.#wait()
   }
 
   /** Waits for the processor, as the calls of other nodes do. */
-  #beginInTurn(lane: WorkLane): Effect.Effect<unknown, unknown> {
+  #beginInTurn(lane: WorkLane): CallEffect {
     const { deadlines, nowMs, pacer } = this.#detours
     const { process, timeoutMs } = this
     return Effect.callback<unknown, unknown>((done) => {
       const sinceMs = nowMs()
       const deadlineMs = this.deadlineMs = sinceMs + timeoutMs
       const alarm = deadlines.in(timeoutMs, () => done(timedOut(process.name, timeoutMs, "this node is busy")))
-      const leave = (next: () => Effect.Effect<unknown, unknown>): boolean => {
+      const leave = (next: () => CallEffect): boolean => {
         if (alarm.isCancelled) return false
         deadlines.cancel(alarm)
         done(next())
@@ -147,7 +150,7 @@ export class LocalCall implements Envelope {
   }
 
   /** Lets the waiting caller go on with this effect, which takes over the time limit and the cancellation. */
-  continueWith(rest: Effect.Effect<unknown, unknown>): void {
+  continueWith(rest: CallEffect): void {
     this.#resume?.(rest)
   }
 
@@ -156,7 +159,7 @@ export class LocalCall implements Envelope {
     return { sworm, name, message, payload, from, chain, span, headers, timeoutMs }
   }
 
-  #again(): Effect.Effect<unknown, unknown> {
+  #again(): CallEffect {
     return this.#detours.again({ ...this.outgoing, timeoutMs: this.#remainingMs() })
   }
 
@@ -170,7 +173,7 @@ export class LocalCall implements Envelope {
     return Math.max(0, (this.deadlineMs ?? 0) - this.#detours.nowMs())
   }
 
-  #wait(): Effect.Effect<unknown, unknown> {
+  #wait(): CallEffect {
     const { deadlines, nowMs } = this.#detours
     const { timeoutMs } = this
     this.deadlineMs ??= nowMs() + timeoutMs

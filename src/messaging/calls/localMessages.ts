@@ -10,7 +10,7 @@ import { CallError } from "../../SwormError.ts"
 import { difference } from "../../model/schemas/arrivals.ts"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
-import { encodeExit, readAnswer } from "./responses.ts"
+import { encodeExit, encodingError, readAnswer } from "./responses.ts"
 import { wasUntaken } from "../../process/untaken.ts"
 import { caught } from "../../util/done.ts"
 
@@ -26,6 +26,7 @@ export const LocalMessages: Context.Reference<LocalMessages> = Context.Reference
   defaultValue: () => "direct"
 })
 
+type Replies = Stream.Stream<unknown, unknown>
 type MessageDispatch = Pick<Dispatch, "call" | "cast">
 
 /** For checked messages: whether this node runs a process, and the logger. */
@@ -44,9 +45,6 @@ const arrive = (codec: PlainCodec, value: unknown): Exit.Exit<unknown, unknown> 
   return encoded._tag === "Success" ? codec.decode(msgpack.decode(msgpack.encode(encoded.value))) : encoded
 }
 
-const refused = (name: string, exit: Exit.Exit<unknown, unknown>): CallError =>
-  new CallError({ name, reason: "Encoding", detail: describe(exit) })
-
 // ---- encoded
 
 const encoding = (direct: MessageDispatch): MessageDispatch => {
@@ -61,7 +59,7 @@ const encoding = (direct: MessageDispatch): MessageDispatch => {
       // rejected in any case
       if (made._tag === "Failure") return send(input)
       const payload = arrive(message.payload, made.value)
-      return payload._tag === "Success" ? send(payload.value) : Effect.fail(refused(name, payload))
+      return payload._tag === "Success" ? send(payload.value) : Effect.fail(encodingError(name, payload))
     })
   return {
     call: (callee, message, input) => {
@@ -76,24 +74,18 @@ const encoding = (direct: MessageDispatch): MessageDispatch => {
 }
 
 const answered = (name: string, message: Message, exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> => {
-  if (exit._tag === "Success" && message.isStream) {
-    return Exit.succeed(elements(name, message, exit.value as Stream.Stream<unknown, unknown>))
-  }
+  if (exit._tag === "Success" && message.isStream) return Exit.succeed(elements(name, message, exit.value as Replies))
   if (wasUntaken(exit) || (exit._tag === "Failure" && exit.cause.reasons[0]?._tag !== "Fail")) return exit
   const [kind, value] = encodeExit(name, message, exit)
   return readAnswer(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
 }
 
-const elements = (
-  name: string,
-  message: Message,
-  stream: Stream.Stream<unknown, unknown>
-): Stream.Stream<unknown, unknown> =>
+const elements = (name: string, message: Message, stream: Replies): Replies =>
   stream.pipe(
     Stream.catch((error) => Stream.fromEffect(answered(name, message, Exit.fail(error)))),
     Stream.mapEffect((item) => {
       const arrived = arrive(message.success, item)
-      return arrived._tag === "Success" ? arrived : Effect.fail(refused(name, arrived))
+      return arrived._tag === "Success" ? arrived : Effect.fail(encodingError(name, arrived))
     })
   )
 

@@ -14,6 +14,9 @@ export interface Location {
   readonly isAdopted: boolean
 }
 
+/** The result of `Locator.locate`. */
+export type Located = Location | "moving" | undefined
+
 /** A call that is refused if an overloaded store would wake its name too late. */
 export interface RefusableCall<E> {
   readonly timeoutMs: number
@@ -32,11 +35,7 @@ export interface Locator {
    * Asks other nodes if `find` finds nothing: `"moving"` if the name is registered, or may be, but nobody can be called
    * just now; `undefined` only if it is not registered.
    */
-  readonly locate: <E = never>(
-    sworm: string,
-    name: string,
-    call?: RefusableCall<E>
-  ) => Effect.Effect<Location | "moving" | undefined, E>
+  readonly locate: <E = never>(sworm: string, name: string, call?: RefusableCall<E>) => Effect.Effect<Located, E>
   /** Why nobody can tell whether a name exists, if its store can't be read. */
   readonly trouble?: (sworm: string, name: string) => string | undefined
   /** Whether a name of the sworm that no node has may be in a store, from which `locate` wakes it. */

@@ -59,12 +59,7 @@ export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: M
     processes: Iterable<AnyToRegister>,
     act: (all: ReadonlyArray<StartRequest>) => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
   ): Outcomes<A, E | InvalidInput> =>
-    withAll(
-      processes,
-      ({ name }) => name,
-      ({ args, name, ...options }) => requestOf(name, type, args, options),
-      act
-    )
+    withAll(processes, ({ name }) => name, ({ args, name, ...options }) => requestOf(name, type, args, options), act)
 
   const find = Effect.fnUntraced(function* (all: ReadonlyArray<StartRequest>) {
     const found: Array<ProcessRef | EnsureOutcome> = []

@@ -3,6 +3,7 @@ import { Context, Effect, type Exit } from "effect"
 import type { Callee } from "../../Dispatch.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { isOver } from "../../util/done.ts"
+import type { CallEffect } from "./localCall.ts"
 
 /** Whether messages to processes of the same node have spans, too. */
 export const TracesLocalCalls: Context.Reference<boolean> = Context.Reference("sworm/TracesLocalCalls", {
@@ -26,7 +27,7 @@ export interface CallObserver {
   readonly countsOf: (sworm: string, message: Message) => CallCounts
 }
 
-type BeginCall<C extends Callee> = (callee: C, message: Message, input: unknown) => Effect.Effect<unknown, unknown>
+type BeginCall<C extends Callee> = (callee: C, message: Message, input: unknown) => CallEffect
 
 const MEASURED = 64
 
@@ -43,10 +44,6 @@ export const makeObserving = (): Observing => {
   let last: Message | undefined
   let counts: CallCounts | undefined
 
-  const lookFor = (sworm: string, message: Message): void => {
-    last = message
-    counts = observer!.countsOf(sworm, message)
-  }
   const measure = (): number => {
     untilMeasured = MEASURED
     return performance.now()
@@ -61,7 +58,10 @@ export const makeObserving = (): Observing => {
       const made = begin(callee, message, input)
       if (observer === undefined) return made
       // another call may have been made meanwhile, by a handler
-      if (message !== last) lookFor(callee.sworm, message)
+      if (message !== last) {
+        last = message
+        counts = observer.countsOf(callee.sworm, message)
+      }
       // most calls are answered synchronously and only counted; comparing the tag is faster than `isDone`
       if (beganMs !== 0 || (made as Partial<Exit.Success<unknown>>)._tag !== "Success") {
         return told(counts!, made, beganMs)
@@ -72,11 +72,7 @@ export const makeObserving = (): Observing => {
   }
 }
 
-const told = (
-  counts: CallCounts,
-  made: Effect.Effect<unknown, unknown>,
-  beganMs: number
-): Effect.Effect<unknown, unknown> => {
+const told = (counts: CallCounts, made: CallEffect, beganMs: number): CallEffect => {
   const end = (exit: Exit.Exit<unknown, unknown>): void => {
     if (exit._tag === "Success") counts.answered++
     else counts.failed(exit)

@@ -6,21 +6,7 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
 import { asArray, asCount, asText, asTexts, Channel } from "../../protocol/wire/wire.ts"
 import type { Peer } from "../../Transport.ts"
-import {
-  CALL,
-  CALL_ERROR,
-  CANCEL,
-  CAST,
-  CHUNK,
-  END,
-  FORBIDDEN,
-  MORE,
-  NOT_HERE,
-  readReply,
-  refusal,
-  REPLY,
-  type Reply
-} from "../../protocol/wire/callFrames.ts"
+import * as Frame from "../../protocol/wire/callFrames.ts"
 import { refusesCall } from "../../protocol/rules/visitors.ts"
 import type { Refuse } from "../transport/refusing.ts"
 import { CallDelivery, type DeliveryParts } from "./delivery.ts"
@@ -28,23 +14,17 @@ import { decodeHeaders } from "../../util/decodeHeaders.ts"
 import { Inbox } from "./inbox.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { isOpen } from "../../process/status.ts"
-import type { EncodedResponse } from "./responses.ts"
 import type { InboundStreams } from "./streams.ts"
 import { decodeSpan } from "../../process/tracing.ts"
 
 export interface ReceiverParts extends Omit<DeliveryParts, "transmit"> {
   /** Logs that a visitor has sent a frame that it may not send. */
   readonly refuse: Refuse
-  readonly caller: AnswerTaker
+  /** Takes the responses to this node's own calls. */
+  readonly caller: DeliveryParts["caller"] & { readonly streams: Pick<InboundStreams, "chunk" | "end"> }
 }
 
-/** Takes the responses to this node's own calls. */
-interface AnswerTaker {
-  readonly streams: Pick<InboundStreams, "chunk" | "end">
-  onReply(from: string, seq: number, reply: Reply): void
-}
-
-const ANSWERS: ReadonlySet<unknown> = new Set([REPLY, CHUNK, END])
+const ANSWERS: ReadonlySet<unknown> = new Set([Frame.REPLY, Frame.CHUNK, Frame.END])
 
 export class CallReceiver {
   readonly delivery: CallDelivery
@@ -79,14 +59,14 @@ export class CallReceiver {
     // responses to this node's own calls never wait behind the calls of others
     if (forbidden === undefined) return ANSWERS.has(frame[0]) ? this.frame(caller, frame) : this.#admit(caller, frame)
     this.#parts.refuse(from, forbidden)
-    if (frame[0] === CALL) {
-      this.delivery.reply(caller, asCount(frame[1]), CALL_ERROR, ["UnknownMessage", forbidden, FORBIDDEN])
+    if (frame[0] === Frame.CALL) {
+      this.delivery.reply(caller, asCount(frame[1]), Frame.CALL_ERROR, ["UnknownMessage", forbidden, Frame.FORBIDDEN])
     }
   }
 
   /** Refuses a call if too many are waiting, unless it is a copy of a known one. */
   #admit(caller: SectionId, frame: ReadonlyArray<unknown>): void {
-    if (frame[0] !== CALL) return this.inbox.take(caller, frame)
+    if (frame[0] !== Frame.CALL) return this.inbox.take(caller, frame)
     if (this.inbox.addCopy(caller, frame)) return
     const { messages } = this.#parts.workload.pacer
     // a copy of a call that has begun is no work
@@ -116,19 +96,19 @@ export class CallReceiver {
   frame(caller: SectionId, frame: ReadonlyArray<unknown>): void {
     const mine = this.#parts.caller
     switch (frame[0]) {
-      case CALL:
+      case Frame.CALL:
         return this.#called(caller, frame)
-      case REPLY:
-        return mine.onReply(nodeOf(caller), asCount(frame[1]), readReply(asCount(frame[2]), frame[3]))
-      case CANCEL:
+      case Frame.REPLY:
+        return mine.onReply(nodeOf(caller), asCount(frame[1]), Frame.readReply(asCount(frame[2]), frame[3]))
+      case Frame.CANCEL:
         return this.delivery.cancel(caller, asCount(frame[1]))
-      case CAST:
+      case Frame.CAST:
         return this.delivery.casts.take(caller, frame)
-      case CHUNK:
+      case Frame.CHUNK:
         return mine.streams.chunk(nodeOf(caller), asCount(frame[1]), asCount(frame[2]), asArray(frame[3]))
-      case END:
+      case Frame.END:
         return mine.streams.end(nodeOf(caller), asCount(frame[1]), asCount(frame[2]), asCount(frame[3]), frame[4])
-      case MORE:
+      case Frame.MORE:
         return this.#more(caller, asCount(frame[1]), asCount(frame[2]), asCount(frame[3]))
     }
   }
@@ -136,7 +116,10 @@ export class CallReceiver {
   /** Continues a stream; a caller that asks for more of an unknown one gets its end. */
   #more(caller: SectionId, seq: number, received: number, taken: number): void {
     if (this.delivery.streams.more(caller, seq, received, taken)) return
-    this.#transmit(caller, [END, seq, received, CALL_ERROR, ["OutcomeUnknown", "there is no such stream any more"]])
+    this.#transmit(caller, [Frame.END, seq, received, Frame.CALL_ERROR, [
+      "OutcomeUnknown",
+      "there is no such stream any more"
+    ]])
   }
 
   #transmit(to: SectionId, frame: ReadonlyArray<unknown>): void {
@@ -156,7 +139,7 @@ export class CallReceiver {
     if (process === undefined || !isOpen(process) || !this.#isOf(process, asCount(frame[10]))) {
       // the process has gone: its responses are remembered, since they may have been lost
       const known = this.delivery.calls.find(caller, seq)
-      const [kind, value] = known?._tag === "Answered" ? known.reply as EncodedResponse : [NOT_HERE, null]
+      const [kind, value] = known?._tag === "Answered" ? known.reply as Frame.EncodedResponse : [Frame.NOT_HERE, null]
       return void this.delivery.reply(caller, seq, kind, value)
     }
     if (frame[13] !== undefined) {
@@ -165,8 +148,7 @@ export class CallReceiver {
     if (why !== undefined && this.delivery.calls.find(caller, seq) === undefined) {
       this.#parts.workload.refused()
       this.delivery.calls.refuse(caller, seq)
-      const [kind, value] = refusal(why)
-      return void this.delivery.reply(caller, seq, kind, value)
+      return void this.delivery.reply(caller, seq, ...Frame.refusal(why))
     }
     const [span, headers] = [decodeSpan(frame[11]), decodeHeaders(frame[12])]
     const [type, tag] = [asText(frame[5]), asText(frame[6])]

@@ -11,7 +11,7 @@ import { CallError } from "../../SwormError.ts"
 import { CALL_ERROR, CANCEL, CHUNK, END, MORE, SUCCESS } from "../../protocol/wire/callFrames.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
-import { readAnswer } from "./responses.ts"
+import { encodingError, readAnswer } from "./responses.ts"
 
 /** Window: chunks in flight or waiting for the reader. */
 const WINDOW = 16
@@ -51,7 +51,6 @@ export class OutboundStreams {
   readonly #streams = new Map<string, Outbound>()
   readonly #send: Send
   readonly #nowMs: () => number
-  readonly #maxBytes: number
   readonly #frameBytes: number
   readonly #fork: ForkStream
 
@@ -60,7 +59,6 @@ export class OutboundStreams {
     this.#send = send
     this.#nowMs = nowMs
     this.#frameBytes = maxFrameBytes
-    this.#maxBytes = Math.min(CHUNK_BYTES, maxFrameBytes >>> 2)
   }
 
   get size(): number {
@@ -100,6 +98,7 @@ export class OutboundStreams {
 
   #sendAll(out: Outbound, message: Message, items: ReadonlyArray<unknown>): Effect.Effect<void, CallError> {
     return Effect.gen({ self: this }, function* () {
+      const maxBytes = Math.min(CHUNK_BYTES, this.#frameBytes >>> 2)
       let chunk: Array<unknown> = []
       let bytes = 0
       for (const item of items) {
@@ -111,7 +110,7 @@ export class OutboundStreams {
           if (chunk.length > 0) yield* this.#sendChunk(out, chunk)
           return yield* Effect.fail(new CallError({ name: "", reason: "Encoding", detail: wrong ?? "" }))
         }
-        if (chunk.length > 0 && bytes + size > this.#maxBytes) {
+        if (chunk.length > 0 && bytes + size > maxBytes) {
           yield* this.#sendChunk(out, chunk)
           chunk = []
           bytes = 0
@@ -128,10 +127,8 @@ export class OutboundStreams {
    * are measured.
    */
   #tooLarge(value: unknown, size: number): string | undefined {
-    if (size * 3 < this.#frameBytes || msgpack.encode(value).byteLength + FRAME_HEADER < this.#frameBytes) {
-      return undefined
-    }
-    return `an element is larger than a frame (${this.#frameBytes} bytes)`
+    const fits = size * 3 < this.#frameBytes || msgpack.encode(value).byteLength + FRAME_HEADER < this.#frameBytes
+    return fits ? undefined : `an element is larger than a frame (${this.#frameBytes} bytes)`
   }
 
   #sendChunk(out: Outbound, items: ReadonlyArray<unknown>): Effect.Effect<void> {
@@ -207,12 +204,12 @@ interface Inbound {
   readonly name: string
   readonly message: Message
   /** The sending node; known from the first frame on. */
-  holder: string | undefined
+  holder?: string
   received: number
   taken: number
   readonly chunks: Array<ReadonlyArray<unknown>>
-  end: Exit.Exit<unknown, unknown> | undefined
-  resume: (() => void) | undefined
+  end?: Exit.Exit<unknown, unknown>
+  resume?: (() => void) | undefined
 }
 
 export class InboundStreams {
@@ -229,16 +226,7 @@ export class InboundStreams {
 
   /** Registers a stream, before the call is sent. */
   open(seq: number, name: string, message: Message): void {
-    this.#streams.set(seq, {
-      name,
-      message,
-      holder: undefined,
-      received: 0,
-      taken: 0,
-      chunks: [],
-      end: undefined,
-      resume: undefined
-    })
+    this.#streams.set(seq, { name, message, received: 0, taken: 0, chunks: [] })
   }
 
   /** The holder has begun the stream, though there may be no element yet. */
@@ -327,9 +315,7 @@ export class InboundStreams {
       const decoded: Array<unknown> = []
       for (const item of items) {
         const exit = message.success.decode(item)
-        if (exit._tag === "Failure") {
-          return Effect.fail(new CallError({ name, reason: "Encoding", detail: describe(exit) }))
-        }
+        if (exit._tag === "Failure") return Effect.fail(encodingError(name, exit))
         decoded.push(exit.value)
       }
       return Effect.succeed(decoded)

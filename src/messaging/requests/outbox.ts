@@ -3,6 +3,7 @@
  * once, so that a single one is neither delayed nor overtaken by what its sender does next.
  */
 import { msgpack } from "../../protocol/wire/codec.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 /** Maximum number of messages in a frame, which its receiver handles without a break. */
 const MAX_MESSAGES = 512
@@ -39,9 +40,7 @@ export class RequestOutbox {
       return
     }
     const message = { bytes, onUnsent }
-    const messages = this.#waiting.get(to)
-    if (messages === undefined) this.#waiting.set(to, [message])
-    else messages.push(message)
+    getOrInsert(this.#waiting, to, () => []).push(message)
   }
 
   /** Sends an encoded message now, in a frame of its own. */

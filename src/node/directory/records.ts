@@ -1,5 +1,6 @@
 /** Values other than claims that sections have, by sworm and name. */
 import type { SectionId } from "../../protocol/rules/ids.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 const NOTHING: ReadonlyMap<SectionId, never> = new Map<SectionId, never>()
 
@@ -7,10 +8,8 @@ export class Records<A> {
   readonly #sworms = new Map<string, Map<string, Map<SectionId, A>>>()
 
   set(sworm: string, name: string, section: SectionId, value: A | undefined): void {
-    let names = this.#sworms.get(sworm)
-    if (names === undefined) this.#sworms.set(sworm, names = new Map())
-    let held = names.get(name)
-    if (held === undefined) names.set(name, held = new Map())
+    const names = getOrInsert(this.#sworms, sworm, () => new Map())
+    const held = getOrInsert(names, name, () => new Map())
     if (value !== undefined) held.set(section, value)
     else held.delete(section)
     if (held.size === 0) names.delete(name)

@@ -31,9 +31,8 @@ export const auditSworm = (core: Core, durable: DurableNames, sworm: string): Ef
     const isWhole = ++round === changedRound + 1 || round % IDLE_ROUNDS === 0 || overdue.size === PAGE
     const audits = [...core.parts.processes.of(sworm)].flatMap((process) => {
       const isUsed = process.isServing && (process.takeUse() || process.isFollowed)
-      return isUsed || isWhole || overdue.has(process.name)
-        ? [Effect.suspend(() => audit(core, durable, process, isUsed))]
-        : []
+      const isDue = isUsed || isWhole || overdue.has(process.name)
+      return isDue ? [Effect.suspend(() => audit(core, durable, process, isUsed))] : []
     })
     return Effect.forEach(
       inGroups(audits, PAGE),
@@ -48,11 +47,8 @@ export const auditSworm = (core: Core, durable: DurableNames, sworm: string): Ef
 }
 
 const overdueNames = (core: Core, durable: DurableNames, sworm: string): Effect.Effect<ReadonlySet<string>> => {
-  const found = durable.access.use(
-    "look for due names",
-    (store) =>
-      store.due(sworm, { after: { dueMs: -1, name: "" }, untilMs: core.parts.wallMs() - AUDIT_MS, limit: PAGE })
-  )
+  const query = { after: { dueMs: -1, name: "" }, untilMs: core.parts.wallMs() - AUDIT_MS, limit: PAGE }
+  const found = durable.access.due(sworm, query)
   return Effect.map(Effect.orElseSucceed(found, () => []), (records) => new Set(records.map(({ name }) => name)))
 }
 

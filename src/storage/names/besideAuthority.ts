@@ -53,10 +53,8 @@ export class BesideAuthority {
       Effect.map((found) => found.length > 0 ? this.#keep(sworm) : undefined),
       Effect.ignore
     )
-    return Effect.asVoid(Effect.timeoutOption(
-      Effect.callback<void>((resume) => core.parts.fork(Effect.map(look, () => resume(Effect.void)))),
-      FIRST_ANSWER_MS
-    ))
+    const answered = Effect.callback<void>((resume) => core.parts.fork(Effect.map(look, () => resume(Effect.void))))
+    return Effect.asVoid(Effect.timeoutOption(answered, FIRST_ANSWER_MS))
   }
 
   unhost(sworm: string): void {

@@ -95,7 +95,7 @@ export class DueNames {
     const { wallMs } = this.#core.parts
     const query = { after: { dueMs: wallMs() - OVERLAP_MS, name: "" }, untilMs: Number.MAX_SAFE_INTEGER, limit: 1 }
     const due = Effect.flatMap(
-      this.#durable.access.use("look for due names", (store) => store.due(sworm, query)),
+      this.#durable.access.due(sworm, query),
       ([next]) => Effect.sleep(Math.max(0, Math.min(REST_MS, (next?.dueMs ?? Infinity) - wallMs())))
     )
     return Effect.delay(Effect.raceFirst(this.#durable.nextChange(), Effect.ignore(due)), LOOK_MS)
@@ -119,7 +119,7 @@ export class DueNames {
     return Effect.gen({ self: this }, function* () {
       for (let after = search.cursor, isMore = true; isMore;) {
         const query = { after, untilMs, limit: PAGE }
-        const found = yield* this.#durable.access.use("look for due names", (store) => store.due(sworm, query))
+        const found = yield* this.#durable.access.due(sworm, query)
         const erasures: Array<Effect.Effect<void>> = []
         for (const stored of found) {
           const { dueMs = 0, name } = stored

@@ -9,14 +9,7 @@ import { Deferred, Effect, Equal, Exit } from "effect"
 import type { NameStore, StoredName, WrittenName } from "../../NameStore.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 import type { Claim, Extras } from "../../protocol/rules/claims.ts"
-import {
-  claimToStore,
-  type DurableName,
-  isUnstored,
-  type NameWrite,
-  type WriteOutcome,
-  written
-} from "../../protocol/rules/durableNames.ts"
+import * as Rules from "../../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { storeKey } from "../../protocol/wire/wire.ts"
 import type { Core } from "../../node/core.ts"
@@ -44,8 +37,8 @@ const NONE: ReadonlyArray<never> = []
 /** A record that a transaction is about to replace. */
 export interface RecordDraft {
   /** May be outdated; the store then refuses the transaction. */
-  readonly known: DurableName | undefined
-  readonly after: (change: Pick<NameWrite, "claim" | "ended" | "endedEpoch">) => WrittenName
+  readonly known: Rules.DurableName | undefined
+  readonly after: (change: Pick<Rules.NameWrite, "claim" | "ended" | "endedEpoch">) => WrittenName
 }
 
 export class DurableNames {
@@ -159,7 +152,8 @@ export class DurableNames {
 
   /** Whether the other side of a split may have registered the name of this claim, too. Only the record tells. */
   mayHaveRival(sworm: string, claim: Claim | undefined): boolean {
-    return claim !== undefined && isUnstored(claim) && this.#core.parts.authority === undefined && this.keeps(sworm)
+    return claim !== undefined && Rules.isUnstored(claim) && this.#core.parts.authority === undefined &&
+      this.keeps(sworm)
   }
 
   /** Writes a claim of this node, and perhaps the time at which its lease was renewed. */
@@ -197,14 +191,14 @@ export class DurableNames {
     }
   }
 
-  #writeOf(sworm: string, name: string, claim: Claim, renewedMs?: number): NameWrite {
+  #writeOf(sworm: string, name: string, claim: Claim, renewedMs?: number): Rules.NameWrite {
     const { directory, node, processes, wallMs } = this.#core.parts
     const snapshots = processes.get(sworm, name)?.snapshots
     const mayHaveRival = snapshots !== undefined && this.mayHaveRival(sworm, claim)
     return {
       holder: node.section,
       atMs: wallMs(),
-      claim: claimToStore(claim, wallMs(), snapshots?.dueMs),
+      claim: Rules.claimToStore(claim, wallMs(), snapshots?.dueMs),
       keepsMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
       tombed: mayHaveRival ? directory.view(sworm, name).tombed : undefined,
       livedMs: Math.max(stampMillis(claim.start), snapshots?.lastMs ?? 0),
@@ -249,25 +243,19 @@ export class DurableNames {
     return this.#settled(sworm, name)
   }
 
-  #put(sworm: string, name: string, change: Partial<NameWrite>): void {
+  #put(sworm: string, name: string, change: Partial<Rules.NameWrite>): void {
     if (!this.keeps(sworm)) return
     const { node, wallMs } = this.#core.parts
-    this.#writer!.put(sworm, name, {
-      holder: node.section,
-      atMs: wallMs(),
-      claim: undefined,
-      ended: NONE,
-      endedEpoch: 0,
-      ...change
-    })
+    const nothing = { holder: node.section, atMs: wallMs(), claim: undefined, ended: NONE, endedEpoch: 0 }
+    this.#writer!.put(sworm, name, { ...nothing, ...change })
   }
 
   /** Waits until what this node has written of a name is durable. */
-  settled(sworm: string, name: string, operation: string): Effect.Effect<WriteOutcome, Unavailable> {
+  settled(sworm: string, name: string, operation: string): Effect.Effect<Rules.WriteOutcome, Unavailable> {
     return Effect.mapErrorEager(this.#settled(sworm, name), (detail) => new Unavailable({ operation, detail }))
   }
 
-  #settled(sworm: string, name: string): Effect.Effect<WriteOutcome, string> {
+  #settled(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")
     const late = Effect.failSync(() => this.#access?.trouble ?? "the store of names has not answered yet")
@@ -285,7 +273,7 @@ export class DurableNames {
   )
 
   /** Reads the record of a name. What this node has written before is in it. */
-  read(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
+  read(sworm: string, name: string): Effect.Effect<Rules.DurableName | undefined, string> {
     const stored = Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.read(sworm, name))
     return Effect.flatMap(stored, (found) => this.decode(found))
   }
@@ -294,7 +282,7 @@ export class DurableNames {
   readonly find: NameReader["find"] = (sworm, name, lookUp, withRow) =>
     Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.find(sworm, name, lookUp, withRow))
 
-  decode(stored: StoredName | undefined): Effect.Effect<DurableName | undefined, string> {
+  decode(stored: StoredName | undefined): Effect.Effect<Rules.DurableName | undefined, string> {
     return stored === undefined ? Exit.succeed(undefined) : this.access.decodeFound(stored)
   }
 
@@ -308,14 +296,10 @@ export class DurableNames {
       this.#recent.take(sworm, name)
       const known = yield* this.decode(stored)
       const after: RecordDraft["after"] = ({ claim, ...end }) => {
-        const write = {
-          ...end,
-          claim: claim && this.#writeOf(sworm, name, claim).claim,
-          holder: node.section,
-          atMs: wallMs()
-        }
+        const toStore = claim && this.#writeOf(sworm, name, claim).claim
+        const write = { ...end, claim: toStore, holder: node.section, atMs: wallMs() }
         if (known?.claim?.extras?.hasSends === true) this.#reportForced(sworm, name, known.epoch)
-        return recordOf({ sworm, name, write }, written(known, write)[0], stored, false)
+        return recordOf({ sworm, name, write }, Rules.written(known, write)[0], stored, false)
       }
       return { known, after }
     })

@@ -42,6 +42,8 @@ export type Beginning = RowBase | "refused" | "over"
 /** `"over"`: it had ended before. `"bound"`: it goes on, since the store may have sends or senders of it. */
 export type EndOfLife = "ended" | "over" | "bound"
 
+type CommittedEnd = Effect.Effect<RowBase | "outdated" | undefined, Unstored>
+
 const PAUSES = Schedule.exponential(50, 1.5)
 
 export class Lives {
@@ -110,35 +112,33 @@ export class Lives {
   // ---- beginning
 
   /** Begins the life of a claim, if the name is free, and its row is still the one from which the process has started. */
-  readonly begin: (process: LocalProcess, claim: Claim, stored: StoredState) => Effect.Effect<Beginning, Unstored> =
-    Effect.fnUntraced(
-      { self: this },
-      function* (this: Lives, process: LocalProcess, claim: Claim, stored: StoredState) {
-        const [rows, { directory }] = [this.#rows!, this.#core.parts]
-        const patiently = this.#patience()
-        const isContinued = stored.recalled !== undefined
-        for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
-          const { after, known } = yield* patiently(this.#draft(process))
-          if (areEnded(withoutLives(claim.registrations), endedOf(known))) return "over"
-          // the end of a registration without a life may be on its way to the record
-          const ended = known?.claim?.registrations ?? []
-          const isFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
-          if (!isFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
-          let row: ProcessRow | undefined
-          if (reads > 0 || isContinued) {
-            row = yield* patiently(rows.read(process, base.over))
-            if ((row?.head.id ?? "") !== stored.base.head.id) return "refused"
-            if (reads > 0) base = rows.baseOf(process, row, base.over)
-          }
-          const record = after({ claim, ended, endedEpoch: 0 })
-          const begun = yield* patiently(this.#commitFirst(process, claim, base, record, isContinued ? row : undefined))
-          if (begun === undefined) continue
-          this.#durable.noteWritten(record, claim)
-          return begun
+  begin(process: LocalProcess, claim: Claim, stored: StoredState): Effect.Effect<Beginning, Unstored> {
+    return Effect.gen({ self: this }, function* () {
+      const [rows, { directory }] = [this.#rows!, this.#core.parts]
+      const patiently = this.#patience()
+      const isContinued = stored.recalled !== undefined
+      for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
+        const { after, known } = yield* patiently(this.#draft(process))
+        if (areEnded(withoutLives(claim.registrations), endedOf(known))) return "over"
+        // the end of a registration without a life may be on its way to the record
+        const ended = known?.claim?.registrations ?? []
+        const isFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
+        if (!isFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
+        let row: ProcessRow | undefined
+        if (reads > 0 || isContinued) {
+          row = yield* patiently(rows.read(process, base.over))
+          if ((row?.head.id ?? "") !== stored.base.head.id) return "refused"
+          if (reads > 0) base = rows.baseOf(process, row, base.over)
         }
-        return "refused"
+        const record = after({ claim, ended, endedEpoch: 0 })
+        const begun = yield* patiently(this.#commitFirst(process, claim, base, record, isContinued ? row : undefined))
+        if (begun === undefined) continue
+        this.#durable.noteWritten(record, claim)
+        return begun
       }
-    )
+      return "refused"
+    })
+  }
 
   /** Returns the transaction that begins a life, with an empty row or the state of `continued`. It can be repeated. */
   #commitFirst(
@@ -149,11 +149,8 @@ export class Lives {
     continued: ProcessRow | undefined
   ): Effect.Effect<RowBase | undefined, Unstored> {
     const [rows, { node, wallMs }] = [this.#rows!, this.#core.parts]
-    const row = firstRow(base.head, continued, claim, {
-      holder: node.section,
-      id: commitId(rows.newId(), 0),
-      wallMs: wallMs()
-    })
+    const stamp = { holder: node.section, id: commitId(rows.newId(), 0), wallMs: wallMs() }
+    const row = firstRow(base.head, continued, claim, stamp)
     if (continued === undefined) {
       return commitEmpty(rows, process, base, withFirstState(process, claim, row), { items: [], record })
     }
@@ -179,12 +176,8 @@ export class Lives {
    * Commits an end that a copy has decided, over the row that it has read. Returns `undefined` if the store has another row, and
    * `"outdated"` if the record has a later copy, whose lease may have been renewed without a commit.
    */
-  endOver(
-    process: LocalProcess,
-    claim: Claim,
-    base: RowBase
-  ): Effect.Effect<RowBase | "outdated" | undefined, Unstored> {
-    return Effect.flatMap(this.#draft(process), (draft): ReturnType<Lives["endOver"]> => {
+  endOver(process: LocalProcess, claim: Claim, base: RowBase): CommittedEnd {
+    return Effect.flatMap(this.#draft(process), (draft): CommittedEnd => {
       const { known } = draft
       if (isOverIn(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
       if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")

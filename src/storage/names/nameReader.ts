@@ -5,6 +5,7 @@ import type { LookUp, StoredParts } from "../../model/rows/transactions.ts"
 import { inGroups } from "../../util/slices.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 const MAX_BATCH = 1000
 
@@ -27,11 +28,8 @@ export class NameReader {
   read(sworm: string, name: string): Effect.Effect<StoredName | undefined, string> {
     return Effect.suspend(() => {
       if (this.#asked.size === 0) this.#fork(Effect.andThen(Effect.yieldNow, this.#readAll))
-      let names = this.#asked.get(sworm)
-      if (names === undefined) this.#asked.set(sworm, names = new Map())
-      let answer = names.get(name)
-      if (answer === undefined) names.set(name, answer = Deferred.makeUnsafe())
-      return Deferred.await(answer)
+      const names = getOrInsert(this.#asked, sworm, () => new Map())
+      return Deferred.await(getOrInsert(names, name, () => Deferred.makeUnsafe()))
     })
   }
 

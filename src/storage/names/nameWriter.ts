@@ -11,18 +11,7 @@
  * - Another copy of the process stands above this one, or the registration has ended elsewhere: `refused` is called.
  */
 import { Deferred, Effect, Exit } from "effect"
-import {
-  combined,
-  dueAt,
-  type DurableName,
-  encodeDurableName,
-  endOf,
-  hasKeptMark,
-  isRival,
-  type NameWrite,
-  type WriteOutcome,
-  written
-} from "../../protocol/rules/durableNames.ts"
+import * as Rules from "../../protocol/rules/durableNames.ts"
 import { areEnded } from "../../protocol/rules/lives.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { StoredName, WrittenName } from "../../NameStore.ts"
@@ -50,9 +39,9 @@ export interface LentRecord {
 interface UnwrittenName {
   readonly sworm: string
   readonly name: string
-  write: NameWrite
+  write: Rules.NameWrite
   /** The first is that of its latest write. */
-  outcomes: ReadonlyArray<Deferred.Deferred<WriteOutcome>>
+  outcomes: ReadonlyArray<Deferred.Deferred<Rules.WriteOutcome>>
   /** Whether `endedByForce` was called for it. */
   isReported?: boolean | undefined
 }
@@ -76,7 +65,12 @@ export interface NameWriterParts {
   readonly recent: RecentRecords
   readonly fork: (effect: Effect.Effect<unknown>) => void
   /** Called if the store keeps another claim than that of this node. */
-  readonly refused: (sworm: string, name: string, outcome: Exclude<WriteOutcome, "written">, now: DurableName) => void
+  readonly refused: (
+    sworm: string,
+    name: string,
+    outcome: Exclude<Rules.WriteOutcome, "written">,
+    now: Rules.DurableName
+  ) => void
 }
 
 export class NameWriter {
@@ -100,11 +94,11 @@ export class NameWriter {
     return this.#waiting.size + this.#writing.size + this.#lent.size
   }
 
-  put(sworm: string, name: string, write: NameWrite): void {
+  put(sworm: string, name: string, write: Rules.NameWrite): void {
     const key = keyOf(sworm, name)
     const before = this.#waiting.get(key)
     if (before === undefined) this.#waiting.set(key, { sworm, name, write, outcomes: [Deferred.makeUnsafe()] })
-    else before.write = combined(before.write, write)
+    else before.write = Rules.combined(before.write, write)
     this.#begin()
   }
 
@@ -115,7 +109,7 @@ export class NameWriter {
   }
 
   /** Waits until everything that was put of a name before is durable; `undefined` if that is so already. */
-  settled(sworm: string, name: string): Effect.Effect<WriteOutcome> | undefined {
+  settled(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome> | undefined {
     if (this.size === 0) return undefined
     const key = keyOf(sworm, name)
     const pending = this.#waiting.get(key) ?? this.#writing.get(key) ?? this.#lent.get(key)
@@ -131,16 +125,16 @@ export class NameWriter {
   }
 
   /** Leaves a write to the caller, with the one that waits; `undefined` if the record would not simply take it. */
-  lend(sworm: string, name: string, own: NameWrite, final: Claim): LentRecord | undefined {
+  lend(sworm: string, name: string, own: Rules.NameWrite, final: Claim): LentRecord | undefined {
     if (!this.canLend(sworm, name, true)) return undefined
     const { access, keptMark, recent } = this.#parts
     const key = keyOf(sworm, name)
     const pending = this.#waiting.get(key)
     const stored = recent.take(sworm, name)?.stored
     const known = stored && access.decode(stored)
-    if (known === undefined || known === "undecodable" || isRival(known.claim, own.claim!)) return undefined
-    const write = { ...pending === undefined ? own : combined(pending.write, own), claim: final }
-    const [after, outcome] = written(known, write)
+    if (known === undefined || known === "undecodable" || Rules.isRival(known.claim, own.claim!)) return undefined
+    const write = { ...pending === undefined ? own : Rules.combined(pending.write, own), claim: final }
+    const [after, outcome] = Rules.written(known, write)
     if (outcome !== "written" || after.forcedEndMs !== known.forcedEndMs) return undefined
     const record = recordOf({ sworm, name, write }, after, stored, false)
     this.#waiting.delete(key)
@@ -148,7 +142,7 @@ export class NameWriter {
     const giveBack = (isWritten: boolean): void => {
       this.#lent.delete(key)
       if (isWritten) recent.note(sworm, name, record)
-      if (isWritten && hasKeptMark(after, write)) keptMark?.(sworm, name)
+      if (isWritten && Rules.hasKeptMark(after, write)) keptMark?.(sworm, name)
       if (pending !== undefined) isWritten ? settle(pending, "written") : this.#putBack([pending])
       if (this.#waiting.has(key)) this.#begin()
     }
@@ -171,7 +165,7 @@ export class NameWriter {
       const later = this.#waiting.get(key)
       if (later === undefined) this.#waiting.set(key, earlier)
       else {
-        later.write = combined(earlier.write, later.write)
+        later.write = Rules.combined(earlier.write, later.write)
         later.isReported = earlier.isReported
         later.outcomes = [later.outcomes[0]!, ...earlier.outcomes]
       }
@@ -217,9 +211,8 @@ export class NameWriter {
       if (unsure._tag === "Success") return yield* this.#write(unsure.value)
       if (replacements.value.some(({ isRead }) => !isRead)) return yield* this.#write(batch)
       const half = batch.length >> 1
-      return half === 0
-        ? batch
-        : [...yield* this.#write(batch.slice(0, half)), ...yield* this.#write(batch.slice(half))]
+      if (half === 0) return batch
+      return [...yield* this.#write(batch.slice(0, half)), ...yield* this.#write(batch.slice(half))]
     })
   }
 
@@ -236,7 +229,7 @@ export class NameWriter {
           else unsure.add(pending)
           return []
         }
-        const [after, outcome] = written(known, pending.write)
+        const [after, outcome] = Rules.written(known, pending.write)
         const isForced = after.forcedEndMs !== undefined && after.forcedEndMs !== known?.forcedEndMs &&
           pending.write.dropsSenders !== true
         if (isForced && !isRead) {
@@ -268,7 +261,7 @@ export class NameWriter {
         if (outcome === "written") this.#writing.delete(keyOf(pending.sworm, pending.name))
         settle(pending, outcome)
         if (outcome !== "written") refused(pending.sworm, pending.name, outcome, after)
-        else if (hasKeptMark(after, pending.write)) keptMark?.(pending.sworm, pending.name)
+        else if (Rules.hasKeptMark(after, pending.write)) keptMark?.(pending.sworm, pending.name)
       }
       return [...unsure]
     })
@@ -293,7 +286,7 @@ export class NameWriter {
   }
 }
 
-const settle = ({ outcomes }: UnwrittenName, outcome: WriteOutcome): void => {
+const settle = ({ outcomes }: UnwrittenName, outcome: Rules.WriteOutcome): void => {
   for (const waiting of outcomes) Deferred.doneUnsafe(waiting, Exit.succeed(outcome))
 }
 
@@ -302,22 +295,22 @@ const NONE: ReadonlyArray<string> = []
 /** An ended record stays due, and so can be found, until its row is erased. */
 export const recordOf = (
   { name, sworm, write: { atMs, erased } }: Pick<UnwrittenName, "name" | "sworm" | "write">,
-  after: DurableName,
+  after: Rules.DurableName,
   before: StoredName | undefined,
   hadRow: boolean
 ): WrittenName => {
   const isErasing = after.claim === undefined && hadRow &&
-    !areEnded(endOf(after).registrations.slice(-1), erased ?? NONE)
+    !areEnded(Rules.endOf(after).registrations.slice(-1), erased ?? NONE)
   const aliases = after.claim === undefined ? NONE : extrasOf(after.claim).aliases
   const groups = after.claim?.groups ?? NONE
   return {
     sworm,
     name,
     revision: (before?.revision ?? 0) + 1,
-    data: encodeDurableName(after),
+    data: Rules.encodeDurableName(after),
     aliases,
     groups,
-    dueMs: isErasing ? Math.floor(after.ended.at(-1)!.atMs) + ERASE_MS : after.claim && dueAt(after.claim, atMs),
+    dueMs: isErasing ? Math.floor(after.ended.at(-1)!.atMs) + ERASE_MS : after.claim && Rules.dueAt(after.claim, atMs),
     endedMs: after.claim === undefined && !isErasing ? atMs : undefined,
     hasSameKeys: before !== undefined && areSameItems(aliases, before.aliases) && areSameItems(groups, before.groups)
   }

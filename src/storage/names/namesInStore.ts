@@ -17,25 +17,21 @@ import { InvalidInput } from "../../SwormError.ts"
 const NO_STORE = "its names are durable, and this node has no store for them. Provide one to the backend, such as " +
   "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or leave out the sworm's option names"
 
+/** Moves the processes of a sworm to other nodes. */
+type MoveAway = (sworm: string) => Effect.Effect<unknown>
+
 export class NamesInStore implements Registry.StoredNames {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #waking: Waking
-  /** Moves the processes of a sworm to other nodes. */
-  readonly #giveAway: (sworm: string) => Effect.Effect<unknown>
+  readonly #giveAway: MoveAway
   readonly #paced: PacedWaking
   readonly #due: DueNames
   readonly #listing: Listing
   /** `undefined` on gossip. */
   readonly besideAuthority: BesideAuthority | undefined
 
-  constructor(
-    core: Core,
-    durable: DurableNames,
-    waking: Waking,
-    giveAway: (sworm: string) => Effect.Effect<unknown>,
-    eraseRow: EraseRow
-  ) {
+  constructor(core: Core, durable: DurableNames, waking: Waking, giveAway: MoveAway, eraseRow: EraseRow) {
     this.#core = core
     this.#giveAway = giveAway
     this.#durable = durable
@@ -43,12 +39,8 @@ export class NamesInStore implements Registry.StoredNames {
     this.#paced = new PacedWaking(core, waking)
     this.#due = new DueNames(core, durable, this.#paced, eraseRow)
     this.#listing = new Listing(core, durable)
-    this.besideAuthority = core.parts.authority === undefined ? undefined : new BesideAuthority({
-      core,
-      durable,
-      paced: this.#paced,
-      onKept: (sworm) => core.parts.fork(this.#due.watch(sworm))
-    })
+    const onKept = (sworm: string): void => core.parts.fork(this.#due.watch(sworm))
+    this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onKept })
   }
 
   clusterChanged(): void {

@@ -37,20 +37,22 @@ export class StoreAccess {
 
   /** Runs an operation. `what` names it in errors, as in "read names". */
   use<A, E>(what: string, operation: (store: NameStore) => Effect.Effect<A, E>): Effect.Effect<A, string> {
-    return this.patience.run(() => operation(this.#store)).pipe(
-      Effect.matchCauseEffect({
-        onFailure: (cause) => {
-          const failure = `${what}: ${describe(Exit.failCause(cause))}`
-          this.#trouble = `the store of names failed to ${failure}`
-          this.#reports.storeFailures.report("names", `The store of names failed to ${failure}`, `names: ${what}`)
-          return Effect.fail(this.#trouble)
-        },
-        onSuccess: (value) => {
-          this.#trouble = undefined
-          return Effect.succeed(value)
-        }
-      })
-    )
+    return Effect.matchCauseEffect(this.patience.run(() => operation(this.#store)), {
+      onFailure: (cause) => {
+        const failure = `${what}: ${describe(Exit.failCause(cause))}`
+        this.#trouble = `the store of names failed to ${failure}`
+        this.#reports.storeFailures.report("names", `The store of names failed to ${failure}`, `names: ${what}`)
+        return Effect.fail(this.#trouble)
+      },
+      onSuccess: (value) => {
+        this.#trouble = undefined
+        return Effect.succeed(value)
+      }
+    })
+  }
+
+  due(sworm: string, query: Parameters<NameStore["due"]>[1]): Effect.Effect<ReadonlyArray<StoredName>, string> {
+    return this.use("look for due names", (store) => store.due(sworm, query))
   }
 
   /** Returns `undefined` if the store can't count. */

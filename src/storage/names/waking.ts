@@ -308,21 +308,15 @@ export class Waking {
   beforeStart(sworm: string, name: string, isConditional: boolean): Effect.Effect<Earlier, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
     const ahead = this.#ahead.take(sworm, name)
-    const readNow = () => this.#readBeforeStart(sworm, name)
+    const wakeFound = ({ found, record }: LookedUp): Effect.Effect<Earlier, string> =>
+      found === undefined || found.name === name
+        ? this.#restoreIfStored(sworm, name, undefined, Exit.succeed(record))
+        : Effect.as(this.#begin(sworm, found), "woken")
+    const readNow = () => Effect.flatMap(this.#readAndKeep(sworm, name, true, true), wakeFound)
     return ahead === undefined || !isConditional ? readNow() : Effect.matchEffect(ahead, {
       onFailure: readNow,
       onSuccess: ({ found, record }) => found === undefined ? Exit.succeed(record && endOf(record)) : readNow()
     })
-  }
-
-  #readBeforeStart(sworm: string, name: string): Effect.Effect<Earlier, string> {
-    return Effect.flatMap(
-      this.#readAndKeep(sworm, name, true, true),
-      ({ found, record }) =>
-        found === undefined || found.name === name
-          ? this.#restoreIfStored(sworm, name, undefined, Exit.succeed(record))
-          : Effect.as(this.#begin(sworm, found), "woken" as const)
-    )
   }
 
   #restoreIfStored(

@@ -25,6 +25,8 @@ export interface OwnSend {
   mayHaveArrived: boolean
 }
 
+type UnnumberedSend = Omit<Rules.StoredSend, keyof Rules.SendId>
+
 /** A fenced write has all pending sends. With many, it waits this long for each of them, so that their lanes share it. */
 const CONFIRM_MS_PER_SEND = 0.1
 const MANY_SENDS = 16
@@ -58,11 +60,7 @@ export class Outbox {
   }
 
   /** Adds a send to the running turn; returns the error if there is no room for it. */
-  add(
-    turn: Turn,
-    made: Omit<Rules.StoredSend, "series" | "number">,
-    continuity: number | undefined
-  ): CallError | undefined {
+  add(turn: Turn, made: UnnumberedSend, continuity: number | undefined): CallError | undefined {
     const { process } = this
     this.applyReceipts()
     const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER

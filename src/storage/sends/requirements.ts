@@ -50,26 +50,27 @@ const NO_TRANSACTIONS =
   "the store of this node has no transactions. Use Setup.layer, a store of @sworm/sworm/sql, or " +
   "SnapshotStore.layerFencedMemory, and don't wrap it. In a simulation, give the World transactions: true"
 
-/** Returns why a process type of a sworm can't have its collections or indexes. */
-export const whyCollectionsAreRefused = (
-  { id, names, types }: Hosted,
-  hasTransactions: boolean
-): string | undefined => {
+/** Names a feature with these requirements, if the type has it. */
+type FeatureOf = (type: HostedType) => string | undefined
+
+const entriesOf: FeatureOf = (type) =>
+  hasCollections(type) ? "a collection" : indexesOf(type).length > 0 ? "an index" : undefined
+const logOf: FeatureOf = (type) => typesWithLogs.has(type.declared.views) ? "a log" : undefined
+
+const whyRefused = ({ id, names, types }: Hosted, featureOf: FeatureOf, storeLack?: string): string | undefined => {
   for (const type of types.values()) {
-    const what = hasCollections(type) ? "a collection" : indexesOf(type).length > 0 ? "an index" : undefined
+    const what = featureOf(type)
     if (what === undefined) continue
-    const why = whyTypeIsUnfit(id, names === "durable", type) ?? (hasTransactions ? undefined : NO_TRANSACTIONS)
+    const why = whyTypeIsUnfit(id, names === "durable", type) ?? storeLack
     if (why !== undefined) return `"${type.name}" of "${id}" has ${what}, but ${why}`
   }
   return undefined
 }
 
+/** Returns why a process type of a sworm can't have its collections or indexes. */
+export const whyCollectionsAreRefused = (hosted: Hosted, hasTransactions: boolean): string | undefined =>
+  whyRefused(hosted, entriesOf, hasTransactions ? undefined : NO_TRANSACTIONS)
+
 /** Returns why a process type of a sworm can't have its `Log`. */
-export const whyLogsAreRefused = ({ id, names, types }: Hosted, isFenced: boolean): string | undefined => {
-  for (const type of types.values()) {
-    if (!typesWithLogs.has(type.declared.views)) continue
-    const why = whyTypeIsUnfit(id, names === "durable", type) ?? (isFenced ? undefined : NOT_FENCED)
-    if (why !== undefined) return `"${type.name}" of "${id}" has a log, but ${why}`
-  }
-  return undefined
-}
+export const whyLogsAreRefused = (hosted: Hosted, isFenced: boolean): string | undefined =>
+  whyRefused(hosted, logOf, isFenced ? undefined : NOT_FENCED)

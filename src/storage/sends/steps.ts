@@ -6,8 +6,13 @@ import { Effect, Exit } from "effect"
 import { momentOf } from "../../process/keyedCalls.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Turn } from "../../process/turn.ts"
-import { Overloaded, StoreUnavailable } from "../../SwormError.ts"
+import { type CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
 import { restore, type Savepoint } from "../../process/image/savepoint.ts"
+
+type StepExit = Exit.Exit<unknown, unknown>
+
+const exitOf = (overload: CallError): StepExit =>
+  overload instanceof StoreUnavailable ? Exit.fail(overload) : Exit.die(overload.detail)
 
 export class TurnSteps {
   readonly #process: LocalProcess
@@ -26,7 +31,7 @@ export class TurnSteps {
    */
   run<A>(
     code: () => Effect.Effect<unknown, unknown>,
-    conclude: (exit: Exit.Exit<unknown, unknown>, isOverloaded: boolean) => A
+    conclude: (exit: StepExit, isOverloaded: boolean) => A
   ): Effect.Effect<A> {
     return Effect.suspend(() => {
       const before = this.#before ?? this.#process.snapshots!.save()
@@ -35,20 +40,13 @@ export class TurnSteps {
       return Effect.flatMap(Effect.exit(Effect.suspend(code)), (exit) => {
         if (this.#turn.isVoid) return Effect.interrupt
         const overload = this.#turn.takeOverload()
-        const ended = this.#end(
-          before,
-          overload === undefined
-            ? exit
-            : overload instanceof StoreUnavailable
-            ? Exit.fail(overload)
-            : Exit.die(overload.detail)
-        )
+        const ended = this.#end(before, overload === undefined ? exit : exitOf(overload))
         return Effect.succeed(conclude(ended, overload instanceof Overloaded))
       })
     })
   }
 
-  #end(before: Savepoint, exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> {
+  #end(before: Savepoint, exit: StepExit): StepExit {
     const after = exit._tag === "Success" ? this.#process.snapshots!.save() : undefined
     if (typeof after === "object") {
       this.#before = after

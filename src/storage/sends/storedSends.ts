@@ -22,14 +22,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { SendArguments, SendsOwner } from "../../process/owner.ts"
 import { encodeSpan } from "../../process/tracing.ts"
 import { CurrentTurn } from "../../process/turn.ts"
-import {
-  EMPTY_LEDGER,
-  firstLedger,
-  isDoneWith,
-  isInUse,
-  type SendBatch,
-  type StoredSend
-} from "../../protocol/rules/sends.ts"
+import * as Rules from "../../protocol/rules/sends.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { SendLane } from "./lane.ts"
@@ -41,6 +34,7 @@ import { receive } from "./receiving.ts"
 import { whyLogsAreRefused, whySendsAreRefused, whyUnfit } from "./requirements.ts"
 import { Senders } from "./senders.ts"
 import { polling } from "../../util/loops.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 
 const TEND_MS = 250
 /** How often a process in steady traffic is tended: its commits deliver its sends and store its receipts. */
@@ -59,7 +53,7 @@ const SETTLE_MS = 2000
 const INSTANT_LOOKS = 100
 
 const beginLedger = (process: LocalProcess): void => {
-  if (ledgerOf(process) === undefined) changeLedger(process, () => firstLedger(process.wallMs()))
+  if (ledgerOf(process) === undefined) changeLedger(process, () => Rules.firstLedger(process.wallMs()))
 }
 
 /** The parts that handle the sends of one process. */
@@ -76,7 +70,7 @@ class Office {
   /** When the last of them gave up. Another may follow within `SETTLE_MS`. */
   settledMs = -Infinity
   /** Sends whose `returned` has changed the state since the process began to end. */
-  refunds: { readonly first: StoredSend; readonly count: number } | undefined
+  refunds: { readonly first: Rules.StoredSend; readonly count: number } | undefined
 
   constructor(process: LocalProcess, post: Post, series: string) {
     this.outbox = new Outbox(process, series)
@@ -92,16 +86,13 @@ class Office {
   /** The `depth` of the lane of each pending send. */
   get depths(): ReadonlyArray<number> {
     this.outbox.applyReceipts()
-    const { pending } = ledgerOf(this.outbox.process) ?? EMPTY_LEDGER
+    const { pending } = ledgerOf(this.outbox.process) ?? Rules.EMPTY_LEDGER
     return pending.map(({ name, sworm }) => this.lanes.get(keyOf(sworm, name))?.depth ?? 0)
   }
 }
 
 export interface StoredSendsParts extends PostParts {
-  readonly durable: Pick<
-    DurableNames,
-    "claimed" | "hasStore" | "isPrivate" | "keeps" | "onKeptMark" | "read" | "settled"
-  >
+  readonly durable: DurableNames
   /** Whether the snapshot store has conditional writes. */
   readonly isFenced: boolean
 }
@@ -109,9 +100,9 @@ export interface StoredSendsParts extends PostParts {
 /** The sends of a process, for operators. */
 export interface SendsOfProcess {
   readonly process: LocalProcess
-  readonly pending: ReadonlyArray<StoredSend>
+  readonly pending: ReadonlyArray<Rules.StoredSend>
   /** Why the first send to a receiver waits; `undefined` until an attempt has failed. */
-  readonly why: (send: StoredSend) => string | undefined
+  readonly why: (send: Rules.StoredSend) => string | undefined
 }
 
 export class StoredSends implements SendsOwner<LocalProcess> {
@@ -157,7 +148,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   of(process: LocalProcess): SendsOfProcess | undefined {
     if (!this.#tended.has(process) || process.status === "closed") return undefined
     const { lanes, outbox } = this.#officeOf(process)
-    const why = (send: StoredSend): string | undefined =>
+    const why = (send: Rules.StoredSend): string | undefined =>
       whyUnfit(process, this.#parts.isFenced) ??
         (process.isServing
           ? lanes.get(keyOf(send.sworm, send.name))?.whyPending(send)
@@ -166,10 +157,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   #officeOf(process: LocalProcess): Office {
-    const office = this.#offices.get(process) ??
-      new Office(process, this.#post, `${this.#parts.core.parts.node.section}/${++this.#lastSeries}`)
-    this.#offices.set(process, office)
-    return office
+    const nextSeries = (): string => `${this.#parts.core.parts.node.section}/${++this.#lastSeries}`
+    return getOrInsert(this.#offices, process, () => new Office(process, this.#post, nextSeries()))
   }
 
   // ---- turns
@@ -183,10 +172,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       if (turn === undefined || !process.handlers.isInTurn(turn)) {
         const why = "only a handler that may change the state can send, and only until it ends"
         // nobody may be watching the fiber that fails
-        process.warn(
-          `A send of "${process.name}" of "${process.sworm}" is refused: ${why}`,
-          `late send ${process.sworm}`
-        )
+        const text = `A send of "${process.name}" of "${process.sworm}" is refused: ${why}`
+        process.warn(text, `late send ${process.sworm}`)
         throw invalidSend(why)
       }
       const made = encodeSend(process.type, request)
@@ -194,11 +181,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       const pinned = at?.name === made.name ? undefined : at?.name
       const overload = turn.change(() => {
         beginLedger(process)
-        return this.#officeOf(process).outbox.add(
-          turn,
-          { pinned, span: span === undefined ? null : encodeSpan(span), ...made },
-          this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
-        )
+        const send = { pinned, span: span === undefined ? null : encodeSpan(span), ...made }
+        const lineage = this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
+        return this.#officeOf(process).outbox.add(turn, send, lineage)
       })
       if (overload === undefined) return Effect.void
       turn.overload(overload)
@@ -216,21 +201,21 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (message === Deliver) {
       const continuity = this.#parts.core.names.entry(process.sworm, process.name)?.claim?.continuity ?? 0
       const depths = (): ReadonlyArray<number> => this.#officeOf(process).depths
-      return receive(process, { continuity, unfit, depths }, envelope, payload as SendBatch)
+      return receive(process, { continuity, unfit, depths }, envelope, payload as Rules.SendBatch)
     }
     if (message === IsDone) {
       const query = payload as DoneQuery
       return Effect.sync(() =>
         unfit === undefined
           ? this.#officeOf(process).outbox.isDone(query)
-          : isDoneWith(ledgerOf(process) ?? EMPTY_LEDGER, query.to, query)
+          : Rules.isDoneWith(ledgerOf(process) ?? Rules.EMPTY_LEDGER, query.to, query)
       )
     }
     if (unfit !== undefined) return Exit.succeed(`the sender can't take part in sends: ${unfit}`)
     const office = this.#officeOf(process)
     return Effect.suspend(() => {
       if (message === PinAlias) return Exit.succeed(office.outbox.pin(payload as Pin))
-      const onRefund = (send: StoredSend): void => this.#noteRefund(office, send)
+      const onRefund = (send: Rules.StoredSend): void => this.#noteRefund(office, send)
       return office.outbox.takeBack(turn!, payload as Return, office.isEnding ? onRefund : undefined)
     })
   }
@@ -250,7 +235,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   stored(process: LocalProcess): void {
     if (!this.#tended.has(process)) return
     const office = this.#officeOf(process)
-    const isUsed = isInUse(process.snapshots?.lastImage?.ledger)
+    const isUsed = Rules.isInUse(process.snapshots?.lastImage?.ledger)
     if (isUsed || office.wasInUse) office.storedMs = process.nowMs()
     office.wasInUse = isUsed
     if (office.senders.isCrowded) {
@@ -295,7 +280,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   // ---- ends
 
   #hasWork(process: LocalProcess): boolean {
-    return this.#tended.has(process) || isInUse(ledgerOf(process)) || this.#marks.has(process)
+    return this.#tended.has(process) || Rules.isInUse(ledgerOf(process)) || this.#marks.has(process)
   }
 
   /** Whether the end of a process has to wait. */
@@ -327,7 +312,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   /** A `stop` is final, so its loss is reported before the turn is stored. An `unregister` may yet fail. */
-  #noteRefund(office: Office, send: StoredSend): void {
+  #noteRefund(office: Office, send: Rules.StoredSend): void {
     office.refunds = { first: office.refunds?.first ?? send, count: (office.refunds?.count ?? 0) + 1 }
     if (agendaOf(office.outbox.process)?.isStopping === true) this.#reportRefunds(office)
   }
@@ -367,7 +352,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const { core, isFenced } = this.#parts
     const office = this.#officeOf(process)
     const { outbox, senders } = office
-    const unfit = isInUse(ledgerOf(process)) ? whyUnfit(process, isFenced) : undefined
+    const unfit = Rules.isInUse(ledgerOf(process)) ? whyUnfit(process, isFenced) : undefined
     if (unfit !== undefined) {
       const text =
         `"${process.name}" of "${process.sworm}" keeps its sends and senders, and can't go on with them: ${unfit}`
@@ -395,8 +380,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   /** Whether the store is known to have no ledger of the process that is in use. */
   #isEmpty(process: LocalProcess): boolean {
     const { snapshots } = process
-    if (isInUse(ledgerOf(process))) return false
-    return snapshots?.packed === undefined || (snapshots.isSettled && !isInUse(snapshots.lastImage?.ledger))
+    if (Rules.isInUse(ledgerOf(process))) return false
+    return snapshots?.packed === undefined || (snapshots.isSettled && !Rules.isInUse(snapshots.lastImage?.ledger))
   }
 
   #unmark(process: LocalProcess, office: Office): void {

@@ -52,12 +52,7 @@ export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { 
 }
 
 /** Reports the state of another copy that can't be decoded here, and that the copy with this claim would replace anyway. */
-export const reportUndecoded = (
-  core: Core,
-  process: Merged,
-  { continuity, epoch }: Pick<Side, "continuity" | "epoch">,
-  dropped: Copy
-): void => {
+export const reportUndecoded = (core: Core, process: Merged, { continuity, epoch }: Claim, dropped: Copy): void => {
   const kept = { section: core.parts.node.section, continuity, epoch }
   if (!isAllStored(core, process, kept, dropped)) report(core, process, kept, dropped)
 }

@@ -30,9 +30,11 @@ const ASK_TIMEOUT_MS = 1000
 const KEEPER_TIMEOUT_MS = 20_000
 const RETRY_MS = 100
 
+export type Snapshots = ReadonlyArray<Snapshot>
+
 /** The snapshots of a name that were found; `stored` is one of them. */
 export interface Gathered {
-  readonly found: ReadonlyArray<Snapshot>
+  readonly found: Snapshots
   readonly stored?: LoadedRow | undefined
   /** Why the store's snapshot, if there is one, is not among them. */
   readonly failure?: Unstored | undefined
@@ -78,11 +80,8 @@ export class Gathering {
     return Effect.suspend(() => {
       const own = this.#table.promise(keyOf(sworm, name), epoch)
       const others = asked.filter((other) => other !== node.section)
-      const answers = Effect.forEach(
-        others,
-        (other) => this.#ask(other, { sworm, name, epoch }, listed.has(other) ? untilMs : 0),
-        { concurrency: "unbounded" }
-      )
+      const ask = (other: SectionId) => this.#ask(other, { sworm, name, epoch }, listed.has(other) ? untilMs : 0)
+      const answers = Effect.forEach(others, ask, { concurrency: "unbounded" })
       const read = Effect.result(load ?? Effect.undefined)
       const both = Effect.all([answers, read], { concurrency: others.length === 0 ? 1 : 2 })
       return Effect.map(both, ([answered, result]): Gathered => {
@@ -93,29 +92,20 @@ export class Gathering {
     })
   }
 
-  #ask(
-    section: SectionId,
-    body: BodyOf<typeof Method.recall>,
-    untilMs: number
-  ): Effect.Effect<ReadonlyArray<Snapshot>> {
+  #ask(section: SectionId, body: BodyOf<typeof Method.recall>, untilMs: number): Effect.Effect<Snapshots> {
     const { members, nowMs, requests } = this.#core.parts
     const isKeeper = untilMs > 0
     const answer = requests.ask(nodeOf(section), Method.recall, body, isKeeper ? KEEPER_TIMEOUT_MS : ASK_TIMEOUT_MS)
     const gone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
-    const ask: Effect.Effect<ReadonlyArray<Snapshot>> = Effect.catch(
-      isKeeper ? Effect.raceFirst(answer, gone) : answer,
-      () =>
-        nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.andThen(Effect.sleep(RETRY_MS), ask)
-    )
+    const orAgain = (): Effect.Effect<Snapshots> =>
+      nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.delay(ask, RETRY_MS)
+    const ask = Effect.catch(isKeeper ? Effect.raceFirst(answer, gone) : answer, orAgain)
     return ask
   }
 }
 
 /** The states that a copy contains once it has merged these snapshots, and the states of these claims. */
-export function* accountedBy(
-  snapshots: ReadonlyArray<Snapshot>,
-  held: ReadonlyArray<Held>
-): Generator<HolderState> {
+export function* accountedBy(snapshots: Snapshots, held: ReadonlyArray<Held>): Generator<HolderState> {
   yield* snapshots
   for (const { claim, section } of held) yield { holder: section, epoch: claim.epoch, seq: 0 }
 }

@@ -31,13 +31,14 @@ export class SnapshotKeeper {
   readonly #takeIn: TakeIn
   /** Names whose holder is being notified of a snapshot that it may not have merged. */
   readonly #notifying = new Set<string>()
-  readonly #review: () => void
+  /** Checks all snapshots after a change of members. */
+  readonly look: () => void
 
   constructor(core: Core, table: SnapshotTable, takeIn: TakeIn) {
     this.#core = core
     this.#takeIn = takeIn
     this.table = table
-    this.#review = reviewing(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
+    this.look = reviewing(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
     const { requests } = core.parts
     requests.answer(Method.keep, ({ name, snapshot, sworm }) => Effect.sync(() => this.#onKeep(sworm, name, snapshot)))
     requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
@@ -46,11 +47,6 @@ export class SnapshotKeeper {
       Method.recall,
       ({ epoch, name, sworm }) => Effect.sync(() => this.table.promise(keyOf(sworm, name), epoch))
     )
-  }
-
-  /** Checks all snapshots after a change of members. */
-  look(): void {
-    this.#review()
   }
 
   #onKeep(sworm: string, name: string, snapshot: Snapshot): ReplicaReply {
@@ -69,9 +65,7 @@ export class SnapshotKeeper {
   }
 
   /** Keeps the snapshot that results from a patch, if its base is here. */
-  #onPatch(
-    { epoch, name, patch, seq, snapshot, sworm }: PatchedSnapshot
-  ): ReplicaReply {
+  #onPatch({ epoch, name, patch, seq, snapshot, sworm }: PatchedSnapshot): ReplicaReply {
     const before = this.table.of(keyOf(sworm, name)).find((kept) =>
       kept.holder === snapshot.holder && kept.epoch === epoch && kept.seq === seq
     )?.state

@@ -21,6 +21,7 @@ import {
   type Gathering,
   isUndecodableSide,
   type RowLoad,
+  type Snapshots,
   type UndecodableSnapshot
 } from "./gathering.ts"
 import { parkedBy, ParkedStates } from "./parkedStates.ts"
@@ -111,11 +112,7 @@ export interface StoredState {
 }
 
 /** Leaves out the snapshots of earlier lives, whose tombstones may be lost. A life with an empty row has acknowledged nothing. */
-const ofLife = (
-  found: ReadonlyArray<Snapshot>,
-  row: ProcessRow | undefined,
-  held: ReadonlyArray<Held>
-): ReadonlyArray<Snapshot> => {
+const ofLife = (found: Snapshots, row: ProcessRow | undefined, held: ReadonlyArray<Held>): Snapshots => {
   const registrations = registrationsOf(held)
   const life = lifeIn(registrations)
   if (life === 0) return found
@@ -198,26 +195,18 @@ export class Recall {
     const isCached = this.#isCached(sworm, spec, held)
     const ahead = this.ahead.take(sworm, name)
     // a process without a stored state would show its first state without a commit
+    const hasState = (row: LoadedRow | undefined): boolean =>
+      row !== undefined && !isEmptyRow(row) && held.some(({ claim }) => isOfRegistration(row, claim.registrations))
     const load = !isCached || anyway || ahead === undefined
       ? undefined
-      : Effect.flatMap(ahead, (row) =>
-        row !== undefined && !isEmptyRow(row) && held.some(({ claim }) =>
-            isOfRegistration(row, claim.registrations)
-          )
-          ? Exit.succeed(row)
-          : this.#rows!.load(slot))
+      : Effect.flatMap(ahead, (row) => hasState(row) ? Exit.succeed(row) : this.#rows!.load(slot))
     const isReplicated = isCached ? this.keepers(slot).length > 0 : this.#mayBeAnywhere(slot, spec)
     const snapshots = this.#mayHaveSnapshot(slot, spec)
       ? this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#leftBy(slot), load)
       : Effect.succeed<Gathered>({ found: [] })
-    const all = Effect.flatMapEager(
-      this.parked.fetch(slot),
-      (parked) =>
-        Effect.map(
-          snapshots,
-          (gathered) => ({ ...gathered, found: ofLife([...gathered.found, ...parked], gathered.stored, held) })
-        )
-    )
+    const withParked = (parked: Snapshots) =>
+      Effect.map(snapshots, (kept) => ({ ...kept, found: ofLife([...kept.found, ...parked], kept.stored, held) }))
+    const all = Effect.flatMapEager(this.parked.fetch(slot), withParked)
     const recovered = Effect.map(all, (gathered): Recovery => {
       const { failure, stored: row } = gathered
       // the replicas of a cached process only stand in for a row that is missing or damaged
@@ -369,7 +358,7 @@ export class Recall {
     const hosted = this.#typeOf(sworm, type)
     if (hosted === undefined) return undefined
     let merged: Side | undefined
-    let taken: ReadonlyArray<Snapshot> = []
+    let taken: Snapshots = []
     let undecodable: UndecodableSnapshot | undefined
     // within one lineage, the default conflict resolution keeps the first
     const inOrder = hosted.implementation?.resolveConflict === undefined ? storedFirst(usable, stored) : usable
@@ -396,6 +385,8 @@ export class Recall {
       return { ...undecodable, found: { after, epoch: newest.epoch } }
     }
     if (merged === undefined) return undefined
+    const isStored = ({ epoch, holder, seq }: Snapshot): boolean =>
+      holder === stored?.holder && epoch === stored.epoch && seq === stored.seq
     return {
       state: merged.state,
       form: merged.form,
@@ -406,10 +397,7 @@ export class Recall {
       epoch: newest.epoch,
       continuity: merged.continuity,
       isComplete: newest.isComplete,
-      isAheadOfStore: this.#rows !== undefined &&
-        taken.some(({ epoch, holder, seq }) =>
-          holder !== stored?.holder || epoch !== stored.epoch || seq !== stored.seq
-        ),
+      isAheadOfStore: this.#rows !== undefined && !taken.every(isStored),
       after,
       merged: [...usable.flatMap(keptBySource), ...usable.flatMap(parkedBy)],
       handledTables: [...new Set([...usable, ...taken])].map((one) => ({

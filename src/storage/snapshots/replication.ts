@@ -47,7 +47,8 @@ export class SnapshotReplication {
   /** The selected replicas of each process, with the list of hosts that they were selected from. */
   readonly #wanted = new WeakMap<LocalProcess, readonly [ReadonlyArray<Host>, ReadonlyArray<SectionId>]>()
 
-  readonly #review: () => void
+  /** Replicates states to new replicas after a change of members. */
+  readonly look: () => void
 
   constructor(core: Core, sharing: StoreSharing) {
     this.#sharing = sharing
@@ -55,7 +56,7 @@ export class SnapshotReplication {
     this.#sender = new SnapshotSender(core.parts.requests)
     const { fork, processes } = core.parts
     const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
-    this.#review = reviewing(withSnapshots, (process) => this.#lookAt(process), fork)
+    this.look = reviewing(withSnapshots, (process) => this.#lookAt(process), fork)
   }
 
   /** Sends a snapshot to these replicas. */
@@ -68,13 +69,10 @@ export class SnapshotReplication {
     if (replicas.length === 0) return Exit.succeed(STORED)
     const sending = sendingOf(process, snapshot, taken)
     const all = Effect.forEach(replicas, (at) => this.#sendTo(process, at, sending), { concurrency: "unbounded" })
-    return Effect.flatMap(
-      Effect.andThen(noteSent(replicas.length, taken.state.byteLength), all),
-      (outcomes) =>
-        outcomes.every((outcome) => outcome === STORED)
-          ? Exit.succeed(STORED)
-          : Effect.as(Metric.update(notKept, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
-    )
+    return Effect.flatMap(Effect.andThen(noteSent(replicas.length, taken.state.byteLength), all), (outcomes) => {
+      if (outcomes.every((outcome) => outcome === STORED)) return Exit.succeed(STORED)
+      return Effect.as(Metric.update(notKept, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
+    })
   }
 
   replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
@@ -171,11 +169,6 @@ export class SnapshotReplication {
     }
     this.#compare(process, nodes)
     return true
-  }
-
-  /** Replicates states to new replicas after a change of members. */
-  look(): void {
-    this.#review()
   }
 
   #lookAt(process: LocalProcess): void {

@@ -5,15 +5,7 @@ import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { type Claim, union } from "../../protocol/rules/claims.ts"
 import { partKeysOf } from "../../protocol/rules/logs.ts"
-import {
-  aboveEpoch,
-  commitId,
-  endedRow,
-  fenceAgainst,
-  isErasedBy,
-  type ProcessRow,
-  type RowEnd
-} from "../../protocol/rules/rows.ts"
+import * as Rows from "../../protocol/rules/rows.ts"
 import { decodeRow } from "../../protocol/wire/rows.ts"
 import type { RowChange, RowStore } from "./rowStore.ts"
 import { orMissing, type Unstored } from "./storeRequests.ts"
@@ -32,12 +24,10 @@ export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolea
   parts.hasSnapshotStore && claim.mode !== "adopted" && (extrasOf(claim).replicas !== undefined ||
     parts.processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")?.options.snapshot !== undefined)
 
+type OwnedItems = { readonly keys: ReadonlyArray<string>; readonly collections: Generations }
+
 /** The items of a row, and those of what `reset` has set aside. */
-export const itemsOf = (
-  rows: RowStore,
-  process: NamedProcess,
-  base: RowBase
-): Effect.Effect<{ readonly keys: ReadonlyArray<string>; readonly collections: Generations }, Unstored> =>
+export const itemsOf = (rows: RowStore, process: NamedProcess, base: RowBase): Effect.Effect<OwnedItems, Unstored> =>
   Effect.gen(function* () {
     const bases = [base]
     for (const key of base.head.setAside) {
@@ -56,7 +46,7 @@ export const commitEmpty = (
   rows: RowStore,
   process: NamedProcess,
   base: RowBase,
-  row: ProcessRow,
+  row: Rows.ProcessRow,
   { items, record }: Pick<RowChange, "items" | "record">
 ): Effect.Effect<RowBase | undefined, Unstored> =>
   Effect.gen(function* () {
@@ -69,7 +59,7 @@ export const commitEmpty = (
     // the row still lists what has just been removed
     const isListed = rows.transactions === undefined && unused.length + base.head.garbage.length > 0
     if (!isListed || after.head.garbage.length > 0) return after
-    const head = { ...row.head, id: commitId(rows.newId(), 0) }
+    const head = { ...row.head, id: Rows.commitId(rows.newId(), 0) }
     const tidied = yield* rows.commit(process, after, { snapshot: row, head, items, parts: [], unused: [] })
     return tidied === undefined ? after : rows.baseOf(process, { ...row, head: tidied.head })
   })
@@ -80,12 +70,12 @@ export const commitEnd = (
   rows: RowStore,
   process: NamedProcess,
   base: RowBase,
-  end: RowEnd,
+  end: Rows.RowEnd,
   record?: WrittenName
 ): Effect.Effect<RowBase | undefined, Unstored> =>
   Effect.suspend(() => {
-    const id = commitId(rows.newId(), 0)
-    const row = endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
+    const id = Rows.commitId(rows.newId(), 0)
+    const row = Rows.endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
     const items = rows.transactions === undefined ? [] : [sweepRow(process, id, wallMs())]
     const committed = commitEmpty(rows, process, base, row, { items, record })
     return record === undefined ? committed : Effect.retry(committed, REPETITIONS)
@@ -99,7 +89,7 @@ export const erase = <E = never>(
   core: Core,
   rows: RowStore,
   process: NamedProcess,
-  end: RowEnd,
+  end: Rows.RowEnd,
   known?: RowBase,
   record?: Effect.Effect<WrittenName, E>
 ): Effect.Effect<RowBase | undefined, E | Unstored> =>
@@ -107,10 +97,10 @@ export const erase = <E = never>(
     for (let base = known, epoch = end.epoch, fence = 0, reads = 0; reads < MAX_READS; reads++) {
       const after = base && (yield* commitEnd(core, rows, process, base, { ...end, epoch }, record && (yield* record)))
       if (after !== undefined) return after
-      const over = base && aboveEpoch(base.over, fence)
+      const over = base && Rows.aboveEpoch(base.over, fence)
       const row = yield* orMissing(rows.read(process, over))
-      if (!isErasedBy(row, end)) return undefined
-      fence = row === undefined || row.head.id === over?.id ? 0 : fenceAgainst(row)
+      if (!Rows.isErasedBy(row, end)) return undefined
+      fence = row === undefined || row.head.id === over?.id ? 0 : Rows.fenceAgainst(row)
       base = rows.baseOf(process, row, over)
       epoch = Math.max(epoch, row?.epoch ?? 0)
     }

@@ -55,12 +55,8 @@ export const drawTicket = (rows: RowStore, ticket: string): Effect.Effect<StoreL
       if (count === refused) return yield* Effect.fail({ detail: "it refuses its id" })
       const log = { id, count: count + 1, tickets: [ticket, ...tickets].slice(0, MAX_TICKETS) }
       const data = new TextEncoder().encode(formatStoreLog(log))
-      if (
-        yield* rows.requests.run(
-          "write its id",
-          (store) => store.fenced!.put(ITEMS, KEY, data, { epoch: log.count, copy: ticket })
-        )
-      ) return log
+      const fence = { epoch: log.count, copy: ticket }
+      if (yield* rows.requests.run("write its id", (store) => store.fenced!.put(ITEMS, KEY, data, fence))) return log
       refused = count
     }
   })

@@ -19,6 +19,9 @@ const MAX_RESTARTS = 5
 const NO_LISTING =
   "this store can't list its states. Use a store of @sworm/sworm/sql or the one in memory, and don't wrap it"
 
+type StoreRead<A> = Effect.Effect<A, SnapshotStoreError>
+type StoreScan<A> = Stream.Stream<A, SnapshotStoreError>
+
 export interface ScannedRow {
   readonly name: string
   /** `undefined` if it is damaged. */
@@ -29,7 +32,7 @@ export interface ScannedRow {
 export const nextFrom = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
   page.length < limit && !isFullPage(page) ? Option.none() : Option.some(justAfter(page.at(-1)![0]))
 
-const scan = (store: SnapshotStore, sworm: string, prefix: string): Stream.Stream<RangeEntry, SnapshotStoreError> => {
+const scan = (store: SnapshotStore, sworm: string, prefix: string): StoreScan<RangeEntry> => {
   const transactions = transactionsOf(store)
   if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
   return Stream.paginate(prefix, (from) =>
@@ -44,29 +47,20 @@ export const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({ name, row: 
 const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEmptyRow(row)
 
 /** Restores the collections of a row that an earlier release has written. */
-const completed =
-  (store: SnapshotStore, sworm: string) => ({ name, row }: ScannedRow): Effect.Effect<ScannedRow, SnapshotStoreError> =>
-    row?.head.version !== 0 ? Effect.succeed({ name, row }) : Effect.map(
-      store.get(ITEMS, directoryKey({ sworm, name })),
-      (directory) => ({ name, row: orUndefined(() => withDirectory(row, directory)) })
-    )
+const completed = (store: SnapshotStore, sworm: string) => ({ name, row }: ScannedRow): StoreRead<ScannedRow> =>
+  row?.head.version !== 0 ? Effect.succeed({ name, row }) : Effect.map(
+    store.get(ITEMS, directoryKey({ sworm, name })),
+    (directory) => ({ name, row: orUndefined(() => withDirectory(row, directory)) })
+  )
 
-export const scanRows = (
-  store: SnapshotStore,
-  sworm: string,
-  prefix = ""
-): Stream.Stream<ScannedRow, SnapshotStoreError> =>
+export const scanRows = (store: SnapshotStore, sworm: string, prefix = ""): StoreScan<ScannedRow> =>
   scan(store, sworm, prefix).pipe(
     Stream.map(scanned),
     Stream.filter(isLiving),
     Stream.mapArrayEffect((page) => Effect.forEach(page, completed(store, sworm), { concurrency: ROWS }))
   )
 
-export const findRow = (
-  store: SnapshotStore,
-  sworm: string,
-  name: string
-): Effect.Effect<ScannedRow | undefined, SnapshotStoreError> =>
+export const findRow = (store: SnapshotStore, sworm: string, name: string): StoreRead<ScannedRow | undefined> =>
   Effect.flatMap(store.get(sworm, name), (bytes) => {
     const found = bytes && scanned([name, bytes])
     return found !== undefined && isLiving(found) ? completed(store, sworm)(found) : Effect.undefined
@@ -82,7 +76,7 @@ export const scanEntries = (
   { name, row }: ScannedRow,
   collection: string,
   first = ""
-): Stream.Stream<RangeEntry, SnapshotStoreError> => {
+): StoreScan<RangeEntry> => {
   const transactions = transactionsOf(store)
   if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
   return Stream.paginate(
@@ -91,11 +85,8 @@ export const scanEntries = (
       const generation = head?.collections.get(collection)
       if (generation === undefined) return [[], Option.none()]
       const prefix = entryPrefix(generation)
-      const { id, items } = yield* transactions.items(sworm, name, {
-        from: prefix + from,
-        to: endOfPrefix(prefix),
-        limit: ENTRIES
-      })
+      const range = { from: prefix + from, to: endOfPrefix(prefix), limit: ENTRIES }
+      const { id, items } = yield* transactions.items(sworm, name, range)
       if (id !== head!.id) head = (yield* findRow(store, sworm, name))?.row?.head
       if (head?.collections.get(collection) !== generation) {
         if (from === first && restarts < MAX_RESTARTS) return [[], Option.some({ head, from, restarts: restarts + 1 })]

@@ -14,15 +14,7 @@ import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { ROW_STORE_KEY } from "../../protocol/wire/entries.ts"
 import type { RowStore } from "./rowStore.ts"
 import { collectionsOf } from "../../model/hosted/collections.ts"
-import {
-  contradicts,
-  drawTicket,
-  formatStoreLog,
-  parseStoreLog,
-  readStoreLog,
-  type StoreLog,
-  TICKET_MARK
-} from "./storeLog.ts"
+import * as Tickets from "./storeLog.ts"
 import { lastWriteOf } from "../../process/image/image.ts"
 import { isPending } from "../../protocol/rules/collections.ts"
 
@@ -33,7 +25,7 @@ const PENDING = ""
 export class StoreSharing {
   readonly #core: Core
   readonly #rows: RowStore | undefined
-  #log: StoreLog | undefined
+  #log: Tickets.StoreLog | undefined
   /** The number of the newest ticket that was announced before the log was last read. */
   #expected = 0
   #isReading = false
@@ -56,9 +48,9 @@ export class StoreSharing {
     if (this.#attempted !== undefined) return Deferred.await(this.#attempted)
     const attempted = this.#attempted = Deferred.makeUnsafe<void>()
     const { fork, sections } = this.#core.parts
-    const attempt = Effect.map(drawTicket(rows, rows.newId() + TICKET_MARK), (log) => {
+    const attempt = Effect.map(Tickets.drawTicket(rows, rows.newId() + Tickets.TICKET_MARK), (log) => {
       this.#log = log
-      sections.write(ROW_STORE_KEY, formatStoreLog({ ...log, tickets: log.tickets.slice(0, 1) }))
+      sections.write(ROW_STORE_KEY, Tickets.formatStoreLog({ ...log, tickets: log.tickets.slice(0, 1) }))
     })
     const first = attempt.pipe(
       Effect.tapError(() => Effect.sync(() => sections.write(ROW_STORE_KEY, PENDING))),
@@ -102,10 +94,10 @@ export class StoreSharing {
     const nodes = all.filter(({ section }) => this.#ticketOf(section) !== PENDING)
     const announced = nodes.flatMap(({ section }) => {
       const text = this.#ticketOf(section)
-      return typeof text === "string" ? { section, ...parseStoreLog(text) } : []
+      return typeof text === "string" ? { section, ...Tickets.parseStoreLog(text) } : []
     })
     const other = announced.find((one) =>
-      contradicts(log, one) || (log.count < one.count && one.count <= this.#expected)
+      Tickets.contradicts(log, one) || (log.count < one.count && one.count <= this.#expected)
     )
     const newest = Math.max(...announced.map(({ count, id }) => id === log.id ? count : 0))
     if (newest > Math.max(log.count, this.#expected)) this.#readUpTo(newest)
@@ -123,7 +115,7 @@ export class StoreSharing {
   #readUpTo(count: number): void {
     if (this.#isReading) return
     this.#isReading = true
-    const read = Effect.retry(readStoreLog(this.#rows!), Schedule.spaced(RETRY_MS))
+    const read = Effect.retry(Tickets.readStoreLog(this.#rows!), Schedule.spaced(RETRY_MS))
     this.#core.parts.fork(Effect.map(Effect.orDie(read), (log) => {
       if (log?.id === this.#log!.id) this.#log = log
       this.#expected = count

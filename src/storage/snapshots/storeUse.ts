@@ -112,11 +112,8 @@ export class StoreUse {
     this.#isRenewed = true
     const renew = Effect.andThen(Effect.sleep(RENEW_MS), this.refusalNow)
     // a month of a test would take half a million renewals
-    this.#core.parts.fork(
-      Effect.clockWith((clock) =>
-        isTestClock(clock) ? Effect.repeat(renew, { times: TEST_RENEWALS }) : Effect.forever(renew)
-      )
-    )
+    const inTest = Effect.repeat(renew, { times: TEST_RENEWALS })
+    this.#core.parts.fork(Effect.clockWith((clock) => isTestClock(clock) ? inTest : Effect.forever(renew)))
   }
 
   /** Removes the mark when the last node of the cluster leaves. */
