@@ -32,7 +32,7 @@ const makeAction = <Name extends string>(action: Name, description: string, what
 export const end = makeAction("end", "Ends a process for good, and frees its name", "has ended, and its name is free")
 export const restart = makeAction(
   "restart",
-  "Restarts a process as if it had crashed",
+  "Restarts a process as if it had crashed; ends its pause or quarantine, or fires its kept timers",
   "is restarted, as after a crash"
 )
 

@@ -6,7 +6,7 @@ import { mayBeAddress, pathIn } from "../sql/location.ts"
 import { good } from "./output.ts"
 import { Code, CommandError } from "./request.ts"
 
-const file = Argument.String("file").pipe(Argument.withDescription("The store: the file of Sql.layerSqlite"))
+const file = Argument.String("file").pipe(Argument.withDescription("The SQLite file"))
 const copy = Argument.String("copy").pipe(Argument.withDescription("The copy, which must not exist yet"))
 
 const USAGE = "Give the paths of a SQLite file and of its copy. For PostgreSQL, use pg_dump"

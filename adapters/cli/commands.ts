@@ -18,11 +18,11 @@ const nodes = Flag.Int("nodes").pipe(
   Flag.withDefault(availableParallelism())
 )
 const port = Flag.Int("port").pipe(
-  Flag.withDescription("The first node's port for other nodes; the following nodes use the next ones"),
+  Flag.withDescription("The first node's port for other nodes; further nodes count up"),
   Flag.withDefault(4100)
 )
 const shownAt = Flag.Int("shown-at").pipe(
-  Flag.withDescription("The first node's port for Observe.layer"),
+  Flag.withDescription("The first node's port for the dashboard"),
   Flag.withDefault(4180)
 )
 const watch = Flag.Boolean("watch").pipe(
@@ -39,7 +39,7 @@ const runNodes = Command.make("run", {
   watch
 }, run).pipe(
   Command.withDescription(
-    "Runs a program as several nodes on this machine, and again when one ends; SIGHUP renews them one by one"
+    "Runs a program as several local nodes, and restarts those that end; SIGHUP renews them"
   )
 )
 

@@ -61,7 +61,7 @@ const prefixFlag = (name: string, description: string) =>
 export const copy = Command.make("copy", {
   // one list, since the parser would print a surplus argument
   places: Argument.String("file-and-address").pipe(
-    Argument.withDescription("The file of Sql.layerSqlite, and the database's address; default: DATABASE_URL"),
+    Argument.withDescription("The SQLite file, and the database's address; default: DATABASE_URL"),
     Argument.variadic()
   ),
   prefix: prefixFlag("prefix", "The prefix of the tables in PostgreSQL, as for Sql.layer"),

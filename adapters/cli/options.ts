@@ -10,7 +10,7 @@ const { SWORM_TOKEN, SWORM_URL = "http://127.0.0.1:4180" } = process.env
 
 export const common = {
   url: Flag.String("url").pipe(
-    Flag.withDescription("The address of a node's Observe.layer, or SWORM_URL"),
+    Flag.withDescription("The address of a node's dashboard, or SWORM_URL"),
     Flag.withDefault(SWORM_URL)
   ),
   token: Flag.String("token").pipe(

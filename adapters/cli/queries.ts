@@ -76,8 +76,8 @@ const swormRows = (sworms: SwormsResponse): string =>
     )
     : table(["SWORM", "NAMES"], sworms.map(({ names, sworm }) => [sworm, names]))
 
-const from = Flag.Int("from").pipe(Flag.withDefault(0))
-const limit = Flag.Int("limit").pipe(Flag.withDefault(100))
+const from = Flag.Int("from").pipe(Flag.withDescription("Skips this many names"), Flag.withDefault(0))
+const limit = Flag.Int("limit").pipe(Flag.withDescription("Lists at most this many"), Flag.withDefault(100))
 
 export const ls = Command.make(
   "ls",

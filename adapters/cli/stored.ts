@@ -55,7 +55,7 @@ export const stored = Command.make("stored", {
   metadata: optional("metadata", `Only names whose metadata contain this JSON, like {"status":"open"}`),
   after: optional("after", "Only names after this one"),
   count: Flag.Boolean("count").pipe(Flag.withDescription("Prints their number instead"), Flag.withDefault(false)),
-  limit: Flag.Int("limit").pipe(Flag.withDefault(100))
+  limit: Flag.Int("limit").pipe(Flag.withDescription("Lists at most this many"), Flag.withDefault(100))
 }, reporting(list)).pipe(
   Command.withDescription("Lists or counts the durable names of a sworm, also those that are asleep; it wakes none")
 )

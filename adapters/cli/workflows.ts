@@ -123,7 +123,7 @@ export const workflows = Command.make("workflows", {
   id: idOrKey,
   status: optional("status", "Only executions with this status, such as Running, Suspended, Stuck or Failed"),
   after: optional("after", "Only ids after this one"),
-  limit: Flag.Int("limit").pipe(Flag.withDefault(100))
+  limit: Flag.Int("limit").pipe(Flag.withDescription("Lists at most this many"), Flag.withDefault(100))
 }, reporting(show)).pipe(
   Command.withDescription("Lists the workflows, the executions of one, or the steps of an execution")
 )
