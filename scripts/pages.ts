@@ -72,13 +72,14 @@ const apiIndex = (): string => {
   const { exports } = JSON.parse(read("package.json")) as { readonly exports: Readonly<Record<string, string>> }
   const entries = Object.entries(exports).filter(([, path]) => path.endsWith(".ts"))
   const [[, main = ""] = [], ...others] = entries
+  others.sort(([a], [b]) => Number(b === "./setup") - Number(a === "./setup"))
   const routeOf = (name: string): string => existsSync(join(root, `docs/api/${name}.md`)) ? `./${name}` : `./${name}/`
   const modules = [...read(main).matchAll(/^export \* as (\w+) from "\.\/(.+)"$/gm)]
   return [
     "# API",
-    "Most programs need three pages: [`Process`](./sworm/namespaces/Process) to define a process, " +
-    "[`Sworm`](./sworm/namespaces/Sworm) to implement and host it, and [`SwormClient`](./sworm/namespaces/SwormClient) to " +
-    "register and call it. [Options and limits](/options) has all defaults.",
+    "Most programs need four pages: [`Process`](./sworm/namespaces/Process) to define a process, " +
+    "[`Sworm`](./sworm/namespaces/Sworm) to implement and host it, [`SwormClient`](./sworm/namespaces/SwormClient) to " +
+    "register and call it, and [`Setup`](./setup) to start a node. [Options and limits](/options) has all defaults.",
     ["| import | for |", "| --- | --- |", `| [\`@sworm/sworm\`](./sworm/) | ${purposeOf(read(main))} |`]
       .concat(
         others.map(([name, path]) =>

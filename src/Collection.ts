@@ -15,16 +15,28 @@
  *     Rpc.make("Latest", { success: Schema.Array(Schema.String) })
  *   ]
  * })
- * const messages = Collection.of(Room, "messages", Schema.String, { keys: "integer" })
+ * const messages = Collection.of(Room, "messages", Schema.String, {
+ *   keys: "integer"
+ * })
  *
- * class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], durable: true }) {}
+ * class Rooms extends Sworm.Service<Rooms>()("Rooms", {
+ *   processes: [Room],
+ *   durable: true
+ * }) {}
  *
  * export const RoomLive = Rooms.toLayer(Room, {
  *   init: () => Effect.succeed(0),
  *   handlers: {
- *     Post: ({ text }, self) => Effect.flatMap(Ref.updateAndGet(self.state, (n) => n + 1), (n) => messages.set(self, n, text)),
+ *     Post: ({ text }, self) =>
+ *       Effect.flatMap(
+ *         Ref.updateAndGet(self.state, (n) => n + 1),
+ *         (n) => messages.set(self, n, text)
+ *       ),
  *     Latest: (_, self) =>
- *       Effect.map(messages.list(self, { reverse: true, limit: 50 }), ({ entries }) => entries.map(({ value }) => value))
+ *       Effect.map(
+ *         messages.list(self, { reverse: true, limit: 50 }),
+ *         ({ entries }) => entries.map(({ value }) => value)
+ *       )
  *   }
  * })
  * ```
@@ -53,6 +65,7 @@ import * as Known from "./util/knownOptions.ts"
 /** The `self` of a handler or of `run`. */
 export type CollectionOwner<State> = Pick<Process.Self<State>, "name" | "state" | "stop">
 
+/** The options of `Collection.of`. */
 export interface CollectionOptions<Keys extends "text" | "integer" = "text" | "integer", Value = unknown> {
   /** Texts of at most 512 bytes, in the order of their UTF-8, or safe integers. Default `"text"`. */
   readonly keys?: Keys | undefined
@@ -60,6 +73,7 @@ export interface CollectionOptions<Keys extends "text" | "integer" = "text" | "i
   readonly versions?: VersionList<Value> | undefined
 }
 
+/** Selects a range of a collection's keys. */
 export interface KeyBounds<Key = string | number> {
   /** Only keys that begin with this text. Default: all. */
   readonly prefix?: (Key & string) | undefined
@@ -69,6 +83,7 @@ export interface KeyBounds<Key = string | number> {
   readonly before?: Key | undefined
 }
 
+/** Selects one page of a range of keys. */
 export interface ListOptions<Key = string | number> extends KeyBounds<Key> {
   /** Whether the highest key comes first. Default `false`. */
   readonly reverse?: boolean | undefined
@@ -76,11 +91,13 @@ export interface ListOptions<Key = string | number> extends KeyBounds<Key> {
   readonly limit?: number | undefined
 }
 
+/** A key of a collection, with its value. */
 export interface CollectionEntry<Key, Value> {
   readonly key: Key
   readonly value: Value
 }
 
+/** The entries that one `list` returns, and the options that read the next page. */
 export interface CollectionPage<Key, Value> {
   readonly entries: ReadonlyArray<CollectionEntry<Key, Value>>
   /** The options for the next page; `undefined` on the last. */

@@ -11,6 +11,7 @@ import { warn } from "./util/log.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
 
+/** The options of `Sworm.singleton`. */
 export interface DaemonOptions {
   /** Selects the nodes that can run it. Default: every node that has the layer, by rendezvous hashing. */
   readonly placement?: Placement.Placement | undefined
@@ -29,6 +30,7 @@ export interface Daemon {
   readonly node: string
 }
 
+/** The options of `Sworm.daemons`. */
 export interface DaemonsOptions extends DaemonOptions {
   /** Number of instances, on different nodes as long as there are enough; or one on every node that has the layer. */
   readonly size: number | "each node"
@@ -61,9 +63,12 @@ type DaemonServices = Registry | Supervisor | Node
  * import { Deferred, Effect, Layer } from "effect"
  * import { Memory, Sworm } from "@sworm/sworm"
  *
- * const program = Effect.gen(function*() {
+ * const program = Effect.gen(function* () {
  *   const ran = yield* Deferred.make<void>()
- *   const janitor = Sworm.singleton("janitor", Effect.andThen(Deferred.succeed(ran, undefined), Effect.never))
+ *   const janitor = Sworm.singleton(
+ *     "janitor",
+ *     Effect.andThen(Deferred.succeed(ran, undefined), Effect.never)
+ *   )
  *   yield* Layer.build(janitor)
  *   yield* Deferred.await(ran)
  *   console.log("clean")
@@ -96,11 +101,23 @@ export const singleton = <E, R>(
  * import { Effect, Layer } from "effect"
  * import { Sworm } from "@sworm/sworm"
  *
- * export const Importers = Sworm.daemons("importers", { size: 4 }, ({ index }) =>
- *   Effect.forever(Effect.andThen(Effect.log(`shard ${index}`), Effect.sleep("1 minute"))))
+ * export const Importers = Sworm.daemons(
+ *   "importers",
+ *   { size: 4 },
+ *   ({ index }) =>
+ *     Effect.forever(
+ *       Effect.andThen(Effect.log(`shard ${index}`), Effect.sleep("1 minute"))
+ *     )
+ * )
  *
- * export const Metrics = Sworm.daemons("metrics", { size: "each node" }, ({ node }) =>
- *   Effect.forever(Effect.andThen(Effect.log(`load of ${node}`), Effect.sleep("10 seconds"))))
+ * export const Metrics = Sworm.daemons(
+ *   "metrics",
+ *   { size: "each node" },
+ *   ({ node }) =>
+ *     Effect.forever(
+ *       Effect.andThen(Effect.log(`load of ${node}`), Effect.sleep("10 seconds"))
+ *     )
+ * )
  *
  * export const Daemons = Layer.merge(Importers, Metrics)
  * ```

@@ -1,10 +1,13 @@
 /**
  * Where a node finds its first peers. Answers are hints: an empty one never removes a member.
  *
+ * This is the interface. `@sworm/sworm/discovery`, imported as `Discover`, has sources for DNS, Kubernetes and others.
+ *
  * @module
  */
 import { Context, Effect, Layer } from "effect"
 
+/** Gives a node the addresses at which it looks for peers. */
 export interface Discovery {
   /** Addresses to dial, asked at start and every few seconds after; must not fail and not wait long. */
   readonly addresses: Effect.Effect<ReadonlyArray<string>>
@@ -12,6 +15,7 @@ export interface Discovery {
   readonly changed?: Effect.Effect<void> | undefined
 }
 
+/** The service from which the gossip backend gets the addresses of peers. */
 export const Discovery: Context.Service<Discovery, Discovery> = Context.Service<Discovery>("sworm/Discovery")
 
 /** This node, for a discovery that announces it to others. Provided together with the node's transport. */
@@ -24,6 +28,7 @@ export interface Self {
   readonly isSigned: (said: Uint8Array, signature: Uint8Array) => boolean
 }
 
+/** The service that tells a source of peers which node it works for. */
 export const Self: Context.Service<Self, Self> = Context.Service<Self>("sworm/Discovery/Self")
 
 /**
@@ -37,4 +42,5 @@ export const seeds = (addresses: ReadonlyArray<string>): Discovery => ({
 /** No peers to find: the node forms a cluster by itself and waits to be found. */
 export const none: Discovery = seeds([])
 
+/** Provides a discovery, such as `seeds([…])`, as the service. */
 export const layer = (discovery: Discovery): Layer.Layer<Discovery> => Layer.succeed(Discovery)(discovery)

@@ -7,12 +7,13 @@ import type { CallError } from "./SwormError.ts"
 import type { AnyView } from "./View.ts"
 import type { ViewFrame } from "./model/schemas/viewFrame.ts"
 
+/** The options of the calls of `client`, `ensure` and `multicall`. */
 export interface CallOptions {
   /** How long the caller waits for the response, 24 days at most. Default: the node's `callTimeout`. */
   readonly timeout?: Duration.Input | undefined
   /**
-   * Whether the client side of the message's middleware runs, if its `RpcMiddleware.layerClient` is provided to the call.
-   * Default: it doesn't, and the log says so once.
+   * Whether the client side of the message's middleware runs, if its `RpcMiddleware.layerClient` is provided to the
+   * call. Default: `false`, with a warning.
    */
   readonly clientMiddleware?: boolean | undefined
 }
@@ -43,6 +44,7 @@ export interface Following {
   readonly frames: Stream.Stream<ViewFrame, CallError>
 }
 
+/** Delivers calls, casts and streams to processes on any node. Programs use it through a sworm's client. */
 export interface Dispatch {
   /** The timeout of calls without one of their own. */
   readonly timeoutMs?: number | undefined
@@ -69,6 +71,7 @@ export interface Dispatch {
   readonly follow: (callee: Callee, view: AnyView, everyMs: number) => Following
 }
 
+/** The service that delivers messages. Every backend provides it. */
 export const Dispatch: Context.Service<Dispatch, Dispatch> = ofBackend<Dispatch>("sworm/Dispatch")
 
 /** The default of the option `callTimeout`. */

@@ -11,10 +11,18 @@
  * const error = Schema.Union([Fenced.StaleToken, Fenced.FencedStoreError])
  *
  * const Account = Process.make("Account", {
- *   protocol: [Rpc.make("Deposit", { payload: { cents: Schema.Int }, success: Schema.Int, error })]
+ *   protocol: [
+ *     Rpc.make("Deposit", {
+ *       payload: { cents: Schema.Int },
+ *       success: Schema.Int,
+ *       error
+ *     })
+ *   ]
  * })
  *
- * class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Account] }) {}
+ * class Accounts extends Sworm.Service<Accounts>()("Accounts", {
+ *   processes: [Account]
+ * }) {}
  *
  * export const AccountLayer = Accounts.toLayer(Account, {
  *   init: () => Effect.void,
@@ -59,8 +67,10 @@ export interface FencedStore {
   readonly write: (key: string, written: Written) => Effect.Effect<Written, FencedStoreError>
 }
 
+/** The service in which `Fenced.make` keeps its values. */
 export const FencedStore: Context.Service<FencedStore, FencedStore> = Context.Service<FencedStore>("sworm/FencedStore")
 
+/** Whether two tokens belong to the same copy of a process. @internal */
 export const isSame = (a: FencingToken, b: FencingToken): boolean =>
   a.epoch === b.epoch && a.node === b.node && a.boot === b.boot
 

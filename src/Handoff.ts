@@ -11,7 +11,7 @@
  *
  * const program = Effect.gen(function* () {
  *   const handoff = yield* Handoff.Handoff
- *   // before maintenance: this node gets no new processes, and gives away those that it has
+ *   // before maintenance: take no new processes, and give away the others
  *   const last = yield* Stream.runLast(handoff.drain({ deadline: "30 seconds" }))
  *   console.log(`left: ${Option.getOrThrow(last).left}`) // prints: left: 0
  *   yield* handoff.uncordon()
@@ -34,7 +34,10 @@ export type HandoffAnswer<State> =
   /** Stay on this node, whatever placement wants. */
   | { readonly _tag: "Ignore" }
 
-/** The answer of `beginHandoff` that moves the process with this state. */
+/**
+ * The answer of `beginHandoff` that moves the process with this state. To end a pause of redistribution, use the
+ * service's `handoff.resume`.
+ */
 export const resume = <State>(state: State): HandoffAnswer<State> => ({ _tag: "Resume", state })
 
 /** The answer of `beginHandoff` that starts the process on the new node from its args. */
@@ -58,6 +61,7 @@ export interface Move {
   readonly bytes?: number | undefined
 }
 
+/** The options of `drain`. */
 export interface DrainOptions {
   /** The node to empty. Default: this one. */
   readonly node?: string | undefined
@@ -130,7 +134,9 @@ export interface Handoff {
    * export const empty = (node: string) =>
    *   Effect.gen(function* () {
    *     const handoff = yield* Handoff.Handoff
-   *     const last = yield* Stream.runLast(handoff.drain({ node, deadline: "30 seconds" }))
+   *     const last = yield* Stream.runLast(
+   *       handoff.drain({ node, deadline: "30 seconds" })
+   *     )
    *     return last._tag === "Some" ? last.value.stays : []
    *   })
    * ```

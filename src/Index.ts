@@ -7,12 +7,21 @@
  * import { Schema } from "effect"
  * import { Index, Process, Sworm } from "@sworm/sworm"
  *
- * const Twin = Process.make("Twin", { state: Schema.Struct({ site: Schema.String, firmware: Schema.Int }), protocol: [] })
+ * const Twin = Process.make("Twin", {
+ *   state: Schema.Struct({ site: Schema.String, firmware: Schema.Int }),
+ *   protocol: []
+ * })
  * const bySite = Index.of(Twin, "bySite", (twin) => [twin.site, twin.firmware])
  *
- * class Fleet extends Sworm.Service<Fleet>()("Fleet", { processes: [Twin], durable: true }) {}
+ * class Fleet extends Sworm.Service<Fleet>()("Fleet", {
+ *   processes: [Twin],
+ *   durable: true
+ * }) {}
  *
- * export const outdated = Index.find(Fleet, bySite, { prefix: ["oslo"], before: 2 })
+ * export const outdated = Index.find(Fleet, bySite, {
+ *   prefix: ["oslo"],
+ *   before: 2
+ * })
  * ```
  *
  * @module

@@ -1,6 +1,6 @@
 /**
  * Logs: lists of texts in a state that only grow, and are stored in parts. A turn that appends to one writes its last few
- * kilobytes, however long it is.
+ * kilobytes, however long it is. Prefer a `Collection` for new data; it can't read what a log has stored.
  *
  * @example
  * ```ts
@@ -10,21 +10,27 @@
  *
  * const Diary = Process.make("Diary", {
  *   state: Schema.Struct({ lines: Log.schema }),
- *   snapshot: "eachCall",
  *   protocol: [
  *     Rpc.make("Add", { payload: { line: Schema.String } }),
- *     Rpc.make("All", { success: Schema.Array(Schema.String), error: Schema.String })
+ *     Rpc.make("All", {
+ *       success: Schema.Array(Schema.String),
+ *       error: Schema.String
+ *     })
  *   ]
  * })
  * const Lines = Log.of(Diary, "lines")
  *
- * class Diaries extends Sworm.Service<Diaries>()("Diaries", { processes: [Diary], names: "durable" }) {}
+ * class Diaries extends Sworm.Service<Diaries>()("Diaries", {
+ *   processes: [Diary],
+ *   durable: true
+ * }) {}
  *
  * export const DiaryLive = Diaries.toLayer(Diary, {
  *   init: () => Effect.succeed({ lines: Log.empty }),
  *   handlers: {
  *     Add: ({ line }, self) => Lines.append(self, [line]),
- *     All: (_, self) => Effect.mapError(Lines.read(self), ({ message }) => message)
+ *     All: (_, self) =>
+ *       Effect.mapError(Lines.read(self), ({ message }) => message)
  *   }
  * })
  * ```
@@ -122,8 +128,8 @@ const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log
 })
 
 /**
- * Declares a log: a field of a process type's state with the schema `Log.schema`. The type needs `snapshot: "eachCall"`, durable
- * names, a snapshot store with conditional writes, and no `resolveConflict`: the sworm's layer dies otherwise.
+ * Declares a log: a field of a process type's state with the schema `Log.schema`. The type needs a sworm with
+ * `durable: true`, or the options that it stands for, and no `resolveConflict`: the sworm's layer dies otherwise.
  */
 export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["Type"]>): LogOf<T["state"]["Type"]> => {
   type Self = LogOwner<T["state"]["Type"]>

@@ -13,7 +13,8 @@
  *   yield* membership.awaitSynced
  *   yield* membership.setLabels({ zone: "a" })
  *   const members = yield* membership.members
- *   for (const { labels, status } of members) console.log(status, labels["zone"]) // prints: alive a
+ *   for (const { labels, status } of members) console.log(status, labels["zone"])
+ *   // prints: alive a
  * })
  * await Effect.runPromise(Effect.provide(program, Memory.layer))
  * ```
@@ -28,6 +29,7 @@ import type { InvalidInput, Unavailable } from "./SwormError.ts"
 
 export type { Status } from "./protocol/rules/members.ts"
 
+/** A node of the cluster, as this node knows it. */
 export interface Member {
   readonly id: string
   readonly boot: number
@@ -64,6 +66,7 @@ export interface Difference {
   readonly advice: string
 }
 
+/** Lists the nodes of the cluster, reports their changes, and lets this node leave. */
 export interface Membership {
   /** This node, as others see it. */
   readonly self: Effect.Effect<Member>
@@ -102,7 +105,10 @@ export const Membership: Context.Service<Membership, Membership> = ofBackend<Mem
  * import { Effect } from "effect"
  * import { Membership } from "@sworm/sworm"
  *
- * export const isHealthy = Effect.map(Membership.differences, (all) => !all.some(({ matters }) => matters))
+ * export const isHealthy = Effect.map(
+ *   Membership.differences,
+ *   (all) => !all.some(({ matters }) => matters)
+ * )
  * ```
  */
 export const differences: Effect.Effect<ReadonlyArray<Difference>, never, Membership> = Effect.flatMap(

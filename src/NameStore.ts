@@ -1,5 +1,5 @@
 /**
- * Stores registered names, so that those of a sworm with `names: "durable"` outlive all nodes. The store decides nothing:
+ * Stores registered names, so that those of a sworm with `durable: true` outlive all nodes. The store decides nothing:
  * it keeps one record for each name, and replaces it only if its writer knows the previous one.
  *
  * `@sworm/sworm/sql` has implementations for SQLite and for any other SQL database.
@@ -54,16 +54,17 @@ export interface DueQuery {
   readonly limit: number
 }
 
-/** @internal */
+/** Selects the page of records to count. @internal */
 export type CountQuery = Pick<NameQuery, "after" | "limit">
 
-/** @internal */
+/** The number of records in a page, and its last name. @internal */
 export interface NameCount {
   readonly count: number
   /** The name after which the next page begins; `undefined` at the end. */
   readonly last: string | undefined
 }
 
+/** The operations that a store of durable names implements. */
 export interface NameStore {
   /** Identifies the store: random, and written once, when the store is created. */
   readonly id: string
@@ -88,6 +89,7 @@ export interface NameStore {
   readonly forget: (beforeMs: number) => Effect.Effect<void, SnapshotStoreError>
 }
 
+/** The service that keeps durable names. `Setup` and the layers of `@sworm/sworm/sql` provide it. */
 export const NameStore: Context.Service<NameStore, NameStore> = Context.Service<NameStore>("sworm/NameStore")
 
 /** Stores names in memory: for tests, and for clusters within one program. */

@@ -9,6 +9,7 @@ import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
 
+/** The identity of a running node. */
 export interface Node {
   /** Unique in the cluster; configured, else `<host>-<8 random characters>`. */
   readonly id: string
@@ -22,8 +23,10 @@ export interface Node {
   readonly section: SectionId
 }
 
+/** The service that has this node's identity. `Setup` and `WebSocketTransport.layer` provide it. */
 export const Node: Context.Service<Node, Node> = Context.Service<Node>("sworm/Node")
 
+/** The options that say who a node is. */
 export interface NodeOptions {
   /**
    * The id of this node. Give a stable one only if no two running nodes can share it. Default: the host's name and 8 random
@@ -46,7 +49,7 @@ const randomSuffix: Effect.Effect<string> = Effect.gen(function* () {
   return suffix
 })
 
-/** Ids of nodes and names of clusters: 1 to 128 visible ASCII characters. */
+/** Ids of nodes and names of clusters: 1 to 128 visible ASCII characters. @internal */
 export const isNodeId = (id: string): boolean => /^[\x21-\x7e]{1,128}$/.test(id)
 
 const checkId = (id: string): Effect.Effect<string, InvalidInput> =>
@@ -80,5 +83,6 @@ export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> 
   }
 )
 
+/** Provides a node's identity, for a transport that doesn't provide one itself. */
 export const layer = (options?: NodeOptions): Layer.Layer<Node, InvalidInput> =>
   Layer.effect(Node)(make(reportOptions("Node.layer", Known.node, options)))

@@ -9,11 +9,18 @@
  * ```ts
  * import { Placement } from "@sworm/sworm"
  *
- * // on nodes labelled `role=worker`, replicas of one document in different zones, evenly by weight
+ * // on nodes labelled `role=worker`, replicas of one document
+ * // in different zones, evenly by weight
  * export const documents = Placement.labels(
  *   { role: "worker" },
  *   Placement.spread(
- *     { across: "zone", of: (name) => ({ key: name.split("/")[0]!, index: Number(name.split("/")[1] ?? 0) }) },
+ *     {
+ *       across: "zone",
+ *       of: (name) => ({
+ *         key: name.split("/")[0]!,
+ *         index: Number(name.split("/")[1] ?? 0)
+ *       })
+ *     },
  *     Placement.weighted()
  *   )
  * )
@@ -311,7 +318,11 @@ const labelsName = (wanted: Labels): string =>
 export const labels = (wanted: Labels, then: Placement = rendezvous): Placement =>
   only(`labels/${labelsName(wanted)}`, (candidate) => hasLabels(candidate, wanted), then)
 
-/** Only members whose label has this value, then as `then` says. */
+/**
+ * Only members whose label has this value, then as `then` says.
+ *
+ * @deprecated Use `labels({ [key]: value }, then)`. It makes the same placement, so no process moves.
+ */
 export const label = (key: string, value: string, then: Placement = rendezvous): Placement =>
   labels({ [key]: value }, then)
 
@@ -405,6 +416,7 @@ export const downAll = (then: Placement = rendezvous): Placement =>
 
 // ---- anti-affinity
 
+/** The options of `Placement.spread`. */
 export interface SpreadOptions {
   /** The label whose values are kept apart. Default: each node by itself. */
   readonly across?: string | undefined

@@ -33,8 +33,8 @@ export type { ProcessRef } from "./SwormError.ts"
 export type Restart = "permanent" | "transient" | "temporary"
 
 /**
- * Copies of a process's state on other nodes. The process continues from them when it crashes or its node is lost.
- * `"eachCall"` is short for `{ every: "call" }`.
+ * Copies of a process's state, in a store or on other nodes. The process continues from them when it crashes or its
+ * node is lost. `"eachCall"` is short for `{ every: "call" }`.
  */
 export interface SnapshotOptions {
   /**
@@ -76,9 +76,7 @@ export interface ProcessOptions {
   readonly startTimeout?: Duration.Input | undefined
   /** How many messages may wait while one is handled; further ones fail with `MailboxFull`. Default 1,024. */
   readonly mailboxCapacity?: number | undefined
-  /**
-   * Whether the process keeps its state when it moves. Default `true`; with `false` it starts afresh on the new node.
-   */
+  /** Whether the process keeps its state when it moves. With `false` it starts afresh. Default `true`. */
   readonly handoff?: boolean | undefined
   /**
    * How long to wait for the process's `stop` and its finalizers when it is closed. `"brutal"`: `stop` is not called,
@@ -87,8 +85,8 @@ export interface ProcessOptions {
   readonly shutdownTimeout?: Duration.Input | "brutal" | "infinite" | undefined
   /**
    * A process that gets no message for this long becomes passive: its scope closes, with everything it acquired, but it
-   * keeps its name, state and timers. The next message wakes it: `init` runs again, and the state stays. Default:
-   * never.
+   * keeps its name, state and timers. The next message wakes it: `init` runs again, and the state stays. Default: a
+   * minute with `durable: true`, unless the type has `run`; otherwise never.
    */
   readonly idleTimeout?: Duration.Input | undefined
   /**
@@ -97,7 +95,8 @@ export interface ProcessOptions {
    */
   readonly reentrant?: boolean | undefined
   /**
-   * Keeps copies of the state on other nodes. Needs a `state`. Default: none, so a lost process starts from its args.
+   * Keeps the state in a store or on other nodes; without that, a lost process starts from its args. Needs a `state`.
+   * Default: `"eachCall"` with `durable: true`; otherwise none.
    */
   readonly snapshot?: "eachCall" | SnapshotOptions | undefined
 }
@@ -118,6 +117,7 @@ export interface FencingToken {
   readonly boot: number
 }
 
+/** The options of `timers.after`, `every`, `at` and `cron`. */
 export interface TimerOptions {
   /** Two timers with one id are one: the later setting counts. Default: the message's tag. */
   readonly id?: string | undefined
@@ -186,7 +186,10 @@ export const timers = <Rpcs extends Rpc.Any>(self: { readonly timers: Timers<Rpc
  * import { Rpc } from "effect/rpc"
  * import { Process } from "@sworm/sworm"
  *
- * export const Count = Rpc.make("Count", { success: Schema.Int }).annotate(Process.Reads, true)
+ * export const Count = Rpc.make("Count", { success: Schema.Int }).annotate(
+ *   Process.Reads,
+ *   true
+ * )
  * ```
  */
 export const Reads: Context.Reference<boolean> = Context.Reference<boolean>("sworm/Process/Reads", {
@@ -207,7 +210,10 @@ export const Reads: Context.Reference<boolean> = Context.Reference<boolean>("swo
  * class User extends Context.Service<User, { readonly id: string }>()("User") {}
  * class Auth extends RpcMiddleware.Service<Auth, { provides: User }>()("Auth") {}
  *
- * export const Pay = Rpc.make("Pay", { payload: { order: Schema.String }, primaryKey: ({ order }) => order })
+ * export const Pay = Rpc.make("Pay", {
+ *   payload: { order: Schema.String },
+ *   primaryKey: ({ order }) => order
+ * })
  *   .middleware(Auth)
  *   .annotate(Process.KeyPerCaller, Effect.map(User, ({ id }) => id))
  *   .annotate(Process.SamePayload, true)
@@ -263,15 +269,16 @@ export interface Self<State, Rpcs extends Rpc.Any = Rpc.Any, Args = unknown, Hel
   readonly timers: Timers<Rpcs>
 }
 
+/** The options of `Process.commit`. */
 export interface CommitOptions {
   /** How long to wait until the change is stored. Default 30 seconds. */
   readonly timeout?: Duration.Input | undefined
 }
 
 /**
- * Runs a change as a turn of an `"eachCall"` process, and returns its result once that is stored. For `run` and other fibers of
- * the process. The change takes its place in the mailbox, and has the rules of a handler. After `OutcomeUnknown` it may have
- * been stored or not.
+ * Runs a change as a turn of a process, and returns its result once that is stored. Needs `durable: true` or
+ * `snapshot: "eachCall"`. For `run` and other fibers of the process. The change takes its place in the mailbox, and has
+ * the rules of a handler. After `OutcomeUnknown` it may have been stored or not.
  */
 export const commit = <A, E, R>(
   self: Pick<Self<unknown>, "name" | "stop">,
@@ -357,6 +364,7 @@ export interface StateView {
   readonly recheckEvery?: Duration.Input | undefined
 }
 
+/** The result of `Process.make`: the name, schemas, messages and options of a kind of process, without its code. */
 export interface ProcessType<
   out Name extends string,
   out Args extends Schema.Top,
@@ -506,16 +514,20 @@ export interface Implementation<
   readonly run?: ((self: Self<State, Rpcs, Args, Held>) => Effect.Effect<unknown, ER, RR>) | undefined
   /**
    * Called before a move. Default: `resume` with the state, or `restart` if the type has none or `handoff` is off.
-   * Sworm may call it several times for one move, so it must be safe to repeat. For example, Sworm calls it while `run` is
-   * active, so that `ignore` interrupts nothing, and may call it again after `run` has ended. Sworm doesn't call it for a
-   * passive process whose type has an `acquire`, because the resource is closed. Such a process moves with its state.
+   * Sworm may call it several times for one move, so it must be safe to repeat.
+   *
+   * For example, Sworm calls it while `run` is active, so that `ignore` interrupts nothing, and may call it again after
+   * `run` has ended. Sworm doesn't call it for a passive process whose type has an `acquire`, because the resource is
+   * closed. Such a process moves with its state.
    */
   readonly beginHandoff?: ((self: Self<State, Rpcs, Args, Held>) => Effect.Effect<HandoffAnswer<State>>) | undefined
   /**
-   * Merges two states after a split: `mine` belongs to the copy that stays, `theirs` to the one that ends. By default
-   * the state with the longer unbroken life is kept, so that a copy restarted from its args never replaces the real
-   * state; of two that continue an `"eachCall"` snapshot, the changed one is kept if the other is unchanged. With
-   * snapshots, the same change can arrive twice, through a third copy that was lost: a union is safe then, a sum is not.
+   * Merges two states after a split: `mine` belongs to the copy that stays, `theirs` to the one that ends. With
+   * snapshots, the same change can arrive twice, through a third copy that was lost: a union is safe then, a sum is
+   * not.
+   *
+   * By default the state with the longer unbroken life is kept, so that a copy restarted from its args never replaces
+   * the real state; of two that continue an `"eachCall"` snapshot, the changed one is kept if the other is unchanged.
    */
   readonly resolveConflict?: ((mine: State, theirs: State, context: ConflictContext) => State) | undefined
   /** Runs before the process's scope closes. */

@@ -13,11 +13,14 @@
  *   const registry = yield* Registry.Registry
  *   yield* registry.adopt("Sockets", "ada", { metadata: { room: "kitchen" } })
  *   yield* registry.join("Sockets", "online", "ada")
- *   console.log(Option.isSome(yield* registry.whereis("Sockets", "ada"))) // prints: true
+ *   console.log(Option.isSome(yield* registry.whereis("Sockets", "ada")))
+ *   // prints: true
  *   const online = yield* registry.members("Sockets", "online")
  *   console.log(online.map(({ name }) => name).join()) // prints: ada
  * })
- * await Effect.runPromise(program.pipe(Effect.scoped, Effect.provide(Memory.layer)))
+ * await Effect.runPromise(
+ *   program.pipe(Effect.scoped, Effect.provide(Memory.layer))
+ * )
  * ```
  *
  * @module
@@ -144,6 +147,7 @@ export interface Query<Metadata = unknown> {
  */
 export type Guarantee = "cached" | "owner" | "linearizable"
 
+/** The result of `whereis` with a guarantee: who has the name, and which guarantee the answer has. */
 export interface Lookup {
   readonly ref: Option.Option<ProcessRef>
   readonly guarantee: Guarantee
@@ -184,6 +188,7 @@ export type MonitorEvent =
   }
   | { readonly _tag: "Moved"; readonly from: ProcessRef; readonly to: ProcessRef; readonly withState: boolean }
 
+/** The options that every registration takes, whether it starts a process or adopts something. */
 export interface AdoptOptions<Metadata = unknown> {
   /**
    * Known to every node, for `select` and `watch` for example. Plain data, or a value of the sworm's metadata schema.
@@ -308,7 +313,7 @@ export interface Registry {
   readonly tables: Effect.Effect<RegistryTables>
 }
 
-/** @internal */
+/** The result for one name of `ensureAll`. @internal */
 export type EnsureOutcome = Exit.Exit<ProcessRef, Exclude<RegisterError, NameTaken>>
 
 /**

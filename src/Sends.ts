@@ -9,20 +9,25 @@
  *
  * const Account = Process.make("Account", {
  *   state: Schema.Int,
- *   snapshot: "eachCall",
  *   protocol: [
  *     Rpc.make("Transfer", { payload: { to: Schema.String, cents: Schema.Int } }),
  *     Rpc.make("Credit", { payload: { cents: Schema.Int } })
  *   ]
  * })
  *
- * class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], names: "durable" }) {}
+ * class Bank extends Sworm.Service<Bank>()("Bank", {
+ *   processes: [Account],
+ *   durable: true
+ * }) {}
  *
  * export const AccountLive = Bank.toLayer(Sends.from(Account, [Account]), {
  *   init: () => Effect.succeed(0),
  *   handlers: {
  *     Transfer: ({ cents, to }, self) =>
- *       Effect.andThen(Ref.update(self.state, (n) => n - cents), self.send(Account, to, "Credit", { cents })),
+ *       Effect.andThen(
+ *         Ref.update(self.state, (n) => n - cents),
+ *         self.send(Account, to, "Credit", { cents })
+ *       ),
  *     Credit: ({ cents }, { state }) => Ref.update(state, (n) => n + cents)
  *   },
  *   returned: ({ payload, reason }, { state }) =>
@@ -47,13 +52,14 @@ export interface Receiver<out Type extends Process.Any, in out Key> {
 /** A process type of the sender's own sworm, or a `Receiver`. */
 export type Declared = Process.Any | { readonly sworm: string; readonly type: Process.Any }
 
+/** The declared receivers, which `Sends.from` adds to a process type. */
 export interface Sending<out To extends ReadonlyArray<Declared>> {
   readonly sends: To
 }
 
 /**
- * Declares to which process types the handlers of a type send; give the result to `toLayer`. Sender and receivers need a state,
- * `snapshot: "eachCall"`, durable names, a snapshot store with conditional writes, and no `resolveConflict`: the sworm's layer
+ * Declares to which process types the handlers of a type send; give the result to `toLayer`. Sender and receivers need
+ * a state, a sworm with `durable: true` or the options that it stands for, and no `resolveConflict`: the sworm's layer
  * dies otherwise.
  */
 export const from = <Type extends Process.Any, const To extends ReadonlyArray<Declared>>(
@@ -80,8 +86,9 @@ type KeyOf<Receivers, To> = To extends Receiver<infer _Type, infer Key> ? Key
   : Receivers extends Receiver<infer Type, infer Key> ? To extends Type ? Key : never
   : never
 
+/** The options of `self.send`. */
 export interface SendOptions<Args> {
-  /** Registers the receiver with these args if nobody has its name. Default: the send comes back then. */
+  /** Registers the receiver with these args if nobody has its name. Without them, such a send comes back. */
   readonly start?: Args | undefined
 }
 

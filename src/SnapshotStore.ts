@@ -1,6 +1,10 @@
 /**
- * Stores snapshots so that they survive a restart of the whole cluster. If you provide a store to a backend, each
- * snapshot is written there after the replicas, and a name that is registered again continues from what is stored.
+ * Stores the states of processes, so that they survive a restart of the whole cluster. With `durable: true`, a call is
+ * answered once the store has its change.
+ *
+ * This is the interface. `Setup` provides a store of `@sworm/sworm/sql`, which has the conditional writes that
+ * `durable: true` needs. `layerKeyValueStore` and the files of `@sworm/sworm/snapshots` don't have them. In any store, a
+ * name that is registered again continues from what is stored.
  *
  * @example
  * ```ts
@@ -8,8 +12,10 @@
  * import { KeyValueStore } from "effect/persistence"
  * import { Memory, SnapshotStore } from "@sworm/sworm"
  *
- * // any KeyValueStore: a table of a database, or one of your own; here one in memory
- * const Stored = SnapshotStore.layerKeyValueStore().pipe(Layer.provide(KeyValueStore.layerMemory))
+ * // any KeyValueStore, such as a table of a database; here one in memory
+ * const Stored = SnapshotStore.layerKeyValueStore().pipe(
+ *   Layer.provide(KeyValueStore.layerMemory)
+ * )
  *
  * export const Backend = Memory.layer.pipe(Layer.provide(Stored))
  * ```
@@ -25,6 +31,7 @@ import { reportOptions } from "./util/mistakes.ts"
 import { MemoryRows } from "./model/rows/memoryRows.ts"
 import { withTransactions } from "./model/rows/transactions.ts"
 
+/** The operations that a store of states implements. */
 export interface SnapshotStore {
   /** Stores a snapshot durably, and replaces the previous one. */
   readonly put: (sworm: string, name: string, snapshot: Uint8Array) => Effect.Effect<void, SnapshotStoreError>
@@ -44,6 +51,7 @@ export interface SnapshotWriter {
   readonly copy: string
 }
 
+/** The conditional writes of a store, by which it refuses an outdated copy of a process. */
 export interface FencedSnapshots {
   /** Like `get`; from then on writers with an earlier epoch are refused. */
   readonly fence: (
@@ -63,6 +71,7 @@ export interface FencedSnapshots {
   ) => Effect.Effect<boolean, SnapshotStoreError>
 }
 
+/** The service that keeps states. `Setup` and the layers of `@sworm/sworm/sql` provide it. */
 export const SnapshotStore: Context.Service<SnapshotStore, SnapshotStore> = Context.Service<SnapshotStore>(
   "sworm/SnapshotStore"
 )

@@ -9,9 +9,16 @@
  * import { Process, States, Sworm } from "@sworm/sworm"
  *
  * const Account = Process.make("Account", { state: Schema.Int, protocol: [] })
- * class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], durable: true }) {}
+ * class Bank extends Sworm.Service<Bank>()("Bank", {
+ *   processes: [Account],
+ *   durable: true
+ * }) {}
  *
- * export const total = Stream.runFold(States.stream(Bank, Account), () => 0, (sum, { state }) => sum + state)
+ * export const total = Stream.runFold(
+ *   States.stream(Bank, Account),
+ *   () => 0,
+ *   (sum, { state }) => sum + state
+ * )
  * ```
  *
  * @module
@@ -43,11 +50,13 @@ export interface SwormClass {
   readonly receiver: (type: never) => unknown
 }
 
+/** The options of `States.stream` and `States.check`. */
 export interface StatesOptions {
   /** Only names that begin with this text. Default: all. */
   readonly prefix?: string | undefined
 }
 
+/** A stored state, with the name of its process. */
 export interface NamedState<State> {
   readonly name: string
   readonly state: State
@@ -61,6 +70,7 @@ export interface UnreadableData {
   readonly detail: string
 }
 
+/** The result of `States.check`: how much it has read, and what it could not decode. */
 export interface CheckResult {
   /** How many states and entries were looked at. */
   readonly states: number

@@ -59,6 +59,7 @@ export interface StartRequest {
   readonly metadata?: unknown
 }
 
+/** The options of `reset`. */
 export interface ResetOptions {
   /** Starts the process from its args, for a state that crashes it for ever. `StateDropped` reports it. Default `false`. */
   readonly dropState?: boolean | undefined
@@ -206,6 +207,7 @@ export interface Plan {
   readonly loads: ReadonlyMap<string, number>
 }
 
+/** The processes that `link` ties together, and which of them restart after a crash. */
 export interface LinkOptions {
   /**
    * `"one_for_all"`: if one crashes or loses its node, all restart. `"rest_for_one"`: those after it restart. If one is
@@ -216,6 +218,7 @@ export interface LinkOptions {
   readonly names: ReadonlyArray<string>
 }
 
+/** Starts, restarts and stops the processes of all sworms, on any node. */
 export interface Supervisor {
   /**
    * Registers a name and starts its process, on the node that placement picks among those that host the sworm. Returns

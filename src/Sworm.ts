@@ -51,13 +51,15 @@ export interface Implemented<Sworm, Name extends string> {
   readonly "~sworm/Implemented": (_: Sworm) => Name
 }
 
+/** The options of `Sworm.Service`. Those of processes are defaults for all its process types. */
 export interface SwormOptions<Processes extends ReadonlyArray<Process.Any>> extends Process.ProcessOptions {
   /** The process types that can run in the sworm. */
   readonly processes: Processes
   /**
-   * `true`: every answered change survives the loss of all nodes. It stands for `names: "durable"`, `snapshot: "eachCall"`, and
-   * an `idleTimeout` of a minute for types without `run`; a type may set others. The layer needs a store with conditional
-   * writes, and unknown options are errors. `false` says that states may be lost, and ends the warnings of that. Default: neither.
+   * `true`: every answered change survives the loss of all nodes. It stands for `names: "durable"`,
+   * `snapshot: "eachCall"`, and an `idleTimeout` of a minute for types without `run`; a type may set others. The layer
+   * needs a store with conditional writes, and unknown options are errors. `false` says that states may be lost, and
+   * ends the warnings of that.
    */
   readonly durable?: boolean | undefined
   /** Decides where names live. Must be the same on all nodes. Default `Placement.rendezvous`. */
@@ -72,8 +74,8 @@ export interface SwormOptions<Processes extends ReadonlyArray<Process.Any>> exte
   /** If a node has more processes than this, the least recently used idle ones become passive. Default: no limit. */
   readonly maxResident?: number | undefined
   /**
-   * `"durable"`: names exist until they end, also if all nodes are lost. The nodes that host the sworm keep them in a
-   * `NameStore`, and a name that is used again runs as it was. `"memory"` (default): names exist as long as a node does.
+   * `"durable"`, which `durable: true` sets: a `NameStore` keeps names until they end, also if all nodes are lost.
+   * `"memory"` (default): names exist as long as a node does.
    */
   readonly names?: "memory" | "durable" | undefined
 }
@@ -82,8 +84,10 @@ export interface SwormOptions<Processes extends ReadonlyArray<Process.Any>> exte
 export interface SwormSchemas<Key extends Schema.Top, Metadata extends Schema.Top> {
   /**
    * Names are values of this schema. Each is registered under its encoded form: a string as it is, anything else as
-   * JSON with its fields in order. Where the schema allows both a string and the value that the string is as JSON (`"1"`
-   * and `1`), they would be the same name, and the string is refused. Default: strings.
+   * JSON with its fields in order.
+   *
+   * Where the schema allows both a string and the value that the string is as JSON (`"1"` and `1`), they would be the
+   * same name, and the string is refused. Default: strings.
    */
   readonly key?: Key | undefined
   /** Metadata are values of this schema. Default: any plain data. */
@@ -115,6 +119,7 @@ export interface UnfitHandlers {
   readonly "~sworm/UnfitHandlers"?: never
 }
 
+/** The implementation that `toLayer` takes for the process type `Q`. */
 export type ImplementationOf<Q extends Process.Any, Held, H, EI, RI, ER, RR> = Process.Implementation<
   Q["args"]["Type"],
   Q["state"]["Type"],
@@ -134,6 +139,7 @@ export type ReturningOf<Q extends Process.Any, Held, Key, R> = Sends.Returning<
   R
 >
 
+/** The context that `acquire` gets for the process type `Q`. */
 export type AcquireContextOf<Q extends Process.Any> = Process.AcquireContext<
   Q["args"]["Type"],
   Q["state"]["Type"],
@@ -158,7 +164,7 @@ export interface ServiceClass<
    * Hosts the sworm on this node, so that its processes can run here. Needs an implementation of every process type.
    */
   readonly layer: Layer.Layer<Self, never, ImplementedOf<Self, P> | Backend>
-  /** Uses the sworm on a node that runs none of its processes. */
+  /** Uses the sworm on a node that runs none of its processes. It still needs a backend. */
   readonly layerClient: Layer.Layer<Self, never, Backend>
   /**
    * Implements a process type. Its handlers can use the sworm itself, and the scope of their process.
@@ -252,9 +258,12 @@ const warnOfDeclaration = (message: Message, context: Context.Context<never>): E
  * import { Rpc } from "effect/rpc"
  * import { Process, Sworm } from "@sworm/sworm"
  *
- * const Counter = Process.make("Counter", { protocol: [Rpc.make("Get", { success: Schema.Int })] })
+ * const Counter = Process.make("Counter", {
+ *   protocol: [Rpc.make("Get", { success: Schema.Int })]
+ * })
  *
- * export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
+ * export class Counters
+ *   extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
  * ```
  */
 export const Service = <Self>() =>
@@ -382,7 +391,11 @@ export const Service = <Self>() =>
   }) as unknown as ServiceClass<Self, Id, Processes[number], Key["Type"], Metadata["Type"]>
 }
 
-/** Warns of the options that are not among `known`, as Sworm's own functions do. For modules that are built on Sworm. */
+/**
+ * Warns of the options that are not among `known`, as Sworm's own functions do. For modules that are built on Sworm.
+ *
+ * @internal
+ */
 export const warnOfUnknownOptions = (of: string, known: ReadonlyArray<string>, options: object): void =>
   mistakesIn(of, Object.fromEntries(known.map((name) => [name, {}])), options).forEach(reportMistake)
 

@@ -65,6 +65,7 @@ export type RpcsOf<P> = P extends Process.ProcessType<string, infer _A, infer _S
 type RpcOfTag<P, Tag extends string> = Process.Tagged<RpcsOf<P>, Tag>
 type TagsOf<P> = Process.EffectTags<RpcsOf<P>>
 
+/** The options of `follow`. */
 export interface FollowOptions {
   /**
    * The shortest time between two values. Changes that come faster are skipped, except the latest. It can't be
@@ -132,7 +133,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   readonly unregisterAll: (
     names: Iterable<Key>
   ) => Effect.Effect<ReadonlyArray<Outcome<Key, void, NotRegistered | InvalidInput | Unavailable>>>
-  /** The same as `unregister`. */
+  /** The same as `unregister`, named after Horde's `terminate_child`. */
   readonly terminate: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
   /**
    * Gives a name to something that already runs here: a socket that came in, a game that is played. It is never moved or
@@ -178,8 +179,8 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     query?: Query<Metadata | undefined>
   ) => Effect.Effect<ReadonlyArray<Entry<Metadata | undefined>>>
   /**
-   * The durable names that match a prefix, group, process type or predicate, asleep or not, in the order of their UTF-8. It
-   * reads them page by page, and wakes none. On gossip it fails without `names: "durable"`.
+   * The durable names that match a prefix, group, process type or predicate, asleep or not, in the order of their
+   * UTF-8. It reads them page by page, and wakes none. On gossip it fails unless the sworm is durable.
    */
   readonly stored: (
     query?: DurableQuery<Metadata | undefined>
@@ -196,7 +197,10 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   readonly watch: (what: Watched<Key>) => Stream.Stream<WatchEvent<Metadata | undefined>>
   /** Reports whether a process is up: its present state, then each change with its reason. */
   readonly monitor: (name: Key) => Stream.Stream<MonitorEvent>
-  /** Changes of the names' holders, from now on. */
+  /**
+   * Changes of the names' holders, from now on, like Horde's listeners. A slow reader misses the oldest; `watch` misses
+   * none, but begins with all present names.
+   */
   readonly changes: Stream.Stream<RegistryChange>
 
   // ---- messages
@@ -230,6 +234,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * @param name - Its name, or an alias.
    * @param tag - The message, as named in `Rpc.make`.
    * @param payload - The message's payload, or `undefined`; then options, such as `timeout`.
+   * @deprecated Use `client(type, name, options)`, which has a method for each message, also for streams.
    */
   readonly call: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,

@@ -15,6 +15,7 @@ export interface ProcessRef {
   readonly epoch: number
 }
 
+/** The schema of a reference to a process, for payloads and states. */
 export const ProcessRef: Schema.Codec<ProcessRef> = Schema.Struct({
   sworm: Schema.String,
   name: Schema.String,
@@ -181,6 +182,7 @@ const callFailures = [
   "UnknownMessage"
 ] as const
 
+/** The schema of the reasons of a `CallError`. */
 export const CallFailure: Schema.Literals<typeof callFailures> = Schema.Literals(callFailures)
 
 const CallErrorBase: ErrorClass<
@@ -290,6 +292,7 @@ export type TransportFailure =
   /** An address or option that cannot be used. */
   | "Configuration"
 
+/** The schema of the reasons of a `TransportError`. */
 export const TransportFailure: Schema.Literals<
   readonly ["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"]
 > = Schema.Literals(["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"])
@@ -344,6 +347,7 @@ const handoffFailures = [
   "Died"
 ] as const
 
+/** The schema of the reasons of a `HandoffError`. */
 export const HandoffFailure: Schema.Literals<typeof handoffFailures> = Schema.Literals(handoffFailures)
 
 const HandoffErrorBase: ErrorClass<

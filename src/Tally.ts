@@ -19,8 +19,10 @@ export const Tally: Schema.$Record<Schema.String, Schema.Tuple<readonly [Schema.
     Schema.Tuple([Schema.Finite, Schema.Finite])
   )
 
+/** A counter that can be merged: the sums that each writer has added and subtracted. */
 export type Tally = typeof Tally.Type
 
+/** A tally with the total 0, for `init`. */
 export const empty: Tally = {}
 
 /**
@@ -42,6 +44,7 @@ const copyOf = (token: FencingToken): string => {
   return `${since === undefined ? token.epoch : `since ${since}`}/${token.boot}/${token.node}`
 }
 
+/** Returns the value of a tally: all additions minus all subtractions. */
 export const total = (tally: Tally): number =>
   Object.values(tally).reduce((sum, [added, taken]) => sum + added - taken, 0)
 

@@ -77,4 +77,5 @@ export interface Transport {
   readonly versionWith?: ((node: string) => number | undefined) | undefined
 }
 
+/** The service that connects a node to others. `WebSocketTransport.layer` provides it. */
 export const Transport: Context.Service<Transport, Transport> = Context.Service<Transport>("sworm/Transport")

@@ -12,7 +12,10 @@
  *
  * export const Account = Process.make("Account", {
  *   state: V2,
- *   versions: Versions.from(V1).to(V2, ({ euros }) => ({ cents: Math.round(100 * euros) })),
+ *   versions: Versions.from(V1).to(
+ *     V2,
+ *     ({ euros }) => ({ cents: Math.round(100 * euros) })
+ *   ),
  *   protocol: []
  * })
  * ```

@@ -27,6 +27,7 @@ export type AnyView = ViewOf<Process.Any, Schema.Top, RpcMiddleware.AnyService>
 /** The errors with which the middleware of a view refuses a follower. */
 export type ViewError<W extends AnyView> = NonNullable<W["middleware"]>[number]["error"]["Type"]
 
+/** The options of `View.of`. */
 export interface ViewOptions<M extends RpcMiddleware.AnyService> {
   /**
    * Runs at the process for each follower, with the headers of its fiber and the payload `{ name }`. Its error ends the
@@ -46,14 +47,26 @@ export interface ViewOptions<M extends RpcMiddleware.AnyService> {
  * import { Schema } from "effect"
  * import { Process, View } from "@sworm/sworm"
  *
- * const Player = Schema.Struct({ name: Schema.String, x: Schema.Int, y: Schema.Int })
+ * const Player = Schema.Struct({
+ *   name: Schema.String,
+ *   x: Schema.Int,
+ *   y: Schema.Int
+ * })
  *
  * export const Game = Process.make("Game", {
- *   state: Schema.Record(Schema.String, Schema.Struct({ ...Player.fields, secret: Schema.String })),
+ *   state: Schema.Record(
+ *     Schema.String,
+ *     Schema.Struct({ ...Player.fields, secret: Schema.String })
+ *   ),
  *   protocol: []
  * })
  *
- * export const Field = View.of(Game, "Field", Schema.Record(Schema.String, Player), (players) => players)
+ * export const Field = View.of(
+ *   Game,
+ *   "Field",
+ *   Schema.Record(Schema.String, Player),
+ *   (players) => players
+ * )
  * ```
  */
 export const of = <T extends Process.Any, V extends Schema.Top, M extends RpcMiddleware.AnyService = never>(

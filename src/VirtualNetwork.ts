@@ -17,6 +17,7 @@ import { later } from "./util/alarms.ts"
 
 export type { Delivery, Pace, Weather }
 
+/** The options of `VirtualNetwork.layer` and `VirtualNetwork.make`. */
 export interface NetworkOptions extends Weather {
   /** Seed of every random choice of the network. Default 1. */
   readonly seed?: number | undefined
@@ -31,6 +32,7 @@ export interface NetworkOptions extends Weather {
   readonly pace?: Pace | undefined
 }
 
+/** A network in memory, whose links a test can cut, delay and heal. */
 export interface VirtualNetwork {
   /**
    * Connects a node; it is reachable until the scope closes. `host` is the name of its machine, by which `cut`, `kill` and
@@ -61,6 +63,7 @@ export interface VirtualNetwork {
   readonly trace: (observe: (delivery: Delivery) => void) => void
 }
 
+/** The service that connects the nodes of `Memory.layerNode`. */
 export const VirtualNetwork: Context.Service<VirtualNetwork, VirtualNetwork> = Context.Service<VirtualNetwork>(
   "sworm/testing/VirtualNetwork"
 )
@@ -84,6 +87,7 @@ const rules: Rules<NetworkOptions> = {
   silenceTimeoutMs: atLeast(0)
 }
 
+/** Makes a network without nodes. */
 export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> = Effect.fnUntraced(
   function* (given = {}) {
     const options = yield* Effect.orDie(

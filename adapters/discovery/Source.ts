@@ -2,6 +2,7 @@
 import { type Effect, Schema, type Stream } from "effect"
 import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 
+/** A place where a node looks up the addresses of its peers. */
 export interface Source {
   /** Name for the log, like `DNS of "nodes.example"`. */
   readonly name: string

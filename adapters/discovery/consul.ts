@@ -8,10 +8,12 @@ import { type Source, SourceError } from "./Source.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
+/** The options of `Discover.consul`. */
 export interface ConsulOptions {
   /**
-   * Name of the service under which the nodes are registered. Unhealthy instances count, too, since a node may be
-   * healthy only once it has joined.
+   * Name of the service under which the nodes are registered.
+   *
+   * Unhealthy instances count, too, since a node may be healthy only once it has joined.
    */
   readonly service: string
   /** URL of Consul's agent. Default `http://127.0.0.1:8500`. */

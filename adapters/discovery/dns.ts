@@ -8,6 +8,7 @@ import { type Source, SourceError } from "./Source.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
+/** The options of `Discover.dns`. */
 export interface DnsOptions {
   /** The port of the nodes. Default 4100. */
   readonly port?: number | undefined

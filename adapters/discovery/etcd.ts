@@ -10,6 +10,7 @@ import { type Source, SourceError } from "./Source.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
+/** The options of `Discover.etcd`. */
 export interface EtcdSourceOptions extends EtcdOptions {
   /**
    * Prefix of the nodes' keys; an etcd user needs the right to read and write them. Default: `sworm-peers/<cluster>/`.

@@ -8,7 +8,10 @@
  * export const node = WebSocketTransport.layer({
  *   listen: "0.0.0.0:4100",
  *   secret: process.env["SWORM_SECRET"],
- *   discovery: Discover.from(Discover.dns("nodes.example"), Discover.file("peers.txt"))
+ *   discovery: Discover.from(
+ *     Discover.dns("nodes.example"),
+ *     Discover.file("peers.txt")
+ *   )
  * })
  * ```
  *

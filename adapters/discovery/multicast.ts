@@ -18,6 +18,7 @@ import { type Source, SourceError } from "./Source.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
+/** The options of `Discover.multicast`. */
 export interface MulticastOptions {
   /** The UDP port, the same on all nodes. Default 4100. */
   readonly port?: number | undefined

@@ -3,6 +3,7 @@ import { Context, type Effect, type Stream } from "effect"
 import type { EtcdError } from "./EtcdError.ts"
 import type * as T from "./types.ts"
 
+/** A client of etcd's v3 API: keys, transactions, leases and watches. */
 export interface EtcdClient {
   readonly range: (keys: T.Keys, options?: T.RangeOptions) => Effect.Effect<T.RangeResult, EtcdError>
   /** Reads one key; `undefined` if it does not exist. */
@@ -50,4 +51,5 @@ export interface EtcdClient {
   readonly statuses?: Effect.Effect<ReadonlyArray<T.Status>>
 }
 
+/** The service that `Etcd.layerClient` needs. `Etcd.layerEtcdClient` and `EtcdMemory.layerClient` provide it. */
 export const EtcdClient: Context.Service<EtcdClient, EtcdClient> = Context.Service<EtcdClient>("sworm/EtcdClient")

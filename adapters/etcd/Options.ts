@@ -3,20 +3,23 @@ import type { Duration } from "effect"
 import { type StoreOptions, ttlSeconds } from "../../src/membership/strict/options.ts"
 import type { EtcdOptions } from "./client.ts"
 
+/** The options of `Etcd.layerClient`. */
 export interface BackendOptions extends StoreOptions {
   /**
-   * Maximum size of an encoded state that can move, in bytes: etcd stores it during the move. The move of a larger one
-   * fails with `HandoffError`, and the process continues where it is. Etcd accepts requests of up to 1.5 MiB, unless
+   * The largest encoded state that can move, as on every strict backend. Etcd accepts requests of up to 1.5 MiB, unless
    * you raise its `--max-request-bytes`. Default 1 MiB.
    */
   readonly maxKeptBytes?: number | undefined
 }
 
+/** The options of `Etcd.layer`: those of the backend and of its client. */
 export interface EtcdBackendOptions extends BackendOptions, Omit<EtcdOptions, "requestTimeout"> {
   /**
-   * Timeout for one endpoint's response. With a lower value the next endpoint is tried sooner, but a write with a late
-   * response has an unknown outcome. Default: a quarter of `leaseTtl`, at most 2 seconds. Lease renewals are sent to
-   * the next endpoint after an eighth of it.
+   * Timeout for one endpoint's response.
+   *
+   * With a lower value the next endpoint is tried sooner, but a write with a late response has an unknown outcome.
+   * Default: a quarter of `leaseTtl`, at most 2 seconds. Lease renewals are sent to the next endpoint after an eighth
+   * of it.
    */
   readonly requestTimeout?: Duration.Input | undefined
 }

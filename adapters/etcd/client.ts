@@ -16,6 +16,7 @@ import * as Http from "./http.ts"
 import { makeService } from "./service.ts"
 import { Session } from "./session.ts"
 
+/** The timeouts and retries of an etcd client. */
 export interface EtcdLimits {
   /**
    * Timeout for one endpoint's response. With a lower value the next endpoint is tried sooner, but a write with a late
@@ -28,14 +29,16 @@ export interface EtcdLimits {
    */
   readonly retryFor?: Duration.Input | undefined
   /**
-   * An idle watch is reconnected after this time, so a dead connection goes unnoticed for at most this long. Lower
-   * values cost one request per watch and interval. Default 20 seconds.
+   * An idle watch is reconnected after this time, so a dead connection goes unnoticed for at most this long.
+   *
+   * Lower values cost one request per watch and interval. Default 20 seconds.
    */
   readonly watchIdle?: Duration.Input | undefined
   /** A watch fails when it could not be restored for this long. Default 1 minute. */
   readonly watchRetryFor?: Duration.Input | undefined
 }
 
+/** The options of `Etcd.layerEtcdClient`. */
 export interface EtcdOptions extends EtcdLimits {
   /** Client URLs of etcd's members, like `http://10.0.0.9:2379`. If one fails, the next is used. */
   readonly endpoints: ReadonlyArray<string>

@@ -45,6 +45,7 @@ export interface Where {
   readonly endpoint?: string
 }
 
+/** The options of a client of `EtcdMemory`. */
 export interface MemoryClientOptions extends EtcdLimits {
   /** Name of the client, for `fault`. Default `"client"`. */
   readonly name?: string | undefined
@@ -54,6 +55,7 @@ export interface MemoryClientOptions extends EtcdLimits {
   readonly auth?: EtcdOptions["auth"]
 }
 
+/** An etcd in memory, for tests: it makes clients, and fails on demand. */
 export interface EtcdMemory {
   /** Creates a client of this store. */
   readonly client: (options?: MemoryClientOptions) => Effect.Effect<EtcdClient, EtcdError>
@@ -72,6 +74,7 @@ export interface EtcdMemory {
   readonly progress: Effect.Effect<void>
 }
 
+/** The service through which a test controls its etcd. */
 export const EtcdMemory: Context.Service<EtcdMemory, EtcdMemory> = Context.Service<EtcdMemory>("sworm/EtcdMemory")
 
 /** Creates a separate store. Leases expire by Effect's clock, as long as the scope is open. */
@@ -87,6 +90,7 @@ export const make: Effect.Effect<EtcdMemory, never, Scope.Scope> = Effect.gen(fu
   }
 })
 
+/** Provides a new, empty etcd in memory. */
 export const layer: Layer.Layer<EtcdMemory> = Layer.effect(EtcdMemory)(make)
 
 /** A client of the provided `EtcdMemory`. */

@@ -31,7 +31,10 @@ export type { TlsOptions } from "../internal/httpClient/fetch.ts"
 export type * from "./types.ts"
 export type { Services } from "../../src/services/services.ts"
 
-/** Provides the four services on one node, with the given etcd client. */
+/**
+ * Provides the four services on one node, with the given etcd client. It is a whole backend, unlike a sworm's
+ * `layerClient`.
+ */
 export const layerClient = (
   options: BackendOptions = {}
 ): Layer.Layer<Services, InvalidInput, Node | Transport | EtcdClient> =>
@@ -65,9 +68,18 @@ export const layer = (
  * import * as Etcd from "@sworm/sworm/etcd"
  * import * as WebSocketTransport from "@sworm/sworm/websocket"
  *
- * const EtcdLayer = Etcd.layerEtcdClient({ endpoints: ["http://10.0.0.9:2379"], requestTimeout: "1250 millis" })
- * const node = WebSocketTransport.layer({ listen: "0.0.0.0:4100", secret: process.env["SWORM_SECRET"] })
- * export const backend = Etcd.layerClient().pipe(Layer.provide(node), Layer.provideMerge(EtcdLayer))
+ * const EtcdLayer = Etcd.layerEtcdClient({
+ *   endpoints: ["http://10.0.0.9:2379"],
+ *   requestTimeout: "1250 millis"
+ * })
+ * const node = WebSocketTransport.layer({
+ *   listen: "0.0.0.0:4100",
+ *   secret: process.env["SWORM_SECRET"]
+ * })
+ * export const backend = Etcd.layerClient().pipe(
+ *   Layer.provide(node),
+ *   Layer.provideMerge(EtcdLayer)
+ * )
  *
  * export const limit = Effect.gen(function* () {
  *   const etcd = yield* Etcd.EtcdClient

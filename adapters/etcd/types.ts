@@ -9,6 +9,7 @@ export type Keys =
   | { readonly prefix: string }
   | { readonly from: string; readonly to: string }
 
+/** A key with its value, its revisions and its lease. */
 export interface KeyValue {
   /** UTF-8. */
   readonly key: string
@@ -23,6 +24,7 @@ export interface KeyValue {
   readonly lease: string
 }
 
+/** The options of a read. @internal */
 export interface RangeOptions {
   /** Read as of this revision. Default: the latest. */
   readonly revision?: number | undefined
@@ -37,6 +39,7 @@ export interface RangeOptions {
   readonly keysOnly?: boolean | undefined
 }
 
+/** The keys that a read has found, at one revision. @internal */
 export interface RangeResult {
   /** The store's revision at the time of the read. */
   readonly revision: number
@@ -46,6 +49,7 @@ export interface RangeResult {
   readonly count: number
 }
 
+/** The options of a write. @internal */
 export interface PutOptions {
   /** The key is deleted when this lease expires. Default: it stays. */
   readonly lease?: string | undefined
@@ -53,12 +57,14 @@ export interface PutOptions {
   readonly previous?: boolean | undefined
 }
 
+/** The revision of a write, and the previous value if it was asked for. @internal */
 export interface PutResult {
   /** The revision that this write made. */
   readonly revision: number
   readonly previous?: KeyValue
 }
 
+/** The revision of a deletion, and what it has removed. @internal */
 export interface DeleteResult {
   readonly revision: number
   readonly deleted: number
@@ -66,10 +72,13 @@ export interface DeleteResult {
   readonly previous: ReadonlyArray<KeyValue>
 }
 
+/** The operator of a transaction's condition. @internal */
 export type Comparison = "=" | "!=" | "<" | ">"
 
 /**
  * A condition on a key. A missing key has version, revisions and lease 0; a comparison with its value is always false.
+ *
+ * @internal
  */
 export type Compare =
   | { readonly key: string; readonly version: number; readonly is?: Comparison }
@@ -78,21 +87,22 @@ export type Compare =
   | { readonly key: string; readonly value: string | Uint8Array; readonly is?: Comparison }
   | { readonly key: string; readonly lease: string; readonly is?: Comparison }
 
-/** A step of a transaction; `put` and `deleteRange` return the previous values if `previous` is set. */
+/** A step of a transaction; `put` and `deleteRange` return the previous values if `previous` is set. @internal */
 export type Operation =
   | { readonly range: Keys; readonly options?: RangeOptions }
   | { readonly put: string; readonly value: string | Uint8Array; readonly options?: PutOptions }
   | { readonly deleteRange: Keys; readonly previous?: boolean }
 
-/** The result of a step. */
+/** The result of a step. @internal */
 export type ResultOf<O> = O extends { readonly range: Keys } ? RangeResult
   : O extends { readonly put: string } ? PutResult
   : O extends { readonly deleteRange: Keys } ? DeleteResult
   : never
 
-/** The results in the order of the steps. */
+/** The results in the order of the steps. @internal */
 export type ResultsOf<Os extends ReadonlyArray<Operation>> = { readonly [K in keyof Os]: ResultOf<Os[K]> }
 
+/** Runs `then` if all conditions in `when` hold, and `otherwise` if not, atomically. @internal */
 export interface Transaction<Success extends ReadonlyArray<Operation>, Failure extends ReadonlyArray<Operation>> {
   /** Conditions, all of which must hold. Default: none. */
   readonly when?: ReadonlyArray<Compare>
@@ -102,16 +112,19 @@ export interface Transaction<Success extends ReadonlyArray<Operation>, Failure e
   readonly otherwise?: Failure
 }
 
+/** Says which branch of a transaction has run, with the results of its operations. @internal */
 export type TransactionResult<Success extends ReadonlyArray<Operation>, Failure extends ReadonlyArray<Operation>> =
   | { readonly succeeded: true; readonly revision: number; readonly results: ResultsOf<Success> }
   | { readonly succeeded: false; readonly revision: number; readonly results: ResultsOf<Failure> }
 
+/** A lease that etcd has granted. Its keys are deleted when it expires. @internal */
 export interface Lease {
   readonly id: string
   /** Duration in seconds; etcd may grant more than requested. */
   readonly ttlSeconds: number
 }
 
+/** The remaining time of a lease, and its keys. @internal */
 export interface LeaseState {
   readonly id: string
   /** Seconds until the lease expires, rounded down by etcd. */
@@ -120,6 +133,7 @@ export interface LeaseState {
   readonly keys: ReadonlyArray<string>
 }
 
+/** The options of a watch. @internal */
 export interface WatchOptions {
   /** The first revision whose events are wanted. Default: the one after the watch has started. */
   readonly from?: number | undefined
@@ -127,17 +141,19 @@ export interface WatchOptions {
   readonly previous?: boolean | undefined
 }
 
+/** A write or a deletion of a watched key. @internal */
 export type WatchEvent =
   | { readonly type: "put"; readonly kv: KeyValue; readonly previous?: KeyValue }
   | { readonly type: "delete"; readonly key: string; readonly revision: number; readonly previous?: KeyValue }
 
-/** The events of one or more complete revisions. Without events: nothing changed up to `revision`. */
+/** The events of one or more complete revisions. Without events: nothing changed up to `revision`. @internal */
 export interface WatchBatch {
   /** All events up to this revision have been delivered. */
   readonly revision: number
   readonly events: ReadonlyArray<WatchEvent>
 }
 
+/** The status of the etcd member that has answered. @internal */
 export interface Status {
   /** Like `3.5.9`. */
   readonly version: string

@@ -4,6 +4,7 @@ import type { SwimConfig } from "./swim/swim.ts"
 import { type EngineOptions, engineRules, millis, type ResolvedOptions } from "../../src/membership/options.ts"
 import { atLeast, interval, type Rules, time } from "../../src/util/numericOptions.ts"
 
+/** The options of `Gossip.layer`. */
 export interface GossipOptions extends EngineOptions {
   /**
    * The timing of failure detection. `"lan"` (default) detects a silent node within 3 s, and a crashed one within
@@ -12,9 +13,10 @@ export interface GossipOptions extends EngineOptions {
    */
   readonly preset?: Preset | undefined
   /**
-   * How often seeds and dead nodes are dialled again, so that the sides of a split find each other once it
-   * has healed. Nodes that died recently are dialled more often: first every 150 ms (`"lan"`), then after a twentieth
-   * of the time since their death. Default 10 seconds.
+   * How often seeds and dead nodes are dialled again, so that the sides of a split find each other once it has healed.
+   *
+   * Nodes that died recently are dialled more often: first every 150 ms (`"lan"`), then after a twentieth of the time
+   * since their death. Default 10 seconds.
    */
   readonly redialInterval?: Duration.Input | undefined
   /**
@@ -41,6 +43,7 @@ export const gossipRules: Rules<GossipOptions> = {
   forgetAfter: interval()
 }
 
+/** The timing of failure detection: for a local network, for links that stall, or for one machine. */
 export type Preset = "lan" | "wan" | "local"
 
 /** The options with defaults applied, and durations in milliseconds. */

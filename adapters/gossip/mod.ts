@@ -34,7 +34,10 @@ export type { Services } from "../../src/services/services.ts"
  * import * as WebSocketTransport from "@sworm/sworm/websocket"
  *
  * export const backend = Gossip.layer({ preset: "lan" }).pipe(Layer.provide(
- *   WebSocketTransport.layer({ listen: "127.0.0.1:4100", discovery: Discovery.seeds(["127.0.0.1:4101"]) })
+ *   WebSocketTransport.layer({
+ *     listen: "127.0.0.1:4100",
+ *     discovery: Discovery.seeds(["127.0.0.1:4101"])
+ *   })
  * ))
  * ```
  */

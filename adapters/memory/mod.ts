@@ -19,15 +19,17 @@ import { knownOf } from "../../src/util/optionMistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
+/** The options of `Memory.layerNode`. */
 export interface MemoryOptions extends Node.NodeOptions, Gossip.GossipOptions {
   /** Ids of nodes on the same network to join. Default: none, so the first node forms the cluster. */
   readonly seeds?: ReadonlyArray<string> | undefined
   /**
-   * How messages between processes of this node are passed. Messages to other nodes are always encoded: values that
-   * can't be encoded fail, and the receiver gets a copy. `"checked"` (default): messages are passed as they are, and a
-   * warning is logged for each kind of message that would fail or change on the way to another node; only the first
-   * hundred of each kind are checked. `"encoded"`: they are encoded as for another node, so that a test finds such
-   * errors. `"direct"`: they are passed as they are.
+   * How messages between processes of this node are passed. `"direct"`: as they are. `"encoded"`: as for another node,
+   * so that a test finds values that can't be sent. `"checked"` (default): as they are, with a warning of such values.
+   *
+   * Messages to other nodes are always encoded: values that can't be encoded fail, and the receiver gets a copy.
+   * `"checked"` warns of each kind of message that would fail or change on that way, and checks the first hundred of
+   * each kind.
    */
   readonly localMessages?: LocalMessages | undefined
 }
@@ -97,17 +99,25 @@ export const layer: Layer.Layer<Services> = Layer.unwrap(
  * import { Rpc } from "effect/rpc"
  * import { Memory, Process, Sworm } from "@sworm/sworm"
  *
- * const Log = Process.make("Log", { protocol: [Rpc.make("Add", { payload: { line: Schema.Unknown } })] })
+ * const Log = Process.make("Log", {
+ *   protocol: [Rpc.make("Add", { payload: { line: Schema.Unknown } })]
+ * })
  * class Logs extends Sworm.Service<Logs>()("Logs", { processes: [Log] }) {}
- * const LogLayer = Logs.toLayer(Log, { init: () => Effect.void, handlers: { Add: () => Effect.void } })
+ * const LogLayer = Logs.toLayer(Log, {
+ *   init: () => Effect.void,
+ *   handlers: { Add: () => Effect.void }
+ * })
  *
- * const test = Effect.gen(function*() {
+ * const test = Effect.gen(function* () {
  *   const logs = yield* Logs
  *   yield* logs.register("log", Log, {})
  *   return yield* Effect.flip(logs.client(Log, "log").Add({ line: new Date(0) }))
  * })
  *
- * const App = Logs.layer.pipe(Layer.provide(LogLayer), Layer.provide(Memory.layerTest))
+ * const App = Logs.layer.pipe(
+ *   Layer.provide(LogLayer),
+ *   Layer.provide(Memory.layerTest)
+ * )
  * console.log((await Effect.runPromise(Effect.provide(test, App))).reason)
  * // prints: Encoding
  * ```

@@ -5,6 +5,7 @@ import { Effect, Stream } from "effect"
 import { type Member, Membership } from "../../src/Membership.ts"
 import { lookInside } from "../../src/services/inspection/inside.ts"
 
+/** The result of a health check, with its reason. */
 export interface Health {
   readonly isWell: boolean
   /** The reason, as a sentence. */

@@ -46,6 +46,7 @@ export interface Shown {
   readonly address: string
 }
 
+/** The service that has the address of this node's dashboard. `Observe.layer` provides it. */
 export const Shown: Context.Service<Shown, Shown> = Context.Service<Shown>("sworm/observe/Shown")
 
 /**

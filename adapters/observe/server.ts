@@ -11,6 +11,7 @@ import { isShowable, tokenOf } from "../internal/httpClient/token.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { formatAddress, isLoopback, parseAddress } from "../websocket/address.ts"
 
+/** The options of `Observe.layer`. */
 export interface ServeOptions {
   /**
    * The address to listen on, `host:port`; port 0 picks a free one. Default `127.0.0.1:4180`, or the address that

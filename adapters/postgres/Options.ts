@@ -22,6 +22,7 @@ export interface StoreClientOptions {
   readonly pollInterval?: Duration.Input | undefined
 }
 
+/** The options of `Postgres.layerClient`. */
 export interface ClientBackendOptions extends StoreOptions, StoreClientOptions {}
 
 /** Where the server is, and how to connect to it. */
@@ -38,6 +39,7 @@ export interface PostgresServerOptions {
   readonly ssl?: PostgresSsl | boolean | undefined
 }
 
+/** The options of `Postgres.layerSqlClient`. */
 export interface SqlClientOptions extends PostgresServerOptions {
   /** The size of the client's pool. Default 10. */
   readonly maxConnections?: number | undefined
@@ -59,8 +61,10 @@ export interface PostgresSsl {
   readonly rejectUnauthorized?: boolean | undefined
 }
 
+/** The options of `Postgres.layer`. */
 export interface PostgresBackendOptions extends ClientBackendOptions, PostgresServerOptions {}
 
+/** An address like `postgres://user:password@host/database`. */
 export type PostgresAddress = string | Redacted.Redacted
 
 const REQUEST_SHARE = 0.25

@@ -48,8 +48,9 @@ export const layer = (
 }
 
 /**
- * Provides the four services on one node, with a client that the program has. From `@effect/sql-pg` its configuration is
- * used for connections of Sworm's own; any other shares its pool, without notifications.
+ * Provides the four services on one node, with a client that the program has. From `@effect/sql-pg` its configuration
+ * is used for connections of Sworm's own; any other shares its pool, without notifications. It is a whole backend,
+ * unlike a sworm's `layerClient`.
  */
 export const layerClient = (
   options: ClientBackendOptions = {}
@@ -72,8 +73,10 @@ export const layerSqlClient = (
   )
 
 /**
- * Opens the store itself, for a backend of your own or for data that belong to a cluster. What it does in the background
- * ends with the scope. It connects with the first request.
+ * Opens the store itself, for a backend of your own or for data that belong to a cluster. What it does in the
+ * background ends with the scope. It connects with the first request.
+ *
+ * @internal
  */
 export const makeStore = (
   options: StoreClientOptions = {}

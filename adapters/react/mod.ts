@@ -22,9 +22,12 @@ const subscribeToNothing = () => (): void => {}
  *
  * const Match = Process.make("Match", { state: Schema.Int, protocol: [] })
  * const Goals = View.of(Match, "Goals", Schema.Int, (goals) => goals)
- * const matches = Remote.client(Remote.expose(Match, [], { views: [Goals] }), { url: "/matches" })
+ * const matches = Remote.client(Remote.expose(Match, [], { views: [Goals] }), {
+ *   url: "/matches"
+ * })
  *
- * export const Score = ({ name }: { name: string }) => useView(matches.view(Goals, name)).value ?? "…"
+ * export const Score = ({ name }: { name: string }) =>
+ *   useView(matches.view(Goals, name)).value ?? "…"
  * ```
  */
 export const useView = <A, E>(store: ViewStore<A, E> | undefined): ViewSnapshot<A, E> =>

@@ -140,11 +140,15 @@ const withEffects = ({ create, list, methods, view }: TypeClient): object =>
  * import { Process } from "@sworm/sworm"
  * import * as Remote from "@sworm/sworm/remote"
  *
- * const Room = Process.make("Room", { protocol: [Rpc.make("Say", { payload: { text: Schema.String } })] })
+ * const Room = Process.make("Room", {
+ *   protocol: [Rpc.make("Say", { payload: { text: Schema.String } })]
+ * })
  * const RoomApi = Remote.expose(Room, ["Say"])
  *
  * export const program = Effect.gen(function* () {
- *   const rooms = yield* Remote.connect(RoomApi, { url: "https://chat.example/rooms" })
+ *   const rooms = yield* Remote.connect(RoomApi, {
+ *     url: "https://chat.example/rooms"
+ *   })
  *   yield* rooms("kitchen").Say({ text: "hello" })
  * })
  * ```

@@ -19,6 +19,7 @@ export type Creatable = boolean | Schema.Struct.Fields
 /** The entries of a client's lists: names, or names and their metadata by a schema. `false`: it can't list. */
 export type Listable = boolean | Schema.Top
 
+/** The options of `Remote.expose`. */
 export interface ExposeOptions<V extends AnyView = AnyView, C extends Creatable = false, L extends Listable = false> {
   /** Views of the state that clients may follow. */
   readonly views?: ReadonlyArray<V> | undefined
@@ -106,7 +107,10 @@ const MAX_BYTES = 64 * 1024
  * import * as Remote from "@sworm/sworm/remote"
  *
  * export const Room = Process.make("Room", {
- *   protocol: [Rpc.make("Say", { payload: { text: Schema.String } }), Rpc.make("Clear")]
+ *   protocol: [
+ *     Rpc.make("Say", { payload: { text: Schema.String } }),
+ *     Rpc.make("Clear")
+ *   ]
  * })
  * export const RoomApi = Remote.expose(Room, ["Say"])
  * ```

@@ -8,6 +8,7 @@ import { makeWebSocketTransport, type WebSocketLike } from "./webSocket.ts"
 import { warnOfOptions } from "./mistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 
+/** The options of `Remote.connect`. */
 export interface ConnectOptions {
   /** The address of `Web.layer`: `https://chat.example/rooms`, or relative to the page: `/rooms`. */
   readonly url: string

@@ -16,6 +16,7 @@ import * as Known from "../../src/util/knownOptions.ts"
 
 type HeaderRecord = Readonly<Record<string, string | undefined>>
 
+/** The options of `Remote.client`. */
 export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
   /**
    * Sent with each message, for its middleware and for `allow`. A function is called for each message; if it throws,
@@ -27,8 +28,9 @@ export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
 /** Options of one call. */
 export interface PromiseCallOptions extends AbortOptions {
   /**
-   * Whether the reply waits until this client's stores of the process show the call's change, for 5 seconds at most. Each of
-   * them reads its whole value again. Default `false`.
+   * Whether the reply waits until this client's stores of the process show the call's change, for 5 seconds at most.
+   *
+   * Each of them reads its whole value again. Default `false`.
    */
   readonly waitForViews?: boolean | undefined
 }
@@ -130,10 +132,15 @@ const withPromises = (scope: Scope.Scope) => ({ create, list, methods, view }: T
  * import { Process } from "@sworm/sworm"
  * import * as Remote from "@sworm/sworm/remote"
  *
- * const Room = Process.make("Room", { protocol: [Rpc.make("Say", { payload: { text: Schema.String } })] })
- * const rooms = Remote.client(Remote.expose(Room, ["Say"]), { url: "https://chat.example/rooms" })
+ * const Room = Process.make("Room", {
+ *   protocol: [Rpc.make("Say", { payload: { text: Schema.String } })]
+ * })
+ * const rooms = Remote.client(Remote.expose(Room, ["Say"]), {
+ *   url: "https://chat.example/rooms"
+ * })
  *
- * export const greet = async (): Promise<void> => await rooms("kitchen").Say({ text: "hello" })
+ * export const greet = async (): Promise<void> =>
+ *   await rooms("kitchen").Say({ text: "hello" })
  * ```
  */
 export const client = <E extends AnyExposed | ExposedTypes>(

@@ -28,6 +28,7 @@ import { layerLoneNode } from "./loneNode.ts"
 /** The services of a node: those of its backend, and its identity. */
 export type SetupServices = Memory.Services
 
+/** The errors with which the start of a node can fail. */
 export type SetupError = InvalidInput | SnapshotStoreError | TransportError | Postgres.PostgresError
 
 type NodeLayer<R = never> = Layer.Layer<SetupServices, SetupError, R>

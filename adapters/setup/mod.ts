@@ -8,15 +8,24 @@
  * import { Process, Sworm } from "@sworm/sworm"
  * import * as Setup from "@sworm/sworm/setup"
  *
- * const Till = Process.make("Till", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })
- * class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], durable: true }) {}
+ * const Till = Process.make("Till", {
+ *   state: Schema.Int,
+ *   protocol: [Rpc.make("Add", { success: Schema.Int })]
+ * })
+ * class Tills extends Sworm.Service<Tills>()("Tills", {
+ *   processes: [Till],
+ *   durable: true
+ * }) {}
  * const TillLayer = Tills.toLayer(Till, {
  *   init: () => Effect.succeed(0),
  *   handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
  * })
  *
- * const node = await Setup.start(Tills.layer.pipe(Layer.provide(TillLayer)), { database: ":memory:" })
- * console.log(await node.sworm(Tills).ensure(Till, "front", {}).Add()) // prints: 1
+ * const node = await Setup.start(Tills.layer.pipe(Layer.provide(TillLayer)), {
+ *   database: ":memory:"
+ * })
+ * console.log(await node.sworm(Tills).ensure(Till, "front", {}).Add())
+ * // prints: 1
  * await node.close()
  * ```
  *

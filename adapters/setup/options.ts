@@ -61,6 +61,7 @@ export interface SetupOptions
   readonly preset?: GossipOptions["preset"]
 }
 
+/** The options of `Setup.start`. */
 export interface SetupStartOptions extends SetupOptions {
   /** Whether SIGTERM and SIGINT close the node, and then end the program, unless it has listeners of its own. Default `false`. */
   readonly signals?: boolean | undefined

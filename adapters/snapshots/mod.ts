@@ -8,7 +8,9 @@
  * import * as Snapshots from "@sworm/sworm/snapshots"
  *
  * export const Backend = Memory.layer.pipe(
- *   Layer.provide(Snapshots.layerFileSystem({ directory: "/var/lib/shop/snapshots" }))
+ *   Layer.provide(
+ *     Snapshots.layerFileSystem({ directory: "/var/lib/shop/snapshots" })
+ *   )
  * )
  * ```
  *
@@ -22,6 +24,7 @@ import { makeFileSystem } from "./store.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
+/** The options of `Snapshots.layerFileSystem`. */
 export interface FileSystemOptions {
   /**
    * The directory for snapshots. Created if missing, readable by this user only. Several nodes may share it; a process

@@ -11,6 +11,7 @@ import { reportOptions } from "../../src/util/mistakes.ts"
 /** How long each step may take. Millions of names take minutes. */
 const STEP_MS_MAX = 6 * 60 * 60 * 1000
 
+/** The options of `Sql.backup`. */
 export interface BackupOptions {
   /** The file of the store: what `layerSqlite` was given. */
   readonly file: string

@@ -7,7 +7,9 @@
  * import { Memory } from "@sworm/sworm"
  * import * as Sql from "@sworm/sworm/sql"
  *
- * export const Backend = Memory.layer.pipe(Layer.provide(Sql.layerSqlite({ file: "/var/lib/shop/sworm.db" })))
+ * export const Backend = Memory.layer.pipe(
+ *   Layer.provide(Sql.layerSqlite({ file: "/var/lib/shop/sworm.db" }))
+ * )
  * ```
  *
  * @module sql
@@ -29,6 +31,7 @@ import * as Known from "../../src/util/knownOptions.ts"
 
 export { backup, type BackupContent, type BackupOptions } from "./backup.ts"
 
+/** The options of `Sql.layerSqlite`. */
 export interface SqliteOptions {
   /**
    * The file, on a local disk. Created if missing, with its directory, readable by this user only. All nodes of a machine
@@ -48,6 +51,7 @@ export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore |
     return yield* makeStores(yield* openSqlite(file), "sworm_")
   }))
 
+/** The options of `Sql.layer`. */
 export interface SqlOptions {
   /** Prefix of the table names: lower-case letters, digits and `_`. Default `"sworm_"`. */
   readonly prefix?: string | undefined
@@ -69,9 +73,14 @@ export interface SqlOptions {
  * import * as Postgres from "@sworm/sworm/postgres"
  * import * as Sql from "@sworm/sworm/sql"
  *
- * const Database = Postgres.layerSqlClient({ url: "postgres://shop:password@10.0.0.9/shop" })
+ * const Database = Postgres.layerSqlClient({
+ *   url: "postgres://shop:password@10.0.0.9/shop"
+ * })
  *
- * export const Backend = Memory.layer.pipe(Layer.provide(Sql.layer()), Layer.provide(Database))
+ * export const Backend = Memory.layer.pipe(
+ *   Layer.provide(Sql.layer()),
+ *   Layer.provide(Database)
+ * )
  * ```
  */
 export const layer = (

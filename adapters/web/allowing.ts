@@ -13,6 +13,7 @@ export interface RemoteCall {
   readonly headers: Headers.Headers
 }
 
+/** Decides whether a web client may make a call. With `false`, the call fails with `NotAllowed`. */
 export type Allow = (call: RemoteCall) => Effect.Effect<boolean>
 
 /** How long `allow` may take. Later calls of the connection to the same name wait for it. */

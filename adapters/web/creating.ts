@@ -21,6 +21,7 @@ export interface Creation<out Args, Metadata> extends RegisterOptions<Metadata> 
   readonly args: Args
 }
 
+/** Makes the args and options of a new process from a web client's request, or refuses it. */
 export type Create<Input, Args, Metadata> = (
   request: CreateRequest<Input>
 ) => Effect.Effect<Creation<Args, Metadata>, NotAllowed>

@@ -38,6 +38,7 @@ export interface PathOptions {
   readonly lookupsPerSecond?: number | undefined
 }
 
+/** The options of `Web.layer`. */
 export interface LayerOptions extends PathOptions, ServedOptions {}
 
 /**
@@ -53,7 +54,9 @@ export interface LayerOptions extends PathOptions, ServedOptions {}
  * import * as Remote from "@sworm/sworm/remote"
  * import * as Web from "@sworm/sworm/web"
  *
- * const Room = Process.make("Room", { protocol: [Rpc.make("Say", { payload: { text: Schema.String } })] })
+ * const Room = Process.make("Room", {
+ *   protocol: [Rpc.make("Say", { payload: { text: Schema.String } })]
+ * })
  * class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room] }) {}
  *
  * export const Calls = Web.layer(Rooms, Remote.expose(Room, ["Say"]), {
@@ -96,11 +99,17 @@ export const layer = <
  *
  * const Door = Process.make("Door", { protocol: [Rpc.make("Open")] })
  * const Lamp = Process.make("Lamp", { protocol: [Rpc.make("Toggle")] })
- * class House extends Sworm.Service<House>()("House", { processes: [Door, Lamp] }) {}
+ * class House extends Sworm.Service<House>()("House", {
+ *   processes: [Door, Lamp]
+ * }) {}
  *
  * export const Calls = Web.layerAll([
- *   Web.served(House, Remote.expose(Door, ["Open"]), { allow: ({ name }) => Effect.succeed(name !== "vault") }),
- *   Web.served(House, Remote.expose(Lamp, ["Toggle"]), { allow: () => Effect.succeed(true) })
+ *   Web.served(House, Remote.expose(Door, ["Open"]), {
+ *     allow: ({ name }) => Effect.succeed(name !== "vault")
+ *   }),
+ *   Web.served(House, Remote.expose(Lamp, ["Toggle"]), {
+ *     allow: () => Effect.succeed(true)
+ *   })
  * ], { path: "/api" })
  * ```
  */

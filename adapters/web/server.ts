@@ -17,6 +17,7 @@ import { makeSockets } from "./sockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
+/** The options of `Web.layerServer`. */
 export interface ServerOptions {
   /** The address to listen on, `host:port`; port 0 picks a free one. Default `127.0.0.1:8080`. */
   readonly listen?: string | undefined
@@ -112,9 +113,15 @@ const make = Effect.fnUntraced(function* (
  * import { HttpRouter, HttpServerResponse } from "effect/http"
  * import * as Web from "@sworm/sworm/web"
  *
- * const Routes = HttpRouter.add("GET", "/", Effect.succeed(HttpServerResponse.text("hello")))
+ * const Routes = HttpRouter.add(
+ *   "GET",
+ *   "/",
+ *   Effect.succeed(HttpServerResponse.text("hello"))
+ * )
  *
- * export const App = HttpRouter.serve(Routes).pipe(Layer.provide(Web.layerServer({ listen: "127.0.0.1:0" })))
+ * export const App = HttpRouter.serve(Routes).pipe(
+ *   Layer.provide(Web.layerServer({ listen: "127.0.0.1:0" }))
+ * )
  * ```
  */
 export const layerServer = (options: ServerOptions = {}): Layer.Layer<HttpServer.HttpServer, TransportError> =>

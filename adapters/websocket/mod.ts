@@ -30,6 +30,7 @@ export type { Secret } from "./secrets.ts"
 export { type Tls, type TlsFiles, tlsFiles } from "./tls.ts"
 export type { Right, VisitorOptions } from "./visitors.ts"
 
+/** The options of `WebSocketTransport.layer`. */
 export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
   /**
    * The address to listen on, `host:port`; port 0 picks a free one. `false`: this node only dials others. Default
@@ -43,8 +44,9 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
   readonly advertise?: string | undefined
   /**
    * The secret of the cluster, the same on all nodes. Required unless the node listens on loopback. To change it
-   * without downtime, set both: `[new, old]`. Two nodes connect if they have one secret in common. A line break at the
-   * end, as in files, is ignored.
+   * without downtime, set both: `[new, old]`.
+   *
+   * Two nodes connect if they have one secret in common. A line break at the end, as in files, is ignored.
    */
   readonly secret?: Secret | ReadonlyArray<Secret> | undefined
   /**

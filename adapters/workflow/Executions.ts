@@ -19,12 +19,14 @@ export interface ExecutionEntry {
   readonly key?: string
 }
 
+/** Selects the executions that `list` returns. */
 export interface ExecutionQuery {
   readonly status?: ExecutionStatus | undefined
   /** Only ids after this one, to go on with a list. */
   readonly after?: string | undefined
 }
 
+/** A step for which an execution waits. */
 export interface PendingStep {
   readonly kind: "activity" | "clock" | "deferred" | "child"
   /** The name of the step; of a child, the workflow and the id with a `/` between them. */
@@ -33,6 +35,7 @@ export interface PendingStep {
   readonly untilMs?: number
 }
 
+/** A step that an execution has recorded, with its outcome. */
 export interface FinishedStep extends Pick<PendingStep, "kind" | "name"> {
   /** The attempt of an activity, from 1. */
   readonly attempt?: number
@@ -42,6 +45,7 @@ export interface FinishedStep extends Pick<PendingStep, "kind" | "name"> {
   readonly atMs: number
 }
 
+/** The result of `describe`: an execution's status, its finished steps, and the pending ones. */
 export interface ExecutionDetails {
   readonly status: ExecutionStatus
   /** Why it is stuck; after its end, its defect or its failed compensation; otherwise empty. */
@@ -54,6 +58,7 @@ export interface ExecutionDetails {
   readonly pending: ReadonlyArray<PendingStep>
 }
 
+/** Lists the executions of workflows, and describes their steps. */
 export interface Executions {
   /** The executions of a workflow, in the order of their ids. It wakes none, and reads the names of all to filter them. */
   readonly list: (

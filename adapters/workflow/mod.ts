@@ -15,13 +15,24 @@
  *   idempotencyKey: ({ name }) => name
  * })
  * const GreetLive = Greet.toLayer(({ name }) =>
- *   Activity.make({ name: "Compose", success: Schema.String, execute: Effect.succeed(`Hello, ${name}`) })
+ *   Activity.make({
+ *     name: "Compose",
+ *     success: Schema.String,
+ *     execute: Effect.succeed(`Hello, ${name}`)
+ *   })
  * )
  *
- * const Backend = Memory.layer.pipe(Layer.provide(SnapshotStore.layerFencedMemory))
- * const App = GreetLive.pipe(Layer.provideMerge(Workflows.layer()), Layer.provide(Backend))
+ * const Backend = Memory.layer.pipe(
+ *   Layer.provide(SnapshotStore.layerFencedMemory)
+ * )
+ * const App = GreetLive.pipe(
+ *   Layer.provideMerge(Workflows.layer()),
+ *   Layer.provide(Backend)
+ * )
  *
- * console.log(await Effect.runPromise(Effect.provide(Greet.execute({ name: "Ada" }), App)))
+ * console.log(
+ *   await Effect.runPromise(Effect.provide(Greet.execute({ name: "Ada" }), App))
+ * )
  * // prints: Hello, Ada
  * ```
  *
@@ -51,6 +62,7 @@ export {
 import { Messenger } from "./messenger.ts"
 import { DEFAULT_FINISH_MS, DURABLE_QUEUE, jobsOn } from "./runningJobs.ts"
 
+/** The options of `Workflows.layer`. */
 export interface WorkflowOptions {
   /**
    * How long an execution is kept after its end, at least a minute; `Infinity` for ever. After that, `execute` with the same key

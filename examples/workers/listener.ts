@@ -27,7 +27,7 @@ export const getFoos = Effect.gen(function* () {
 
 /** Calls a worker by name and waits for its answer. */
 export const callWorker = Effect.fn("callWorker")(function* (name: string) {
-  return yield* (yield* Workers).call(Worker, name, "Status")
+  return yield* (yield* Workers).client(Worker, name).Status()
 })
 
 /** Casts a message to a worker, without waiting. Returns `false` if nobody has the name. */

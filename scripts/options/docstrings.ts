@@ -6,7 +6,7 @@ import { root } from "../run.ts"
 
 export interface Option {
   readonly name: string
-  /** The option's docstring as one paragraph, without the default. */
+  /** The first paragraph of the option's docstring, without the default. The API reference shows the others, too. */
   readonly text: string
   /** As the docstring states it; otherwise "required" or "none". */
   readonly default: string
@@ -25,9 +25,10 @@ const fieldsOf = (node: ts.Node): ReadonlyArray<ts.PropertySignature> => {
 
 const optionOf = (field: ts.PropertySignature, file: ts.SourceFile): Option => {
   const [, comment = ""] = /\/\*\*(.*)\*\//s.exec(file.text.slice(field.pos, field.getStart(file))) ?? []
-  const text = comment.replace(/^[ *]+/gm, "").replace(/\s+/g, " ").trim()
-  const [sentence = "", stated, marked] = DEFAULT.exec(text) ?? []
-  const required = ts.isUnionTypeNode(field.parent.parent) ? "one of these is required" : "required"
+  const paragraphs = comment.replace(/^[ *]+/gm, "").split("\n\n").map((one) => one.replace(/\s+/g, " ").trim())
+  const [text = ""] = paragraphs
+  const [sentence = "", stated, marked] = DEFAULT.exec(paragraphs.join(" ")) ?? []
+  const required = ts.isUnionTypeNode(field.parent.parent) ? "*one of these is required*" : "*required*"
   return {
     name: field.name.getText(file),
     text: (stated === undefined ? text : text.replace(sentence, "")).trim(),
@@ -56,3 +57,7 @@ export const tableOf = (
   return ["| option | default | meaning |", "| --- | --- | --- |", ...rows.map((row) => `| ${row.join(" | ")} |`)]
     .join("\n")
 }
+
+/** One table with the rows of several. */
+export const joined = (first: string, ...others: ReadonlyArray<string>): string =>
+  [first, ...others.flatMap((table) => table.split("\n").slice(2))].join("\n")

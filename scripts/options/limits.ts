@@ -79,7 +79,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ["chunks of a stream that wait for a slow reader", count("src/messaging/calls/streams.ts", "WINDOW")],
   ["streaming to a node that confirms nothing", time("src/messaging/calls/streams.ts", "GONE_MS")],
   [
-    'nesting of a payload from the web, or to an `"eachCall"` process',
+    "nesting of a payload from the web, or to a process that stores each turn",
     `${count("src/protocol/wire/nesting.ts", "MAX_NESTING")} levels`
   ]
 ]

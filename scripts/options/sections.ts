@@ -1,5 +1,5 @@
 // The sections of docs/options.md: which interfaces belong to which function.
-import { tableOf } from "./docstrings.ts"
+import { joined, tableOf } from "./docstrings.ts"
 
 /** The options of `Process.make`, which its reference shows, too. */
 export const ofProcessMake = (): string => tableOf("src/Process.ts", ["Definition", "ProcessOptions", "TypeOptions"])
@@ -17,17 +17,15 @@ export const sections = (): ReadonlyArray<string> => [
   "## Process.make",
   "`Process.make(name, options)` declares a [process type](./processes.md).",
   ofProcessMake(),
-  '`snapshot` is `"eachCall"`, or an object with these fields. [State](./state.md) says how to choose.',
+  '`snapshot` is `"eachCall"`, or an object with these fields.',
   tableOf("src/Process.ts", ["SnapshotOptions"]),
 
   "## toLayer",
   "`toLayer(type, implementation)` of a sworm implements a process type. With `toLayer(type, acquire, implementation)`,\n" +
   "`acquire` opens what the process needs on its node, and handlers get the result as `held`.",
   tableOf("src/Process.ts", ["Implementation"]),
-  "A timer (`timers.after`, `every`, `at` and `cron`) takes:",
-  tableOf("src/Process.ts", ["TimerOptions"]),
-  "`Process.commit` takes:",
-  tableOf("src/Process.ts", ["CommitOptions"]),
+  "A timer (`timers.after`, `every`, `at` and `cron`) takes `id`, and `Process.commit` takes `timeout`:",
+  tableOf("src/Process.ts", ["TimerOptions", "CommitOptions"]),
   "A type that [sends](./sends.md) needs `returned`, and `self.send` takes `start`:",
   tableOf("src/Sends.ts", ["Returning", "SendOptions"]),
   "A view (`View.of`) takes:",
@@ -69,7 +67,7 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/Placement.ts", ["SpreadOptions"]),
 
   "## Calls",
-  "`client`, `ensure`, `call` and `multicall` take:",
+  "`client`, `ensure` and `multicall` take:",
   tableOf("src/Dispatch.ts", ["CallOptions"]),
   "`follow` takes:",
   tableOf("src/SwormClient.ts", ["FollowOptions"]),
@@ -110,10 +108,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/internal/httpClient/fetch.ts", ["TlsOptions"]),
 
   "## WebSockets",
-  "`WebSocketTransport.layer` makes a node. These options say who it is:",
-  tableOf("src/Node.ts", ["NodeOptions"], ["host"]),
-  "These say how it connects:",
-  tableOf("adapters/websocket/mod.ts", ["WebSocketOptions"]),
+  "`WebSocketTransport.layer` makes a node.",
+  joined(tableOf("src/Node.ts", ["NodeOptions"], ["host"]), tableOf("adapters/websocket/mod.ts", ["WebSocketOptions"])),
   "`tls` has these fields. `tlsFiles` takes the same, with paths for `cert`, `key` and `ca`.",
   tableOf("adapters/websocket/tls.ts", ["Tls"]),
   "Each kind of `visitors` has these:",
@@ -132,10 +128,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/discovery/etcd.ts", ["EtcdSourceOptions"]),
 
   "## Stores",
-  "`Sql.layer` takes:",
-  tableOf("adapters/sql/mod.ts", ["SqlOptions"]),
-  "`Sql.layerSqlite` takes:",
-  tableOf("adapters/sql/mod.ts", ["SqliteOptions"]),
+  "`Sql.layer` takes the first two, and `Sql.layerSqlite` the third:",
+  tableOf("adapters/sql/mod.ts", ["SqlOptions", "SqliteOptions"]),
   "`Sql.backup` takes:",
   tableOf("adapters/sql/backup.ts", ["BackupOptions"]),
   "`Snapshots.layerFileSystem` takes:",
@@ -156,9 +150,11 @@ export const sections = (): ReadonlyArray<string> => [
   "`Remote.connect` and `Remote.client` take:",
   tableOf("adapters/remote/link.ts", ["ConnectOptions"]),
   "`Remote.client` has its own form of `headers`. Its calls take a `signal`, and views a pace:",
-  tableOf("adapters/remote/promises.ts", ["PromiseClientOptions", "PromiseCallOptions"]),
-  tableOf("adapters/remote/promising.ts", ["AbortOptions"]),
-  tableOf("adapters/remote/clients.ts", ["PaceOptions"]),
+  joined(
+    tableOf("adapters/remote/promises.ts", ["PromiseClientOptions", "PromiseCallOptions"]),
+    tableOf("adapters/remote/promising.ts", ["AbortOptions"]),
+    tableOf("adapters/remote/clients.ts", ["PaceOptions"])
+  ),
 
   "## Observe",
   "`Observe.layer` takes:",

@@ -14,6 +14,7 @@ import type { Announcement, MemberRecord } from "../protocol/rules/members.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 
+/** The interface that the engine needs of a backend: who is in the cluster, and what each node claims. */
 export interface Backend {
   readonly members: Members
   readonly sections: Sections
@@ -37,6 +38,7 @@ export interface View {
   readonly hash: number
 }
 
+/** The members of the cluster, as a backend reports them to the engine. */
 export interface Members {
   readonly view: () => View
   /**

@@ -7,10 +7,9 @@ export interface EngineOptions {
   /** How long this node's calls wait for their responses, unless they have a `timeout`. Default 5 seconds. */
   readonly callTimeout?: Duration.Input | undefined
   /**
-   * How long a leaving node may take to hand over its processes. Those that remain start elsewhere from their snapshots or
-   * args. Default: 20 seconds in total, or 10 without progress.
-   *
-   * Give a node 10 seconds more than that before you kill it.
+   * How long a leaving node may take to hand over its processes. Those that remain start elsewhere from their snapshots
+   * or args. Default: 20 seconds in total, or 10 without progress. Give a node 10 seconds more than that before you
+   * kill it.
    */
   readonly shutdownTimeout?: Duration.Input | undefined
   /** How long each step of a move may take before the move is undone. Default 10 seconds. */
@@ -57,36 +56,29 @@ export interface EngineOptions {
    */
   readonly settleTimeout?: Duration.Input | undefined
   /**
-   * How many ended names the cluster remembers while a node is dead, so that the node can't bring them back when it returns.
-   * Each takes about 800 bytes on every node. Should be the same on all nodes. Default 100,000.
-   *
-   * Each living node has an equal share: one of four nodes exceeds the limit when a quarter of this number have ended on it.
-   * The cluster then forgets the node that has been dead the longest, without waiting for `forgetAfter`. That node must have been
-   * dead for twice `tombAge`, which falls to one `tombAge` at twice the share. At least half of the nodes must be alive.
-   * The event `Forgotten` reports it. If the forgotten node returns, it does what `onReturn` says.
+   * How many ended names the cluster remembers while a node is dead, so that the node can't bring them back when it
+   * returns. Each takes about 800 bytes on every node. Should be the same on all nodes. Default 100,000. Beyond it, the
+   * cluster forgets the node that has been dead the longest, and reports `Forgotten`.
    */
   readonly maxTombs?: number | undefined
   /**
    * What happens to the processes of a node that returns after it was forgotten. `"register"` (default) registers them
-   * again; `"stop"` stops them.
-   *
-   * With `"register"`, processes that were unregistered in the meantime run again, too. If another process has the name by
-   * now, the returning one is always stopped, and its state is lost.
+   * again; `"stop"` stops them. With `"register"`, processes that were unregistered in the meantime run again, too. If
+   * another process has the name by now, the returning one is always stopped, and its state is lost.
    */
   readonly onReturn?: "register" | "stop" | undefined
   /**
    * How long the end of a name is remembered at least; it is also remembered until every node knows. Default 5 minutes.
-   *
    * Must exceed the longest `startTimeout`, so that a late retry of a registration that has ended is recognised.
    */
   readonly tombAge?: Duration.Input | undefined
   /**
-   * How long the side of a split that has to stop goes on after its last contact with enough nodes. A higher value tolerates
-   * longer stalls; a lower one moves names sooner. Must be the same on all nodes. Default 2 seconds.
+   * How long the side of a split that has to stop goes on after its last contact with enough nodes. A higher value
+   * tolerates longer stalls; a lower one moves names sooner. Must be the same on all nodes. Default 2 seconds. Applies
+   * if a placement decides which side goes on (`quorum`, `keepMajority`, `keepOldest`, `downAll`).
    *
-   * Applies if a placement decides which side goes on (`quorum`, `keepMajority`, `keepOldest`, `downAll`). The names of a
-   * dead node start elsewhere after 1.25 times this time. With gossip the default is 4 probe intervals, which are 2 seconds
-   * with the preset `"lan"`.
+   * The names of a dead node start elsewhere after 1.25 times this time. With gossip the default is 4 probe intervals,
+   * which are 2 seconds with the preset `"lan"`.
    */
   readonly stopWithin?: Duration.Input | undefined
   /**
@@ -95,12 +87,11 @@ export interface EngineOptions {
    */
   readonly snapshotBytes?: number | undefined
   /**
-   * How much memory the program may take, in bytes, as `sworm top` shows it. Above that the node starts no more processes and
-   * takes none over from others: `register` goes to other nodes, or fails with `TooManyProcesses`. Default: 95 % of what the
-   * machine or container allows.
-   *
-   * Set it where the runtime sets no limit, as on Bun. The node also stops at 85 % of the heap that Node or Deno allow
-   * (`--max-old-space-size`); `Infinity`: at neither. Needs `Setup`, or a transport over sockets.
+   * How much memory the program may take, in bytes, as `sworm top` shows it. Above that the node starts no more
+   * processes and takes none over from others: `register` goes to other nodes, or fails with `TooManyProcesses`.
+   * Default: 95 % of what the machine or container allows. Set it where the runtime sets no limit, as on Bun. The node
+   * also stops at 85 % of the heap that Node or Deno allow (`--max-old-space-size`); `Infinity`: at neither. Needs
+   * `Setup`, or a transport over sockets.
    */
   readonly maxMemoryBytes?: number | undefined
   /** For how long after a change of members a new registrar checks with its predecessor. Default 2 seconds. */

@@ -241,7 +241,7 @@ describe("the layers", () => {
     Effect.fnUntraced(function* () {
       for (const backend of [Memory.layer, Layer.provide(Memory.layer, SnapshotStore.layerMemory)]) {
         const app = FlowLive.pipe(Layer.provide(Workflows.layer()), Layer.provide([backend, layerInstantHash]))
-        assert.include(yield* refusalOf(app), "Provide one to the backend, such as Sql.layerSqlite")
+        assert.include(yield* refusalOf(app), "Use Setup.layer({ database })")
       }
     })
   )

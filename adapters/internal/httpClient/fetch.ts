@@ -8,6 +8,7 @@ import * as http from "node:http"
 import * as https from "node:https"
 import { mayBeSet } from "../../../src/util/environment.ts"
 
+/** The certificates for connections to an `https` server. */
 export interface TlsOptions {
   /**
    * PEM: authorities that sign the server's certificate; the issuing one is enough. Default: those that the runtime

@@ -12,11 +12,11 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
   readonly prefix?: string | undefined
   /**
    * How long a node that can't reach the store keeps its place, in whole seconds, at least 2. May differ between nodes.
-   * Default 5 seconds.
+   * Default 5 seconds. The node stops its processes after four fifths of this time, and when it is over, others take
+   * them over. A longer lease tolerates longer problems of the store; with a shorter one, others take over sooner after
+   * the loss of a node.
    *
-   * The node stops its processes after four fifths of this time, and when it is over, others take them over. A longer lease
-   * tolerates longer problems of the store; with a shorter one, others take over sooner after the loss of a node. `register`
-   * fails with `Unavailable` on a node that has had no lease for this long.
+   * `register` fails with `Unavailable` on a node that has had no lease for this long.
    */
   readonly leaseTtl?: Duration.Input | undefined
   /**

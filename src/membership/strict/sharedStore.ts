@@ -5,6 +5,7 @@
  */
 import type { Effect, Stream } from "effect"
 
+/** A linearizable store with leases, transactions and watches. `Engine.layerOnStore` makes a strict backend of it. */
 export interface SharedStore {
   /** Name for errors and the log, like `etcd`. */
   readonly name: string
@@ -31,6 +32,7 @@ export interface StoreError {
   readonly message: string
 }
 
+/** A lease that the store has granted. Its keys are deleted when it expires. */
 export interface Lease {
   readonly id: string
   readonly ttlSeconds: number
@@ -42,6 +44,7 @@ export interface Keys {
   readonly to: string
 }
 
+/** A key with its value, and the revisions of its creation and its last change. */
 export interface KeyValue {
   readonly key: string
   readonly value: Uint8Array
@@ -51,6 +54,7 @@ export interface KeyValue {
   readonly modRevision: number
 }
 
+/** Runs `then` if all conditions in `when` hold, and `otherwise` if not, atomically. */
 export interface Transaction {
   readonly when?: ReadonlyArray<Compare>
   /** Up to 120 steps, like `when` and `otherwise`. Each key is changed once at most. */
@@ -65,12 +69,14 @@ export type Compare =
   | { readonly key: string; readonly modRevision: number; readonly is?: "<" }
   | { readonly key: string; readonly value: Uint8Array }
 
+/** A write, a deletion or a read in a transaction. */
 export type Step =
   /** With a lease the key is deleted when the lease ends. Fails with `LeaseNotFound` if it has ended. */
   | { readonly put: string; readonly value: string | Uint8Array; readonly options?: { readonly lease: string } }
   | { readonly deleteRange: { readonly key: string } | { readonly prefix: string } }
   | { readonly range: { readonly key: string } }
 
+/** Says which branch of a transaction has run, with the results of its steps. */
 export interface TransactionResult {
   readonly succeeded: boolean
   /** Revision of the whole store afterwards. */
@@ -79,12 +85,14 @@ export interface TransactionResult {
   readonly results: ReadonlyArray<StepResult>
 }
 
+/** The result of one step of a transaction. */
 export interface StepResult {
   readonly revision: number
   /** The keys that a `range` has found. */
   readonly kvs?: ReadonlyArray<KeyValue>
 }
 
+/** The size of a page of keys, and the revision at which it is read. */
 export interface RangeOptions {
   /** Limit of keys. A store that always returns all of them is never asked for an earlier revision. */
   readonly limit: number
@@ -92,6 +100,7 @@ export interface RangeOptions {
   readonly revision?: number | undefined
 }
 
+/** A page of keys, at one revision. */
 export interface RangeResult {
   /** Revision of the whole store when it was read. */
   readonly revision: number
@@ -101,6 +110,7 @@ export interface RangeResult {
   readonly count: number
 }
 
+/** A write or a deletion of a watched key. */
 export type WatchEvent =
   | { readonly type: "put"; readonly kv: KeyValue }
   | { readonly type: "delete"; readonly key: string; readonly revision: number }

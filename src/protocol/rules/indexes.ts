@@ -6,6 +6,7 @@
  */
 import { MAX_KEY_BYTES } from "./collections.ts"
 
+/** One field of an index's key. */
 export type IndexField = string | number | boolean
 
 /** Sorts after the tag of every field, and after the space before a name. */

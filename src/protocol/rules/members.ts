@@ -1,6 +1,10 @@
 /** Members of a cluster, and which of two updates about one is newer. */
 import { hash32 } from "./hash.ts"
 
+/**
+ * The status of a member. One that stops answering is `"suspect"`, then `"dead"`; one that shuts down is `"leaving"`,
+ * then `"left"`.
+ */
 export type Status = "alive" | "leaving" | "suspect" | "dead" | "left"
 
 export interface MemberRecord {

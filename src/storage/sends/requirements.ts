@@ -8,15 +8,15 @@ import { typesWithLogs } from "../../model/hosted/ownCode.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { indexesOf } from "../../model/hosted/indexes.ts"
 
-const NOT_FENCED = "this node has no snapshot store with conditional writes. Provide one to the backend, such as " +
-  "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or SnapshotStore.layerFencedMemory in a test"
+const NOT_FENCED = "this node has no snapshot store with conditional writes. Use Setup.layer({ database }), " +
+  "or give the backend a store of @sworm/sworm/sql, or SnapshotStore.layerFencedMemory in a test"
 
 /** Returns what to change so that a process type can send and receive. */
 const whyTypeIsUnfit = (sworm: string, isDurable: boolean, type: HostedType): string | undefined => {
   const { hasState, implementation, name, options } = type
-  if (!isDurable) return `the names of "${sworm}" are not durable. Declare it with names: "durable"`
+  if (!isDurable) return `the names of "${sworm}" are not durable. Declare it with durable: true, on Setup.layer`
   if (!hasState) return `"${name}" has no state. Declare one`
-  if (options.snapshot?.everyMs !== 0) return `"${name}" doesn't store each turn. Declare it with snapshot: "eachCall"`
+  if (options.snapshot?.everyMs !== 0) return `"${name}" doesn't store each turn. Use durable: true, and omit snapshot`
   if (!options.handoff) return `"${name}" drops its state when it moves. Remove handoff: false`
   return implementation?.resolveConflict === undefined
     ? undefined

@@ -25,6 +25,7 @@ export interface BackendNode {
 /** The stores of states and of durable names. */
 export type HarnessStores = SnapshotStore | NameStore
 
+/** The options with which a case asks its harness to start a node. */
 export interface StartOptions {
   readonly id: string
   /** Running nodes of the cluster; none for the first node. */
@@ -51,8 +52,10 @@ export interface Harness {
   readonly sleepingNames?: boolean | undefined
 }
 
+/** The capabilities that a harness lacks, each with the reason. */
 export type Missing = { readonly [C in Capability]?: string }
 
+/** One test of the conformance suite, which any test runner can run on a harness. */
 export interface ConformanceCase {
   /** The promise, as a sentence that is unique in the suite. */
   readonly name: string

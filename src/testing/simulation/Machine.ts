@@ -18,11 +18,12 @@ interface TrueTime {
   after?(work: Promise<unknown>, run: () => void): void
 }
 
-/** The start of every simulation's wall clock, in ms: a constant, so that a seed has one history. */
+/** The start of every simulation's wall clock, in ms: a constant, so that a seed has one history. @internal */
 export const EPOCH_MS = 1_800_000_000_000
 
 const NANOS = 1_000_000n
 
+/** A simulated machine, with a scheduler and a clock of its own. */
 export class Machine {
   readonly id: string
   readonly #timeline: TrueTime

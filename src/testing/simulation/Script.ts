@@ -32,6 +32,7 @@ export type Fault =
   /** Changes how stores behave; without a condition, it ends the one with this scope. */
   | { readonly _tag: "Store"; readonly scope: StoreScope; readonly condition?: StoreCondition | undefined }
 
+/** The kinds of faults from which a storm chooses. */
 export type FaultKind = "crash" | "leave" | "hold" | "cut" | "part" | "weather" | "jump" | "drift" | "store"
 
 /** The kinds that `storm` selects from by default: all but `"store"`, which only matters to nodes that use stores. */
@@ -51,6 +52,7 @@ export type Step<Operation> =
   | { readonly atMs: number; readonly fault: Fault }
   | { readonly atMs: number; readonly node: string; readonly operation: Operation }
 
+/** The faults and operations of one simulation, each at its time. */
 export type Script<Operation> = ReadonlyArray<Step<Operation>>
 
 /** Seeded random numbers for scripts. */
@@ -87,6 +89,7 @@ export class Dice {
   }
 }
 
+/** The nodes, length and kinds of faults of a storm. */
 export interface StormOptions {
   readonly nodes: ReadonlyArray<string>
   /** Faults begin and mostly end within this time. */

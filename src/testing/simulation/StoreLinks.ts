@@ -9,6 +9,7 @@ import { weigh } from "../../protocol/wire/weigh.ts"
 import type { Machine } from "./Machine.ts"
 import type { Timeline } from "./Timeline.ts"
 
+/** A simulated store: that of states, that of names, or that of a strict backend. */
 export type StoreKind = "snapshots" | "names" | "strict"
 
 /** How a store behaves. `{}` is a healthy one. */

@@ -31,6 +31,7 @@ export interface NodeStores {
 
 type StoreMethod<Args extends ReadonlyArray<unknown>, A, E> = (...args: Args) => Effect.Effect<A, E>
 
+/** The stores that the nodes of a `World` share. */
 export class Stores {
   readonly #links: StoreLinks
   readonly #snapshots = SnapshotStore.makeMemory()

@@ -23,6 +23,7 @@ const MICROTASKS = 4
 /** the program's event loop must run now and then in any case, since a test runner waits for it */
 const LOOP_EVERY = 1000
 
+/** Runs the tasks and timers of all machines, in an order that the seed decides. */
 export class Timeline {
   nowMs = 0
   readonly machines: Array<Machine> = []

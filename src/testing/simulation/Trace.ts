@@ -4,6 +4,7 @@ import type { Delivery } from "../../VirtualNetwork.ts"
 
 const LINES = 400
 
+/** Records the hash and the latest lines of a simulation's history. */
 export class Trace {
   #hash = 0
   /** The last lines, to investigate a failure. */

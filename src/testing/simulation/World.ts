@@ -14,6 +14,7 @@ import { Trace } from "./Trace.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
 
+/** The seed of a `World`, the layer of its nodes, and its network and stores. */
 export interface WorldOptions<A, E> {
   /** The seed of all random choices. */
   readonly seed: number
@@ -59,8 +60,10 @@ export interface NodeRun<A> {
   leaving: Running<void, never> | undefined
 }
 
+/** A network with short delays and no losses. @internal */
 export const FAIR: VirtualNetwork.Weather = { delay: { minMs: 0.2, maxMs: 2 } }
 
+/** A simulated cluster: it starts nodes, injects faults, and lets time pass. */
 export class World<A, E = never> {
   readonly timeline: Timeline
   readonly trace: Trace = new Trace()

@@ -24,6 +24,10 @@ const FIRST_PROBE = 1_000_000
 const LOOK_MS = 100
 /** The time for which a copy that was cut off may show an earlier state, once it is used. */
 const STALE_MS = 60_000
+/**
+ * The extra time for sends to an account in quarantine. The bank kills nodes at random, and repeated kills during one turn
+ * can't be told from a handler that kills. The load simulation has no such kills, so there it is a violation.
+ */
 const QUARANTINE_MS = 300_000
 /** The time that a new cluster gets before it is audited. */
 const BOOT_MS = 3000
@@ -140,7 +144,6 @@ class History {
     }
   }
 
-  /** Kills during the same turn, again and again, look like a process that kills its nodes. Sends to it then wait. */
   get #hasQuarantine(): boolean {
     return this.world.running.some(({ machine }) => machine.warnings.some((text) => text.includes("is in quarantine")))
   }

@@ -45,9 +45,9 @@ const layersOf = (sender: End, receiver: End) => {
 }
 
 const faults: ReadonlyArray<readonly [string, End, string]> = [
-  ["names in memory", { names: "memory" }, 'the names of "ENDs" are not durable. Declare it with names: "durable"'],
+  ["names in memory", { names: "memory" }, 'the names of "ENDs" are not durable. Declare it with durable: true'],
   ["no state", { type: { state: undefined, snapshot: undefined } }, '"END" has no state. Declare one'],
-  ["no snapshots", { type: { snapshot: undefined } }, `"END" doesn't store each turn. Declare it with snapshot`],
+  ["no snapshots", { type: { snapshot: undefined } }, `"END" doesn't store each turn. Use durable: true`],
   ["periodic snapshots", { type: { snapshot: { every: 1000 } } }, `"END" doesn't store each turn`],
   ["handoff: false", { type: { handoff: false } }, '"END" drops its state when it moves. Remove handoff: false'],
   ["a resolveConflict", { code: { resolveConflict: Math.max } }, '"END" has a resolveConflict']
@@ -70,7 +70,10 @@ describe("the layer of a sworm that sends", () => {
   itVirtual("is refused without a store that has conditional writes", () =>
     Effect.gen(function* () {
       for (const store of [SnapshotStore.layerMemory, Layer.empty]) {
-        assert.include(yield* refusalOf(layersOf({}, {}), store), "no snapshot store with conditional writes. Provide")
+        assert.include(
+          yield* refusalOf(layersOf({}, {}), store),
+          "no snapshot store with conditional writes. Use Setup"
+        )
       }
     }))
 
