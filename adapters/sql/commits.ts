@@ -16,6 +16,7 @@ import {
 import { planNames } from "./names.ts"
 import type { Tables } from "./tables.ts"
 import { areWritten, PLACE, sortedByPlace, toBytes } from "./text.ts"
+import { type PackedCell, packedValues } from "./packedValues.ts"
 
 export interface EncodedCommit {
   readonly sworm: Uint8Array
@@ -32,6 +33,9 @@ const idOfRow = ({ snapshots }: Tables): string =>
 /** Limits the wait for a locked row in a statement that commits by itself. */
 const BRIEFLY = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
 
+/** For fewer rows, `VALUES` is the shorter statement. */
+const PACKED_FROM = 8
+
 /** PostgreSQL compares the version again after it has waited for a row's lock. A repeated commit takes that lock, too. */
 const upsertRows = (
   tables: Tables,
@@ -44,15 +48,19 @@ const upsertRows = (
   const revision = `(SELECT n.revision FROM ${tables.names} n WHERE n.sworm = v.column1 AND n.name = v.column2${
     dialect === "pg" ? " FOR UPDATE" : ""
   })`
-  const params: Array<Value> = []
+  const cells: Array<PackedCell> = []
   for (const { commit: { data, over, record, version }, id, name, sworm } of rows) {
-    params.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over))
-    if (hasRecords) params.push(record === undefined ? null : record.revision - 1)
+    cells.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over))
+    if (hasRecords) cells.push(record === undefined ? null : record.revision - 1)
   }
+  const types = [bytes, bytes, bytes, "BIGINT", bytes, bytes, ...hasRecords ? ["BIGINT"] : []]
+  const { params, sql: values } = dialect === "pg" && rows.length >= PACKED_FROM
+    ? packedValues(types, cells)
+    : { sql: valuesOf(types, rows.length), params: cells }
   return {
     sql: `INSERT INTO ${tables.snapshots} AS s (sworm, name, data, epoch, copy)
       SELECT v.column1, v.column2, v.column3, v.column4, v.column5
-      FROM ${valuesOf([bytes, bytes, bytes, "BIGINT", bytes, bytes, ...hasRecords ? ["BIGINT"] : []], rows.length)}
+      FROM ${values}
       WHERE (v.column6 IS NULL OR ${idOfRow(tables)} IN (v.column6, v.column5))
         ${
       hasRecords

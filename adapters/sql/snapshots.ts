@@ -55,11 +55,13 @@ interface Fence extends Place {
   readonly epoch: number
 }
 
-const at = (sworm: string, name: string): Place => ({
-  sworm: toBytes(sworm),
-  name: toBytes(name),
-  key: `snapshot ${sworm.length}/${sworm}${name}`
-})
+/** Consecutive requests mostly have the same sworm. */
+let last = { sworm: "", bytes: toBytes(""), key: "snapshot 0/" }
+
+const at = (sworm: string, name: string): Place => {
+  if (sworm !== last.sworm) last = { sworm, bytes: toBytes(sworm), key: `snapshot ${sworm.length}/${sworm}` }
+  return { sworm: last.bytes, name: toBytes(name), key: last.key + name }
+}
 
 const putOf = ({ key, name, sworm }: Place, snapshot: Uint8Array, writer: SnapshotWriter | undefined): SnapshotRow => {
   // the caller may change its buffer meanwhile, which may also be part of a much larger one

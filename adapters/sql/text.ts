@@ -49,6 +49,7 @@ const hexOf = (bytes: Uint8Array): string => bytes.reduce((hex, byte) => hex + H
 
 /** Orders bytes as databases do. All transactions lock rows in this order, so that none wait for each other. */
 export const compareBytes = (a: Uint8Array, b: Uint8Array): number => {
+  if (a === b) return 0
   const common = Math.min(a.length, b.length)
   for (let at = 0; at < common; at++) if (a[at] !== b[at]) return a[at]! - b[at]!
   return a.length - b.length

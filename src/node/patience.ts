@@ -80,10 +80,8 @@ export class Patience {
       const leave = (): void => {
         this.#alarms.cancel(alarm!)
         const giveUp = (): void => void Effect.runForkWith(context)(interrupt)
-        if (this.#late.has(record)) return giveUp()
-        this.#late.set(record, late = Deferred.makeUnsafe())
-        const awaited = Effect.timeoutOption(Deferred.await(late), sinceMs + LONGEST_MS - nowMs())
-        this.#parts.fork(Effect.ensuring(awaited, Effect.sync(giveUp)))
+        if (this.#late.has(record)) giveUp()
+        else this.#letRun(record, late = Deferred.makeUnsafe(), sinceMs, giveUp)
       }
       const watchFrom = (fromMs: number): void => {
         alarm = this.#alarms.in(limitMs, () => {
@@ -98,6 +96,13 @@ export class Patience {
       watchFrom(sinceMs)
       return Effect.sync(() => alarm!.isCancelled ? undefined : leave())
     })
+  }
+
+  /** Lets an operation go on without its caller, until it has `ended` or has taken the longest time. */
+  #letRun(record: string | undefined, ended: Deferred.Deferred<void>, sinceMs: number, giveUp: () => void): void {
+    this.#late.set(record, ended)
+    const awaited = Effect.timeoutOption(Deferred.await(ended), sinceMs + LONGEST_MS - this.#parts.nowMs())
+    this.#parts.fork(Effect.ensuring(awaited, Effect.sync(giveUp)))
   }
 
   /** How long a caller waits in spite of the limit. */

@@ -43,6 +43,8 @@ export interface Timing {
   handledMs: number | undefined
   /** The begin of its measurement of `BlockedTime`, while that runs. */
   blockedFrom: number | undefined
+  /** How many requests and replies were waiting for the store when its reply began to. */
+  ahead: number
   hasEnded: boolean
 }
 
@@ -55,6 +57,9 @@ interface TimedTarget {
 /** Sampling: one in `SAMPLED` calls is timed while they take less than `SLOW_MS`. */
 const SLOW_MS = 1
 const SAMPLED = 64
+/** Calls that only wait for their commit are sampled, too, while at least this many wait: they share its time. */
+const SAMPLED_COMMITS = 16
+const SLOW_COMMIT_MS = 100
 const HALF_MS = 30_000
 /** Maximum number of processes with totals, for each half of the recent period. */
 const MAX_PROCESSES = 64
@@ -137,6 +142,7 @@ export class Timings {
       beganMs: undefined,
       handledMs: undefined,
       blockedFrom: undefined,
+      ahead: 0,
       hasEnded: false
     }
   }
@@ -146,6 +152,7 @@ export class Timings {
    * loop is blocked, so that time is not theirs.
    */
   awaitsSnapshot(timing: Timing): void {
+    timing.ahead = this.blocked.measurements
     // a snapshot that needs no other node may have been taken at once
     if (!timing.hasEnded) timing.blockedFrom ??= this.blocked.begin()
   }
@@ -161,8 +168,11 @@ export class Timings {
     const tookMs = now - sinceMs
     const busy = blockedFrom === undefined ? 0 : Math.min(now - handled, this.blocked.end(blockedFrom))
     const store = Math.min(now - handled - busy, storeMs)
-    message.timedEvery = tookMs < SLOW_MS ? SAMPLED : 1
-    if (tookMs >= SLOW_MS) timeNext(message)
+    const isQuick = tookMs < SLOW_MS
+    const isOneOfMany = handled - sinceMs < SLOW_MS && tookMs < SLOW_COMMIT_MS &&
+      Math.max(timing.ahead, this.blocked.measurements) >= SAMPLED_COMMITS
+    message.timedEvery = isQuick ? SAMPLED : isOneOfMany ? SAMPLED_COMMITS : 1
+    if (message.timedEvery === 1) timeNext(message)
     const { name, sworm, type } = of
     const known = this.#samples.get(message)?.kind
     const kind = known?.sworm === sworm ? known : withKey({ sworm, type, message: message.tag })

@@ -5,7 +5,7 @@ import * as Plain from "../util/plain.ts"
 
 export class CommitLock {
   /** The commit that runs, and those that wait. Each is completed when it is first. */
-  readonly #queue: Array<Deferred.Deferred<void>> = []
+  #queue: ReadonlyArray<Deferred.Deferred<void>> = []
   #readers = 0
   /** Closed while there are readers. */
   #gate: Latch.Latch | undefined
@@ -18,12 +18,13 @@ export class CommitLock {
   #inOrder<A>(commit: () => Effect.Effect<A>): Effect.Effect<A> {
     return Plain.callback((answer, context) => {
       const place = Deferred.makeUnsafe<void>()
+      this.#queue = this.#queue.length === 0 ? [place] : [...this.#queue, place]
       // one that has waited yields, so that the replies of the commit before it are sent first
-      const committed = this.#queue.push(place) === 1
+      const committed = this.#queue.length === 1
         ? attempted(commit)
         : Deferred.await(place).pipe(Effect.andThen(Effect.yieldNow), Effect.flatMap(commit))
       return Plain.start(context, committed, (exit) => {
-        this.#queue.splice(this.#queue.indexOf(place), 1)
+        this.#queue = this.#queue.filter((other) => other !== place)
         if (this.#queue.length > 0) Deferred.doneUnsafe(this.#queue[0]!, Exit.void)
         answer(exit)
       })

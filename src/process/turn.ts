@@ -82,13 +82,13 @@ export class Turn {
    * interrupted, and a middleware may turn an interruption into an error.
    */
   watch(handler: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
-    const note = (exit: Exit.Exit<unknown, unknown>): void =>
-      void (this.#handler = isInterrupted(exit) ? "interrupted" : "ended")
-    if (Exit.isExit(handler)) {
-      note(handler)
-      return handler
+    const note = (exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> => {
+      this.#handler = isInterrupted(exit) ? "interrupted" : "ended"
+      return Exit.void
     }
-    return Effect.onExit(Effect.provideService(handler, CurrentTurn, this), (exit) => Effect.sync(() => note(exit)))
+    if (!Exit.isExit(handler)) return Effect.onExit(Effect.provideService(handler, CurrentTurn, this), note)
+    note(handler)
+    return handler
   }
 
   /** Whether the turn is to be undone, given the exit of its fiber. */

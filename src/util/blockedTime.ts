@@ -17,7 +17,8 @@ export const realDelay: SetTimeout = (run, ms) =>
 export class BlockedTime {
   readonly #nowMs: () => number
   readonly #delay: SetTimeout | undefined
-  #measurements = 0
+  /** The number of measurements that are under way. */
+  measurements = 0
   /** The time at which the timer should fire; `undefined` while there is none. */
   #dueMs: number | undefined
   #pastMs = 0
@@ -36,14 +37,14 @@ export class BlockedTime {
 
   /** Begins a measurement, and returns the argument for `end`. The timer runs only while there is one. */
   begin(): number {
-    this.#measurements++
+    this.measurements++
     if (this.#dueMs === undefined) this.#arm()
     return this.totalMs
   }
 
   /** Ends a measurement; returns how long the event loop was blocked during it. */
   end(began: number): number {
-    this.#measurements--
+    this.measurements--
     return this.totalMs - began
   }
 
@@ -56,6 +57,6 @@ export class BlockedTime {
   readonly #fired = (): void => {
     this.#pastMs = this.totalMs
     this.#dueMs = undefined
-    if (this.#measurements > 0) this.#arm()
+    if (this.measurements > 0) this.#arm()
   }
 }

@@ -2,13 +2,26 @@
  * Two clocks: a monotonic one for durations, and the wall clock for points in time. The wall clock may be changed at any
  * time, so nothing waits by it.
  */
-import type { Clock } from "effect"
+import { Clock, Context } from "effect"
 
-/** Whole ms of a monotonic clock. */
-export const steadyMs = (clock: Clock.Clock) => (): number => Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)
+/** The time of Effect's clock at which `performance.now` began. */
+let originMs: number | undefined
 
-/** Monotonic ms with fractions. Slower than `steadyMs`. */
-export const exactMs = (clock: Clock.Clock) => (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1_000_000
+const isReal = (clock: Clock.Clock): boolean => clock === Context.get(Context.empty(), Clock.Clock)
+
+/** Monotonic ms with fractions. The runtime's clock is read directly, since Effect allocates a `bigint` for each reading. */
+export const exactMs = (clock: Clock.Clock): () => number => {
+  const read = (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1_000_000
+  if (!isReal(clock)) return read
+  const offsetMs = originMs ??= read() - performance.now()
+  return () => offsetMs + performance.now()
+}
+
+/** Whole ms of the same clock. */
+export const steadyMs = (clock: Clock.Clock): () => number => {
+  const read = exactMs(clock)
+  return isReal(clock) ? () => Math.floor(read()) : () => Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)
+}
 
 /** Ms since 1970. */
 export const wallMs = (clock: Clock.Clock) => (): number => clock.currentTimeMillisUnsafe()

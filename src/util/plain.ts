@@ -2,7 +2,7 @@
  * Plain effects: a request with a callback, and the functions that follow its answer. `start` runs them without a fiber. Any of
  * the functions may return another kind of effect, as for a rare case: the rest then runs in a fiber.
  */
-import { type Cause, type Context, Effect, Effectable, Exit, Fiber, identity } from "effect"
+import { type Cause, type Context, Effect, Effectable, Exit, Fiber } from "effect"
 import { attempted, isDone, isOver } from "./done.ts"
 
 /** The effect that interrupts some work; nothing if that has ended. */
@@ -15,28 +15,41 @@ type BeginRequest<A, E> = (
 ) => Interrupter
 type RawAnswer = Effect.Effect<unknown, unknown>
 
-class PlainEffect<A, E> extends Effectable.Class<A, E> {
-  readonly #begin: BeginRequest<unknown, unknown>
-  /** Applies the functions to the answer. */
-  readonly #finish: (result: RawAnswer) => Effect.Effect<A, E>
+/** Applies a function to the result so far: `flatMap` or `catchCause`. */
+type Operator = (self: RawAnswer, f: never) => RawAnswer
 
-  constructor(begin: BeginRequest<unknown, unknown>, finish: (result: RawAnswer) => Effect.Effect<A, E>) {
+class PlainEffect<A, E> extends Effectable.Class<A, E> {
+  readonly begin: BeginRequest<unknown, unknown>
+  /** The effect that this one continues. A list takes less memory than nested closures. */
+  readonly #before: PlainEffect<unknown, unknown> | undefined
+  readonly #operator: Operator | undefined
+  readonly #f: unknown
+
+  constructor(
+    begin: BeginRequest<unknown, unknown>,
+    before?: PlainEffect<unknown, unknown>,
+    operator?: Operator,
+    f?: unknown
+  ) {
     super()
-    this.#begin = begin
-    this.#finish = finish
+    this.begin = begin
+    this.#before = before
+    this.#operator = operator
+    this.#f = f
   }
 
-  followedBy<F, B, E2>(operator: (self: Effect.Effect<A, E>, f: F) => Effect.Effect<B, E2>, f: F): PlainEffect<B, E2> {
-    return new PlainEffect(this.#begin, (result) => operator(this.#finish(result), f))
+  /** Applies the functions to the answer. */
+  finish(result: RawAnswer): Effect.Effect<A, E> {
+    return (this.#operator?.(this.#before!.finish(result), this.#f as never) ?? result) as Effect.Effect<A, E>
   }
 
   start(context: Context.Context<never>, onExit: (exit: Exit.Exit<A, E>) => void): Interrupter {
     let state: "waiting" | "answered" | "interrupted" = "waiting"
     let interruptRest: Interrupter = undefined
-    const cancel = this.#begin((result) => {
+    const cancel = this.begin((result) => {
       if (state !== "waiting") return
       state = "answered"
-      const rest = attempted(() => this.#finish(result))
+      const rest = attempted(() => this.finish(result))
       // the functions may have interrupted their own effect
       interruptRest = start(context, state === "answered" ? rest : Exit.interrupt(), onExit)
     }, context)
@@ -50,18 +63,18 @@ class PlainEffect<A, E> extends Effectable.Class<A, E> {
 
   asEffect(): Effect.Effect<A, E> {
     const answered = Effect.withFiber(({ context }) =>
-      Effect.callback<RawAnswer>((resume) => this.#begin((result) => resume(Effect.succeed(result)), context))
+      Effect.callback<RawAnswer>((resume) => this.begin((result) => resume(Effect.succeed(result)), context))
     )
-    return Effect.flatMap(answered, this.#finish)
+    return Effect.flatMap(answered, (result) => this.finish(result))
   }
 }
 
 export const callback = <A, E = never>(begin: BeginRequest<A, E>): Effect.Effect<A, E> =>
-  new PlainEffect(begin, identity) as Effect.Effect<A, E>
+  new PlainEffect(begin) as Effect.Effect<A, E>
 
 /** Like `Effect.flatMapEager`, but a plain effect stays plain. */
 export const flatMap = <A, E, B>(self: Effect.Effect<A, E>, f: (a: A) => Effect.Effect<B, E>): Effect.Effect<B, E> => {
-  if (self instanceof PlainEffect) return self.followedBy(flatMap<A, E, B>, f)
+  if (self instanceof PlainEffect) return new PlainEffect(self.begin, self, flatMap, f)
   return isDone(self) ? f(self.value) : Effect.flatMap(self, f)
 }
 
@@ -69,7 +82,7 @@ export const catchCause = <A, E, E2>(
   self: Effect.Effect<A, E>,
   recover: (cause: Cause.Cause<E>) => Effect.Effect<A, E2>
 ): Effect.Effect<A, E2> => {
-  if (self instanceof PlainEffect) return self.followedBy(catchCause<A, E, E2>, recover)
+  if (self instanceof PlainEffect) return new PlainEffect(self.begin, self, catchCause, recover)
   return isDone(self) ? self as Effect.Effect<A, unknown> as Effect.Effect<A> : Effect.catchCause(self, recover)
 }
 

@@ -42,7 +42,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "interrupted-commit-frees-lock",
     what: "a waiting commit that is interrupted takes the place of the running one with it",
     rule,
-    edits: edit("src/process/commitLock.ts", "splice(this.#queue.indexOf(place), 1)", "splice(0, 2)"),
+    edits: edit("src/process/commitLock.ts", "filter((other) => other !== place)", "slice(2)"),
     test: ["test/engine/util/plain.test.ts", "stays held"]
   },
   {

@@ -133,6 +133,21 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       assert.strictEqual((yield* two.names.read("S", ["b"]))[0]?.revision, 1)
     })
 
+    given("keep the rows of a large batch apart, whatever their sizes", function* ({ commit, snapshots }) {
+      const names = Array.from({ length: 40 }, (_, n) => "ü".repeat(n))
+      const dataOf = (n: number, version: number) => Uint8Array.from({ length: 7 * n }, (_, at) => at * version)
+      const commitAll = (more: (n: number) => Partial<RowCommit>, version: number) =>
+        Effect.forEach(names, (name, n) => commit(commitOf(version, { name, data: dataOf(n, version), ...more(n) })), {
+          concurrency: "unbounded"
+        })
+      assert.notInclude(yield* commitAll(() => ({}), 1), false)
+      const written = yield* commitAll((n) => ({ over: ["w.1", undefined, "other"][n % 3], version: 2 ** 50 }), 2)
+      assert.deepStrictEqual(written, names.map((_, n) => n % 3 < 2))
+      for (const [n, name] of names.entries()) {
+        assert.deepStrictEqual([...(yield* snapshots.get("S", name))!], [...dataOf(n, written[n] ? 2 : 1)])
+      }
+    })
+
     given("decide each commit of a batch by itself", function* ({ commit, range }) {
       const names = Array.from({ length: 40 }, (_, at) => `${10 + at}`)
       const all = (commits: Array<RowCommit>) => Effect.forEach(commits, commit, { concurrency: "unbounded" })

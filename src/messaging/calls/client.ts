@@ -202,7 +202,7 @@ export const makeClient = (parts: ClientParts): Erased => {
 
   const methodsOf = (type: Process.Any, method: (message: Message) => Methods[string]): Methods => {
     const methods: Methods = {}
-    for (const [tag, message] of types.get(type.name)?.messages ?? []) methods[tag] = method(message)
+    for (const message of types.get(type.name)?.messages.values() ?? []) methods[message.tag] = method(message)
     return methods
   }
 
@@ -226,6 +226,12 @@ export const makeClient = (parts: ClientParts): Erased => {
     return values
   }
 
+  const startUnlessFound = (...request: Parameters<typeof registerOrFind>): Effect.Effect<boolean, EnsureError> =>
+    Effect.flatMap(
+      registry.whereis(sworm, nameOf(request[0])),
+      (found) => Option.isSome(found) ? Effect.succeed(false) : Effect.as(registerOrFind(...request), true)
+    )
+
   const ensure = (
     type: Process.Any,
     key: unknown,
@@ -233,13 +239,9 @@ export const makeClient = (parts: ClientParts): Erased => {
     options?: RegisterOptions & CallOptions
   ): Methods => {
     const name = nameOf(key)
-    const start = Effect.flatMap(
-      registry.whereis(sworm, name),
-      (found) =>
-        Option.isSome(found) ? Effect.succeed(false) : Effect.as(registerOrFind(key, type, args, options), true)
-    )
+    const start = Effect.suspend(() => startUnlessFound(key, type, args, options))
     const checked = reportOptions("a registration", Known.register, options)
-    const callee = { start, ...calleeOf(sworm, name, checked, dispatch.timeoutMs) }
+    const callee = { start, sworm, name, timeoutMs: calleeOf(sworm, name, checked, dispatch.timeoutMs).timeoutMs }
     // no registration is attempted while the process runs
     return methodsOf(type, (message) => (payload) => {
       const answer = withClientMiddleware(message, name, options, (sent) => dispatch.ensure(callee, message, sent))(

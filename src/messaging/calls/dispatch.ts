@@ -34,6 +34,7 @@ import type { Workload } from "../../process/workload.ts"
 import { outputGate } from "../../process/outputGate.ts"
 import { forkInScope } from "../../util/forkInScope.ts"
 import type { CallDelivery } from "./delivery.ts"
+import { isUntaken } from "../../process/untaken.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
@@ -223,7 +224,9 @@ export const make = Effect.fnUntraced(function* (
     const again = (to: Callee) => attempt(to, message, input)
     if (!isHere(callee.sworm, callee.name)) return ensured(callee, again, nowMs)
     const first = begun(again(callee))
-    return isDone(first) ? first : ensured(callee, again, nowMs, first)
+    if (isDone(first)) return first
+    const sinceMs = nowMs()
+    return Effect.catchIf(first, isUntaken, (error) => ensured(callee, again, nowMs, Exit.fail(error), sinceMs))
   })
 
   return {

@@ -15,15 +15,16 @@ export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/I
 
 /**
  * Repeats the call until a handler has begun, or the timeout. The first start does not count against the timeout, as with
- * `register`. A process that ends after each message is started again for each of its callers. `first`: an attempt that has begun.
+ * `register`. A process that ends after each message is started again for each of its callers. `first`: a failed attempt.
  */
 export const ensured = (
   { name, start, sworm, timeoutMs }: EnsuredCallee,
   call: (callee: Callee) => CallEffect,
   nowMs: () => number,
-  first?: CallEffect
+  first?: CallEffect,
+  firstMs: number = nowMs()
 ): CallEffect => {
-  let deadlineMs = nowMs() + timeoutMs
+  let deadlineMs = firstMs + timeoutMs
   /** The outcome of the first start. Its error goes past the call, which would take it for that of a handler. */
   let started: Exit.Exit<boolean, unknown> | undefined
   const register = Effect.suspend(() => {

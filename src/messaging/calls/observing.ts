@@ -73,12 +73,13 @@ export const makeObserving = (): Observing => {
 }
 
 const told = (counts: CallCounts, made: CallEffect, beganMs: number): CallEffect => {
-  const end = (exit: Exit.Exit<unknown, unknown>): void => {
+  const end = (exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> => {
     if (exit._tag === "Success") counts.answered++
     else counts.failed(exit)
     if (beganMs !== 0) counts.took(performance.now() - beganMs)
+    return Effect.void
   }
-  if (!isOver(made)) return Effect.onExit(made, (exit) => Effect.sync(() => end(exit)))
+  if (!isOver(made)) return Effect.onExit(made, end)
   end(made)
   return made
 }

@@ -335,7 +335,7 @@ export class Timetable<P extends TimedProcess<P>> {
     if (!process.isAtomic) {
       const what = `has crashed its process, and ${
         firing.cron ? "this run " : ""
-      }is dropped: only "eachCall" processes try again.`
+      }is dropped: only types with a state, and with durable: true or "eachCall", try again.`
       this.#report(firing, `${what} ${detail}`)
       return true
     }

@@ -57,9 +57,10 @@ const decodeHead = (u: unknown): RowHead => {
 
 /** Returns a part of a shared buffer: copy it to keep it for long. */
 export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
-  const table = asArray(snapshot.handled)
-  const handled = table.with(0, asArray(table[0]).toSpliced(0, 0, [HEAD, snapshot.epoch, 0, [0, encodeHead(head)]]))
-  return msgpack.encode(encodeSnapshot(snapshot).with(-1, handled))
+  const [calls, casts, floors] = asArray(snapshot.handled)
+  const withHead: Array<unknown> = [[HEAD, snapshot.epoch, 0, [0, encodeHead(head)]]]
+  for (const call of asArray(calls)) withHead.push(call)
+  return msgpack.encode(encodeSnapshot({ ...snapshot, handled: [withHead, casts, floors] }))
 }
 
 /** Throws `BadFrame` on anything else. */

@@ -105,7 +105,7 @@ export class RecordWriter {
   /** Waits until the record has the claim. */
   settled(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { durable, outdated } = this.#parts
-    if (!durable.keeps(process.sworm)) return stored
+    if (!durable.keeps(process.sworm) || (durable.isSettled && !outdated.has(process))) return stored
     return Effect.matchEager(durable.settled(process.sworm, process.name, "store"), {
       onFailure: () => FAILED,
       onSuccess: (outcome) => outcome === "written" && !outdated.has(process) ? STORED : SUPERSEDED

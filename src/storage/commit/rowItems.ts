@@ -98,19 +98,19 @@ export const divide = (
   const answers = answersOf(rows, process, base, taken.state)
   const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views) ? logsOf(base, taken.image) : NO_LOGS
   const entries = entriesOf(process, taken.image)
-  const hasAnswers = (taken.image.answers?.bytes ?? 0) > 0 || [...entries.collections.keys()].some(isExpiring)
+  const hasAnswers = (taken.image.answers?.bytes ?? 0) > 0 ||
+    (entries.collections.size > 0 && [...entries.collections.keys()].some(isExpiring))
   const expiry = hasAnswers && rows.transactions !== undefined
     ? sweepAnswers(process, taken.takenMs, process.type.options.rememberKeysMs)
     : undefined
   const { isAnew } = process.snapshots!.row
+  const unused = without(base.blocks, answers.keys)
   return {
     state: answers.state,
     collections: entries.collections,
     items: entries.writes.length === 0 ? answers.writes : [...answers.writes, ...entries.writes],
     parts: expiry === undefined || expiry[0] === base.expiry ? writes : [...writes, expiry],
-    unused: without(base.blocks, answers.keys).concat(
-      isAnew ? without(base.logs.flatMap(partKeysOf), logs.flatMap(partKeysOf)) : NONE
-    ),
+    unused: isAnew ? [...unused, ...without(base.logs.flatMap(partKeysOf), logs.flatMap(partKeysOf))] : unused,
     // the state may have a log that this program doesn't declare
     owned: { blocks: answers.keys, logs: logs === NONE && !isAnew ? base.logs : logs, parts: keys, expiry: expiry?.[0] }
   }

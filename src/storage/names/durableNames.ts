@@ -255,6 +255,11 @@ export class DurableNames {
     return Effect.mapErrorEager(this.#settled(sworm, name), (detail) => new Unavailable({ operation, detail }))
   }
 
+  /** Whether no record waits to be written. */
+  get isSettled(): boolean {
+    return (this.#writer?.size ?? 0) === 0
+  }
+
   #settled(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")

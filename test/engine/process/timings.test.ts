@@ -49,6 +49,33 @@ describe("the durations of calls", () => {
     assert.approximately(told[1]!.calls, 3200, 64)
   })
 
+  it.each([[2, 5, 20], [100, 5, 156], [100, 500, 1000]])(
+    "of ten times %i calls that share a commit of %i ms are measured for %i",
+    (callers, commitMs, expected) => {
+      const { pass, timings } = make()
+      const add = messageOf("Add")
+      let measured = 0
+      for (let round = 0; round < 10; round++) {
+        const calls = Array.from({ length: callers }, () => {
+          const timing = add.untimed! > 0 ? void add.untimed!-- : timings.begin(add, 0)
+          if (timing !== undefined) {
+            timing.beganMs = timing.handledMs = timings.nowMs
+            timings.awaitsSnapshot(timing)
+            measured++
+          }
+          return { timing, request: timings.blocked.begin() }
+        })
+        pass(commitMs)
+        for (const { request, timing } of calls) {
+          timings.blocked.end(request)
+          if (timing !== undefined) timings.end(timing, { sworm: "Rooms", type: "Room", name: "one" }, add, commitMs)
+        }
+      }
+      assert.approximately(measured, expected, 2)
+      assert.approximately(timings.totals[0]!.calls, 10 * callers, 16)
+    }
+  )
+
   it("cover the last 30 to 60 seconds, and the time since the node's start", () => {
     const { call, pass, timings } = make()
     call(messageOf("Post"), "one", 10, 3)
