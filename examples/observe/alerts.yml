@@ -1,5 +1,5 @@
 # Rules for Prometheus: what is worth waking somebody for. Name the file in `rule_files`, and the nodes' job "sworm" in
-# `scrape_configs`: docs/deploy.md has both.
+# `scrape_configs`: docs/monitoring.md has both.
 groups:
   - name: sworm
     rules:

@@ -1,4 +1,4 @@
-// The permissions in docs/deploy.md are those that the source needs.
+// The permissions in docs/discovery.md are those that the source needs.
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { Role, RoleBinding } from "kubernetes-models/rbac.authorization.k8s.io/v1"
@@ -6,8 +6,8 @@ import { expect, it } from "vitest"
 import { parseAllDocuments } from "yaml"
 import { root } from "../../scripts/run.ts"
 
-it("the role in docs/deploy.md matches its schema, and is bound", () => {
-  const page = readFileSync(join(root, "docs/deploy.md"), "utf8")
+it("the role in docs/discovery.md matches its schema, and is bound", () => {
+  const page = readFileSync(join(root, "docs/discovery.md"), "utf8")
   const text = /^### Pods from the API$.*?^```yaml\n(.*?)^```$/ms.exec(page)?.[1] ?? ""
   const [role, binding, ...others] = parseAllDocuments(text).map((one) => one.toJS())
   expect(others).toEqual([])

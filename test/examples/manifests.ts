@@ -5,15 +5,19 @@ import { join } from "node:path"
 import { parse, parseAllDocuments } from "yaml"
 import { root } from "../../scripts/run.ts"
 
-export const page = readFileSync(join(root, "docs/deploy.md"), "utf8")
+const read = (name: string): string => readFileSync(join(root, `docs/${name}.md`), "utf8")
 
-export const blocks = (language: string): ReadonlyArray<string> =>
-  Array.from(page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, "gms")), ([, text]) => text!)
+export const page = read("deploy")
+
+export const blocks = (language: string, name = "deploy"): ReadonlyArray<string> =>
+  Array.from(read(name).matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, "gms")), ([, text]) => text!)
 
 const isCompose = (text: string): boolean => text.startsWith("# compose")
 
 /** The objects for Kubernetes. */
-export const manifests = blocks("yaml").filter((text) => !isCompose(text)).flatMap((text) =>
+export const manifests = [...blocks("yaml"), ...blocks("yaml", "gossip")].filter((text) => !isCompose(text)).flatMap((
+  text
+) =>
   parseAllDocuments(text).map((document) => {
     if (document.errors.length > 0) throw document.errors[0]!
     return document.toJS() as { readonly kind: string }

@@ -32,8 +32,8 @@ needing(withPrometheus).describe("Prometheus", () => {
     assert.strictEqual(status, 0, stdout)
   })
 
-  it("accepts the configuration of docs/deploy.md, except for Kubernetes, which Debian's version can't read", () => {
-    const page = readFileSync(join(root, "docs/deploy.md"), "utf8")
+  it("accepts the configuration of docs/monitoring.md, except for Kubernetes, which Debian's version can't read", () => {
+    const page = readFileSync(join(root, "docs/monitoring.md"), "utf8")
     const [whole, elsewhere] = [...page.matchAll(/^```yml\n(.*?)^```$/gms)].map(([, text]) => text!)
     const config = whole!.slice(0, whole!.indexOf("    kubernetes_sd_configs")) + elsewhere!
     const file = join(mkdtempSync(join(tmpdir(), "sworm-prometheus-")), "prometheus.yml")

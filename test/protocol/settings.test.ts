@@ -220,9 +220,11 @@ it("[U9] the page on troubleshooting has the same table of differences", () => {
   for (const [option, rule] of Object.entries<DifferenceRule>(optionRules)) {
     rows.set(rule, [...rows.get(rule) ?? [], `\`${option}\``])
   }
-  const table = [...rows].map(([{ advice, follows, matters }, options]) =>
-    `| ${options.join(", ")} | ${matters ? "warning" : "info"} | ${follows} | ${advice} |`
-  )
+  const table = [...rows].map(([{ advice, follows, matters }, options]) => {
+    // the page gives the usual advice once, above the table
+    const isUsual = advice === (matters ? "Give all nodes the same value" : "Nothing to do while a rollout changes it")
+    return `| ${options.join(", ")} | ${matters ? "warning" : "info"} | ${follows}${isUsual ? "" : `. ${advice}`} |`
+  })
   const [, section = ""] = page.split("## Nodes have different settings")
   assert.deepStrictEqual(section.split("\n## ")[0]!.split("\n").filter((line) => line.startsWith("| `")), table)
 })

@@ -1,18 +1,17 @@
 // The manifests of docs/deploy.md match their schemas, and fit the programs in examples/deploy.
 import { Deployment } from "kubernetes-models/apps/v1"
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1"
-import { Role, RoleBinding } from "kubernetes-models/rbac.authorization.k8s.io/v1"
 import { Service } from "kubernetes-models/v1"
 import { describe, expect, it } from "vitest"
 import { parse } from "yaml"
 import { blocks, compose, container, manifests, page, pod } from "../examples/manifests.ts"
 import { freePort, Server, until } from "../examples/server.ts"
 
-const kinds = { Deployment, PodDisruptionBudget, Role, RoleBinding, Service }
+const kinds = { Deployment, PodDisruptionBudget, Service }
 const [unit = "", unitVariables = ""] = blocks("ini")
 const ofKubernetes = Object.fromEntries(container.env!.map(({ name, value }) => [name, value]))
 
-/** The time between SIGTERM and SIGKILL that docs/upgrading.md asks for. */
+/** The time between SIGTERM and SIGKILL that docs/shutdown.md asks for. */
 const GRACE_SECONDS = 30
 
 describe("docs/deploy.md", () => {
@@ -64,7 +63,8 @@ describe("docs/deploy.md", () => {
   it("lets Prometheus scrape the port of the metrics, with a token", () => {
     const port = ofKubernetes["SWORM_SHOWN_AT"]!.split(":").at(-1)
     expect(container.ports).toContainEqual({ containerPort: Number(port) })
-    const { scrape_configs: [job] } = parse(blocks("yml")[0]!) as { scrape_configs: ReadonlyArray<object> }
+    const [config = ""] = blocks("yml", "monitoring")
+    const { scrape_configs: [job] } = parse(config) as { scrape_configs: ReadonlyArray<object> }
     expect(job).toMatchObject({
       job_name: "sworm",
       authorization: { credentials_file: expect.any(String) },
