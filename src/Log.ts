@@ -83,7 +83,10 @@ export type LogOwner<State> = Pick<Process.Self<State>, "name" | "state" | "stop
 
 /** The operations on one log of a process type. */
 export interface LogOf<State> {
-  /** Adds entries. They are part of the state, and so of the turn: call it in a handler, or in `Process.commit`. */
+  /**
+   * Adds entries. They are part of the state, and so of the turn: call it in a handler, or in `Process.commit`. Setting a state
+   * that you read before the `append` loses them, so change other fields with `Ref.update`.
+   */
   readonly append: (self: LogOwner<State>, entries: ReadonlyArray<string>) => Effect.Effect<void>
   /** Returns the entries from an index on. The entries since the previous turn come from memory, earlier ones may not. */
   readonly read: (self: LogOwner<State>, from?: number) => Effect.Effect<ReadonlyArray<string>, SnapshotStoreError>

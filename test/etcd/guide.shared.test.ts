@@ -1,4 +1,4 @@
-// The commands of the guide: certificates, three servers with TLS, and users. Then a node uses them.
+// Three servers with TLS, and with the certificates and rights that the guide asks for. Then a node uses them.
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer, type Scope } from "effect"
 import { Rpc } from "effect/rpc"
@@ -23,15 +23,39 @@ const withEtcdctl = {
   otherwise: 'no "etcdctl" in PATH: install it ("apt-get install etcd-client")'
 }
 
-const guide = readFileSync(new URL("../../docs/backends.md", import.meta.url), "utf8")
+const guide = readFileSync(new URL("../../docs/etcd.md", import.meta.url), "utf8")
 
-/** The commands that follow a text in the guide. */
-const commandsAfter = (text: string): string => {
-  const block = guide.slice(guide.indexOf(text)).match(/```sh\n([^]*?)```/)?.[1]
-  return block ?? assert.fail(`no commands after "${text}"`)
-}
+const CERTIFICATES = `
+ec="-nodes -newkey ec -pkeyopt ec_paramgen_curve:prime256v1"
+openssl req -x509 $ec -days 3650 -subj "/CN=etcd CA" -keyout ca.key -out ca.crt
+openssl req $ec -subj /O=etcd -keyout server.key -out server.csr
+openssl req $ec -subj /O=sworm -keyout client.key -out client.csr
+echo "subjectAltName=IP:10.0.0.9,IP:10.0.0.10,IP:10.0.0.11" > server.ext
+echo "${/extendedKeyUsage=[\w,]+/.exec(guide)![0]}" >> server.ext
+echo "extendedKeyUsage=clientAuth" > client.ext
+for name in server client; do
+  openssl x509 -req -in $name.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 365 -extfile $name.ext -out $name.crt
+done`
 
-/** The guide's addresses, as loopback ones that no other run of this test has. */
+const FIRST_SERVER = `etcd --name e1 --data-dir /var/lib/etcd --auto-compaction-retention=1h \
+  --listen-client-urls https://10.0.0.9:2379 --advertise-client-urls https://10.0.0.9:2379 \
+  --listen-peer-urls https://10.0.0.9:2380 --initial-advertise-peer-urls https://10.0.0.9:2380 \
+  --initial-cluster e1=https://10.0.0.9:2380,e2=https://10.0.0.10:2380,e3=https://10.0.0.11:2380 \
+  --cert-file server.crt --key-file server.key --trusted-ca-file ca.crt --client-cert-auth \
+  --peer-cert-file server.crt --peer-key-file server.key --peer-trusted-ca-file ca.crt --peer-client-cert-auth`
+
+const USERS = `
+export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://10.0.0.9:2379
+export ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=client.crt ETCDCTL_KEY=client.key
+etcdctl user add root:"$ROOT_PASSWORD"
+etcdctl user grant-role root root
+etcdctl role add sworm
+${/^etcdctl role .*/m.exec(guide)![0]}
+etcdctl user add sworm:"$SWORM_PASSWORD"
+etcdctl user grant-role sworm sworm
+etcdctl auth enable`
+
+/** The commands' addresses, as loopback ones that no other run of this test has. */
 const net = `127.${process.pid % 250 + 1}.${Math.floor(process.pid / 250) % 250 + 1}.`
 const here = (text: string): string =>
   // whichever a server listens on, its connections to others come from the first
@@ -72,7 +96,7 @@ class Bells extends Sworm.Service<Bells>()("Bells", { processes: [Bell] }) {}
 const BellLayer = Bells.toLayer(Bell, { init: () => Effect.void, handlers: { Ring: () => Effect.void } })
 
 needing(onLinux, withEtcd, withEtcdctl, withOpenssl).describe(
-  "the guide's commands for certificates, servers and users",
+  "the guide's demands on certificates, servers and users",
   () => {
     it.live("work together", () =>
       Effect.scoped(Effect.gen(function* () {
@@ -80,10 +104,9 @@ needing(onLinux, withEtcd, withEtcdctl, withOpenssl).describe(
           Effect.sync(() => mkdtempSync(join(tmpdir(), "sworm-guide-"))),
           (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
         )
-        yield* run(directory, commandsAfter("### Certificates for etcd"))
-        const command = commandsAfter("**Three servers**")
+        yield* run(directory, CERTIFICATES)
         for (const [name, host] of [["e1", "9"], ["e2", "10"], ["e3", "11"]] as const) {
-          yield* serve(directory, command, name, host)
+          yield* serve(directory, FIRST_SERVER, name, host)
         }
         const pem = (name: string): string => readFileSync(join(directory, name), "utf8")
         const tls = { ca: pem("ca.crt"), cert: pem("client.crt"), key: pem("client.key") }
@@ -101,7 +124,7 @@ needing(onLinux, withEtcd, withEtcdctl, withOpenssl).describe(
         const auth = { user: "sworm", password: env.SWORM_PASSWORD }
         const client = yield* open({ auth })
         yield* client.put("sworm/prod/a", "before there are users")
-        yield* run(directory, commandsAfter("### Users of etcd"))
+        yield* run(directory, USERS)
 
         yield* client.put("sworm/prod/a", "after")
         yield* fails(client.put("elsewhere", ""), "PermissionDenied")

@@ -1,4 +1,4 @@
-// The rights that docs/backends.md lists suffice, and each one that is missing is named.
+// The rights that docs/postgres.md lists suffice, and each one that is missing is named.
 import { assert } from "@effect/vitest"
 import { Effect, type Scope, Stream } from "effect"
 import { readFileSync } from "node:fs"
@@ -18,7 +18,7 @@ import {
 } from "./databases.ts"
 import { withPostgres } from "./servers.ts"
 
-const guide = readFileSync(new URL("../../docs/backends.md", import.meta.url), "utf8")
+const guide = readFileSync(new URL("../../docs/postgres.md", import.meta.url), "utf8")
 const GRANTS = guide.match(/^GRANT .*;$/gm)!
 
 /** Sends each kind of statement of all three stores. */

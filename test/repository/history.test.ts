@@ -17,20 +17,14 @@ const historyIn = (path: string, lines: ReadonlyArray<string>): ReadonlyArray<st
 const commentsOf = (source: string): ReadonlyArray<string> =>
   source.split("\n").flatMap((line) => /^\s*\/?\*.*|(?:^|\s)\/\/ .*/.exec(line) ?? [])
 
-/** The page without its one table that names commits. */
-const withoutBuilds = (page: string): string =>
-  page.replace(/(^### What earlier builds lack\n[^]*?)(?:^\|.*\n)+/m, "$1")
-
 describe("dates and commit hashes", () => {
   it("are found in prose and in comments, and not in numbers, words or code", () => {
     const lines = ["// on 2026-12-26", "x() // as 38bb211 does", " * in May 2026", "// 1000000 effaced", 'f("38bb211")']
     expect(historyIn("a.ts", commentsOf(lines.join("\n")))).toHaveLength(3)
   })
 
-  it("are in no page, except in the table of earlier builds", () => {
-    const found = [...readPages()].flatMap(([path, page]) =>
-      historyIn(path, (path === "docs/earlier-releases.md" ? withoutBuilds(page) : page).split("\n"))
-    )
+  it("are in no page", () => {
+    const found = [...readPages()].flatMap(([path, page]) => historyIn(path, page.split("\n")))
     expect(found).toEqual([])
   })
 
