@@ -1,6 +1,8 @@
 import { existsSync, readFileSync } from "node:fs"
 import { type DefaultTheme, defineConfig } from "vitepress"
 import { anchorOf } from "../../scripts/anchors.ts"
+import { writeLlmsText } from "../../scripts/llms.ts"
+import { contents, mainPath, titleOf } from "../../scripts/manual.ts"
 import { withProjectLinks } from "../../scripts/pages.ts"
 import { scriptOf, targetsByPage, writeRedirects } from "../../scripts/redirects.ts"
 
@@ -22,59 +24,20 @@ const api = (): Array<Item> => {
   const modules = entries.filter(({ text }) => text === "sworm").flatMap(pagesOf).sort((a, b) => rank(a) - rank(b))
   const adapters = entries.filter(({ text }) => text !== "sworm")
     .map((entry) => entry.items === undefined ? entry : { ...entry, items: pagesOf(entry) })
+    .sort((a, b) => Number(b.text === "setup") - Number(a.text === "setup"))
   return [{ text: "@sworm/sworm", link: "/api/", items: modules }, { text: "@sworm/sworm/…", items: adapters }]
 }
 
 const page = (text: string, link: string): Item => ({ text, link })
 
 /** For people who use Sworm, in the order of what they do. */
-const using: Array<Item> = [
-  { text: "Start", items: [page("Getting started", "/start"), page("Setup", "/setup"), page("Concepts", "/concepts")] },
-  {
-    text: "Build",
-    items: [
-      page("Define a process", "/processes"),
-      page("Call it", "/calls"),
-      page("Names and groups", "/names"),
-      page("Keep its state", "/state"),
-      page("Keep data that grows", "/collections"),
-      page("Find processes by their data", "/indexes"),
-      page("Look at stored data", "/inspect"),
-      page("Change two processes", "/sends"),
-      page("Run workflows", "/workflows"),
-      page("Supervision", "/supervision"),
-      page("Placement", "/placement"),
-      page("Browsers", "/browsers"),
-      page("Testing", "/testing"),
-      page("Recipes", "/recipes")
-    ]
-  },
-  {
-    text: "Run",
-    items: [
-      page("Choose a backend", "/backends"),
-      page("Production checklist", "/production"),
-      page("Deploy", "/deploy"),
-      page("Security", "/security"),
-      page("Operate", "/operate"),
-      page("Under load", "/load"),
-      page("Upgrade", "/upgrading"),
-      page("Troubleshoot", "/troubleshooting")
-    ]
-  },
-  {
-    text: "Look up",
-    items: [
-      page("Guarantees", "/guarantees"),
-      page("Options and limits", "/options"),
-      page("Performance", "/performance"),
-      page("Coming from others", "/coming-from"),
-      page("Earlier releases", "/earlier-releases")
-    ]
-  }
-]
+const using: Array<Item> = Object.entries(contents).map(([text, pages]) => ({
+  text,
+  collapsed: pages !== mainPath,
+  items: pages.map((name) => page(titleOf(name), `/${name}`))
+}))
 
-const toManual: Item = { text: "Using Sworm", items: [page("The manual", "/start")] }
+const toManual: Item = { text: "Using Sworm", items: [page("The manual", "/install")] }
 
 /** For people who work on it. */
 const working: Array<Item> = [
@@ -101,7 +64,7 @@ const workingPaths = ["/project/contributing", "/project/bench", "/internals/"]
  * the browser as text, so it uses nothing from here.
  */
 const boostDocument = (id: string): number =>
-  /^\/(internals|coming-from|earlier-releases|project\/(contributing|bench))\b/.test(id)
+  /^\/(internals|coming-from|project\/(contributing|bench))\b/.test(id)
     ? 0.05
     : id.startsWith("/project/")
     ? 0.2
@@ -131,6 +94,7 @@ export default defineConfig({
   },
   transformPageData: ({ frontmatter, relativePath }) => {
     if (relativePath.startsWith("api/")) frontmatter["pageClass"] = "reference"
+    if (/^(project|internals)\//.test(relativePath)) frontmatter["pageClass"] = "sources"
     if (relativePath === "options.md") frontmatter["pageClass"] = "options"
   },
   // a page that still exists may have lost sections to others
@@ -138,11 +102,14 @@ export default defineConfig({
     const targets = moved.get(page.replace(/\.md$/, ""))
     return targets === undefined ? [] : [["script", {}, scriptOf(targets)]]
   },
-  buildEnd: ({ outDir }) => writeRedirects(outDir),
+  buildEnd: ({ outDir, site }) => {
+    writeRedirects(outDir)
+    writeLlmsText(outDir, site.description)
+  },
   themeConfig: {
     search: { provider: "local", options: { miniSearch: { searchOptions: { boostDocument } } } },
     nav: [
-      { text: "Manual", link: "/start" },
+      { text: "Manual", link: "/install" },
       { text: "Guarantees", link: "/guarantees" },
       { text: "Options", link: "/options" },
       { text: "Examples", link: "/project/examples/" },

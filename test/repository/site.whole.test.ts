@@ -6,6 +6,7 @@ import type { AddressInfo } from "node:net"
 import { extname, join } from "node:path"
 import { runInNewContext } from "node:vm"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
+import { contents, titleOf } from "../../scripts/manual.ts"
 import { readMoves, targetsByPage } from "../../scripts/redirects.ts"
 import { root, runScript } from "../../scripts/run.ts"
 import { Browser, chromium, type Page, withChromium } from "../support/browser.ts"
@@ -14,6 +15,8 @@ import { needing } from "../support/needs.ts"
 const SITE = join(root, "docs/.vitepress/dist")
 const BUILD_MS = 900_000
 const LOOK_MS = 600_000
+
+const manual = Object.values(contents).flat()
 
 const types: Readonly<Record<string, string>> = {
   ".html": "text/html",
@@ -25,6 +28,12 @@ const types: Readonly<Record<string, string>> = {
 
 /** The page's program has taken over. */
 const isAlive = `document.querySelector("#app")?.__vue_app__ !== undefined`
+
+/** The beginning of each code block that scrolls sideways, also in tabs that are not selected. */
+const wideCode = `[...document.querySelectorAll(".vp-doc pre")].filter((pre) => {
+  pre.parentElement.classList.add("active")
+  return pre.scrollWidth > pre.clientWidth
+}).map((pre) => pre.textContent.slice(0, 60))`
 
 const built = (page: string): string => readFileSync(join(SITE, `${page}.html`), "utf8")
 
@@ -85,6 +94,15 @@ describe("the site", () => {
     assert.deepStrictEqual(guides.filter((file) => !sidebar.includes(`href="/${file.slice(0, -3)}"`)), [])
   })
 
+  it("has llms.txt, which leads to each page of the manual as Markdown", () => {
+    const text = readFileSync(join(SITE, "llms.txt"), "utf8")
+    assert.match(text, /^# Sworm\n\n> \w/)
+    for (const page of manual) {
+      assert.include(text, `- [${titleOf(page)}](/${page}.md)`)
+      assert.include(readFileSync(join(SITE, `${page}.md`), "utf8"), `# ${titleOf(page)}\n`)
+    }
+  })
+
   it("leads from each old address to a page and heading that it has", () => {
     for (const [from, to] of readMoves()) {
       const [page = "", anchor] = to.split("#")
@@ -105,7 +123,10 @@ describe("the site", () => {
         ["/protocol#r6-move", "/internals/protocol#r6-move"],
         // a page that has lost this section, and kept that one
         ["/concepts#what-can-be-sent", "/processes#what-can-be-sent"],
-        ["/concepts#glossary", "/concepts#glossary"]
+        ["/concepts#the-lifecycle-of-a-process", "/concepts#the-lifecycle-of-a-process"],
+        ["/concepts#glossary", "/glossary"],
+        ["/operate#the-command", "/command"],
+        ["/recipes#cron-jobs", "/timers#cron-jobs"]
       ]
     ) {
       await page.goto(origin + from)
@@ -170,6 +191,22 @@ describe("the site", () => {
     assert.deepStrictEqual(wrong, [])
   }, LOOK_MS)
 
+  needing(withChromium).it("has no code in the manual or the API that scrolls sideways at 1366 pixels", async () => {
+    const api = readdirSync(join(SITE, "api"), { recursive: true, encoding: "utf8" })
+      .filter((path) => path.endsWith(".html")).map((path) => `api/${path.replaceAll("\\", "/").slice(0, -5)}`)
+    const withCode = ["index", ...manual, ...api].filter((name) => built(name).includes("<pre"))
+    assert.isAbove(withCode.length, 60)
+    const page = await open("/", { width: 1366 })
+    const origin = await page.evaluate<string>("location.origin")
+    const wide: Array<string> = []
+    for (const name of withCode) {
+      await page.goto(`${origin}/${name}`)
+      await page.until(isAlive)
+      wide.push(...(await page.evaluate<ReadonlyArray<string>>(wideCode)).map((code) => `${name}: ${code}`))
+    }
+    assert.deepStrictEqual(wide, [])
+  }, LOOK_MS)
+
   const resultsFor = async (words: string): Promise<ReadonlyArray<string>> => {
     const page = await open("/start", {})
     await page.until(isAlive)
@@ -184,7 +221,7 @@ describe("the site", () => {
 
   const names = [
     ["register", "/names#register-a-name", "SwormClient#register"],
-    ["Process.make", "#processmake", "Process#make"],
+    ["Process.make", "processmake", "Process#make"],
     ["cast", "/calls#cast-send-without-waiting", "SwormClient#cast"],
     ["Supervisor", "/supervision#supervision", "Supervisor#supervisor"]
   ] as const
@@ -196,16 +233,33 @@ describe("the site", () => {
     }, LOOK_MS)
   }
 
+  const terms = [
+    ["lifecycle", "/concepts"],
+    ["backpressure", "/load"],
+    ["pubsub", "/names"],
+    ["migration", "/migrations"],
+    ["graceful shutdown", "/shutdown"],
+    ["authentication", "/security"],
+    ["outbox", "/sends"],
+    ["dead letter", "/sends"]
+  ] as const
+  for (const [term, path] of terms) {
+    needing(withChromium).it(`finds ${path} first for "${term}"`, async () => {
+      const results = await resultsFor(term)
+      assert.strictEqual(results[0]!.split("#")[0], path, results.join(" "))
+    }, LOOK_MS)
+  }
+
   const searches = [
     ["send without waiting", "/calls#cast"],
-    ["what a crash loses", "/guarantees#what-survives-what"],
+    ["what a crash loses", "/other-setups#what-survives-what"],
     ["which backend", "/backends#which-backend"],
     ["production", "/production"],
     ["client only", "/recipes#a-node-that-only-calls"],
     ["args in handler", "/processes"],
     ["docker", "/deploy#a-container-image"],
-    ["counter", "/recipes#a-counter"],
-    ["cron", "/recipes#cron-jobs"],
+    ["counter", "/splits#a-counter"],
+    ["cron", "/timers#cron-jobs"],
     ["web server", "/recipes#call-processes-from-a-web-server"]
   ] as const
   for (const [words, path] of searches) {

@@ -1,0 +1,27 @@
+// Writes llms.txt into the built site: the table of contents for language models, with links to the pages as Markdown.
+import { writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { contents, textOf, titleOf } from "./manual.ts"
+import { withProjectLinks } from "./pages.ts"
+
+const INTRODUCTION =
+  "Sworm needs Effect 4, whose API differs from that of Effect 3. Declare a sworm with `durable: true`, " +
+  "and start its nodes with `Setup`, unless the cluster has no database."
+
+/** A link to a page, with its headings as the description. */
+const itemOf = (page: string): string => {
+  const headings = [...textOf(page).matchAll(/^## (.+)$/gm)].map(([, heading]) => heading)
+  return `- [${titleOf(page)}](/${page}.md)${headings.length === 0 ? "" : `: ${headings.join("; ")}`}`
+}
+
+export const writeLlmsText = (folder: string, description: string): void => {
+  const sections = Object.entries(contents).flatMap(([title, pages]) => [`## ${title}`, pages.map(itemOf).join("\n")])
+  const optional = ["## Optional", "- [API reference](/api/)\n- [Examples](/project/examples/)"]
+  const blocks = ["# Sworm", `> ${description}`, INTRODUCTION, ...sections, ...optional]
+  writeFileSync(join(folder, "llms.txt"), blocks.join("\n\n") + "\n")
+  for (const page of Object.values(contents).flat()) {
+    // only the manual is there as Markdown
+    const text = textOf(page).replace(/(\]\(\.\/internals\/\w+)\.md/g, "$1")
+    writeFileSync(join(folder, `${page}.md`), withProjectLinks(`docs/${page}.md`, text))
+  }
+}

@@ -1,0 +1,63 @@
+// The manual's table of contents, for the sidebar, llms.txt and test/repository/manual.test.ts.
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { root } from "./run.ts"
+
+/** The pages that lead from the install to production, on `durable: true` and `Setup`. */
+export const mainPath: ReadonlyArray<string> = [
+  "install",
+  "start",
+  "concepts",
+  "processes",
+  "calls",
+  "names",
+  "state",
+  "timers",
+  "services",
+  "testing",
+  "setup",
+  "deploy",
+  "shutdown",
+  "security",
+  "operate",
+  "upgrading",
+  "production"
+]
+
+/** The pages of each section, in the order of reading. */
+export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
+  "From install to production": mainPath,
+  "Guides": [
+    "idempotency",
+    "background",
+    "connections",
+    "supervision",
+    "collections",
+    "indexes",
+    "migrations",
+    "sends",
+    "workflows",
+    "browsers",
+    "http",
+    "placement",
+    "simulation",
+    "recipes"
+  ],
+  "Without a database": ["gossip", "discovery", "snapshots", "splits"],
+  "Running a cluster": [
+    "backends",
+    "postgres",
+    "etcd",
+    "proxies",
+    "monitoring",
+    "backups",
+    "inspect",
+    "load",
+    "troubleshooting"
+  ],
+  "Reference": ["guarantees", "other-setups", "options", "command", "performance", "glossary", "coming-from"]
+}
+
+export const textOf = (page: string): string => readFileSync(join(root, "docs", `${page}.md`), "utf8")
+
+export const titleOf = (page: string): string => /^# (.+)$/m.exec(textOf(page))![1]!

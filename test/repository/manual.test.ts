@@ -1,0 +1,68 @@
+// The manual stays short, its main path teaches one setup, and its code fits the page.
+import { readdirSync } from "node:fs"
+import { join } from "node:path"
+import { describe, expect, it } from "vitest"
+import { contents, mainPath, textOf } from "../../scripts/manual.ts"
+import { root } from "../../scripts/run.ts"
+import { findSnippets } from "../../scripts/snippets.ts"
+
+const pages = readdirSync(join(root, "docs")).filter((file) => file.endsWith(".md")).map((file) => file.slice(0, -3))
+
+/** Counts like `wc -w`, code included. */
+const wordsOf = (some: ReadonlyArray<string>): number => some.flatMap((page) => textOf(page).match(/\S+/g)).length
+
+const linesWith = (pattern: RegExp, where: string, text: string): ReadonlyArray<string> =>
+  text.split("\n").filter((line) => pattern.test(line)).map((line) => `${where}: ${line}`)
+
+/** A page as its readers see it: without the targets of links. */
+const shownOf = (page: string): string => textOf(page).replace(/\]\([^)]*\)/g, "]")
+
+const TOO_WIDE = /^.{81}/u
+
+describe("the manual", () => {
+  it("has each page once in its table of contents", () => {
+    expect(["index", ...Object.values(contents).flat()].sort()).toEqual(pages.toSorted())
+  })
+
+  it("has at most 65,590 words", () => {
+    expect(wordsOf(pages)).toBeLessThanOrEqual(65_590)
+  })
+
+  it("has at most 80 columns in its code blocks", () => {
+    const blocks = pages.flatMap((page) =>
+      [...textOf(page).matchAll(/^( *)```.*?\n(.*?)^\1```/gms)].map(([, , code]) => [page, code!] as const)
+    )
+    expect(blocks.length).toBeGreaterThan(100)
+    expect(blocks.flatMap(([page, code]) => linesWith(TOO_WIDE, page, code))).toEqual([])
+  })
+})
+
+describe("the main path", () => {
+  it("has at most 15,000 words", () => {
+    expect(wordsOf(mainPath)).toBeLessThanOrEqual(15_000)
+  })
+
+  it.each([
+    // `replicas:` at the start of a line is Kubernetes' number of pods
+    ["the terms of other setups", /\b(?!(?<=^ +)replicas: \d+$)(replica|epoch|eachCall)|(?<!Layer\.)\bmerg(e|ing)/i],
+    ["a second way to store data", /`Log`|\bLog\.(of|schema)|names: "durable"|layerKeyValueStore|Memory\.layerTest/],
+    ["the rare methods of a client", /[.`](terminate|changes|call|putMeta|meta|deleteMeta)[(`]/],
+    ["the rare placements", /Placement\.(label|ring|random)\b/]
+  ])("does without %s", (_, pattern) => {
+    expect(mainPath.flatMap((page) => linesWith(pattern, page, shownOf(page)))).toEqual([])
+  })
+})
+
+describe("the examples", () => {
+  const snippets = findSnippets()
+
+  it("of the API reference have at most 80 columns", () => {
+    const ofApi = snippets.filter(({ where }) => where.includes(".ts:"))
+    expect(ofApi.length).toBeGreaterThan(30)
+    expect(ofApi.flatMap(({ code, where }) => linesWith(TOO_WIDE, where, code))).toEqual([])
+  })
+
+  it("use nothing that is deprecated", () => {
+    expect(snippets.flatMap(({ code, where }) => linesWith(/\.call\(|Placement\.label\(/, where, code))).toEqual([])
+  })
+})
