@@ -63,7 +63,7 @@ const withoutClone = (readme: string): string =>
   readme
     .replace(/^In a clone, .*?^```\n/ms, "")
     .replace(/^Sworm is not on npm yet.*?\.\s+(?=In a folder)/ms, "")
-    .replace(/"git\+file:.*" effect */, (source) => "@sworm/sworm effect".padEnd(source.length))
+    .replaceAll(/"git\+file:.*" effect/g, "@sworm/sworm effect")
     .replace(/ `npm run demo -- --look`.*?\.png\)/s, "")
     .replace(
       /^`npm run docs`.*/m,

@@ -72,11 +72,15 @@ export const tryNoRun = async (
       case "vitest":
         problems.set(snippet, await runInVitest(pathOf(snippet)))
         break
+      case "etcd":
+        // test/etcd/manual.shared.test.ts runs these, and fails for one that it doesn't know
+        problems.set(snippet, [])
+        break
       case "browser":
         problems.set(snippet, problemsInBrowser(snippet))
         break
       default:
-        problems.set(snippet, ["`no-run` needs one of the reasons layers, stays-up, vitest and browser"])
+        problems.set(snippet, ["`no-run` needs one of the reasons layers, stays-up, vitest, etcd and browser"])
     }
   }
   return problems

@@ -35,7 +35,10 @@ export interface SetupNode<in Provided> {
 
 const FINISH_MS = 5000
 
-/** Starts a node with the program's layer. Rejects with the error of the setup, or of that layer. */
+/**
+ * Starts a node with the program's layer. Rejects with the error of the setup, or of that layer. With `signals`, the
+ * listeners of the package `signal-exit` don't count as the program's own.
+ */
 export const start = async <Provided, E>(
   program: Layer.Layer<Provided, E, SetupServices | SnapshotStore>,
   options: SetupStartOptions

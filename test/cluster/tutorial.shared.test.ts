@@ -17,8 +17,8 @@ const file = (name: string): string => {
   assert.isDefined(code, name)
   return ours(code!)
 }
-/** `node node.ts 4100` and the others, one for each terminal. */
-const commands = /```sh\n(node node\.ts[^]*?)\n```/.exec(page)?.[1]?.split("\n").map(ours) ?? []
+/** `deno run -A node.ts 4100` and the others, one for each terminal. */
+const commands = /```sh\n(deno run -A node\.ts[^]*?)\n```/.exec(page)?.[1]?.split("\n").map(ours) ?? []
 
 class Terminal {
   readonly child: ChildProcess

@@ -29,14 +29,16 @@ const onNode20 = needing(withNode("20"))
 
 /** The code blocks of a section. */
 const blocksOf = (page: string, title: string): ReadonlyArray<string> => {
-  const section = new RegExp(`^## ${title}\n(.*?)^## `, "ms").exec(readFileSync(join(root, page), "utf8"))![1]!
+  const section = new RegExp(`^#+ ${title}\n(.*?)(?:^## |(?!.))`, "ms").exec(
+    readFileSync(join(root, page), "utf8")
+  )![1]!
   return [...section.matchAll(/```[^\n]*\n(.*?)```/gs)].map(([, text]) => text!)
 }
 const counter = /```ts\n(\/\/ file: counter\.ts\n.*?)```/s.exec(readFileSync(join(root, "README.md"), "utf8"))![1]!
-const [fromUrl = ""] = blocksOf("README.md", "Install")
-const [fromPackage = ""] = blocksOf("docs/start.md", "Build the package once")
-const [forDeno = "", forBun = ""] = blocksOf("docs/start.md", "Import mod.ts")
-const [tsconfig = ""] = blocksOf("docs/start.md", "Check the types")
+const [, fromUrl = ""] = blocksOf("README.md", "Install")
+const [fromPackage = ""] = blocksOf("docs/install.md", "Build the package once")
+const [forDeno = "", forBun = ""] = blocksOf("docs/install.md", "Import mod.ts")
+const [tsconfig = ""] = blocksOf("docs/install.md", "Check the types")
 const [counting = ""] = blocksOf("docs/start.md", "Use it in one program")
 
 const [declared = ""] = blocksOf("docs/start.md", "Declare a process type")
@@ -71,6 +73,9 @@ const sh = (folder: string, line: string, path = runtimes): string => {
   assert.strictEqual(status, 0, `${line}\n${stdout}\n${stderr}\n${error ?? ""}`)
   return stdout
 }
+
+/** The output of the first example: the setup's one line, and the count. */
+const PRINTS_42 = /^.*Sworm runs as one node.*\n42\n$/
 
 /** A new folder with the first example in it. */
 const folder = (name: string): string => {
@@ -120,8 +125,7 @@ describe.each(["fresh", "installed"])("mod.ts, from outside a clone that is %s",
   it("runs in Deno, with one copy of effect and no type errors", () => {
     const app = `${clone}/deno`
     writeTutorial(app, byPath)
-    writeFileSync(join(place, app, "deno.json"), forDeno)
-    sh(app, "deno install && deno check one.ts readme.ts")
+    sh(app, `${forDeno}deno check one.ts readme.ts`)
     assertCounts(app, "deno run -A one.ts", "deno run -A one.ts")
   }, timeout_ms)
 
@@ -184,7 +188,7 @@ describe("[U6] the installed package", () => {
   })
 
   it("runs the first example on Node, with the newest effect", () => {
-    assert.strictEqual(sh("package", "node counter.ts"), "42\n")
+    assert.match(sh("package", "node counter.ts"), PRINTS_42)
   })
 
   it("makes three nodes that talk, one on each runtime", async () => {
@@ -217,7 +221,7 @@ describe("[U6] the installed package", () => {
     sh("package", `${esbuild} counter.ts --outfile=counter.mjs && ${esbuild} --bundle pair.ts --outfile=../pair.mjs`)
     const node = folderOfNode("20")
     assert.match(sh("package", "node --version", node), /^v20\./)
-    assert.strictEqual(sh("package", "node counter.mjs", node), "42\n")
+    assert.match(sh("package", "node counter.mjs", node), PRINTS_42)
     assert.match(sh("", "node pair.mjs", node), /^2 members$/m)
     assert.include(sh("sworm", "node scripts/task.mjs sim -- --seeds 1", node), "1 passed, 0 failed")
     // an older one is imitated: all that Sworm asks for is its version
@@ -240,13 +244,13 @@ describe("[U6] the installed package", () => {
   it("runs it on Bun", () => {
     folder("bun")
     sh("bun", installOf(fromPackage).replace("npm install", "bun add"))
-    assert.strictEqual(sh("bun", "bun counter.ts"), "42\n")
+    assert.match(sh("bun", "bun counter.ts"), PRINTS_42)
   }, timeout_ms)
 
   it("runs it on Deno, which takes the sources", () => {
     folder("deno")
-    writeFileSync(join(place, "deno/deno.json"), forDeno)
-    assert.strictEqual(sh("deno", "deno run -A --quiet counter.ts"), "42\n")
+    sh("deno", forDeno)
+    assert.match(sh("deno", "deno run -A --quiet counter.ts"), PRINTS_42)
   }, timeout_ms)
 
   it("is built by npm when it is installed from the repository's URL", () => {
@@ -262,7 +266,7 @@ describe("[U6] the installed package", () => {
   it("is installed from the repository's URL by Bun", () => {
     folder("bun-url")
     sh("bun-url", installOf(fromUrl).replace("npm install", "bun add"))
-    assert.strictEqual(sh("bun-url", "bun counter.ts"), "42\n")
+    assert.match(sh("bun-url", "bun counter.ts"), PRINTS_42)
   }, timeout_ms)
 
   it("isn't packed if it would not run", () => {

@@ -42,19 +42,10 @@ describe("CONTRIBUTING", () => {
 describe("the page about the code", () => {
   it("leads from each of the words to files that are there", () => {
     const files = tableOf(code, "| word | file |")
-    const onlyInManual = [
-      "client",
-      "conditional write",
-      "copy",
-      "dashboard",
-      "host",
-      "name store",
-      "sleeping",
-      "snapshot store",
-      "strict backend"
-    ]
+    const onlyInManual = ["backend", "client", "conditional write", "copy", "host", "sleeping", "strict backend"]
     const words = [...files.flatMap(([of]) => of!.split(", ")), ...onlyInManual]
-    const terms = tableOf(read("docs/concepts.md"), "| term | also called | meaning |")
+    const terms = [...read("docs/glossary.md").matchAll(/^- \*\*(.+?)\*\*(?: \((.+?)\))?:/gm)]
+      .map(([, term, other = ""]) => [term, other])
     expect(terms.length).toBeGreaterThan(20)
     const isFiled = (names: string): boolean => names.split(", ").every((name) => words.includes(name))
     expect(terms.filter(([term, other]) => !isFiled(term!) && !isFiled(other!)).map(([term]) => term)).toEqual([])
