@@ -4,7 +4,7 @@
  *     node examples/deploy/gossip.ts
  *     curl -d '{"by":2}' http://127.0.0.1:8080/counters/visits
  *
- * docs/deploy.md#without-a-database has its variables.
+ * docs/gossip.md#deploy-without-a-database has its variables.
  */
 import { Layer, ManagedRuntime } from "effect"
 import { HttpRouter } from "effect/http"

@@ -7,7 +7,9 @@ import { currentMistakes } from "../../../../src/util/mistakes.ts"
 import { ACTIONS, makeProgram, type Program, Subject, TIMER_MS } from "./program.ts"
 import { type DurableWorld, durableWorld } from "./world.ts"
 
-const [header, , ...rows] = readFileSync("docs/guarantees.md", "utf8").split("## What is stored when")[1]!.split("\n\n")[2]!
+const [header, , ...rows] = readFileSync("docs/guarantees.md", "utf8").split("## What is stored when")[1]!.split(
+  "\n\n"
+)[2]!
   .replaceAll("`", "").split("\n").map((line) => line.split("|").slice(1, -1).map((cell) => cell.trim()))
 const TABLE = new Map(
   rows.flatMap(([places, ...cells]) => places!.replace(", ", ",stop: ").split(",").map((place) => [place, cells]))
