@@ -124,8 +124,8 @@ describe("the site", () => {
         // a page that has lost this section, and kept that one
         ["/concepts#what-can-be-sent", "/processes#what-can-be-sent"],
         ["/concepts#the-lifecycle-of-a-process", "/concepts#the-lifecycle-of-a-process"],
-        ["/concepts#glossary", "/glossary"],
         ["/operate#the-command", "/command"],
+        ["/concepts#glossary", "/glossary"],
         ["/recipes#cron-jobs", "/timers#cron-jobs"]
       ]
     ) {
@@ -257,7 +257,7 @@ describe("the site", () => {
     ["production", "/production"],
     ["client only", "/recipes#a-node-that-only-calls"],
     ["args in handler", "/processes"],
-    ["docker", "/deploy#a-container-image"],
+    ["docker", "/deploy#docker-compose"],
     ["counter", "/splits#a-counter"],
     ["cron", "/timers#cron-jobs"],
     ["web server", "/recipes#call-processes-from-a-web-server"]
