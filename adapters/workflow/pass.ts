@@ -8,13 +8,13 @@ import { Cause, Context, Deferred, Effect, Fiber, Latch, Ref, type Semaphore, Tr
 import { Workflow, WorkflowEngine } from "effect/workflow"
 import { deferredOf, encodeEntry, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import type { ExecutionOutcome, Parent } from "./execution.ts"
-import { PassFailures } from "./failures.ts"
+import { nameError, PassFailures } from "./failures.ts"
 import { secretsOfResult } from "./secrets.ts"
 import { type CallingPass, CurrentPass } from "./retry.ts"
 import type { Journal } from "./journal.ts"
 import type { RunningActivities } from "./leaving.ts"
 import { change, type ExecutionSelf } from "./turns.ts"
-import { type AnyExit, type AnyResult, codecsOf, messageOf, stuckResult } from "./values.ts"
+import { type AnyExit, type AnyResult, codecsOf, stuckResult } from "./values.ts"
 import { Branches } from "./branches.ts"
 
 export type Instance = WorkflowEngine.WorkflowInstance["Service"]
@@ -55,12 +55,14 @@ export const stuckBy = (why: string, result?: string): PassOutcome => {
 }
 
 export const whySuspended = ({ cause = Cause.empty }: Workflow.Suspended, { stuckAt }: PassFailures): string =>
-  `it has failed, and has SuspendOnFailure: ${stuckAt?.words ?? messageOf(Cause.squash(cause))}`
+  `it has failed, and has SuspendOnFailure: ${stuckAt?.words ?? nameError(Cause.squash(cause))}`
 
-const outcomeWith = ({ failures, registered }: Pass, result: AnyResult, text: string): PassOutcome => {
+const outcomeWith = ({ failures, missed, registered }: Pass, result: AnyResult, text: string): PassOutcome => {
   if (result._tag === "Suspended") {
-    if (result.failed !== true) return { status: "Suspended", result: text, reason: "" }
-    return stuckBy(whySuspended(result, failures), text)
+    if (result.failed === true) return stuckBy(whySuspended(result, failures), text)
+    // effect drops `failed` in a race and in `DurableDeferred.into`, although nothing may be left to wake the execution
+    if (failures.stuckAt !== undefined && missed.size === 0) return stuckBy(whySuspended(result, failures))
+    return { status: "Suspended", result: text, reason: "" }
   }
   const { exit } = result
   const status = exit._tag === "Success" ? "Succeeded" : Cause.hasInterruptsOnly(exit.cause) ? "Interrupted" : "Failed"
@@ -354,7 +356,7 @@ export class Pass implements CallingPass {
       })
       const exit = yield* Effect.exit(Workflow.intoResult(watched))
       if (exit._tag === "Failure" && !Cause.hasInterruptsOnly(exit.cause)) {
-        return stuckBy(`it has died, and CaptureDefects is off: ${messageOf(Cause.squash(exit.cause))}`)
+        return stuckBy(`it has died, and CaptureDefects is off: ${nameError(Cause.squash(exit.cause))}`)
       }
       // a body that interrupts itself has run its compensations
       const result = exit._tag === "Success" ? exit.value : new Workflow.Complete({ exit })

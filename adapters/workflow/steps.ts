@@ -76,8 +76,9 @@ const keepUnstored = Effect.fnUntraced(
     const text = yield* Effect.orElseSucceed(activityExits.write(Exit.failCause(cause)), () => "null")
     // the error is encoded already, so its secrets are plain
     const failure = cause.reasons.find(Cause.isFailReason)
-    const words = failure && nameError(withoutSecrets("error", failure.error, notes.secrets!))
-    pass.failures.stuckAt ??= { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, words }
+    const words = nameError(failure ? withoutSecrets("error", failure.error, notes.secrets!) : Cause.squash(cause))
+    // an earlier failure may have lost a race
+    pass.failures.stuckAt = { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, words }
   }
 )
 

@@ -1,7 +1,7 @@
 // A defect and a failed compensation are logged and listed, and secrets are not.
 import { assert, it } from "@effect/vitest"
-import { Effect, Option, Redacted, Schema, SchemaTransformation, Stream } from "effect"
-import { Activity, DurableClock, Workflow } from "effect/workflow"
+import { Effect, Layer, Option, Redacted, Schema, SchemaTransformation, Stream } from "effect"
+import { Activity, DurableClock, DurableDeferred, Workflow } from "effect/workflow"
 import * as Workflows from "@sworm/sworm/workflow"
 import { decodeEntry } from "../../adapters/workflow/entries.ts"
 import { secretsOfPayload, withoutSecrets } from "../../adapters/workflow/secrets.ts"
@@ -53,6 +53,45 @@ it("the log and the list say why an execution has failed", async () => {
 })
 
 const Pin = Schema.Redacted(Schema.String)
+class Declined extends Schema.TaggedError<Declined>()("Declined", { pin: Pin }) {}
+
+it("a failure that suspends an execution is listed as stuck, and named without its secrets", async () => {
+  const Careful = Flow.annotate(Workflow.SuspendOnFailure, true)
+  const Strict = workflowOf("Strict").annotate(Workflow.CaptureDefects, false)
+  const notes = new Notes()
+  let isRepaired = false
+  const pin = Redacted.make("1234")
+  const bug = Effect.suspend(() => isRepaired ? Effect.succeed("done") : Effect.die(new Declined({ pin })))
+  const charge = notes.step("Charge", bug)
+  const Result = DurableDeferred.make("Result", { success: Schema.String, error: Schema.String })
+  const secret = Activity.make({ name: "Secret", error: Pin, execute: Effect.fail(pin) })
+  const cases = {
+    body: bug,
+    activity: charge,
+    race: Activity.raceAll("Race", [charge]),
+    into: DurableDeferred.into(charge, Result),
+    afterRace: Effect.andThen(Effect.orDie(Activity.raceAll("Race", [secret, notes.step("Winner")])), charge),
+    afterDefect: Effect.andThen(
+      Activity.raceAll("Race", [charge, notes.step("Winner")]),
+      Effect.as(Effect.orDie(secret), "")
+    )
+  }
+  const program = Layer.merge(Careful.toLayer(({ key }) => cases[key as keyof typeof cases]), Strict.toLayer(() => bug))
+  const cluster = await new Cluster(() => program, { backend: "strict", transactions: true }).form("a")
+  const reasonOf = async (workflow: typeof Careful | typeof Strict, key: string) => {
+    const id = await cluster.get("a", (workflow as typeof Careful).execute({ key }, { discard: true }))
+    await cluster.pass(1000)
+    const listed = await cluster.get("a", Workflows.Executions.use(({ list }) => Stream.runCollect(list(workflow))))
+    return listed.find((one) => one.id === id && one.status === "Stuck")?.reason?.split(": ")[1]
+  }
+  const reasons = [await reasonOf(Strict, "body")]
+  for (const key of Object.keys(cases)) reasons.push(await reasonOf(Careful, key))
+  assert.deepStrictEqual(reasons, [...Array(6).fill("Declined"), "<redacted>"])
+  isRepaired = true
+  await cluster.get("a", Effect.flatMap(Careful.executionId({ key: "race" }), (id) => Careful.resume(id)))
+  assert.strictEqual(await cluster.get("a", Careful.execute({ key: "race" })), "done")
+})
+
 const Card = Schema.Struct({ owner: Schema.String, pin: Pin })
 class Holder extends Schema.Class<Holder>("Holder")(Card.fields) {}
 const Nested: Schema.Codec<unknown> = Schema.Union([Pin, Schema.Array(Schema.suspend(() => Nested))])
