@@ -10,8 +10,6 @@ interface ConditionRule {
   /** `sworm status` of 0.1.3 shows only findings of these two. */
   readonly of: "store" | "processes"
   readonly isCritical?: true
-  /** Set if all nodes report the same cases, so that their counts are not added. */
-  readonly isShared?: true
   /** The kinds of obstacles that cause the condition, with the advice for each. */
   readonly advice: Readonly<Partial<Record<ObstacleKind | "failing calls" | "stuck execution", string>>>
 }
@@ -47,7 +45,6 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
   },
   StateUnreadable: {
     of: "processes",
-    isShared: true,
     advice: {
       "unreadable state":
         "run a program that can read it; sworm explain says what doesn't fit. A reset of the name deletes the state"
@@ -67,18 +64,22 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
   },
   StartsFail: {
     of: "processes",
-    advice: { "failing starts": "that node is not ready: roll its deploy back, or give it what its processes need" }
+    advice: {
+      "failing starts": "that node is not ready: roll its deploy back, or give it what its processes need",
+      "waiting name": "correct the cause, which sworm explain shows; the name then starts by itself"
+    }
   },
   DeadNodeAwaited: {
     of: "processes",
-    isShared: true,
     advice: { "dead member": "start it again; if it is gone for good, run sworm forget with its id" }
   },
   TimersFail: {
     of: "processes",
     advice: {
       "crashed timer": "correct the cause, which sworm explain shows; then sworm restart fires the timer again",
-      "unreadable timer": "run a program that has its message, with a payload that fits"
+      "unreadable timer": "run a program that has its message, with a payload that fits",
+      "spent timer": "let its handler retry or handle the failure, since no caller gets it",
+      "overdue name": "remove the cause; the name then wakes by itself, and its timers fire"
     }
   },
   SendsWait: {
@@ -103,6 +104,9 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
   }
 }
 
+/** All nodes report the same cases of these kinds, so their counts are not added. */
+const SHARED_KINDS: ReadonlyArray<string> = ["unreadable state", "waiting name", "dead member"]
+
 /** The obstacles that one node reports. */
 export interface NodeObstacles {
   readonly node: string
@@ -125,13 +129,13 @@ export const hasFailingStore = ({ obstacles }: NodeObstacles): boolean =>
 
 /** Describes the first case, and says where a store has the obstacle, or how many other cases there are. */
 const summaryOf = (
-  { isShared, of }: ConditionRule,
+  { of }: ConditionRule,
   found: ReadonlyArray<Obstacle & { readonly node: string }>
 ): string => {
-  const { text } = found[0]!
+  const { kind, text } = found[0]!
   if (of === "store") return `${text} (seen on ${quoted(found.map(({ node }) => node))} in the last minute)`
   const counts = found.map(({ count }) => count)
-  const others = (isShared ? Math.max(...counts) : counts.reduce((sum, count) => sum + count)) - 1
+  const others = (SHARED_KINDS.includes(kind) ? Math.max(...counts) : counts.reduce((sum, count) => sum + count)) - 1
   return others === 0 ? text : `${text} (and ${others} more like this)`
 }
 

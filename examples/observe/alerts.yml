@@ -102,7 +102,7 @@ groups:
         expr: max by (job) (sworm_condition{condition="StartsFail"}) > 0
         for: 2m
         annotations:
-          summary: "No process starts on one of the nodes"
+          summary: "No process starts on one of the nodes, or names wait for their start"
           action: "sworm doctor says where, why, and what to do"
       - alert: SwormDeadNodeAwaited
         expr: max by (job) (sworm_condition{condition="DeadNodeAwaited"}) > 0
@@ -116,12 +116,12 @@ groups:
         annotations:
           summary: "A timer keeps failing, or its message can't be read"
           action: "sworm doctor says where, why, and what to do"
-      # nodes of 0.1.3 have only the second metric
+      # the age of the oldest send names its sworm, and nodes of 0.1.3 have it, too
       - alert: SwormSendsWait
-        expr: max by (job) (sworm_condition{condition="SendsWait"}) > 0 or max by (job) (sworm_oldest_send_seconds) > 10
+        expr: max by (job, sworm) (sworm_oldest_send_seconds) >= 10 or on (job) max by (job) (sworm_condition{condition="SendsWait"}) > 0
         for: 5m
         annotations:
-          summary: "Stored sends don't reach their receivers"
+          summary: "Stored sends{{ with $labels.sworm }} of {{ . }}{{ end }} don't reach their receivers"
           action: "sworm doctor says where, why, and what to do"
       - alert: SwormExecutionsStuck
         expr: max by (job) (sworm_condition{condition="ExecutionsStuck"}) > 0

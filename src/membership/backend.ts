@@ -172,6 +172,8 @@ export interface Authority {
   readonly holds: () => boolean
   /** When this node has last failed to get or to renew its lease, by the steady clock. */
   readonly failedMs?: number
+  /** The last transaction that has failed, by the steady clock. A lock on a table can cause that while leases are renewed. */
+  readonly lastFailure?: { readonly text: string; readonly atMs: number } | undefined
   /** Acquires a name for this node, before its process starts. */
   readonly acquire: (sworm: string, name: string, epoch: number) => Effect.Effect<Acquired, Unowned>
   /**

@@ -4,7 +4,7 @@ import type { Dropped } from "../messaging/calls/droppedCasts.ts"
 import type { Move } from "../Handoff.ts"
 import type { SupervisorEvent } from "../Supervisor.ts"
 import type { ProcessRef } from "../SwormError.ts"
-import { rareWarnings } from "../util/log.ts"
+import { rareWarnings, type Warning } from "../util/log.ts"
 import { EventLog } from "./eventLog.ts"
 import { historyLineOf, lineOf } from "./logging.ts"
 import type { CoreParts } from "./parts.ts"
@@ -45,6 +45,8 @@ export class Reports {
   readonly moves = { arrived: 0, departed: 0 }
   /** The obstacles that adapters have found. The node reports them with its own. */
   obstacles: ReadonlyArray<{ readonly kind: string; readonly count: number; readonly text: string }> = []
+  /** The last timer whose message has failed and is not tried again, by the steady clock. Its process keeps no trace of it. */
+  spentTimer: Warning | undefined
   readonly #parts: CoreParts
   readonly #warn: ReturnType<typeof rareWarnings>
 
@@ -85,6 +87,12 @@ export class Reports {
     const { node, processes } = this.#parts
     const ref = { sworm, name, node: node.id, epoch: processes.get(sworm, name)?.epoch ?? 0 }
     this.emit({ _tag: "CastDropped", ref, ...dropped })
+  }
+
+  timerFailed(ref: ProcessRef, timer: string, detail: string, isSpent: boolean): void {
+    const event = { _tag: "TimerFailed", ref, timer, detail } as const
+    if (isSpent) this.spentTimer = { text: lineOf(event, undefined)!.text, atMs: this.#parts.nowMs() }
+    this.emit(event)
   }
 
   /** Reports the pending sends of a state that `reset` drops. `count` is `undefined` if that state can't be read. */

@@ -75,8 +75,8 @@ export interface OwnerOf<P> {
   readonly armTimers: (process: P) => void
   /** Records in the history that a timer has sent its message. Absent: there is no history. */
   readonly timerFired?: ((process: P, timer: Timer) => void) | undefined
-  /** Reports a timer whose message can't be handled. */
-  readonly timerFailed: (process: P, timer: Timer, detail: string) => void
+  /** Reports a timer whose message can't be handled. `isSpent`: that message is not tried again. */
+  readonly timerFailed: (process: P, timer: Timer, detail: string, isSpent: boolean) => void
   /** Logs a warning, rate-limited by kind. */
   readonly warn: (text: string, kind: string) => void
   /** Called when the process begins or ceases to handle messages: its timers are armed or disarmed. */

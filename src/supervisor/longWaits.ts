@@ -71,9 +71,14 @@ export class LongWaits {
     for (const waits of [this.#names, this.#sections]) {
       for (const { sinceMs, sworm } of waits.values()) {
         if (sinceMs > untilMs - TOGETHER_MS) break
-        if (this.#limit.isDue(sworm)) this.#report(sworm, untilMs)
+        if (this.#limit.isDue(sworm)) this.#report(sworm)
       }
     }
+  }
+
+  #report(sworm: string): void {
+    const text = this.describe(sworm)
+    if (text !== undefined && this.#limit.take(sworm)) this.#core.reports.warn(text, `long wait ${sworm}`)
   }
 
   #countOrphans(): void {
@@ -89,9 +94,10 @@ export class LongWaits {
     this.#sections = new Map(found.sort(([, a], [, b]) => a.sinceMs - b.sinceMs))
   }
 
-  /** Logs the names of a sworm that have waited since `untilMs` or longer. */
-  #report(sworm: string, untilMs: number): void {
-    const { directory } = this.#core.parts
+  /** Describes the names of a sworm that have waited for long, if any have. */
+  describe(sworm: string): string | undefined {
+    const { directory, nowMs } = this.#core.parts
+    const untilMs = nowMs() - LONG_MS
     const isLong = (wait: Wait): boolean => wait.sworm === sworm && wait.sinceMs <= untilMs
     let count = 0
     let example: string | undefined
@@ -110,13 +116,9 @@ export class LongWaits {
       count += wait.count
       example ??= this.#oneOf(wait)
     }
-    if (example === undefined) return
-    this.#limit.take(sworm)
+    if (example === undefined) return undefined
     const names = count === 1 ? `1 name of "${sworm}" has` : `${count} names of "${sworm}" have`
-    this.#core.reports.warn(
-      `${names} not run for more than a minute, so calls fail. "${example}": ${this.#why(sworm, example)}`,
-      `long wait ${sworm}`
-    )
+    return `${names} not run for more than a minute, so calls fail. "${example}": ${this.#why(sworm, example)}`
   }
 
   #why(sworm: string, name: string): string {

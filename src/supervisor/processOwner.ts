@@ -166,7 +166,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     armTimers,
     probationOf: makeProbations(core, durable),
     timerFired: (process, { tag }) => directory.history.fired(process, tag),
-    timerFailed: ({ ref }, timer, detail) => reports.emit({ _tag: "TimerFailed", ref, timer: ownId(timer), detail }),
+    timerFailed: ({ ref }, timer, detail, isSpent) => reports.timerFailed(ref, ownId(timer), detail, isSpent),
     warn: (text, kind) => reports.warn(text, kind),
     serves: (process, isServing) => {
       if (!isServing) {

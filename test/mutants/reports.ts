@@ -127,6 +127,41 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     test: ["test/observe/conditions.test.ts", "sleeping names cost less"]
   },
   {
+    id: "waiting-name-unseen",
+    what: "a name that no node can start is no condition",
+    rule: "reports",
+    edits: edit("src/services/inspection/problems.ts", "reconciler.longWaits.describe(sworm.id)", "undefined"),
+    test: ["test/observe/unattended.test.ts", "whose init dies"]
+  },
+  {
+    id: "overdue-name-unseen",
+    what: "a due name that can't be woken is no condition",
+    rule: "reports",
+    edits: edit("src/storage/names/dueNames.ts", "OVERDUE_MS = 60_000", "OVERDUE_MS = Infinity"),
+    test: ["test/observe/unattended.test.ts", "whose record is damaged"]
+  },
+  {
+    id: "spent-timer-unseen",
+    what: "a timer that is answered with errors is no condition",
+    rule: "reports",
+    edits: edit("src/node/reports.ts", "if (isSpent)", "if (false)"),
+    test: ["test/observe/unattended.test.ts", "answered with errors"]
+  },
+  {
+    id: "failed-transaction-unseen",
+    what: "failed transactions of a strict store are no condition",
+    rule: "reports",
+    edits: edit("src/services/inspection/problems.ts", "authority?.lastFailure", "undefined"),
+    test: ["test/observe/unattended.test.ts", "assigns no name"]
+  },
+  {
+    id: "failed-race-suspended",
+    what: "an execution whose race has failed waits unseen",
+    rule: "reports",
+    edits: edit("adapters/workflow/pass.ts", "missed.size === 0", "false"),
+    test: ["test/workflow/reasons.test.ts", "a failure that suspends an execution"]
+  },
+  {
     id: "store-wait-unexplained",
     what: "`explain` is silent about a turn that waits for the store",
     rule: "reports",

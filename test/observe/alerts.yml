@@ -42,6 +42,7 @@ tests:
     input_series:
       - { series: 'sworm_ready{job="sworm",instance="a"}', values: "1x60" }
       - { series: 'sworm_oldest_send_seconds{job="sworm",instance="a",sworm="S"}', values: "0+60x9 0x50" }
+      - { series: 'sworm_condition{job="sworm",instance="a",condition="SendsWait"}', values: "0 1x8 0x50" }
       - {
           series: 'sworm_process_events_total{job="sworm",instance="a",sworm="S",event="SendsDropped"}',
           values: "0x44 1x15",
@@ -55,7 +56,7 @@ tests:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 4m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 7m
-        exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsWait",alertstate="firing",job="sworm"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsWait",alertstate="firing",job="sworm",sworm="S"}', value: 1 }]
       - expr: ALERTS
         eval_time: 22m
         exp_samples: [{ labels: 'ALERTS{alertname="SwormSendsInDoubt",alertstate="firing",sworm="S"}', value: 1 }]

@@ -158,10 +158,6 @@ const inAllPlaces = async (cluster: WatchedCluster, check: (found: ReadonlyArray
   }
 }
 
-const untilLogged = async (cluster: WatchedCluster, holds: (logged: ReadonlyArray<string>) => boolean) => {
-  for (let seconds = 0; seconds < 600 && !holds(cluster.logged); seconds++) await cluster.pass(1000)
-}
-
 describe("a condition", { timeout: TIMEOUT_MS }, () => {
   it("has a case here", () => {
     assert.sameMembers([...new Set(cases.map(({ condition }) => condition))], [...CONDITIONS])
@@ -173,13 +169,13 @@ describe("a condition", { timeout: TIMEOUT_MS }, () => {
       program.rejectsStates = false
       const cluster = await WatchedCluster.open(backend)
       await cause(cluster)
-      await untilLogged(cluster, (logged) => logged.includes(condition))
+      await cluster.untilLogged((logged) => logged.includes(condition))
       await inAllPlaces(cluster, (found, place) => assert.include(found, condition, place))
       cluster.onInit = cluster.onAdd = () => Effect.void
       cluster.onRefund = Effect.void
       cluster.world.stores.heal()
       await remedy?.(cluster)
-      await untilLogged(cluster, ({ length }) => length === 0)
+      await cluster.untilLogged(({ length }) => length === 0)
       await inAllPlaces(cluster, (found, place) => assert.deepStrictEqual(found, [], place))
     }
   )

@@ -19,6 +19,7 @@ const Add = Rpc.make("Add", { success: Schema.Int, error: Schema.String })
 const protocol = [
   Add,
   Rpc.make("Plan"),
+  Rpc.make("PlanAsleep"),
   Rpc.make("Repeat"),
   Rpc.make("Tell", { payload: { to: Schema.String } })
 ] as const
@@ -89,8 +90,9 @@ export class WatchedCluster {
     })
   }
 
-  static async open(backend: Backend = "strict"): Promise<WatchedCluster> {
+  static async open(backend: Backend = "strict", onStores?: WatchedCluster["onStores"]): Promise<WatchedCluster> {
     const cluster = new WatchedCluster(backend)
+    if (onStores !== undefined) cluster.onStores = onStores
     for (const id of "ab") cluster.start(id)
     await cluster.pass(5000)
     return cluster
@@ -104,6 +106,7 @@ export class WatchedCluster {
         handlers: {
           Add: (_, { state }) => Effect.andThen(this.onAdd(id), Ref.updateAndGet(state, (n) => n + 1)),
           Plan: (_, { timers }) => timers.after("Add", 1000),
+          PlanAsleep: (_, { timers }) => timers.after("Add", 150_000),
           Repeat: (_, { timers }) => timers.every("Add", 20_000),
           Tell: ({ to }, self) => self.send(Cart, to, "Add", undefined)
         },
@@ -145,6 +148,10 @@ export class WatchedCluster {
       )
     })
     return [...new Set(open)].sort()
+  }
+
+  async untilLogged(holds: (logged: ReadonlyArray<string>) => boolean): Promise<void> {
+    for (let seconds = 0; seconds < 600 && !holds(this.logged); seconds++) await this.pass(1000)
   }
 
   /** The conditions in each of the five places. The metrics come first, so that no other request has updated them. */

@@ -42,6 +42,7 @@ export interface AuthorityParts extends MovingStatesParts {
 }
 
 export class StoreAuthority implements Authority {
+  lastFailure: Authority["lastFailure"]
   readonly store: string
   readonly letsSleep: boolean
   readonly #parts: AuthorityParts

@@ -101,7 +101,10 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       self: section,
       memberKey: () => session.memberKey,
       onLost: () => session.lose(),
-      onTrouble: trouble
+      onTrouble: (error) => {
+        authority.lastFailure = { text: error.message, atMs: nowMs() }
+        trouble(error)
+      }
     })
     const shared = { layout, mirror, commits, leaseClock, ttlSeconds: given.ttlSeconds }
     const sections: StoreSections = new StoreSections({

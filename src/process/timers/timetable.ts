@@ -271,7 +271,7 @@ export class Timetable<P extends TimedProcess<P>> {
         if (exit._tag === "Failure" && firing !== undefined && this.#isListed(firing)) {
           if (isOwnFault(exit)) this.#failed(firing, "has had its turn undone", describe(exit), true)
         } else if (isRefusal(exit)) {
-          this.#report(timer, `was answered with an error, and is not tried again: ${describe(exit)}`)
+          this.#report(timer, `was answered with an error, and is not tried again: ${describe(exit)}`, true)
         }
         if (firing !== undefined) this.#answered(firing)
         ended?.()
@@ -336,7 +336,7 @@ export class Timetable<P extends TimedProcess<P>> {
       const what = `has crashed its process, and ${
         firing.cron ? "this run " : ""
       }is dropped: only types with a state, and with durable: true or "eachCall", try again.`
-      this.#report(firing, `${what} ${detail}`)
+      this.#report(firing, `${what} ${detail}`, true)
       return true
     }
     this.#failed(firing, "has crashed its process", detail, process.hosted.names === "durable")
@@ -353,7 +353,7 @@ export class Timetable<P extends TimedProcess<P>> {
     this.#report(firing, `${what} ${failures} times. It is kept, and fires again after ${next}. ${detail}`)
   }
 
-  #report(timer: Timer, detail: string): void {
-    this.#process.owner.timerFailed(this.#process, timer, detail)
+  #report(timer: Timer, detail: string, isSpent = false): void {
+    this.#process.owner.timerFailed(this.#process, timer, detail, isSpent)
   }
 }

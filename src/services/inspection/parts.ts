@@ -3,6 +3,7 @@ import type { NamesInStore } from "../../storage/names/namesInStore.ts"
 import type { Redistribution } from "../../handoff/redistribution.ts"
 import type { Core } from "../../node/core.ts"
 import type { StoredSends } from "../../storage/sends/storedSends.ts"
+import type { Reconciler } from "../../supervisor/reconciler.ts"
 import type { Takeovers } from "../../supervisor/takeover.ts"
 import type { Recorder } from "./recorder.ts"
 import type { Witnesses } from "./witnesses.ts"
@@ -15,6 +16,7 @@ export interface InspectedParts
   readonly names: NamesInStore
   readonly sends: StoredSends
   readonly redistribution: Redistribution
+  readonly reconciler: Reconciler
   readonly takeovers: Takeovers
   readonly recorder: Recorder
   readonly witnesses: Witnesses

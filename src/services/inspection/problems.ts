@@ -11,8 +11,8 @@ import { awaitedMembers } from "./forgetting.ts"
 
 /** How long a warning of the log is shown. */
 const WARNINGS_MS = 10 * 60_000
-/** How long a failure or an overload of a store is shown: as long as the calls that it has delayed count in the call times. */
-const STORE_FAILURES_MS = 60_000
+/** How long a failure or an overload is shown: as long as the calls that it has delayed count in the call times. */
+const FAILURES_MS = 60_000
 
 export type ObstacleKind =
   | "snapshots"
@@ -22,6 +22,9 @@ export type ObstacleKind =
   | "unreadable state"
   | "crashed timer"
   | "unreadable timer"
+  | "spent timer"
+  | "overdue name"
+  | "waiting name"
   | "pause"
   | "quarantine"
   | "failing starts"
@@ -53,16 +56,23 @@ export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
   ...lastWarnings()
 ]
 
-export const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): ReadonlyArray<Obstacle> => {
+export const obstaclesOf = (
+  { core, leavingMemory, names, reconciler, sends }: InspectedParts
+): ReadonlyArray<Obstacle> => {
   const { firstStarts: { whyFailing }, parts: { authority, directory, members, nowMs, processes, workload }, reports } =
     core
   const found = new Map<ObstacleKind, Obstacle>()
-  const add = (kind: ObstacleKind, text: string): void => {
+  const add = (kind: ObstacleKind, text: string | undefined): void => {
+    if (text === undefined) return
     const before = found.get(kind)
     found.set(kind, { kind, count: (before?.count ?? 0) + 1, text: before?.text ?? text })
   }
-  for (const { store, text } of reports.storeFailures.within(STORE_FAILURES_MS)) add(store, text)
-  if (nowMs() - workload.store.overloadedMs < STORE_FAILURES_MS) {
+  const ifRecent = (last: Warning | undefined): string | undefined =>
+    last !== undefined && nowMs() - last.atMs < FAILURES_MS ? last.text : undefined
+  for (const { store, text } of reports.storeFailures.within(FAILURES_MS)) add(store, text)
+  add("names", ifRecent(authority?.lastFailure))
+  add("spent timer", ifRecent(reports.spentTimer))
+  if (nowMs() - workload.store.overloadedMs < FAILURES_MS) {
     add("overloaded store", "The store is overloaded: calls wait for it, or are refused")
   }
   const { id, status, synced } = members.self()
@@ -76,6 +86,11 @@ export const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): Rea
       add("unreadable state", `"${name}" of "${sworm}" waits with a state that no node can read`)
     }
   }
+  // only hosts report these, since the names of a sworm that a deploy has removed wait for ever
+  for (const sworm of processes.sworms()) {
+    add("waiting name", reconciler.longWaits.describe(sworm.id))
+    add("overdue name", names.due.overdue(sworm.id))
+  }
   for (const process of processes.all()) {
     const { name, sworm } = process
     if (process.probation?.quarantine !== undefined) {
@@ -88,7 +103,7 @@ export const obstaclesOf = ({ core, leavingMemory, sends }: InspectedParts): Rea
       else add("unreadable timer", `${timer}, and does not fire: its message can't be read`)
     }
   }
-  if (whyFailing !== undefined) add("failing starts", whyFailing)
+  add("failing starts", whyFailing)
   const [dead] = awaitedMembers(core)
   if (dead !== undefined && leavingMemory.awaitsMembers) {
     const text = `Idle names stay in memory, since the dead node "${dead.id}" may return`

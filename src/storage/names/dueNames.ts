@@ -29,6 +29,8 @@ const MAX_PENDING = 10_000
 /** The pause before a retry is this share of the time for which the name has failed. */
 const PAUSE_SHARE = 0.1
 const PAUSE_MAX_MS = 60_000
+/** A name that has failed to wake for this long needs an operator. */
+const OVERDUE_MS = 60_000
 /** How often records of names that ended long ago are deleted. */
 const FORGET_EVERY_MS = 60 * 60 * 1000
 
@@ -44,6 +46,8 @@ interface PendingName {
   readonly sinceMs: number
   /** `Infinity` during an attempt. */
   retryAtMs: number
+  /** Describes the last failure, once the name has failed for `OVERDUE_MS`. */
+  failure?: string
 }
 
 /** The progress of this node with the due names of a sworm. */
@@ -72,6 +76,11 @@ export class DueNames {
     this.#core = core
     this.#durable = durable
     this.#waking = waking
+  }
+
+  /** Describes one name of the sworm that keeps failing to wake, if any does. */
+  overdue(sworm: string): string | undefined {
+    return [...this.#searches.get(sworm)?.pending.values() ?? []].find(({ failure }) => failure !== undefined)?.failure
   }
 
   /** Looks for due names as long as this node hosts the sworm. */
@@ -168,6 +177,7 @@ export class DueNames {
       pending.retryAtMs = nowMs() + Math.min(PAUSE_MAX_MS, (nowMs() - pending.sinceMs) * PAUSE_SHARE)
       const text = `"${name}" of "${sworm}" is due and can't be woken: ${outcome.why}. It is tried again; ` +
         `due names that wait: ${search.pending.size}`
+      if (nowMs() - pending.sinceMs >= OVERDUE_MS) pending.failure = text
       this.#core.reports.warn(text, `due ${sworm}`)
     }
     return Effect.map(this.#waking.admit(sworm, name), (attempt) => fork(Effect.map(attempt, onOutcome)))

@@ -26,7 +26,7 @@ export class NamesInStore implements Registry.StoredNames {
   readonly #waking: Waking
   readonly #giveAway: MoveAway
   readonly #paced: PacedWaking
-  readonly #due: DueNames
+  readonly due: DueNames
   readonly #listing: Listing
   /** `undefined` on gossip. */
   readonly besideAuthority: BesideAuthority | undefined
@@ -37,9 +37,9 @@ export class NamesInStore implements Registry.StoredNames {
     this.#durable = durable
     this.#waking = waking
     this.#paced = new PacedWaking(core, waking)
-    this.#due = new DueNames(core, durable, this.#paced, eraseRow)
+    this.due = new DueNames(core, durable, this.#paced, eraseRow)
     this.#listing = new Listing(core, durable)
-    const onKept = (sworm: string): void => core.parts.fork(this.#due.watch(sworm))
+    const onKept = (sworm: string): void => core.parts.fork(this.due.watch(sworm))
     this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onKept })
   }
 
@@ -85,7 +85,7 @@ export class NamesInStore implements Registry.StoredNames {
       }
       if (authority !== undefined) return this.besideAuthority!.host(id, authority.letsSleep)
       this.#durable.host(id)
-      this.#core.parts.fork(this.#due.watch(id))
+      this.#core.parts.fork(this.due.watch(id))
       this.#core.parts.fork(auditSworm(this.#core, this.#durable, id))
       return Effect.void
     })
