@@ -6,8 +6,8 @@ import type { AnyExit } from "./values.ts"
 /** Names an error without its fields, which may be private. */
 export const nameError = (error: unknown): string => {
   if (!Predicate.isObjectKeyword(error)) return String(error)
-  const { _tag, message, name = _tag } = error as Readonly<Record<string, unknown>>
-  return [name, message].filter((part) => typeof part === "string" && part !== "").join(": ") || "an object"
+  const { _tag, message, name } = error as Readonly<Record<string, unknown>>
+  return [_tag ?? name, message].filter((part) => typeof part === "string" && part !== "").join(": ") || "an object"
 }
 
 export const defectsOf = (exit: AnyExit): ReadonlyArray<unknown> =>

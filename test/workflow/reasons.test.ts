@@ -53,7 +53,7 @@ it("the log and the list say why an execution has failed", async () => {
 })
 
 const Pin = Schema.Redacted(Schema.String)
-class Declined extends Schema.TaggedError<Declined>()("Declined", { pin: Pin }) {}
+class Declined extends Schema.TaggedError<Declined>()("Declined", { name: Schema.String, pin: Pin }) {}
 
 it("a failure that suspends an execution is listed as stuck, and named without its secrets", async () => {
   const Careful = Flow.annotate(Workflow.SuspendOnFailure, true)
@@ -61,7 +61,7 @@ it("a failure that suspends an execution is listed as stuck, and named without i
   const notes = new Notes()
   let isRepaired = false
   const pin = Redacted.make("1234")
-  const bug = Effect.suspend(() => isRepaired ? Effect.succeed("done") : Effect.die(new Declined({ pin })))
+  const bug = Effect.suspend(() => isRepaired ? Effect.succeed("done") : Effect.die(new Declined({ name: "ada", pin })))
   const charge = notes.step("Charge", bug)
   const Result = DurableDeferred.make("Result", { success: Schema.String, error: Schema.String })
   const secret = Activity.make({ name: "Secret", error: Pin, execute: Effect.fail(pin) })
