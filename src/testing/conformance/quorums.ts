@@ -27,7 +27,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           { _tag: "Unavailable" },
           "without a quorum"
         )
-        yield* check("detail" in error && error.detail.includes("quorum is 3"), error.message)
+        yield* check(error._tag === "Unavailable" && error.detail.includes("quorum is 3"), error.message)
         yield* equal(Option.isNone(yield* client.whereis("one@a")), true, "whereis")
         yield* equal(yield* namesOf(client), [], "names")
         yield* equal((yield* client.explain("one@a")).status, "not registered", "what is told of it")
