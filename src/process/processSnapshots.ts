@@ -191,6 +191,11 @@ export class ProcessSnapshots {
     return true
   }
 
+  /** Whether a snapshot that is of no turn has yet to be stored. `restoreState` can't go back to `last` then. */
+  get isAheadOfLast(): boolean {
+    return this.isEachCall && this.#taken !== this.#lastTaken && !this.isCommitting
+  }
+
   /** Undoes the changes that an interrupted handler has made to the state in place. `latest`: the image before it. */
   restoreState(latest: Savepoint | undefined = this.commits?.latest): void {
     const process = this.#process

@@ -29,14 +29,18 @@ export interface TurnOwner extends Carrier {
   /** Whether its code has called `stop`. */
   readonly isEnding: boolean
   readonly isAtomic: boolean
-  readonly snapshots: { readonly cadence: { readonly hasLooseChange: boolean }; save(): Savepoint | string } | undefined
+  readonly snapshots: {
+    readonly cadence: { readonly hasLooseChange: boolean }
+    readonly isAheadOfLast: boolean
+    save(): Savepoint | string
+  } | undefined
   readonly ending: { setDue(isDue: boolean): void }
   readonly timetable: { readonly listedTimers: TimerList | undefined; listTimers(timers: TimerList): void }
 }
 
 interface Checkpoint {
   readonly image: Image
-  /** The image, encoded, if it has loose changes, or those of streams, that no snapshot may have. */
+  /** The image, encoded, if it may differ from the last snapshot, as after loose changes or those of streams. */
   readonly saved: Savepoint | string | undefined
   readonly isEnding: boolean
   /** The timers, if they are not in the image. */
@@ -51,7 +55,9 @@ export const hasUnstored = (process: TurnOwner): boolean =>
 
 const checkpointOf = (process: TurnOwner, turn: Turn): Checkpoint => ({
   image: capture(process),
-  saved: !turn.isOfStream && hasUnstored(process) ? process.snapshots!.save() : undefined,
+  saved: !turn.isOfStream && (hasUnstored(process) || process.snapshots?.isAheadOfLast === true)
+    ? process.snapshots!.save()
+    : undefined,
   isEnding: process.isEnding,
   looseTimers: process.isAtomic ? undefined : process.timetable.listedTimers
 })

@@ -196,12 +196,10 @@ export class Starter {
     const { reg, registration: { name, sworm } } = asked
     const taken = known(this.#core, sworm, name, reg)
     if (taken !== undefined) return Effect.andThen(this.#core.launcher.abandon(process), taken)
-    // an index has to find a process that has had no message yet
     if (indexesOf(process.type).length > 0 && stored?.recalled === undefined) {
       const detail = whyUnindexable(process.type, Ref.getUnsafe(process.state))
       const failed = detail && new StartFailed({ name, node: process.node, detail })
       if (failed) return Effect.andThen(this.#core.launcher.abandon(process), Exit.fail(failed))
-      process.snapshots!.begin()
     }
     const claim = this.#claimOf(asked, process.epoch, process, stored)
     if (asked.isLife === true) return this.#beginLife(asked, process, stored!, claim)

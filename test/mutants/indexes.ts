@@ -13,6 +13,20 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     test: [TESTS, "killed by the commit of its registration"]
   },
   {
+    id: "takeover-unindexed",
+    what: "an indexed process that starts from its args stores nothing before its first turn",
+    rule,
+    edits: edit("src/node/launcher.ts", "indexesOf(process.type).length > 0", "false"),
+    test: [TESTS, "taken over without a stored state"]
+  },
+  {
+    id: "refused-change-stays",
+    what: "a change in place is not undone while an earlier snapshot is being written",
+    rule,
+    edits: edit("src/process/turn.ts", "process.snapshots?.isAheadOfLast === true", "false"),
+    test: [TESTS, "a change in place"]
+  },
+  {
     id: "index-not-voided",
     what: "a program without an index leaves its build valid",
     rule,

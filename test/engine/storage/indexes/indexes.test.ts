@@ -90,6 +90,26 @@ describe("an index", () => {
     }
   })
 
+  it("lacks a change in place that is refused while the first snapshot is being written", async () => {
+    const { pass, run, world } = await open("strict", "a")
+    world.stores.change({ delay: { minMs: 50, maxMs: 50 } })
+    await run("a", register("x", "oslo"))
+    await pass(10)
+    await run("a", Effect.flip(Effect.flatMap(client("x"), (twin) => twin.MoveInPlace({ site: "nowhere" }))))
+    await pass(3000)
+    same(await run("a", listed), ["x oslo"])
+  })
+
+  it("has a name that is taken over without a stored state", async () => {
+    const { join, pass, run, world } = await open("strict", "old")
+    const args = { site: "oslo", firmware: 1 }
+    await run("old", Effect.flatMap(Fleet, (fleet) => fleet.register("x", Twin, args, { idleTimeout: "1 hour" })))
+    world.crash("old")
+    await join("a")
+    await pass(20_000)
+    same(await run("a", listed), ["x oslo"])
+  })
+
   it("fails by name while a change outside turns has no valid key", async () => {
     const { pass, run } = await open("strict", "a")
     await run(
