@@ -41,6 +41,14 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
     "The report: acme/17/printer, with Ada, has 202 messages.",
     "After the erasure: 0 conversations."
   ],
+  fleet: [
+    "Oslo has 10 of 10 devices online. Low battery: device-0, device-25.",
+    "The last six hours of device-0: 4.5 4 3.7 3.7 3.7 3.7 3.8",
+    "It is told to blink.",
+    "Firmware 2 has reached 50 devices.",
+    "Without device-0, Oslo has 9 devices.",
+    "The totals of all sites equal what the devices have counted."
+  ],
   workflow: [
     ...Array.from({ length: 3 }, () => "kill -9, and a new start"),
     "The orders have ended: shipped, shipped, no courier."

@@ -4,7 +4,7 @@ import { createServer } from "node:net"
 import { resolve } from "node:path"
 import process from "node:process"
 import { root } from "../../scripts/run.ts"
-import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
+import { currentRuntimeName, findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
 
 const LIMIT_MS = 60_000
 
@@ -35,6 +35,8 @@ type Command = readonly [script: string, ...args: ReadonlyArray<string>]
 const isCommand = (command: ReadonlyArray<unknown>): command is Command => typeof command[0] === "string"
 
 export class Server {
+  /** A subclass can choose another runtime. */
+  static readonly runtime: RuntimeName = currentRuntimeName
   readonly #child: ChildProcess
   /** Output so far. */
   output = ""
@@ -44,7 +46,7 @@ export class Server {
   /** `new Server("room/main.ts", "8081")`, or with variables before that. */
   constructor(...command: readonly [env: Readonly<Record<string, string>>, ...Command] | Command) {
     const [env, script, ...args] = isCommand(command) ? [{}, ...command] as const : command
-    const runtime = findRuntime(currentRuntimeName)!
+    const runtime = findRuntime(new.target.runtime)!
     this.#child = spawn(runtime.command, runtime.argsFor(resolve(root, "examples", script), args), {
       cwd: root,
       env: { ...process.env, ...env }
