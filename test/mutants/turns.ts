@@ -21,10 +21,24 @@ const withoutUndo = edit(commits, "isUndone: storage.hasStore", "isUndone: false
 
 export const turnMutants: ReadonlyArray<Mutant> = [
   {
+    id: "cron-set-again-skips",
+    what: "setting the same schedule again drops a run that is due",
+    rule: "rule 4",
+    edits: edit("src/process/timers/timetable.ts", "timer.cron !== undefined &&", "false &&"),
+    test: ["test/engine/process/turns/cron.test.ts", "sets the same schedule"]
+  },
+  {
+    id: "cron-waits-past-run",
+    what: "the pause after a refused message delays the next run",
+    rule: "rule 4",
+    edits: edit("src/process/timers/retries.ts", "pauseMs, nextRunMs(timer, wallMs)", "pauseMs"),
+    test: ["test/engine/process/turns/cron.test.ts", "a schedule of seconds"]
+  },
+  {
     id: "cron-pauses-past-run",
     what: "the pause after a failed run delays the next one",
     rule: "rule 4",
-    edits: edit("src/process/timers/retries.ts", "nextRunMs(timer, wallMs)", "Infinity"),
+    edits: edit("src/process/timers/retries.ts", "one.untilMs, nextRunMs(timer, wallMs)", "one.untilMs"),
     test: ["test/engine/process/turns/cron.test.ts", "skips no run"]
   },
   {

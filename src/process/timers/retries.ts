@@ -47,7 +47,8 @@ export const dueMs = (process: object, timer: Timer): number => Math.max(timer.a
 
 export const pause = (process: object, timer: Timer, wallMs: number): void => {
   const one = open(process, timer)
-  one.untilMs = Math.max(one.untilMs, wallMs + Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** one.refusals++))
+  const pauseMs = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** one.refusals++)
+  one.untilMs = Math.max(one.untilMs, Math.min(wallMs + pauseMs, nextRunMs(timer, wallMs)))
 }
 
 /** Pauses a timer until its process is moved, reset or restarted by hand, or a repeated one until its next tick. */

@@ -139,6 +139,8 @@ export class Timetable<P extends TimedProcess<P>> {
   setTimer(timer: Timer): void {
     const process = this.#process
     if (this.listedTimers === undefined) return process.changeEarly({ _tag: "SetTimer", timer })
+    // an unchanged cron timer stays, since its replacement would skip a run that is due
+    if (timer.cron !== undefined && this.#present.some((other) => List.isSameSetting(other, timer))) return
     const isOwed = (replaced: Timer): boolean => !process.isAtomic && this.#hasMessageOf(replaced)
     const isOfInit = process.status === "restarting" || process.status === "waking"
     // the timer of a handler is a new one, unless the handler of the old one sets it, and may yet die

@@ -58,7 +58,7 @@ const isSameMessage = (a: Timer, b: Timer): boolean =>
 export const scheduleOf = ({ cron, id }: Timer): string | undefined => id.endsWith(FIRED) ? undefined : cron?.schedule
 
 /** Whether two timers were set alike. Repeated ones may be at different ticks. */
-const isSameSetting = (a: Timer, b: Timer): boolean =>
+export const isSameSetting = (a: Timer, b: Timer): boolean =>
   ownId(a) === ownId(b) && a.everyMs === b.everyMs && scheduleOf(a) === scheduleOf(b) &&
   ((a.everyMs ?? scheduleOf(a)) !== undefined || a.atMs === b.atMs) && isSameMessage(a, b)
 

@@ -17,7 +17,7 @@ const Job = Process.make("Job", {
   state: Schema.Int,
   protocol: [
     Rpc.make("Run"),
-    Rpc.make("Set", { payload: { cron: Schema.String } }),
+    Rpc.make("Set", { payload: { cron: Schema.String, afterMs: Schema.optionalKey(Schema.Int) } }),
     Rpc.make("Ask", { success: Schema.Unknown })
   ]
 })
@@ -42,7 +42,8 @@ const open = async (durable: boolean, setBy: "init" | "a handler") => {
   const layer = Jobs.toLayer(Job, {
     init: (context) => Effect.as(setBy === "init" ? Process.timers(context).cron("Run", EACH_MINUTE) : Effect.void, 0),
     handlers: {
-      Set: ({ cron }, self) => Process.timers(self).cron("Run", Cron.parseUnsafe(cron)),
+      Set: ({ afterMs = 0, cron }, self) =>
+        Effect.delay(Process.timers(self).cron("Run", Cron.parseUnsafe(cron)), afterMs),
       Ask: ask,
       Run: Effect.fnUntraced(function* (_, self) {
         job.runsMs.push(yield* Clock.currentTimeMillis)
@@ -90,6 +91,14 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
     same(seconds(), [0, ...failed, 120, 180])
   })
 
+  it("keeps a run that is due when a handler sets the same schedule", async () => {
+    const { cluster, ran, seconds } = await open(durable, "a handler")
+    await cluster.pass(59_000)
+    await cluster.get("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "* * * * *", afterMs: 2000 }))
+    await ran(2)
+    same(seconds(), [0, 61])
+  })
+
   it("needs a date that exists, and is not due once it is cancelled", async () => {
     const { cluster } = await open(durable, "a handler")
     same(await cluster.get("a", (jobs) => jobs.client(Job, NAME).Ask()), [5, 7, null])
@@ -106,6 +115,14 @@ describe("a cron timer", () => {
     await cluster.form("b")
     await ran(3)
     same(seconds().map((second) => Math.floor(second / 60)), [0, 3, 4])
+  })
+
+  it("keeps a schedule of seconds while all runs fail", async () => {
+    const { cluster, job, ran, seconds } = await open(true, "a handler")
+    await cluster.get("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "*/5 * * * * *" }))
+    job.dies = true
+    await ran(13)
+    assert.includeMembers(seconds(), [25, 30, 35, 40, 45])
   })
 
   const timerOf = (cron: Cron.Cron, sinceMs: number) => {
