@@ -7,6 +7,13 @@ const scopes = "test/engine/registry/adoptedScopes.test.ts"
 
 export const adoptedMutants: ReadonlyArray<Mutant> = [
   {
+    id: "adopted-earlier-survives",
+    what: "after a split, the earlier of two adoptions may keep the name",
+    rule: "R7",
+    edits: edit("src/protocol/rules/decide.ts", "mine.continuity > top.claim.continuity", "false"),
+    test: ["test/engine/registry/replacing.test.ts", "both sides of a split"]
+  },
+  {
     id: "adopted-replaces-process",
     what: "an adopt with replace ends a process",
     rule: "R1",

@@ -253,6 +253,10 @@ const decideBelow = (view: NameView, top: Held, mine: Claim, local: LocalState):
       return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: registrationsOf(view.claims) }
     }
     if (top.claim.merged.includes(claimId(mine.epoch, self))) return { _tag: "Close" }
+    // the later of two adoptions is the newer connection, so it goes first
+    if (mine.mode === "adopted" && top.claim.mode === "adopted" && mine.continuity > top.claim.continuity) {
+      return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: mine.registrations }
+    }
     return serves(top) ? { _tag: "Settle", survivor: top } : undefined
   }
   const held = { section: self, claim: mine }

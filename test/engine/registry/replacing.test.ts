@@ -55,3 +55,26 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
     for (const name of names) assert.strictEqual(await cluster.get("b", who(name)), "c")
   })
 })
+
+it("the newest adoption keeps a name that both sides of a split have adopted", async () => {
+  const cluster = await startGateways({ backend: "gossip" })
+  // each name lists the nodes that adopt it, in their order
+  const names = ["ac", "ca", "abac", "ccca"]
+  const held = new Set<string>()
+  await cluster.part(["a", "b"], ["c"])
+  for (const name of names) {
+    for (const [at, id] of [...name].entries()) {
+      const label = `${name} ${at + 1}`
+      held.add(label)
+      await cluster.get(
+        id,
+        socketOf(name, label, { replace: true, onLost: Effect.sync(() => held.delete(label)) }).open
+      )
+      await cluster.pass(500)
+    }
+  }
+  await cluster.heal()
+  await cluster.untilLasting("the others are told", () => held.size === names.length)
+  assert.deepStrictEqual([...held], names.map((name) => `${name} ${name.length}`))
+  for (const name of names) assert.isTrue(held.has(await cluster.get("b", who(name))))
+})
