@@ -7,6 +7,27 @@ const rule = "collections"
 
 export const readMutants: ReadonlyArray<Mutant> = [
   {
+    id: "range-removes-too-many",
+    what: "removeRange exceeds its limit",
+    rule: "collections",
+    edits: edit("src/Collection.ts", "of found.slice(0, limit)", "of found"),
+    test: ["test/engine/storage/data/reads.test.ts", "removed up to a limit"]
+  },
+  {
+    id: "range-counts-twice",
+    what: "count includes the last key of a page twice",
+    rule: "collections",
+    edits: edit("src/Collection.ts", "justAfter(page.at(-1)![0])", "page.at(-1)![0]"),
+    test: ["test/engine/storage/data/reads.test.ts", "counted over several pages"]
+  },
+  {
+    id: "range-ignores-misspelling",
+    what: "removeRange ignores a misspelt bound",
+    rule: "collections",
+    edits: edit("src/Collection.ts", "if (mistake !== undefined)", "if (false)"),
+    test: ["test/engine/storage/data/reads.test.ts", "misspelt bound"]
+  },
+  {
     id: "fallback-answers-read",
     what: "a handler with Reads answers with its fallback while the store is away",
     rule,
