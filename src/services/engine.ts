@@ -102,7 +102,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
 
   const { changed, isVisitor } = core.parts
   const sends = new StoredSends({ core, ...durable, ...registration, isFenced: rows?.isFenced === true })
-  const indexing = new Indexing(core, snapshots)
+  const indexing = new Indexing(core, { ...durable, ...snapshots })
   const eraseRow: EraseRow = (...end) => erasure?.resume(...end) ?? Effect.void
   const rooms: RoomParts = {
     core,

@@ -6,6 +6,13 @@ const rule = "indexes"
 
 export const indexMutants: ReadonlyArray<Mutant> = [
   {
+    id: "stateless-name-unindexed",
+    what: "a build leaves out names that have never stored a state",
+    rule,
+    edits: edit("src/storage/indexes/builder.ts", 'phase: "names"', 'phase: "whole"'),
+    test: [TESTS, "sleeps without a stored state"]
+  },
+  {
     id: "first-state-unindexed",
     what: "the life of an indexed process begins with an empty row",
     rule,

@@ -4,6 +4,7 @@
  * 1. `"entries"`: removes the entries that no head lists, which 0.1.3 leaves behind. The removals are in the transaction that stores
  *    the progress, so a builder that is late removes nothing.
  * 2. `"rows"`: amends each row with its entries. That also makes the store refuse a late commit of a host without the index.
+ * 3. `"names"`: wakes the names that have never stored a state (`firstStates.ts`).
  */
 import { Effect, Result } from "effect"
 import type { HostedType } from "../../model/hosted/hosted.ts"
@@ -13,17 +14,18 @@ import type { ItemWrite } from "../../model/rows/transactions.ts"
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
 import { decodeIndexEntry, encodeIndexEntry } from "../../protocol/rules/indexes.ts"
 import { amendmentId, isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
+import type { DurableParts } from "../names/parts.ts"
 import { MAX_READS } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import { orMissing, type Unstored } from "../snapshots/storeRequests.ts"
 import { nextFrom, scanned, type ScannedRow, stateIn } from "../snapshots/storeScan.ts"
-import { type Build, readItems, writeBuild } from "./builds.ts"
+import { type Build, failureOf, readItems, writeBuild } from "./builds.ts"
 
-const PAGE = 100
+export const PAGE = 100
 /** Rows that are read at once for their heads. Each is read whole. */
-const READS = 16
+export const READS = 16
 
-export interface BuiltIndex {
+export interface BuiltIndex extends Pick<DurableParts, "durable" | "waking"> {
   readonly rows: RowStore
   readonly sworm: string
   readonly type: HostedType
@@ -86,19 +88,17 @@ const amend = Effect.fnUntraced(function* (
   return yield* Effect.fail({ detail: `"${name}" keeps changing` })
 })
 
+/** Returns the build after the next page. */
 export const amendRows = Effect.fnUntraced(
   function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, Unstored> {
-    const { prefix, rows, sworm } = index
+    const { rows, sworm } = index
     const range = { sworm, from: build.from, to: undefined, limit: build.failure === null ? PAGE : 1 }
     const page = yield* rows.requests.run("build an index", () => rows.transactions!.range(range))
     const failures = yield* Effect.forEach(page, (entry) => amend(index, scanned(entry)), { concurrency: PAGE })
     const at = failures.findIndex((failure) => failure !== null)
-    if (at >= 0) {
-      const held = { ...build, from: page[at]![0], failure: failures[at]! }
-      return held.from === build.from && held.failure === build.failure ? build : yield* writeBuild(rows, prefix, held)
-    }
+    if (at >= 0) return { ...build, from: page[at]![0], failure: failureOf(page[at]![0], failures[at]!) }
     const next = nextFrom(page, range.limit)
-    const progress = next._tag === "Some" ? { from: next.value } : { from: "", phase: "whole" as const }
-    return yield* writeBuild(rows, prefix, { ...build, ...progress, failure: null })
+    const progress = next._tag === "Some" ? { from: next.value } : { from: "", phase: "names" as const }
+    return { ...build, ...progress, failure: null }
   }
 )

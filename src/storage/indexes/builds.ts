@@ -12,10 +12,10 @@ export interface Build {
   readonly generation: number
   /** The number of the store's tickets that are known not to void it. */
   readonly tickets: number
-  readonly phase: "void" | "entries" | "rows" | "whole"
+  readonly phase: "void" | "entries" | "rows" | "names" | "whole"
   /** The entry or the name at which the phase continues; empty at its beginning. */
   readonly from: string
-  /** Why the row of `from` holds up the build. */
+  /** Which name holds up the build, and why. */
   readonly failure: string | null
 }
 
@@ -23,7 +23,7 @@ const StoredBuild = Schema.fromJsonString(Schema.Struct({
   version: Schema.Int,
   generation: Schema.Int,
   tickets: Schema.Int,
-  phase: Schema.Literals(["void", "entries", "rows", "whole"]),
+  phase: Schema.Literals(["void", "entries", "rows", "names", "whole"]),
   from: Schema.String,
   failure: Schema.NullOr(Schema.String)
 }))
@@ -68,6 +68,8 @@ export const writeBuild = (
     (isStored) => isStored ? Effect.succeed(build) : Effect.fail({ detail: "another host builds the index" })
   )
 }
+
+export const failureOf = (name: string, why: string): string => `"${name}" can't be indexed: ${why}`
 
 export const voidBuild = (rows: RowStore, prefix: string, build: Build): Effect.Effect<Build, Unstored> =>
   build.phase === "void" ? Effect.succeed(build) : writeBuild(rows, prefix, { ...NO_BUILD, version: build.version })

@@ -6,7 +6,7 @@
  * - 0.1.3 draws a ticket without a mark from the store (`storeLog.ts`).
  * - The hosts with the index do so when they see it, since it may have started before there was a build.
  */
-import { Effect, Latch, Semaphore, Stream } from "effect"
+import { Effect, Equal, Latch, Semaphore, Stream } from "effect"
 import { sectionOf } from "../../membership/views.ts"
 import type { Core } from "../../node/core.ts"
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
@@ -19,7 +19,8 @@ import type { Unstored } from "../snapshots/storeRequests.ts"
 import { nextFrom } from "../snapshots/storeScan.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { amendRows, type BuiltIndex, removeOrphans } from "./builder.ts"
-import { type Build, NO_BUILD, readBuilds, readItems, voidBuild, writeBuild } from "./builds.ts"
+import { type Build, failureOf, NO_BUILD, readBuilds, readItems, voidBuild, writeBuild } from "./builds.ts"
+import { awaitFirstStates } from "./firstStates.ts"
 
 const PAGE = 500
 const RETRY_MS = 1000
@@ -28,9 +29,11 @@ const LOOK_MS = 60_000
 /** The pause after a page, as a multiple of its time: a slow store gets longer ones. */
 const PAUSE = 3
 /** The steps that a query takes itself. They build the index of a few names, as in a new store. */
-const FIRST_STEPS = 4
+const FIRST_STEPS = 5
 
 const REPAIR = "Correct that state, reset it or end its name, or deploy a program that can read it"
+
+const isAtStart = ({ failure, from }: Build): boolean => from === "" && failure === null
 
 export class HostedIndex {
   readonly index: BuiltIndex
@@ -82,16 +85,19 @@ export class HostedIndex {
       const build = holds ? { ...read, tickets } : yield* voidBuild(rows, prefix, read)
       if (build.phase === "void") this.#isVoidDue = false
       if (this.#lack !== undefined || !this.#core.warming.isHere || !isWanted(build)) return build
+      const store = (next: Build) => Equal.equals(next, read) ? Effect.succeed(read) : writeBuild(rows, prefix, next)
       switch (build.phase) {
         case "void":
           return yield* writeBuild(rows, prefix, { ...build, tickets, generation: build.version, phase: "entries" })
         case "entries":
           return yield* removeOrphans(this.index, build)
         case "rows":
-          return yield* amendRows(this.index, build)
+          return yield* store(yield* amendRows(this.index, build))
+        case "names":
+          return yield* store(yield* awaitFirstStates(this.index, build))
         case "whole":
           // the store's log has only its last tickets
-          return tickets === read.tickets ? build : yield* writeBuild(rows, prefix, build)
+          return yield* store(build)
       }
     }))
   }
@@ -120,11 +126,11 @@ export class HostedIndex {
     return new IndexUnavailable({ sworm: this.index.sworm, index: this.index.declared.name, reason, detail })
   }
 
-  #whyNotWhole({ failure, from }: Build): IndexUnavailable {
+  #whyNotWhole({ failure }: Build): IndexUnavailable {
     if (this.#lack !== undefined) return this.#error("HostLacksIt", this.#lack)
     return failure === null
       ? this.#error("Building", "it is being built. Try again later")
-      : this.#error("UnreadableState", `"${from}" can't be indexed: ${failure}. ${REPAIR}`)
+      : this.#error("UnreadableState", `${failure}. ${REPAIR}`)
   }
 
   /** Returns the generation of the index, if it is whole. */
@@ -135,12 +141,12 @@ export class HostedIndex {
       const [{ build, holds }, [entry]] = yield* Effect.all([this.#read, invalid], { concurrency: 2 })
       if (holds && build.phase === "whole") {
         if (entry === undefined) return build.generation
-        const from = decodeIndexEntry(prefix, entry[0]).name
-        return yield* this.#whyNotWhole({ ...build, from, failure: "its state has no valid key" })
+        const { name } = decodeIndexEntry(prefix, entry[0])
+        return yield* this.#whyNotWhole({ ...build, failure: failureOf(name, "its state has no valid key") })
       }
       this.look()
-      if (steps === FIRST_STEPS || build.from !== "" || this.#lack !== undefined) return yield* this.#whyNotWhole(build)
-      yield* Effect.ignore(this.#step(({ from }) => from === ""))
+      if (steps === FIRST_STEPS || !isAtStart(build) || this.#lack !== undefined) return yield* this.#whyNotWhole(build)
+      yield* Effect.ignore(this.#step(isAtStart))
     }
   })
 

@@ -5,6 +5,7 @@ import { indexesOf } from "../../model/hosted/indexes.ts"
 import type { Core } from "../../node/core.ts"
 import { indexPrefix } from "../../protocol/rules/indexes.ts"
 import { INDEXES_KEY } from "../../protocol/wire/entries.ts"
+import type { DurableParts } from "../names/parts.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { readBuilds, voidBuild } from "./builds.ts"
 import { HostedIndex } from "./hostedIndex.ts"
@@ -14,14 +15,16 @@ const RETRY_MS = 100
 /** The indexes of each hosted sworm, by its client. */
 export const hostedIndexes: WeakMap<object, ReadonlyArray<HostedIndex>> = new WeakMap()
 
+type IndexingParts = Pick<SnapshotParts, "rows" | "sharing"> & Pick<DurableParts, "durable" | "waking">
+
 export class Indexing {
   readonly #core: Core
-  readonly #parts: Pick<SnapshotParts, "rows" | "sharing">
+  readonly #parts: IndexingParts
   readonly #bySworm = new Map<string, ReadonlyArray<HostedIndex>>()
   /** The sworms that may have an index which this node lacks, and has yet to void. They commit nothing. */
   readonly unchecked: Set<string> = new Set()
 
-  constructor(core: Core, parts: Pick<SnapshotParts, "rows" | "sharing">) {
+  constructor(core: Core, parts: IndexingParts) {
     this.#core = core
     this.#parts = parts
     // the entries of a damaged row are unknown, so the commit that replaces it can't remove them
@@ -35,12 +38,12 @@ export class Indexing {
   /** Must be called before this node offers to host the sworm. While the store is away, it goes on in the background. */
   host({ client, id: sworm, types }: Hosted): Effect.Effect<void, never, Scope.Scope> {
     return Effect.gen({ self: this }, function* () {
-      const { rows, sharing } = this.#parts
+      const { durable, rows, sharing, waking } = this.#parts
       if (rows?.transactions === undefined) return
       const own = [...types.values()].flatMap((type) =>
         indexesOf(type).map((declared) => {
           const prefix = indexPrefix(sworm, type.name, declared.name)
-          return new HostedIndex(this.#core, sharing, { rows, sworm, type, declared, prefix })
+          return new HostedIndex(this.#core, sharing, { rows, durable, waking, sworm, type, declared, prefix })
         })
       )
       if (client !== undefined) hostedIndexes.set(client, own)

@@ -19,7 +19,7 @@ it.live("[U2] an index is right after going back to 7753f74, and forth", () =>
     yield* onOld(Effect.forEach(["ended", "kept", "moved", "used"], (name) => old.create(name, "oslo")))
     assert.deepStrictEqual(yield* listed, ["ended oslo", "kept oslo", "moved oslo", "used oslo"])
     yield* onOld(
-      Effect.all([old.end("ended"), old.move("moved", "rome"), old.create("used", ""), old.create("new", "bern")])
+      Effect.all([old.end("ended"), old.move("moved", "rome"), old.create("used", ""), old.register("new", "bern")])
     )
     assert.deepStrictEqual(yield* listed, ["new bern", "kept oslo", "used oslo", "moved rome"])
   }), timeout_ms)

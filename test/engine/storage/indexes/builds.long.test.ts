@@ -7,7 +7,7 @@ import { correct, open, refusal } from "./cluster.ts"
 import { bySite, indexed, listed, onceBuilt } from "./twins.ts"
 
 const same = assert.deepStrictEqual
-const { Fleet, create, end, move } = indexed
+const { Fleet, create, end, move, register } = indexed
 const namesOf = (count: number): ReadonlyArray<string> => Array.makeBy(count, (at) => `${1000 + at}`)
 
 describe.each(["strict", "gossip"] as const)("a build on %s", { timeout: 60_000 }, (backend) => {
@@ -62,6 +62,18 @@ describe.each(["strict", "gossip"] as const)("a build on %s", { timeout: 60_000 
     await run("a", correct("1001", "rome"))
     await pass(3000)
     same(await run("a", listed), ["1000 oslo", "1002 oslo", "1001 rome"])
+  })
+
+  it("waits for a name that has no stored state and can't start", async () => {
+    const { join, pass, run, world } = await filled(101)
+    await run("old", Effect.all([register("x", "closed"), register("y", "rome")]))
+    world.crash("old")
+    await join("a")
+    await pass(30_000)
+    assert.match((await run("a", refusal)).message, /UnreadableState.*"x".*no stored state/)
+    await run("a", end("x"))
+    await pass(10_000)
+    same((await run("a", listed)).slice(100), ["1100 oslo", "y rome"])
   })
 
   it("holds through a deploy with the index, and fails a query that one without it overtakes", async () => {

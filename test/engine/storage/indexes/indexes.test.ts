@@ -110,6 +110,15 @@ describe("an index", () => {
     same(await run("a", listed), ["x oslo"])
   })
 
+  it("has a name that sleeps without a stored state, and wakes no other", async () => {
+    const { join, run, world } = await open("gossip", "old")
+    await run("old", Effect.all([register("x", "oslo"), create("y", "rome")]))
+    world.crash("old")
+    await join("a")
+    same(await run("a", onceBuilt), ["x oslo", "y rome"])
+    same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.count())), 1)
+  })
+
   it("fails by name while a change outside turns has no valid key", async () => {
     const { pass, run } = await open("strict", "a")
     await run(

@@ -12,7 +12,8 @@ const keyOf = ({ firmware, site }: typeof State.Type): readonly [string, number]
   return site === "" ? undefined : [site, firmware]
 }
 
-const programOf = ({ Process, Sends, Sworm }: typeof today) => {
+/** `init` dies for a device of `closedSite`. */
+const programOf = ({ Process, Sends, Sworm }: typeof today, closedSite?: string) => {
   const Twin = Process.make("Twin", {
     args: { ...payload, firmware: Schema.Int },
     state: State,
@@ -33,7 +34,8 @@ const programOf = ({ Process, Sends, Sworm }: typeof today) => {
   const Move = ({ site }: { readonly site: string }, { state }: { readonly state: Ref.Ref<typeof State.Type> }) =>
     Ref.update(state, (twin) => ({ ...twin, site }))
   const TwinLayer = Fleet.toLayer(Sends.from(Twin, [Twin]), {
-    init: ({ args }) => Effect.succeed({ ...args, readings: 0 }),
+    init: ({ args }) =>
+      args.site === closedSite ? Effect.die("no such site") : Effect.succeed({ ...args, readings: 0 }),
     handlers: {
       Move,
       MoveOnce: Move,
@@ -65,7 +67,7 @@ const programOf = ({ Process, Sends, Sworm }: typeof today) => {
 
 export const withoutIndex = (library: typeof today = today) => programOf(library)
 
-export const indexed = programOf(today)
+export const indexed = programOf(today, "closed")
 export const bySite = today.Index.of(indexed.Twin, "bySite", keyOf)
 
 /** The whole index, as `name site` in its order. */

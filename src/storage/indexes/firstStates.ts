@@ -1,0 +1,47 @@
+/**
+ * The last phase of a build. A program without the index may have registered a name and stored no state for it. Only `init` knows
+ * that state, so the name is woken, and stores it with its entries.
+ */
+import { Effect, Predicate, Schedule } from "effect"
+import type { StoredName } from "../../NameStore.ts"
+import type { Unstored } from "../snapshots/storeRequests.ts"
+import { type BuiltIndex, PAGE, READS } from "./builder.ts"
+import { type Build, failureOf } from "./builds.ts"
+
+/** A step waits about five seconds for a first state. */
+const POLLING = { schedule: Schedule.exponential(20), times: 8 }
+
+const NO_STATE = "it has no stored state, and has not started yet"
+
+/** Fails with the name if that stays without a state. */
+const awaitState = Effect.fnUntraced(
+  function* (
+    { durable, rows, sworm, type, waking }: BuiltIndex,
+    stored: StoredName
+  ): Effect.fn.Return<void, Unstored | string> {
+    const record = durable.access.decode(stored)
+    if (record === "undecodable" || record.claim?.spec?.type !== type.name) return
+    const isSettled = Effect.gen(function* () {
+      if ((yield* rows.read(stored))?.type === type.name) return true
+      return durable.keeps(sworm) && (yield* waking.wake(sworm, stored.name)) === "absent"
+    })
+    if (!(yield* Effect.repeat(isSettled, { ...POLLING, until: (is) => is }))) return yield* Effect.fail(stored.name)
+  }
+)
+
+/** Returns the build after the next page. */
+export const awaitFirstStates = Effect.fnUntraced(
+  function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, Unstored> {
+    const { durable, sworm } = index
+    const query = { after: build.from || undefined, limit: PAGE }
+    const listed = durable.hasStore
+      ? durable.access.use("list names", (store) => store.list(sworm, query))
+      : Effect.succeed([])
+    const page = yield* Effect.mapError(listed, (detail) => ({ detail }))
+    const progress = page.length < PAGE ? { from: "", phase: "whole" as const } : { from: page.at(-1)!.name }
+    return yield* Effect.forEach(page, (stored) => awaitState(index, stored), { concurrency: READS }).pipe(
+      Effect.as({ ...build, ...progress, failure: null }),
+      Effect.catchIf(Predicate.isString, (name) => Effect.succeed({ ...build, failure: failureOf(name, NO_STATE) }))
+    )
+  }
+)
