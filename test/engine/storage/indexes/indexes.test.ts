@@ -93,9 +93,8 @@ describe("an index", () => {
   it("lacks a change in place that is refused while the first snapshot is being written", async () => {
     const { pass, run, world } = await open("strict", "a")
     world.stores.change({ delay: { minMs: 50, maxMs: 50 } })
-    await run("a", register("x", "oslo"))
-    await pass(10)
-    await run("a", Effect.flip(Effect.flatMap(client("x"), (twin) => twin.MoveInPlace({ site: "nowhere" }))))
+    const twin = (await run("a", Fleet)).ensure(Twin, "x", { site: "oslo", firmware: 1 })
+    await run("a", Effect.flip(twin.MoveInPlace({ site: "nowhere" })))
     await pass(3000)
     same(await run("a", listed), ["x oslo"])
   })
