@@ -49,7 +49,7 @@ export const Site = Process.make("Site", {
   ]
 })
 
-/** The totals of each night, by keys like `2030-01-31`. */
+/** The totals of each night, by its ISO date. */
 export const nightly = Collection.of(Site, "nightly", Totals)
 
 export class Twins extends Sworm.Service<Twins>()("Twins", { processes: [Twin], durable: true }) {}
