@@ -47,8 +47,8 @@ export const auditSworm = (core: Core, durable: DurableNames, sworm: string): Ef
 }
 
 const overdueNames = (core: Core, durable: DurableNames, sworm: string): Effect.Effect<ReadonlySet<string>> => {
-  const query = { after: { dueMs: -1, name: "" }, untilMs: core.parts.wallMs() - AUDIT_MS, limit: PAGE }
-  const found = durable.access.due(sworm, query)
+  const query = () => ({ after: { dueMs: -1, name: "" }, untilMs: core.parts.wallMs() - AUDIT_MS, limit: PAGE })
+  const found = Effect.suspend(() => durable.access.due(sworm, query()))
   return Effect.map(Effect.orElseSucceed(found, () => []), (records) => new Set(records.map(({ name }) => name)))
 }
 
