@@ -144,7 +144,7 @@ export interface Refused {
 /** Why this node has not got a name. */
 export type Unowned = Refused | Unavailable
 
-/** Who has a name, or the epoch of a name that waits for a node. */
+/** The process that holds a name; `waitsAt` is the name's epoch if no node runs it now; `undefined` if it is not registered. */
 export type Holder = ProcessRef | { readonly waitsAt: number } | undefined
 
 /** This node owns the name. */

@@ -49,7 +49,7 @@ export const endLine = (id: string, others: number, { processes, states }: Retur
   const lost = states === 0 ? "" : `, and ${states} states that nothing keeps`
   return others > 0
     ? `"${id}" has left the cluster: ${processes} processes were not handed over${lost}`
-    : `"${id}" has left the cluster as its last node: ${processes} processes have ended with it${lost}`
+    : `"${id}" has left the cluster as its last node: ${processes} processes have stopped with it${lost}`
 }
 
 const logEnd = (id: string, membership: Membership): Effect.Effect<void> =>

@@ -20,11 +20,11 @@ describe("log lines of a node that has left", () => {
     [["a", 0, { processes: 0, states: 0 }], `"a" has left the cluster`],
     [
       ["a", 0, { processes: 5, states: 3 }],
-      `"a" has left the cluster as its last node: 5 processes have ended with it, and 3 states that nothing keeps`
+      `"a" has left the cluster as its last node: 5 processes have stopped with it, and 3 states that nothing keeps`
     ],
     [
       ["a", 0, { processes: 5, states: 0 }],
-      `"a" has left the cluster as its last node: 5 processes have ended with it`
+      `"a" has left the cluster as its last node: 5 processes have stopped with it`
     ],
     [
       ["a", 2, { processes: 5, states: 3 }],
