@@ -94,6 +94,8 @@ export class ProcessSnapshots {
   #lastTaken = 0
   /** Number of the last state that was on its way to the store. */
   #sentTaken = 0
+  /** Number of the last such state that differed from `#last`. */
+  #sentChange = 0
   /** Snapshots up to this number are void. */
   #voidTaken = 0
   /** Whether `#last` is a change that no turn has made, and not stored yet. */
@@ -173,11 +175,17 @@ export class ProcessSnapshots {
     return this.#isChangeDue
   }
 
-  #voidEarlier(): void {
-    this.row.voidCommits()
+  /** `mayRowDiffer`: whether its commits that are under way may have another image than the process has now. */
+  #voidEarlier(mayRowDiffer = true): void {
+    if (mayRowDiffer) this.row.voidCommits()
     this.#voidTaken = this.#taken
     this.#lastTaken = ++this.#taken
     this.expire()
+  }
+
+  /** Called when the process restarts from `last`. A later image that is still being stored must not become `last`. */
+  voidUnstored(): void {
+    if (this.isEachCall && this.#taken !== this.#lastTaken) this.#voidEarlier(this.#sentChange > this.#lastTaken)
   }
 
   /** Takes the process back to `last`; `false` if there is none. */
@@ -400,6 +408,7 @@ export class ProcessSnapshots {
     if (number < this.#sentTaken && this.isCommitting) return Effect.succeed(FAILED)
     this.#sentTaken = number
     const isChanged = this.#last === undefined || !equal(state, this.#last) || isPending(image.lastWrite)
+    if (isChanged) this.#sentChange = number
     if (this.#isCurrent && !isChanged) {
       this.#lastTaken = number
       this.#lastImage = image

@@ -115,6 +115,7 @@ export class Restarts<P extends RestartingProcess<P>> {
     if (reason === "Ended") this.#beginAnew()
     // a process that wakes has handled nothing since its state was given
     else if (process.status !== "waking") {
+      process.snapshots?.voidUnstored()
       answersOf(process)?.running.clear()
       // without a state, a crash undoes nothing that an answer tells of
       installAttachments(process, { ...kept, answers: process.type.hasState ? kept?.answers : answersOf(process) })

@@ -330,5 +330,26 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit("src/registry/lookups.ts", "this.#core.parts.authority?.holds() === false", "false"),
     test: ["test/etcd/outage.test.ts", "doesn't deny a name"]
+  },
+  {
+    id: "restart-keeps-unstored",
+    what: "a process that has restarted gets the timers of an image that it lacks",
+    rule: "timers",
+    edits: edit("src/process/restarts.ts", "process.snapshots?.voidUnstored()", ""),
+    test: ["test/engine/process/turns/abandonedCommits.test.ts", "a crash during"]
+  },
+  {
+    id: "merges-unacknowledged",
+    what: "a turn that the store never had is merged with its repetition",
+    rule: "timers",
+    edits: edit("src/storage/commit/rowWriter.ts", "after !== snapshot.after", "false"),
+    test: ["test/engine/process/turns/abandonedCommits.test.ts", "only a replica has got"]
+  },
+  {
+    id: "replaced-row-counts-as-merged",
+    what: "the changes of a row that was replaced without a merge count as merged",
+    rule: "H23",
+    edits: edit("src/protocol/rules/snapshots.ts", " || !isIn(after, row)", ""),
+    test: ["test/protocol/snapshots.test.ts", "replaces a row"]
   }
 ]

@@ -5,6 +5,7 @@ import type { ClaimId, SectionId } from "../../src/protocol/rules/ids.ts"
 import { joinedBytes } from "../../src/protocol/wire/patchedBytes.ts"
 import {
   afterAll,
+  afterReplacing,
   decodeSnapshot,
   encodeSnapshot,
   type HolderState,
@@ -255,5 +256,18 @@ describe("a snapshot in a frame", () => {
     const frame = [...encodeSnapshot(snapshot())]
     frame[8] = [1, 300]
     assert.throws(() => decodeSnapshot(frame))
+  })
+})
+
+describe("a snapshot that replaces a row", () => {
+  const next = snapshot({ holder: B, epoch: 7, after: afterAll([], [gone(A, 5, 2)]) })
+
+  it("covers the later snapshots of the row's holder, below its own epoch", () => {
+    const after = afterReplacing(next, gone(A, 5, 2))
+    assert.deepStrictEqual([5, 6, 7].map((epoch) => isIn(after, gone(A, epoch, 3))), [true, true, false])
+  })
+
+  it("covers no more if it lacks the changes of that row", () => {
+    assert.deepStrictEqual(afterReplacing(next, gone(A, 5, 3)), next.after)
   })
 })

@@ -12,6 +12,7 @@ import {
   withOrder
 } from "../../protocol/rules/rows.ts"
 import { type Generations, NO_GENERATIONS } from "../../protocol/rules/collections.ts"
+import type { HolderState } from "../../protocol/rules/snapshots.ts"
 
 /** A row without its image, as the next commit needs it. */
 export interface RowBase {
@@ -20,6 +21,8 @@ export interface RowBase {
   readonly continuity: number
   /** The image of a row that was read. Its writer may commit that again, as when it gets other replicas. */
   readonly state?: Uint8Array | undefined
+  /** The snapshot in a row that was read, if its holder acknowledges changes only after a conditional write. */
+  readonly snapshot?: HolderState | undefined
   /** Keys of the blocks of answers that it refers to. */
   readonly blocks: ReadonlyArray<string>
   readonly logs: ReadonlyArray<PartsOfLog>

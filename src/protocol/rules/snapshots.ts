@@ -108,6 +108,15 @@ export const afterCopy = (
 ): ReadonlyArray<ClaimId> =>
   afterAll([...after, ...extras?.replicas?.after ?? [], ...merged], [{ holder, epoch, seq: Infinity }])
 
+/**
+ * Returns the list `after` for a snapshot that replaces a row which it includes. The row's holder can't commit below the new epoch
+ * any more, so its later snapshots were never acknowledged. They count as merged, since their callers repeat those calls.
+ */
+export const afterReplacing = ({ after, epoch, holder }: Snapshot, row?: HolderState): ReadonlyArray<ClaimId> =>
+  row === undefined || row.holder === holder || !isIn(after, row)
+    ? after
+    : afterAll(after, [{ holder: row.holder, epoch: epoch - 1, seq: Infinity }])
+
 /** Returns the newest snapshot of each holder, without those whose state another one includes. */
 export const lineages = (found: ReadonlyArray<Snapshot>): ReadonlyArray<Snapshot> => {
   const newest = new Map<SectionId, Snapshot>()

@@ -30,7 +30,7 @@ import {
   type RowVerdict,
   verdictOn
 } from "../../protocol/rules/rows.ts"
-import type { Snapshot } from "../../protocol/rules/snapshots.ts"
+import { afterReplacing, type Snapshot } from "../../protocol/rules/snapshots.ts"
 import { endedOf } from "../../protocol/rules/durableNames.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
@@ -97,7 +97,7 @@ export class RowWriter {
     record?: WrittenName
   ): Effect.Effect<boolean, Unstored> {
     const { core, rows } = this.#parts
-    const { row: cursor, storage } = process.snapshots!
+    const { ancestry, row: cursor, storage } = process.snapshots!
     const claim = core.names.claimOf(process)
     const base = claim === undefined || taken.isVoid() ? undefined : this.#baseFor(process, claim)
     if (claim === undefined || base === undefined) return Exit.succeed(false)
@@ -108,7 +108,8 @@ export class RowWriter {
     const indexed = indexEntriesOf(process, process.type, state)
     const { registrations } = claim
     const head = { ...base.head, id: cursor.nextId(rows), registrations, details, collections, indexed }
-    const change = { snapshot: { ...snapshot, state }, head, items, parts, unused, record }
+    const after = afterReplacing(snapshot, process.type.implementation?.resolveConflict && base.snapshot)
+    const change = { snapshot: { ...snapshot, after, state }, head, items, parts, unused, record }
     return Plain.flatMap(rows.commit(process, base, change), (committed) => {
       cursor.answered()
       if (committed === undefined) return Exit.succeed(false)
@@ -117,6 +118,7 @@ export class RowWriter {
       cursor.settle(orders)
       // a copy that has gone back meanwhile lacks this row
       if (!cursor.includes(head)) return Exit.succeed(true)
+      if (after !== snapshot.after) ancestry.comesAfter(after, false)
       cursor.isReset = cursor.isAnew = false
       if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
       if (collections.size > 0) rows.cache.advance(base.head, committed.head, items)

@@ -209,7 +209,8 @@ export class RowStore {
       : orNone(() => blockRefsIn(row.state).map((ref) => blockKey(process, ref)))
     const logs = orNone(() => storedPartsOf(logsIn(unpackState(row.state))))
     const state = blocks.length === 0 ? row.state : undefined
-    return { over, head, continuity: row.continuity, state, blocks, logs, parts: NONE }
+    const snapshot = this.isFenced && row.isComplete ? row : undefined
+    return { over, head, continuity: row.continuity, state, snapshot, blocks, logs, parts: NONE }
   }
 
   // ---- writing

@@ -1,0 +1,41 @@
+// A commit that was under way when its process crashed, or its node was lost, brings no timer of its own.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Stream } from "effect"
+import { Account, AccountCluster } from "./accounts.ts"
+import { add, type Call, die, NAME, openLists, type Step, WRITE_MS } from "./lists.ts"
+
+it.each([true, false])(
+  "a crash during a stream's commit keeps its timer with its state: strict %s",
+  async (isStrict) => {
+    const { burst, cluster, jobOf, List, turn } = await openLists({ snapshot: "eachCall", isStrict })
+    const arm: Step = (self, sworm) =>
+      Effect.all([add("armed")(self, sworm), self.timers.after("Do", 3000, jobOf(add("fired"))), Effect.never])
+    const flow: Call = (sworm) => Stream.runDrain(sworm.client(List, NAME).Flow(jobOf(arm)))
+    await burst("a", flow, (sworm) => Effect.delay(turn(die)(sworm), WRITE_MS / 4))
+    await cluster.pass(5000)
+    assert.deepStrictEqual(await burst("a", turn()), ["armed fired"])
+  }
+)
+
+describe("a turn that only a replica has got, and that its caller has repeated,", () => {
+  it.each(["runs", "is lost"])("is not merged when the next copy %s", async (fate) => {
+    const books = await new AccountCluster({ merges: true }).open(Account, ["a", "b"])
+    const { cluster, stores } = books
+    const steps = ["after 1000 +rang"]
+    await books.done("a", "+before")
+    stores.cut.add("all")
+    cluster.begin("a", (bank) => books.client(bank).Pay({ steps }))
+    await cluster.pass(100)
+    cluster.world.crash("a")
+    cluster.world.hold("b", true)
+    stores.cut.clear()
+    cluster.start("c")
+    await cluster.pass(20_000)
+    await cluster.get("c", (bank) => books.client(bank).Pay({ steps }))
+    await cluster.pass(2000)
+    if (fate === "is lost") cluster.world.crash("c")
+    cluster.world.hold("b", false)
+    await cluster.pass(20_000)
+    assert.deepStrictEqual(await books.lines("b"), ["before", "rang"])
+  })
+})
