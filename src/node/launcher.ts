@@ -32,6 +32,7 @@ export interface Adopted {
   readonly ref: ProcessRef
   /** The stamp of its `adopt`, which orders adoptions. Its claims have it as their `continuity`. */
   readonly since: number
+  readonly options: { readonly replace?: boolean | undefined }
   /** Ends it at once. The result waits until other nodes know. */
   readonly end: () => Effect.Effect<void>
   /** Called just before its claim is written. Returns `false` for a registration that it does not wait for. */

@@ -39,18 +39,18 @@ export const adopt = (
   parts: AdoptingParts,
   sworm: string,
   name: string,
-  { lease, metadata, onLost, replace = false }: AdoptOptions & ReplaceOptions,
+  { lease, metadata, ...options }: AdoptOptions & ReplaceOptions,
   answering: Answering | undefined
 ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
     const leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
-    const adoption = new Adoption(parts, { sworm, name, spec: undefined, metadata, leaseMs }, answering)
+    const adoption = new Adoption(parts, { sworm, name, spec: undefined, metadata, leaseMs }, options, answering)
     // a child scope, so that a failed adoption leaves no finalizer in the caller's
     const scope = yield* Scope.fork(yield* Effect.scope)
     yield* Scope.addFinalizer(scope, Effect.suspend(() => adoption.end()))
-    const ref = yield* Effect.onError(interruptible(adoption.begin(replace)), () => Scope.close(scope, Exit.void))
+    const ref = yield* Effect.onError(interruptible(adoption.begin()), () => Scope.close(scope, Exit.void))
     // a scope that closes interrupts this before it ends the adoption
-    if (onLost !== undefined) yield* Effect.forkIn(Effect.andThen(adoption.over.await, logged(onLost)), scope)
+    if (options.onLost) yield* Effect.forkIn(Effect.andThen(adoption.over.await, logged(options.onLost)), scope)
     return ref
   }))
 
@@ -60,6 +60,7 @@ class Adoption implements Adopted {
   readonly #key: string
   readonly #process: AdoptedProcess | undefined
   readonly since: number
+  readonly options: ReplaceOptions
   readonly over = Latch.makeUnsafe(false)
   readonly settled = Latch.makeUnsafe(false)
   #status: "beginning" | "holding" | "restoring" | "over" = "beginning"
@@ -71,11 +72,12 @@ class Adoption implements Adopted {
   /** The claim that it had when it lost its name. */
   #before: Claim | undefined
 
-  constructor(parts: AdoptingParts, registration: Registration, answering: Answering | undefined) {
+  constructor(parts: AdoptingParts, registration: Registration, options: ReplaceOptions, answering?: Answering) {
     const { name, sworm } = this.#registration = registration
     const { directory, stamps, wallMs } = parts.core.parts
     // later than the known holder, even if that one's clock is ahead
     this.since = Math.max(stamps.next(wallMs()), (directory.view(sworm, name).claims[0]?.claim.continuity ?? 0) + 1)
+    this.options = options
     this.#parts = parts
     this.#key = keyOf(sworm, name)
     this.#process = answering && new AdoptedProcess(parts.core.parts.owner.part, sworm, name, answering)
@@ -94,7 +96,7 @@ class Adoption implements Adopted {
 
   // ---- getting the name
 
-  begin(replaces: boolean): Effect.Effect<ProcessRef, RegisterError> {
+  begin(): Effect.Effect<ProcessRef, RegisterError> {
     const { adopted, parts: { fork, nowMs } } = this.#parts.core
     const { name, sworm } = this.#registration
     return Effect.gen({ self: this }, function* () {
@@ -103,11 +105,11 @@ class Adoption implements Adopted {
         if (this.#status === "over") return yield* new Unregistered({ sworm, name })
         const first = adopted.get(this.#key) ?? this
         adopted.set(this.#key, first)
-        if (first !== this && replaces) fork(first.end())
+        if (first !== this && this.options.replace) fork(first.end())
         else if (first !== this) {
           yield* first.settled.await
           if (adopted.get(this.#key) === first) return yield* new NameTaken({ ref: first.ref })
-        } else if (yield* replaces ? this.#replace(untilMs) : this.#register()) return this.ref
+        } else if (yield* this.options.replace ? this.#replace(untilMs) : this.#register()) return this.ref
         else if (adopted.get(this.#key) === this) yield* Effect.sleep(RETRY_MS)
       }
       const detail = "this node could not keep the name, since it is losing contact with its cluster. Try again"
@@ -209,9 +211,13 @@ class Adoption implements Adopted {
 
   /** No other node could start an adopted name, so its owner registers it again, unless somebody has it by now. */
   #restore(): Effect.Effect<void> {
-    const { parts: { members }, reports, restoring } = this.#parts.core
+    const { parts: { directory, members }, reports, restoring } = this.#parts.core
+    const { endedEpoch, endReason } = directory.view(this.ref.sworm, this.ref.name)
+    // a later holder has come and gone, so this connection is outdated. Without `onLost` its owner would never know
+    const wasReplaced = endReason !== "OwnerGone" && endedEpoch > (this.#before?.epoch ?? Infinity)
+    if (wasReplaced && this.options.onLost !== undefined) return this.end()
     const isDue = (): boolean => this.#status === "restoring" && members.self().status === "alive"
-    const retry = () => Effect.andThen(Effect.sleep(RETRY_MS), this.#restore())
+    const retry = () => Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#restore())
     const attempt = Effect.suspend(() => isDue() ? this.#register() : Effect.succeed(true))
     return Effect.matchEffect(restoring.withPermits(1)(attempt), {
       onSuccess: (isDone) => isDone ? Effect.void : retry(),

@@ -63,12 +63,12 @@ export class Changes {
   }
 
   change(sworm: string, name: string, change: Change): Effect.Effect<void, NotRegistered | Unavailable> {
-    const process = this.#core.parts.processes.get(sworm, name)
-    if (process?.status === "starting") {
-      // called from inside `init`: the claim that is written afterwards contains the change
-      return Effect.sync(() => process.changeEarly(change))
-    }
-    return Effect.asVoid(this.changed(sworm, name, change))
+    return Effect.withFiber((fiber) => {
+      const process = this.#core.parts.processes.get(sworm, name)
+      // `init` can't wait for the claim, which then contains its changes. Other callers must, since the start may fail
+      const isInit = process?.status === "starting" && fiber.getRef(CurrentProcess) === process
+      return isInit ? Effect.sync(() => process.changeEarly(change)) : Effect.asVoid(this.changed(sworm, name, change))
+    })
   }
 
   /** Like `change`, and returns the position of the changed claim: its section, and the version there. */

@@ -102,7 +102,6 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
 
   const { changed, isVisitor } = core.parts
   const sends = new StoredSends({ core, ...durable, ...registration, isFenced: rows?.isFenced === true })
-  const indexing = new Indexing(core, { ...durable, ...snapshots })
   const eraseRow: EraseRow = (...end) => erasure?.resume(...end) ?? Effect.void
   const rooms: RoomParts = {
     core,
@@ -113,9 +112,9 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     ...supervision,
     names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.giveAway, eraseRow),
     sends,
-    indexing,
+    indexing: new Indexing(core, { ...durable, ...snapshots }),
     erasure,
-    committer: new Committer({ core, sends, indexing, ...durable, ...snapshots, ...supervision }),
+    committer: new Committer({ core, sends, ...durable, ...snapshots, ...supervision }),
     comparing: new Comparing(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),
     unmet: new UnmetOptions(core, {
       snapshots: snapshotStore,

@@ -198,8 +198,8 @@ export class Reconciler {
     const { node, processes } = this.#core.parts
     const process = processes.get(slot.sworm, slot.name)
     // an `adopt` that is under way runs nothing yet, and may have woken the process with that name
-    const adopted = slot.entryOf(node.section)?.claim?.mode === "adopted" &&
-      this.#core.adopted.has(keyOf(slot.sworm, slot.name))
+    const isAdopted = slot.entryOf(node.section)?.claim?.mode === "adopted"
+    const adopted = isAdopted ? this.#core.adopted.get(keyOf(slot.sworm, slot.name)) : undefined
     const source = process?.status === "prepared" ? process.existing.arrival?.preparedFrom : undefined
     const hosted = processes.hosted(slot.sworm)
     // the source may have resumed the process: the prepared copy serves only if the source has certainly stopped (H20)
@@ -209,6 +209,7 @@ export class Reconciler {
       isGone: mayRun ? (section) => section !== source && isGone(section) : isGone,
       isHome,
       running: process === undefined ? adopted ? "live" : "no" : this.#running(process),
+      replaces: adopted?.options.replace,
       preparedFrom: process?.existing.arrival?.preparedFrom,
       preparedAbove: process && (process.existing.arrival?.preparedAbove ?? 0),
       // the expiry of a cached process has erased its row, so a renewed copy would go on with an old state

@@ -7,6 +7,20 @@ const scopes = "test/engine/registry/adoptedScopes.test.ts"
 
 export const adoptedMutants: ReadonlyArray<Mutant> = [
   {
+    id: "adopted-replaces-unasked",
+    what: "after a split, the later adoption wins without replace",
+    rule: "R7",
+    edits: edit("src/protocol/rules/decide.ts", "local.replaces === true", 'mine.mode === "adopted"'),
+    test: ["test/engine/registry/replacing.test.ts", "without replace"]
+  },
+  {
+    id: "adopted-replaced-returns",
+    what: "a holder that was replaced while it was cut off gets its name back",
+    rule: "R4",
+    edits: edit("src/registry/adopting.ts", "if (wasReplaced &&", "if (false &&"),
+    test: ["test/engine/registry/replacing.test.ts", "its replacement has closed"]
+  },
+  {
     id: "adopted-earlier-survives",
     what: "after a split, the earlier of two adoptions may keep the name",
     rule: "R7",
@@ -31,7 +45,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-uninterruptible",
     what: "an adopt that has timed out goes on, and gets the name",
     rule: "R1",
-    edits: edit(adopting, "adoption.begin(replace)", "Effect.uninterruptible(adoption.begin(replace))"),
+    edits: edit(adopting, "adoption.begin()", "Effect.uninterruptible(adoption.begin())"),
     test: [scopes, "has timed out at any moment"]
   },
   {

@@ -2,9 +2,31 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const TESTS = "test/engine/storage/indexes/indexes.test.ts"
+const UNSEEN = "test/engine/storage/indexes/unseenHosts.test.ts"
 const rule = "indexes"
 
 export const indexMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "index-outlives-lease",
+    what: "a host without an index trusts its check of an earlier lease",
+    rule,
+    edits: edit("src/storage/indexes/indexing.ts", "authority?.holds() === false", "authority === null"),
+    test: [UNSEEN, "got its lease back"]
+  },
+  {
+    id: "index-built-blindly",
+    what: "a host builds an index without knowing the present members",
+    rule,
+    edits: edit("src/storage/indexes/hostedIndex.ts", "if (sync)", "if (false)"),
+    test: [UNSEEN, "who has joined"]
+  },
+  {
+    id: "index-entry-dropped",
+    what: "a host removes the entry of an index that it lacks, and leaves the build valid",
+    rule,
+    edits: edit("src/storage/indexes/indexing.ts", "this.#has(sworm, entry)", "true"),
+    test: [UNSEEN, "never met"]
+  },
   {
     id: "stateless-name-unindexed",
     what: "a build leaves out names that have never stored a state",
@@ -37,7 +59,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "index-not-voided",
     what: "a program without an index leaves its build valid",
     rule,
-    edits: edit("src/storage/indexes/indexing.ts", "if (!prefixes.includes(prefix))", "if (false)"),
+    edits: edit("src/storage/indexes/indexing.ts", "if (!this.#has(sworm, prefix))", "if (false)"),
     test: [TESTS, "has run alone"]
   },
   {

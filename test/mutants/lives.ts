@@ -7,6 +7,20 @@ const lateEnds = "test/engine/storage/lives/lateEnds.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
   {
+    id: "early-change-of-stranger",
+    what: "any caller's change of a starting process is acknowledged at once",
+    rule: "H28",
+    edits: edit("src/registry/changes.ts", " && fiber.getRef(CurrentProcess) === process", ""),
+    test: ["test/engine/storage/lives/unfinishedStarts.test.ts", "acknowledges no change"]
+  },
+  {
+    id: "start-outlives-lease",
+    what: "a process that waits to serve stays open after the end of its node's lease",
+    rule: "R1",
+    edits: edit("src/membership/strict/authority.ts", 'process.status === "starting"', "false"),
+    test: ["test/engine/storage/lives/unfinishedStarts.test.ts", "loses its lease"]
+  },
+  {
     id: "life-without-order",
     what: "the number of a life is not its epoch",
     rule: "lives: 1",

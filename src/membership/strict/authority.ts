@@ -37,6 +37,8 @@ export interface AuthorityParts extends MovingStatesParts {
   readonly ttlSeconds: number
   /** Whether this node has an operation on the name under way. Names are acquired only by such operations. */
   readonly isBusy: (name: string) => boolean
+  /** Closes the process of a name that this node doesn't own. */
+  readonly onRefused: (name: string) => void
   /** Rejects a name that another node has released to this one with the claim `left`, so that its home starts it. */
   readonly declines: (name: string, left: Claim, epoch: number) => void
 }
@@ -300,6 +302,8 @@ export class StoreAuthority implements Authority {
 
   /** The session has ended, or another begins: pending requests get no result any more. */
   forgetAll(): void {
+    // nothing else would end a process that has never served
+    for (const [name, { process }] of this.#waiting) if (process.status === "starting") this.#parts.onRefused(name)
     this.#waiting.clear()
     this.#acquired.clear()
     this.#owned.clear()

@@ -106,17 +106,17 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
         trouble(error)
       }
     })
-    const shared = { layout, mirror, commits, leaseClock, ttlSeconds: given.ttlSeconds }
+    const onRefused = (name: string): void => {
+      authority.lost(name)
+      const parsed = parseKey(name)
+      if (parsed?._tag === "Name") events.nameLost(parsed.sworm, parsed.name)
+    }
+    const shared = { layout, mirror, commits, leaseClock, onRefused, ttlSeconds: given.ttlSeconds }
     const sections: StoreSections = new StoreSections({
       ...shared,
       store: store.name,
       replica,
-      onClaimed: (name) => authority.claimed(name),
-      onRefused: (name) => {
-        authority.lost(name)
-        const parsed = parseKey(name)
-        if (parsed?._tag === "Name") events.nameLost(parsed.sworm, parsed.name)
-      }
+      onClaimed: (name) => authority.claimed(name)
     })
     const authority: StoreAuthority = new StoreAuthority({
       ...shared,

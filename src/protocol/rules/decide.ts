@@ -43,6 +43,8 @@ export interface LocalState {
   readonly preparedAbove?: number | undefined
   /** Whether the process has a lease that has not expired here. */
   readonly isRenewed?: () => boolean
+  /** Whether the claim of this node is that of an `adopt` with `replace`. */
+  readonly replaces?: boolean | undefined
 }
 
 /** The next step of this node for a name; `decide` returns `undefined` if there is none. */
@@ -253,8 +255,8 @@ const decideBelow = (view: NameView, top: Held, mine: Claim, local: LocalState):
       return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: registrationsOf(view.claims) }
     }
     if (top.claim.merged.includes(claimId(mine.epoch, self))) return { _tag: "Close" }
-    // the later of two adoptions is the newer connection, so it goes first
-    if (mine.mode === "adopted" && top.claim.mode === "adopted" && mine.continuity > top.claim.continuity) {
+    // an adoption with `replace` goes before an earlier one, whatever their epochs
+    if (local.replaces === true && top.claim.mode === "adopted" && mine.continuity > top.claim.continuity) {
       return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: mine.registrations }
     }
     return serves(top) ? { _tag: "Settle", survivor: top } : undefined

@@ -28,12 +28,11 @@ import { RecordWriter, type RefusedCopies } from "./recordWriter.ts"
 import { logPartsIn } from "./rowItems.ts"
 import { RowWriter } from "./rowWriter.ts"
 import * as Plain from "../../util/plain.ts"
-import type { Indexing } from "../indexes/indexing.ts"
 
 const NOTHING = new Uint8Array()
 
 export type CommitterParts =
-  & { readonly core: Core; readonly sends: StoredSends; readonly indexing: Indexing }
+  & { readonly core: Core; readonly sends: StoredSends }
   & Pick<DurableParts, "durable" | "lives">
   & Pick<SnapshotParts, "merger" | "replication" | "rows" | "sharing">
   & { readonly outdated: RefusedCopies; readonly snapshotQueue: SnapshotQueue }
@@ -64,7 +63,6 @@ export class Committer implements StorageOwner<LocalProcess> {
 
   /** Step 1: the mark of sends in the claim, so that no node drops them. */
   commit(process: LocalProcess, taken: Taken): CommitStep {
-    if (this.#parts.indexing.unchecked.has(process.sworm)) return failed
     if (!isInUse(taken.image.ledger)) return this.#record(process, taken)
     return Plain.flatMap(this.#parts.sends.mark(process), (isSet) => isSet ? this.#record(process, taken) : failed)
   }

@@ -2,11 +2,11 @@
  * An index on one of its hosts: decides whether its build holds, continues that, and answers queries.
  *
  * A program without the index changes states and not their entries, so it voids the build in three ways:
- * - It does so itself, before its first commit (`indexing.ts`).
+ * - It does so itself, when it starts and before its first commit under each lease (`indexing.ts`).
  * - 0.1.3 draws a ticket without a mark from the store (`storeLog.ts`).
  * - The hosts with the index do so when they see it, since it may have started before there was a build.
  */
-import { Effect, Equal, Latch, Semaphore, Stream } from "effect"
+import { Effect, Equal, Exit, Latch, Semaphore, Stream } from "effect"
 import { sectionOf } from "../../membership/views.ts"
 import type { Core } from "../../node/core.ts"
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
@@ -79,11 +79,14 @@ export class HostedIndex {
 
   /** Voids the build if that is due. Otherwise it takes the next step, if it `isWanted`. */
   #step(isWanted: (build: Build) => boolean): Effect.Effect<Build, Unstored> {
-    const { prefix, rows } = this.index
+    const { prefix, rows, sworm } = this.index
     return this.#oneStep.withPermit(Effect.gen({ self: this }, function* () {
       const { build: read, holds, tickets } = yield* this.#read
       const build = holds ? { ...read, tickets } : yield* voidBuild(rows, prefix, read)
       if (build.phase === "void") this.#isVoidDue = false
+      // a host that has found no build to void has joined by now, and owning any name makes the watch catch up
+      const sync = build.phase === "entries" && this.#core.parts.authority?.owning(sworm, rows.newId(), 0, Exit.void)
+      if (sync) yield* Effect.mapError(sync, () => ({ detail: "this node may not know all hosts" }))
       if (this.#lack !== undefined || !this.#core.warming.isHere || !isWanted(build)) return build
       const store = (next: Build) => Equal.equals(next, read) ? Effect.succeed(read) : writeBuild(rows, prefix, next)
       switch (build.phase) {

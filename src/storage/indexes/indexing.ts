@@ -10,8 +10,6 @@ import type { SnapshotParts } from "../snapshots/parts.ts"
 import { readBuilds, voidBuild } from "./builds.ts"
 import { HostedIndex } from "./hostedIndex.ts"
 
-const RETRY_MS = 100
-
 /** The indexes of each hosted sworm, by its client. */
 export const hostedIndexes: WeakMap<object, ReadonlyArray<HostedIndex>> = new WeakMap()
 
@@ -21,21 +19,44 @@ export class Indexing {
   readonly #core: Core
   readonly #parts: IndexingParts
   readonly #bySworm = new Map<string, ReadonlyArray<HostedIndex>>()
-  /** The sworms that may have an index which this node lacks, and has yet to void. They commit nothing. */
-  readonly unchecked: Set<string> = new Set()
+  /** The sworms whose other indexes this node has voided under its present lease. No build gets past a host that has a lease. */
+  #checked = new Set<string>()
 
   constructor(core: Core, parts: IndexingParts) {
     this.#core = core
     this.#parts = parts
     // the entries of a damaged row are unknown, so the commit that replaces it can't remove them
     parts.rows?.onDamaged.connect((sworm) => this.#bySworm.get(sworm)?.forEach((index) => index.look(true)))
+    parts.rows?.beforeCommit.connect((sworm, { indexed }) => {
+      // an entry of another index may be from a builder that has never met this node
+      const isKnown = this.#checked.has(sworm) && indexed.every((entry) => this.#has(sworm, entry))
+      return isKnown || !this.#bySworm.has(sworm) ? undefined : this.#voidOthers(sworm)
+    })
   }
 
+  /** Whether an entry or a prefix is of an index that this node has. */
+  #has(sworm: string, key: string): boolean {
+    return this.#bySworm.get(sworm)!.some(({ index }) => key.startsWith(index.prefix))
+  }
+
+  /** Voids the indexes that this node lacks. A later build amends each row, so the store refuses a commit that arrives after that. */
+  readonly #voidOthers = Effect.fnUntraced({ self: this }, function* (this: Indexing, sworm: string) {
+    const { authority, processes } = this.#core.parts
+    const [rows, checked] = [this.#parts.rows!, this.#checked]
+    const isSeen = authority === undefined || (authority.holds() && processes.hosted(sworm) !== undefined)
+    for (const [prefix, build] of yield* readBuilds(rows, sworm)) {
+      if (!this.#has(sworm, prefix)) yield* voidBuild(rows, prefix, build)
+    }
+    if (isSeen) checked.add(sworm)
+  })
+
   look(): void {
+    // a new set, so that a check that is under way doesn't count
+    if (this.#core.parts.authority?.holds() === false) this.#checked = new Set()
     for (const indexes of this.#bySworm.values()) indexes.forEach((index) => index.look())
   }
 
-  /** Must be called before this node offers to host the sworm. While the store is away, it goes on in the background. */
+  /** Must be called before this node offers to host the sworm. If the store is away, the first commit voids the other indexes. */
   host({ client, id: sworm, types }: Hosted): Effect.Effect<void, never, Scope.Scope> {
     return Effect.gen({ self: this }, function* () {
       const { durable, rows, sharing, waking } = this.#parts
@@ -51,17 +72,8 @@ export class Indexing {
       const prefixes = [...this.#bySworm.set(sworm, own).values()].flat().map(({ index }) => index.prefix)
       if (own.length > 0 || hadAny) this.#core.parts.sections.write(INDEXES_KEY, prefixes)
 
-      const check = Effect.gen({ self: this }, function* () {
-        for (const [prefix, build] of yield* readBuilds(rows, sworm)) {
-          if (!prefixes.includes(prefix)) yield* voidBuild(rows, prefix, build)
-        }
-        this.unchecked.delete(sworm)
-      })
-      this.unchecked.add(sworm)
-      yield* Effect.catch(
-        Effect.interruptible(check),
-        () => Effect.forkScoped(Effect.eventually(Effect.delay(check, RETRY_MS)))
-      )
+      this.#checked.delete(sworm)
+      yield* Effect.ignore(Effect.interruptible(this.#voidOthers(sworm)))
       for (const { run } of own) yield* Effect.forkScoped(run)
     })
   }

@@ -96,6 +96,8 @@ export class RowStore {
   readonly hasTrash: Latch.Latch = Latch.makeUnsafe(false)
   /** Is told the sworm of each damaged row. */
   readonly onDamaged: Port<(sworm: string) => void> = new Port()
+  /** Returns what has to succeed before a row with this head is replaced, if anything. */
+  readonly beforeCommit: Port<(sworm: string, head: RowHead) => Effect.Effect<void, Unstored> | undefined> = new Port()
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
   readonly #core: Core
@@ -249,7 +251,8 @@ export class RowStore {
         record: change.record
       }))
     const committed = { head, hasParts: true }
-    return Plain.flatMap(this.requests.unlessRefused(written), (is) => Exit.succeed(is ? committed : undefined))
+    const checked = this.beforeCommit.connected?.(process.sworm, base.head)?.pipe(Effect.andThen(written)) ?? written
+    return Plain.flatMap(this.requests.unlessRefused(checked), (is) => Exit.succeed(is ? committed : undefined))
   }
 
   readonly #commitInSteps = Effect.fnUntraced({ self: this }, function* (

@@ -38,6 +38,23 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
     assert.strictEqual(await cluster.get("c", who("e")), "a process")
   })
 
+  it("tells a holder that was cut off, also if its replacement has closed by then", async () => {
+    const { cluster, lost, socket } = await open()
+    const names = [..."defghi"]
+    for (const name of [...names, "kept"]) await cluster.get("a", socket(name, name).open)
+    cluster.world.stores.change({ away: "refusing" }, { node: "a" })
+    cluster.world.network.partition(["a"], ["b", "c"])
+    for (const [at, name] of names.entries()) {
+      const { close, open } = socket("second", name)
+      await cluster.get(at % 2 === 0 ? "b" : "c", (devices) => Effect.andThen(open(devices), close))
+    }
+    cluster.world.stores.heal()
+    await cluster.heal()
+    await cluster.pass(5000)
+    assert.sameMembers(lost, names)
+    assert.strictEqual(await cluster.get("b", who("kept")), "kept")
+  })
+
   it("gives the name to the later of two that wait for a node that is cut off", async () => {
     const { cluster, lost, socket } = await open()
     const names = [..."defghi"]
@@ -77,4 +94,17 @@ it("the newest adoption keeps a name that both sides of a split have adopted", a
   await cluster.untilLasting("the others are told", () => held.size === names.length)
   assert.deepStrictEqual([...held], names.map((name) => `${name} ${name.length}`))
   for (const name of names) assert.isTrue(held.has(await cluster.get("b", who(name))))
+})
+
+it("without replace, the highest epoch keeps the name after a split", async () => {
+  const cluster = await startGateways({ backend: "gossip", durable: false })
+  await cluster.part(["a", "b"], ["c"])
+  const { close, open } = socketOf("d", "closed")
+  await cluster.get("c", (devices) => Effect.andThen(open(devices), close))
+  const first = await cluster.get("c", socketOf("d", "first").open)
+  await cluster.pass(500)
+  assert.isBelow((await cluster.get("a", socketOf("d", "second").open)).epoch, first.epoch)
+  await cluster.heal()
+  await cluster.pass(5000)
+  assert.strictEqual(await cluster.get("b", who("d")), "first")
 })
