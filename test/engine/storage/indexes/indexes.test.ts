@@ -150,11 +150,13 @@ describe("an index", () => {
   })
 
   it("is built again after a program without it has run alone", async () => {
-    const { join, leave, run } = await open("strict", "a")
+    const { join, leave, pass, run } = await open("strict", "a")
     same(await run("a", Effect.andThen(register("x", "oslo"), listed)), ["x oslo"])
     await leave("a")
     await join("old")
     await run("old", Effect.all([move("x", "rome"), create("y", "bern")]))
+    // a name that is awake would start on the next host, and write its entry there
+    await pass(20_000)
     await leave("old")
     await join("a")
     same(await run("a", onceBuilt), ["y bern", "x rome"])
