@@ -48,7 +48,8 @@ const upsertRows = (
   const revision = `(SELECT n.revision FROM ${tables.names} n WHERE n.sworm = v.column1 AND n.name = v.column2${
     dialect === "pg" ? " FOR UPDATE" : ""
   })`
-  const cells: Array<PackedCell> = []
+  // V8 would pretenure a literal after slow writes, and keep each row until a full collection
+  const cells = Array.of<PackedCell>()
   for (const { commit: { data, over, record, version }, id, name, sworm } of rows) {
     cells.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over))
     if (hasRecords) cells.push(record === undefined ? null : record.revision - 1)

@@ -127,7 +127,8 @@ export class Timings {
 
   /** A clock that stands still while the event loop is blocked and a timed reply waits for its snapshot. */
   get unblockedMs(): number {
-    return this.#nowMs() - this.blocked.totalMs
+    const nowMs = this.#nowMs()
+    return nowMs - this.blocked.totalMs(nowMs)
   }
 
   /** Begins to time a call that has waited for `waitedMs` already. */

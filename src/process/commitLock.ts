@@ -3,9 +3,11 @@ import { Deferred, Effect, Exit, Latch } from "effect"
 import { attempted } from "../util/done.ts"
 import * as Plain from "../util/plain.ts"
 
+const NONE: ReadonlyArray<never> = []
+
 export class CommitLock {
   /** The commit that runs, and those that wait. Each is completed when it is first. */
-  #queue: ReadonlyArray<Deferred.Deferred<void>> = []
+  #queue: ReadonlyArray<Deferred.Deferred<void>> = NONE
   #readers = 0
   /** Closed while there are readers. */
   #gate: Latch.Latch | undefined
@@ -24,7 +26,7 @@ export class CommitLock {
         ? attempted(commit)
         : Deferred.await(place).pipe(Effect.andThen(Effect.yieldNow), Effect.flatMap(commit))
       return Plain.start(context, committed, (exit) => {
-        this.#queue = this.#queue.filter((other) => other !== place)
+        this.#queue = this.#queue.length === 1 ? NONE : this.#queue.filter((other) => other !== place)
         if (this.#queue.length > 0) Deferred.doneUnsafe(this.#queue[0]!, Exit.void)
         answer(exit)
       })

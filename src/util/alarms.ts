@@ -37,7 +37,8 @@ export class Alarms {
   /** Calls `ring` after a delay, unless the alarm is cancelled. */
   in(millis: number, ring: () => void): Alarm {
     const now = this.#nowMs()
-    const alarm: Alarm = { atMs: now + millis, isCancelled: false, ring }
+    // a copy, since V8 would pretenure a literal with its callback, and keep each finished call until a full collection
+    const alarm: Alarm = { ...UNSET, atMs: now + millis, ring }
     push(this.#heap, alarm)
     if (alarm.atMs < this.#timerMs) this.#startTimer(now)
     return alarm
@@ -107,6 +108,7 @@ export class Alarms {
 }
 
 const nothing = (): void => {}
+const UNSET: Alarm = { atMs: Infinity, isCancelled: false, ring: nothing }
 
 const push = (heap: Array<Alarm>, alarm: Alarm): void => {
   let at = heap.push(alarm) - 1

@@ -30,8 +30,8 @@ export class BlockedTime {
   }
 
   /** The blocked time so far, including the current block. It never falls, and grows only during measurements. */
-  get totalMs(): number {
-    const lateMs = this.#dueMs === undefined ? 0 : this.#nowMs() - this.#dueMs
+  totalMs(nowMs: number = this.#nowMs()): number {
+    const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs
     return this.#pastMs + (lateMs > TOLERANCE_MS ? lateMs : 0)
   }
 
@@ -39,13 +39,13 @@ export class BlockedTime {
   begin(): number {
     this.measurements++
     if (this.#dueMs === undefined) this.#arm()
-    return this.totalMs
+    return this.totalMs()
   }
 
   /** Ends a measurement; returns how long the event loop was blocked during it. */
   end(began: number): number {
     this.measurements--
-    return this.totalMs - began
+    return this.totalMs() - began
   }
 
   #arm(): void {
@@ -55,7 +55,7 @@ export class BlockedTime {
   }
 
   readonly #fired = (): void => {
-    this.#pastMs = this.totalMs
+    this.#pastMs = this.totalMs()
     this.#dueMs = undefined
     if (this.measurements > 0) this.#arm()
   }

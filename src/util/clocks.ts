@@ -14,7 +14,9 @@ export const exactMs = (clock: Clock.Clock): () => number => {
   const read = (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1_000_000
   if (!isReal(clock)) return read
   const offsetMs = originMs ??= read() - performance.now()
-  return () => offsetMs + performance.now()
+  // the global is a getter on Node
+  const source = performance
+  return () => offsetMs + source.now()
 }
 
 /** Whole ms of the same clock. */

@@ -92,8 +92,8 @@ export const start = <A, E>(
   effect: Effect.Effect<A, E>,
   onExit: (exit: Exit.Exit<A, E>) => void
 ): Interrupter => {
-  if (isOver(effect)) return void onExit(effect)
   if (effect instanceof PlainEffect) return effect.start(context, onExit)
+  if (isOver(effect)) return void onExit(effect)
   const fiber = Effect.runForkWith(context)(effect)
   fiber.addObserver(onExit)
   return fiber.pollUnsafe() === undefined ? Fiber.interrupt(fiber) : undefined

@@ -241,7 +241,8 @@ export const makeClient = (parts: ClientParts): Erased => {
     const name = nameOf(key)
     const start = Effect.suspend(() => startUnlessFound(key, type, args, options))
     const checked = reportOptions("a registration", Known.register, options)
-    const callee = { start, sworm, name, timeoutMs: calleeOf(sworm, name, checked, dispatch.timeoutMs).timeoutMs }
+    // a copy, since V8 would pretenure a literal after many slow first calls, and so keep each call's closures for long
+    const callee = { ...calleeOf(sworm, name, checked, dispatch.timeoutMs), start }
     // no registration is attempted while the process runs
     return methodsOf(type, (message) => (payload) => {
       const answer = withClientMiddleware(message, name, options, (sent) => dispatch.ensure(callee, message, sent))(

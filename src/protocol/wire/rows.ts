@@ -57,10 +57,10 @@ const decodeHead = (u: unknown): RowHead => {
 
 /** Returns a part of a shared buffer: copy it to keep it for long. */
 export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
-  const [calls, casts, floors] = asArray(snapshot.handled)
+  const table = asArray(snapshot.handled)
   const withHead: Array<unknown> = [[HEAD, snapshot.epoch, 0, [0, encodeHead(head)]]]
-  for (const call of asArray(calls)) withHead.push(call)
-  return msgpack.encode(encodeSnapshot({ ...snapshot, handled: [withHead, casts, floors] }))
+  for (const call of asArray(table[0])) withHead.push(call)
+  return msgpack.encode(encodeSnapshot({ ...snapshot, handled: [withHead, table[1], table[2]] }))
 }
 
 /** Throws `BadFrame` on anything else. */
