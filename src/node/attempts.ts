@@ -58,19 +58,19 @@ export const retrying = <A, E>(
   if (isDone(first) && first.value !== AGAIN) return first as Exit.Success<A>
   const { members, nowMs } = core.parts
   const unavailable = (detail: string) => Effect.fail(new Unavailable({ operation, detail }))
+  const repeat = (next: typeof first, waitMs: number): Effect.Effect<A, E | Unavailable> =>
+    Effect.flatMap(next, (result) => {
+      if (result !== AGAIN) return Exit.succeed(result)
+      // retrying cannot succeed: the other members ignore a node that has left
+      if (members.self().status === "left") return unavailable("this node has left the cluster")
+      const pause = Effect.flatMap(Random.nextIntBetween(0, JITTER_MS), (ms) => Effect.sleep(waitMs + ms))
+      return repeat(Effect.flatMap(pause, attempt), Math.min(waitMs * 2, 500))
+    })
   const retryAfter = (begun: typeof first, spentMs: number): Effect.Effect<A, E | Unavailable> =>
-    Effect.gen(function* () {
-      for (let wait = 10, next = begun;; wait = Math.min(wait * 2, 500), next = attempt()) {
-        const result = yield* next
-        if (result !== AGAIN) return result
-        // retrying cannot succeed: the other members ignore a node that has left
-        if (members.self().status === "left") return yield* unavailable("this node has left the cluster")
-        yield* Effect.sleep(wait + (yield* Random.nextIntBetween(0, JITTER_MS)))
-      }
-    }).pipe(Effect.timeoutOrElse({
+    Effect.timeoutOrElse(repeat(begun, 10), {
       duration: Math.max(0, timeoutMs - spentMs),
       orElse: () => unavailable(why() ?? `the nodes did not agree on it within ${timeoutMs} ms`)
-    }))
+    })
   if (!hasLimit()) return retryAfter(first, 0)
   const sinceMs = nowMs()
   return Effect.flatMap(

@@ -35,24 +35,27 @@ export class Lookups {
    * Locates a name that this node's registry does not have: asks the registrar, which has seen every registration, and
    * just after a change of members also the registrar before it. A durable name that none of them knows is woken.
    */
-  locate<E = never>(sworm: string, name: string, call?: RefusableCall<E>): Effect.Effect<Located, E> {
-    return Effect.gen({ self: this }, function* () {
-      const { warming } = this.#core
-      if (!warming.isHere) yield* warming.awaited
-      // not synced within the time limit: this node can't tell that a name does not exist
-      if (!warming.isHere) return "moving"
-      const { directory, members } = this.#core.parts
-      if (directory.isClaimed(sworm, name)) return this.#awaited(sworm, name)
-      const at = yield* this.#askWhere(sworm, name, members.view().active)
-      if (at !== undefined) return at
-      const present = new Set(members.view().present.map(({ id }) => id))
-      for (const view of members.previous()) {
-        const before = yield* this.#askWhere(sworm, name, view.active.filter(({ id }) => present.has(id)))
-        if (before !== undefined) return before
-      }
-      return yield* this.#wake(sworm, name, call)
-    })
-  }
+  readonly locate = Effect.fnUntraced(function* <E = never>(
+    this: Lookups,
+    sworm: string,
+    name: string,
+    call?: RefusableCall<E>
+  ): Effect.fn.Return<Located, E> {
+    const { warming } = this.#core
+    if (!warming.isHere) yield* warming.awaited
+    // not synced within the time limit: this node can't tell that a name does not exist
+    if (!warming.isHere) return "moving"
+    const { directory, members } = this.#core.parts
+    if (directory.isClaimed(sworm, name)) return this.#awaited(sworm, name)
+    const at = yield* this.#askWhere(sworm, name, members.view().active)
+    if (at !== undefined) return at
+    const present = new Set(members.view().present.map(({ id }) => id))
+    for (const view of members.previous()) {
+      const before = yield* this.#askWhere(sworm, name, view.active.filter(({ id }) => present.has(id)))
+      if (before !== undefined) return before
+    }
+    return yield* this.#wake(sworm, name, call)
+  })
 
   /** Notes that a caller waits for a registered name that no node runs. */
   #awaited(sworm: string, name: string): "moving" {

@@ -247,8 +247,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "R2",
     edits: edit(
       "src/storage/snapshots/recall.ts",
-      "(yield* erase(this.#core, rows, process, end, afresh.base)) ?? ",
-      ""
+      "erase(this.#core, rows, process, end, afresh.base)",
+      "Effect.undefined"
     ),
     test: [ended, "does not return to the next registration"]
   },

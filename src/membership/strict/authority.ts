@@ -74,15 +74,11 @@ export class StoreAuthority implements Authority {
 
   unlessAway<A, E>(operation: string, effect: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
     const { leaseClock, ttlSeconds } = this.#parts
-    const lost = Effect.gen({ self: this }, function* () {
-      while (true) {
-        yield* leaseClock.over
-        const { renewals } = leaseClock
-        yield* Effect.sleep(ttlSeconds * 1000)
-        if (leaseClock.renewals > renewals) continue
-        const detail = `this node has had no lease in ${this.store} for ${ttlSeconds} seconds; its log says why`
-        return yield* new Unavailable({ operation, detail })
-      }
+    const lost: Effect.Effect<never, Unavailable> = Effect.flatMap(leaseClock.over, () => {
+      const { renewals } = leaseClock
+      const detail = `this node has had no lease in ${this.store} for ${ttlSeconds} seconds; its log says why`
+      const unlessRenewed = () => leaseClock.renewals > renewals ? lost : new Unavailable({ operation, detail })
+      return Effect.flatMap(Effect.sleep(ttlSeconds * 1000), unlessRenewed)
     })
     return Effect.raceFirst(effect, lost)
   }

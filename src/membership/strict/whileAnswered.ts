@@ -21,17 +21,10 @@ export const whileAnswered = <A, E, E2>(
     readonly orElse: (waitedMs: number) => E2
   }
 ): Effect.Effect<A, E | E2> => {
-  const stuck = Effect.gen(function* () {
-    let silent = 0
-    let before = answered()
-    for (let parts = 1; parts <= TIMES * PARTS; parts++) {
-      yield* Effect.sleep(limitMs / PARTS)
-      const now = answered()
-      silent = now > before ? 0 : silent + 1
-      before = now
-      if (silent === PARTS) return yield* Effect.fail(orElse(parts * limitMs / PARTS))
-    }
-    return yield* Effect.fail(orElse(TIMES * limitMs))
-  })
-  return Effect.raceFirst(effect, stuck)
+  const stuck = (parts: number, silent: number, before: number): Effect.Effect<never, E2> =>
+    silent === PARTS || parts === TIMES * PARTS ? Effect.fail(orElse(parts * limitMs / PARTS)) : Effect.flatMap(
+      Effect.sleep(limitMs / PARTS),
+      () => stuck(parts + 1, answered() > before ? 0 : silent + 1, answered())
+    )
+  return Effect.raceFirst(effect, Effect.suspend(() => stuck(0, 0, answered())))
 }

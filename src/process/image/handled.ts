@@ -56,7 +56,7 @@ export const encodeHandled = <P>(
   process: P | undefined,
   { answered = [], floors, isForLoss = false }: HandledTableOptions
 ): ReadonlyArray<unknown> => [
-  (isForLoss ? keptCalls : movedCalls)([...dispatch.calls.extract(keyOf(sworm, name)), ...answered], nowMs()),
+  (isForLoss ? keptCalls : movedCalls)(dispatch.calls.extract(keyOf(sworm, name)).concat(answered), nowMs()),
   process === undefined ? [] : movedCasts(dispatch.casts.progress(process)),
   floors
 ]

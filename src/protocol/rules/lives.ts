@@ -30,7 +30,7 @@ export const lifeIn = (registrations: Registrations): number => {
 
 /** Whether a claim, or the head of a row, has the number of a life. */
 export const hasLife = (of: { readonly registrations: Registrations } | undefined): boolean =>
-  of !== undefined && of.registrations.some(isLife)
+  of !== undefined && of.registrations.findLast(isLife) !== undefined
 
 export const overlap = (a: Registrations, b: Registrations): boolean => a.some((id) => b.includes(id))
 

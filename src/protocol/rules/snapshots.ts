@@ -145,7 +145,7 @@ const asByte = (u: unknown): number => asCount(u) < 256 ? asCount(u) : fail("a b
 const asBytes = (u: unknown): Uint8Array =>
   u instanceof Uint8Array ? new Uint8Array(u) : new Uint8Array(asArray(u).map(asByte))
 
-export const encodeSnapshot = (one: Snapshot): ReadonlyArray<unknown> => [
+export const encodeSnapshot = (one: Snapshot, handled: unknown = one.handled): ReadonlyArray<unknown> => [
   one.epoch,
   one.seq,
   one.holder,
@@ -155,7 +155,7 @@ export const encodeSnapshot = (one: Snapshot): ReadonlyArray<unknown> => [
   one.isComplete,
   one.type,
   joinedBytes(one.state),
-  one.handled
+  handled
 ]
 
 export const decodeSnapshot = (u: unknown): Snapshot => {

@@ -60,7 +60,7 @@ export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
   const table = asArray(snapshot.handled)
   const withHead: Array<unknown> = [[HEAD, snapshot.epoch, 0, [0, encodeHead(head)]]]
   for (const call of asArray(table[0])) withHead.push(call)
-  return msgpack.encode(encodeSnapshot({ ...snapshot, handled: [withHead, table[1], table[2]] }))
+  return msgpack.encode(encodeSnapshot(snapshot, [withHead, table[1], table[2]]))
 }
 
 /** Throws `BadFrame` on anything else. */

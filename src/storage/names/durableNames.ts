@@ -292,23 +292,25 @@ export class DurableNames {
   }
 
   /** Returns the record for the beginning or the end of a life: a recent one the first time, and after a refusal the stored one. */
-  draft(sworm: string, name: string): Effect.Effect<RecordDraft, string> {
-    return Effect.gen({ self: this }, function* () {
-      const { node, wallMs } = this.#core.parts
-      yield* this.#settled(sworm, name)
-      const { stored } = this.#recent.take(sworm, name) ?? { stored: yield* this.#reader!.read(sworm, name) }
-      // the reader has noted it
-      this.#recent.take(sworm, name)
-      const known = yield* this.decode(stored)
-      const after: RecordDraft["after"] = ({ claim, ...end }) => {
-        const toStore = claim && this.#writeOf(sworm, name, claim).claim
-        const write = { ...end, claim: toStore, holder: node.section, atMs: wallMs() }
-        if (known?.claim?.extras?.hasSends === true) this.#reportForced(sworm, name, known.epoch)
-        return recordOf({ sworm, name, write }, Rules.written(known, write)[0], stored, false)
-      }
-      return { known, after }
-    })
-  }
+  readonly draft = Effect.fnUntraced({ self: this }, function* (
+    this: DurableNames,
+    sworm: string,
+    name: string
+  ): Effect.fn.Return<RecordDraft, string> {
+    const { node, wallMs } = this.#core.parts
+    yield* this.#settled(sworm, name)
+    const { stored } = this.#recent.take(sworm, name) ?? { stored: yield* this.#reader!.read(sworm, name) }
+    // the reader has noted it
+    this.#recent.take(sworm, name)
+    const known = yield* this.decode(stored)
+    const after: RecordDraft["after"] = ({ claim, ended, endedEpoch }) => {
+      const toStore = claim && this.#writeOf(sworm, name, claim).claim
+      const write = { ended, endedEpoch, claim: toStore, holder: node.section, atMs: wallMs() }
+      if (known?.claim?.extras?.hasSends === true) this.#reportForced(sworm, name, known.epoch)
+      return recordOf({ sworm, name, write }, Rules.written(known, write)[0], stored, false)
+    }
+    return { known, after }
+  })
 
   /** Notes a record that a transaction has written, so that its claim needs no write, and the next write no read. */
   noteWritten(record: WrittenName, claim: Claim): void {

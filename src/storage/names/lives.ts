@@ -112,33 +112,36 @@ export class Lives {
   // ---- beginning
 
   /** Begins the life of a claim, if the name is free, and its row is still the one from which the process has started. */
-  begin(process: LocalProcess, claim: Claim, stored: StoredState): Effect.Effect<Beginning, Unstored> {
-    return Effect.gen({ self: this }, function* () {
-      const [rows, { directory }] = [this.#rows!, this.#core.parts]
-      const patiently = this.#patience()
-      const isContinued = stored.recalled !== undefined
-      for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
-        const { after, known } = yield* patiently(this.#draft(process))
-        if (areEnded(withoutLives(claim.registrations), endedOf(known))) return "over"
-        // the end of a registration without a life may be on its way to the record
-        const ended = known?.claim?.registrations ?? []
-        const isFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
-        if (!isFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
-        let row: ProcessRow | undefined
-        if (reads > 0 || isContinued) {
-          row = yield* patiently(rows.read(process, base.over))
-          if ((row?.head.id ?? "") !== stored.base.head.id) return "refused"
-          if (reads > 0) base = rows.baseOf(process, row, base.over)
-        }
-        const record = after({ claim, ended, endedEpoch: 0 })
-        const begun = yield* patiently(this.#commitFirst(process, claim, base, record, isContinued ? row : undefined))
-        if (begun === undefined) continue
-        this.#durable.noteWritten(record, claim)
-        return begun
+  readonly begin = Effect.fnUntraced({ self: this }, function* (
+    this: Lives,
+    process: LocalProcess,
+    claim: Claim,
+    stored: StoredState
+  ): Effect.fn.Return<Beginning, Unstored> {
+    const [rows, { directory }] = [this.#rows!, this.#core.parts]
+    const patiently = this.#patience()
+    const isContinued = stored.recalled !== undefined
+    for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
+      const { after, known } = yield* patiently(this.#draft(process))
+      if (areEnded(withoutLives(claim.registrations), endedOf(known))) return "over"
+      // the end of a registration without a life may be on its way to the record
+      const ended = known?.claim?.registrations ?? []
+      const isFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
+      if (!isFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
+      let row: ProcessRow | undefined
+      if (reads > 0 || isContinued) {
+        row = yield* patiently(rows.read(process, base.over))
+        if ((row?.head.id ?? "") !== stored.base.head.id) return "refused"
+        if (reads > 0) base = rows.baseOf(process, row, base.over)
       }
-      return "refused"
-    })
-  }
+      const record = after({ claim, ended, endedEpoch: 0 })
+      const begun = yield* patiently(this.#commitFirst(process, claim, base, record, isContinued ? row : undefined))
+      if (begun === undefined) continue
+      this.#durable.noteWritten(record, claim)
+      return begun
+    }
+    return "refused"
+  })
 
   /** Returns the transaction that begins a life, with an empty row or the state of `continued`. It can be repeated. */
   #commitFirst(

@@ -220,15 +220,19 @@ export class Waking {
     return Effect.onExit(this.#read(sworm, name, lookUp, withRow), (exit) => Deferred.done(result, exit))
   }
 
-  #read(sworm: string, name: string, lookUp?: LookUp, withRow = false): Effect.Effect<LookedUp, string> {
-    return Effect.gen({ self: this }, function* () {
-      const { aliased, own, row } = yield* this.#durable.find(sworm, name, lookUp, withRow)
-      const record = yield* this.#durable.decode(own)
-      const found = this.#living(sworm, name, record) ??
-        (aliased && this.#living(sworm, aliased.name, yield* this.#durable.decode(aliased)))
-      return { record, found, row }
-    })
-  }
+  readonly #read = Effect.fnUntraced({ self: this }, function* (
+    this: Waking,
+    sworm: string,
+    name: string,
+    lookUp?: LookUp,
+    withRow: boolean = false
+  ): Effect.fn.Return<LookedUp, string> {
+    const { aliased, own, row } = yield* this.#durable.find(sworm, name, lookUp, withRow)
+    const record = yield* this.#durable.decode(own)
+    const found = this.#living(sworm, name, record) ??
+      (aliased && this.#living(sworm, aliased.name, yield* this.#durable.decode(aliased)))
+    return { record, found, row }
+  })
 
   /** The name if its process still exists, by the store and by the tombstones that this node has. */
   #living(sworm: string, name: string, record: DurableName | undefined): Sleeping | undefined {

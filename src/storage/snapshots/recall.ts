@@ -295,28 +295,31 @@ export class Recall {
   stored(sworm: string, name: string, spec: Spec, storedEnd?: RowEnd): Effect.Effect<StoredState, Unavailable> {
     const unavailable = ({ detail, isDamaged }: Unstored): Unavailable =>
       new Unavailable({ operation: `register "${name}"`, detail: isDamaged === true ? `${detail}. ${AFRESH}` : detail })
-    return Effect.gen({ self: this }, function* (): Effect.fn.Return<StoredState, Unstored> {
-      const [rows, process] = [this.#rows!, { sworm, name }]
+    const [rows, process] = [this.#rows!, { sworm, name }]
+    const read = Effect.suspend(() => {
       const ahead = this.ahead.take(sworm, name)
-      const found = yield* ahead !== undefined && this.#isCached(sworm, spec) ? ahead : rows.load(process)
+      return ahead !== undefined && this.#isCached(sworm, spec) ? ahead : rows.load(process)
+    })
+    return Effect.flatMap(read, (found): Effect.Effect<StoredState, Unstored> => {
       const afresh: StoredState = { epoch: found?.epoch ?? 0, recalled: undefined, base: rows.baseOf(process, found) }
-      if (found === undefined || isEmptyRow(found)) return afresh
+      if (found === undefined || isEmptyRow(found)) return Effect.succeed(afresh)
       // its removal has failed, and a failover would take it for the state of this registration once the tombstone is gone
       const isOver = storedEnd !== undefined &&
         (found.head.version === 0 ? found.epoch <= storedEnd.epoch : isOfRegistration(found, storedEnd.registrations))
       if (isOver || isTombed(found, this.#core.parts.directory.view(sworm, name))) {
         const end = { registrations: found.head.registrations, epoch: found.epoch }
-        return { ...afresh, base: (yield* erase(this.#core, rows, process, end, afresh.base)) ?? afresh.base }
+        const erased = erase(this.#core, rows, process, end, afresh.base)
+        return Effect.map(erased, (base = afresh.base) => ({ ...afresh, base }))
       }
-      if (storedEnd !== undefined && found.head.version === 0) return afresh
+      if (storedEnd !== undefined && found.head.version === 0) return Effect.succeed(afresh)
       if (found.type !== spec.type) {
         const ref = { sworm, name, node: this.#core.parts.node.id, epoch: found.epoch }
         const detail = `it was stored by a "${found.type}", and its name is registered as a "${spec.type}" now`
         this.#core.reports.emit({ _tag: "StateDropped", ref, detail })
       }
       const recalled = this.#combine(sworm, name, spec.type, { found: [found], stored: found }, [])
-      if (isUndecodable(recalled)) return yield* Effect.fail({ detail: recalled.undecodable, isDamaged: true })
-      return { ...afresh, recalled, mayRunElsewhere: !isClusterWhole(this.#core.parts.members) }
+      if (isUndecodable(recalled)) return Effect.fail({ detail: recalled.undecodable, isDamaged: true })
+      return Effect.succeed({ ...afresh, recalled, mayRunElsewhere: !isClusterWhole(this.#core.parts.members) })
     }).pipe(Effect.mapError(unavailable))
   }
 

@@ -27,8 +27,8 @@ export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolea
 type OwnedItems = { readonly keys: ReadonlyArray<string>; readonly collections: Generations }
 
 /** The items of a row, and those of what `reset` has set aside. */
-export const itemsOf = (rows: RowStore, process: NamedProcess, base: RowBase): Effect.Effect<OwnedItems, Unstored> =>
-  Effect.gen(function* () {
+export const itemsOf = Effect.fnUntraced(
+  function* (rows: RowStore, process: NamedProcess, base: RowBase): Effect.fn.Return<OwnedItems, Unstored> {
     const bases = [base]
     for (const key of base.head.setAside) {
       const bytes = yield* orMissing(rows.item(key))
@@ -39,30 +39,30 @@ export const itemsOf = (rows: RowStore, process: NamedProcess, base: RowBase): E
       keys: union(base.head.setAside, ...bases.map(({ blocks, logs }) => [...blocks, ...logs.flatMap(partKeysOf)])),
       collections: new Map(bases.flatMap(({ head }) => [...head.collections.values()].map((id) => [id, id])))
     }
-  })
+  }
+)
 
 /** Replaces the row of `base` by an empty one, and removes its items. Returns the base after it, or `undefined` after a refusal. */
-export const commitEmpty = (
+export const commitEmpty = Effect.fnUntraced(function* (
   rows: RowStore,
   process: NamedProcess,
   base: RowBase,
   row: Rows.ProcessRow,
   { items, record }: Pick<RowChange, "items" | "record">
-): Effect.Effect<RowBase | undefined, Unstored> =>
-  Effect.gen(function* () {
-    const { collections, keys: unused } = yield* itemsOf(rows, process, base)
-    const whole = { ...base, head: { ...base.head, collections } }
-    const change = { snapshot: row, head: row.head, items, parts: [], unused, record }
-    const committed = yield* rows.commit(process, whole, change)
-    if (committed === undefined) return undefined
-    const after = rows.baseOf(process, { ...row, head: committed.head })
-    // the row still lists what has just been removed
-    const isListed = rows.transactions === undefined && unused.length + base.head.garbage.length > 0
-    if (!isListed || after.head.garbage.length > 0) return after
-    const head = { ...row.head, id: Rows.commitId(rows.newId(), 0) }
-    const tidied = yield* rows.commit(process, after, { snapshot: row, head, items, parts: [], unused: [] })
-    return tidied === undefined ? after : rows.baseOf(process, { ...row, head: tidied.head })
-  })
+): Effect.fn.Return<RowBase | undefined, Unstored> {
+  const { collections, keys: unused } = yield* itemsOf(rows, process, base)
+  const whole = { ...base, head: { ...base.head, collections } }
+  const change = { snapshot: row, head: row.head, items, parts: [], unused, record }
+  const committed = yield* rows.commit(process, whole, change)
+  if (committed === undefined) return undefined
+  const after = rows.baseOf(process, { ...row, head: committed.head })
+  // the row still lists what has just been removed
+  const isListed = rows.transactions === undefined && unused.length + base.head.garbage.length > 0
+  if (!isListed || after.head.garbage.length > 0) return after
+  const head = { ...row.head, id: Rows.commitId(rows.newId(), 0) }
+  const tidied = yield* rows.commit(process, after, { snapshot: row, head, items, parts: [], unused: [] })
+  return tidied === undefined ? after : rows.baseOf(process, { ...row, head: tidied.head })
+})
 
 /** Commits an end over `base`, for a life together with its `record`. Returns as `commitEmpty` does. */
 export const commitEnd = (

@@ -247,7 +247,7 @@ export class RowStore {
         id: head.id,
         over: over.fence === "none" && over.id !== "" ? over.id : undefined,
         data: encodeRow(change.snapshot, head),
-        items: [...change.items, ...change.parts, ...indexWrites(base.head, head), ...garbage.map(removalOf)],
+        items: change.items.concat(change.parts, indexWrites(base.head, head), garbage.map(removalOf)),
         record: change.record
       }))
     const committed = { head, hasParts: true }

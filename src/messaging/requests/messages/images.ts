@@ -120,7 +120,7 @@ export type MergeReply = ValueOf<typeof merged>
 
 // ---- snapshots
 
-export const snapshot = format("snapshot", decodeSnapshot, encodeSnapshot)
+export const snapshot = format("snapshot", decodeSnapshot, (one) => encodeSnapshot(one))
 
 /** A snapshot without its state, and the earlier one to which a patch applies. */
 export const patched = { ...named, snapshot, epoch: count, seq: count }
