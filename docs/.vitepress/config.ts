@@ -47,6 +47,7 @@ const working: Array<Item> = [
       page("Contributing", "/project/contributing"),
       page("The code", "/internals/code"),
       page("Protocol", "/internals/protocol"),
+      page("Protocol of storage", "/internals/storage"),
       page("Stored formats", "/internals/formats"),
       page("Decisions", "/internals/decisions"),
       page("How Sworm is tested", "/internals/testing"),

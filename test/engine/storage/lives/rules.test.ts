@@ -1,4 +1,4 @@
-// The five rules of lives (docs/internals/protocol.md), and how a registration without a number gets one.
+// The five rules of lives (docs/internals/storage.md), and how a registration without a number gets one.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
 import { KEEP_ENDS_MS } from "../../../../src/protocol/rules/durableNames.ts"
