@@ -147,6 +147,8 @@ export class Changes {
 
   #change(sworm: string, name: string, change: Change): Effect.Effect<number | typeof AGAIN> {
     return Effect.suspend((): Effect.Effect<number | typeof AGAIN> => {
+      // a renewal that has to wait is in time: the move or the end that it waits for may fail
+      if (change._tag === "Renew") this.#leases.prolong(sworm, name)
       if (this.#isBusy(sworm, name)) return again
       // an expiry that is on its way to the store would end a lease that was renewed
       if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayHaveEnded === true) return again

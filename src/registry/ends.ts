@@ -63,7 +63,10 @@ export class Ends {
     // a node that is cut off from a strict backend may be missing renewals, and keeps the state for the next owner
     return Effect.flatMap(
       Effect.isSuccess(authority.registered(sworm, name)),
-      (isReached) => isReached && lease.isExpired() ? this.#expire(sworm, name, lease) : Effect.void
+      (isReached) => {
+        if (!lease.isExpired()) return Effect.void
+        return isReached ? this.#expire(sworm, name, lease) : Effect.sync(lease.startOver)
+      }
     )
   }
 

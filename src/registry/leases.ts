@@ -75,6 +75,12 @@ export class Leases {
     return this.#leases.get(keyOf(sworm, name))?.storedEpoch ?? 0
   }
 
+  /** Starts a lease over on this node alone. */
+  prolong(sworm: string, name: string): void {
+    const lease = this.#leases.get(keyOf(sworm, name))
+    if (lease !== undefined) this.#extend(lease)
+  }
+
   renew(sworm: string, name: string): void {
     const lease = this.#leases.get(keyOf(sworm, name))
     if (lease === undefined) return

@@ -14,6 +14,13 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/unfinishedStarts.test.ts", "acknowledges no change"]
   },
   {
+    id: "waiting-renewal-is-late",
+    what: "a renewal that waits for a move doesn't count",
+    rule: "H28",
+    edits: edit("src/registry/changes.ts", "this.#leases.prolong(sworm, name)", "void 0"),
+    test: ["test/engine/storage/lives/leases.test.ts", "a move that fails"]
+  },
+  {
     id: "start-outlives-lease",
     what: "a process that waits to serve stays open after the end of its node's lease",
     rule: "R1",
