@@ -28,6 +28,17 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/turns/cron.test.ts", "sets the same schedule"]
   },
   {
+    id: "replaced-payload-fires",
+    what: "a timer that is replaced for the same time fires with its old payload",
+    rule: "rule 4",
+    edits: edit(
+      "src/protocol/rules/timers.ts",
+      "a.atMs === b.atMs && isSameMessage(a, b)",
+      "a.atMs === b.atMs && ownId(a) === ownId(b)"
+    ),
+    test: ["test/engine/process/turns/replacedTimers.test.ts", "for the same time"]
+  },
+  {
     id: "cron-waits-past-run",
     what: "the pause after a refused message delays the next run",
     rule: "rule 4",

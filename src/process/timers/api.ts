@@ -26,7 +26,7 @@ interface TimerOwner {
   readonly timetable: {
     timersBeside(id: string): ReadonlyArray<Timer>
     dueMs(id: string): number
-    setTimer(timer: Timer): void
+    setTimer(timer: Timer, isOfTurn: boolean): void
     clearTimer(id: string): void
     setBusy(isBusy: boolean): void
   }
@@ -117,7 +117,7 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       reportOptions("a timer", Known.timer, options)
       const timer: Timer = { id: options?.id ?? tag, ...due, tag, payload: encoded.value }
       checkRoom(process, timer)
-      process.handlers.changeFor(turn, `timer ${timer.id}`, () => process.timetable.setTimer(timer))
+      process.handlers.changeFor(turn, `timer ${timer.id}`, () => process.timetable.setTimer(timer, turn !== undefined))
     })
   }
 }

@@ -3,7 +3,7 @@
  * process in memory, and the next node tries it at once, since its program may be corrected.
  */
 import type { Timer } from "../../protocol/rules/claims.ts"
-import { ownId } from "../../protocol/rules/timers.ts"
+import { isRepeated, isSameMessage, isSameSetting, ownId } from "../../protocol/rules/timers.ts"
 import { nextRunMs } from "./cron.ts"
 
 /** How often a timer whose turn fails is tried before it is reported. The pauses double from `FIRST_RETRY_MS`, to a minute in all. */
@@ -17,7 +17,7 @@ const MIN_PAUSE_MS = 100
 const MAX_PAUSE_MS = 10_000
 
 interface TimerAttempts {
-  readonly timer: Timer
+  timer: Timer
   failures: number
   refusals: number
   isUnreadable?: true
@@ -28,11 +28,17 @@ interface TimerAttempts {
 /** By process. A map outside the processes, since few have any. */
 const attempts = new WeakMap<object, Array<TimerAttempts>>()
 
-/** Attempts count by id: `init` sets a timer anew after each crash, with a later time. */
-const isSame = (a: Timer, b: Timer): boolean => ownId(a) === ownId(b)
+/**
+ * Attempts of single timers count by id: `init` sets them anew after each crash, with a later time. But the overdue message of an
+ * earlier program must not hold up the timer that has replaced it.
+ */
+const areOf = ({ isUnreadable, timer: tried }: TimerAttempts, timer: Timer): boolean => {
+  if (isUnreadable) return isSameSetting(tried, timer)
+  return isRepeated(tried) || isRepeated(timer) ? isSameMessage(tried, timer) : ownId(tried) === ownId(timer)
+}
 
 const find = (process: object, timer: Timer): TimerAttempts | undefined =>
-  attempts.get(process)?.find((one) => isSame(one.timer, timer))
+  attempts.get(process)?.find((one) => areOf(one, timer))
 
 const open = (process: object, timer: Timer): TimerAttempts => {
   const known = find(process, timer)
@@ -53,7 +59,7 @@ export const pause = (process: object, timer: Timer, wallMs: number): void => {
 
 /** Pauses a timer until its process is moved, reset or restarted by hand, or a repeated one until its next tick. */
 export const suspend = (process: object, timer: Timer, wallMs: number): void =>
-  void Object.assign(open(process, timer), { isUnreadable: true, untilMs: wallMs + (timer.everyMs ?? Infinity) })
+  void Object.assign(open(process, timer), { timer, isUnreadable: true, untilMs: wallMs + (timer.everyMs ?? Infinity) })
 
 /** A timer that needs an operator. */
 export interface KeptTimer {
@@ -96,7 +102,7 @@ export const forgetAll = (process: object): boolean => attempts.delete(process)
 
 /** Forgets the attempts of timers that are consumed or cancelled. */
 export const keepAttemptsOf = (process: object, timers: ReadonlyArray<Timer>): void => {
-  const left = attempts.get(process)?.filter((one) => timers.some((timer) => isSame(timer, one.timer)))
+  const left = attempts.get(process)?.filter((one) => timers.some((timer) => areOf(one, timer)))
   if (left === undefined) return
   if (left.length === 0) attempts.delete(process)
   else attempts.set(process, left)

@@ -136,15 +136,18 @@ export class Timetable<P extends TimedProcess<P>> {
     else if (!this.isBusy) this.setTimer(List.busySince(this.#process.wallMs()))
   }
 
-  setTimer(timer: Timer): void {
+  setTimer(timer: Timer, isOfTurn = false): void {
     const process = this.#process
     if (this.listedTimers === undefined) return process.changeEarly({ _tag: "SetTimer", timer })
     // an unchanged cron timer stays, since its replacement would skip a run that is due
     if (timer.cron !== undefined && this.#present.some((other) => List.isSameSetting(other, timer))) return
     const isOwed = (replaced: Timer): boolean => !process.isAtomic && this.#hasMessageOf(replaced)
     const isOfInit = process.status === "restarting" || process.status === "waking"
-    // the timer of a handler is a new one, unless the handler of the old one sets it, and may yet die
-    if (!isOfInit && process.atHand?.timer !== timer.id) Retries.forget(process, timer)
+    // a timer keeps its pauses if its own handler sets it, which may yet die, or if it is set again, as by `run` after each crash
+    const isSetAgain = (tried: Timer): boolean => (isOfTurn ? List.isSameSetting : List.isSameMessage)(tried, timer)
+    if (!isOfInit && process.atHand?.timer !== timer.id && !this.#present.some(isSetAgain)) {
+      Retries.forget(process, timer)
+    }
     this.#change(
       isOfInit
         ? List.withTimerOfInit(this.#present, timer, process.wallMs(), process.isAtomic)
@@ -347,7 +350,9 @@ export class Timetable<P extends TimedProcess<P>> {
 
   #failed(firing: Timer, what: string, detail: string, persists: boolean): void {
     const nowMs = this.#process.wallMs()
-    const { failures, untilMs } = Retries.countFailure(this.#process, firing, nowMs, persists)
+    // a first or overdue tick is listed as a single timer, but pauses like its repeated one
+    const repeated = this.listedTimers?.find((timer) => List.isRepeated(timer) && List.isSameMessage(timer, firing))
+    const { failures, untilMs } = Retries.countFailure(this.#process, repeated ?? firing, nowMs, persists)
     if (failures < Retries.QUICK_TRIES) return
     const next = untilMs === Infinity
       ? "a move, or a restart of its node"

@@ -30,8 +30,7 @@ export const withoutBusy = (timers: TimerList): TimerList => withoutTimer(timers
 export const ownId = ({ id }: Pick<Timer, "id">): string => id.endsWith(FIRED) ? id.slice(0, -FIRED.length) : id
 
 /** Whether two entries stand for the same message. */
-export const isSameFiring = (a: Timer, b: Timer): boolean =>
-  a.atMs === b.atMs && a.tag === b.tag && ownId(a) === ownId(b)
+export const isSameFiring = (a: Timer, b: Timer): boolean => a === b || (a.atMs === b.atMs && isSameMessage(a, b))
 
 const fired = (timer: Timer, atMs: number = timer.atMs): Timer => ({
   ...timer,
@@ -51,16 +50,20 @@ export const withTimer = (timers: TimerList, timer: Timer, isOwed: (replaced: Ti
     : [...others, timer]
 }
 
-const isSameMessage = (a: Timer, b: Timer): boolean =>
-  a.tag === b.tag && areSame(new Uint8Array(msgpack.encode(a.payload ?? null)), msgpack.encode(b.payload ?? null))
+/** Whether two timers have the same id, tag and payload, whatever their times. */
+export const isSameMessage = (a: Timer, b: Timer): boolean =>
+  ownId(a) === ownId(b) && a.tag === b.tag &&
+  areSame(new Uint8Array(msgpack.encode(a.payload ?? null)), msgpack.encode(b.payload ?? null))
 
 /** The schedule of a cron timer. One that was replaced while it was due has no further runs. */
 export const scheduleOf = ({ cron, id }: Timer): string | undefined => id.endsWith(FIRED) ? undefined : cron?.schedule
 
+export const isRepeated = (timer: Timer): boolean => (timer.everyMs ?? scheduleOf(timer)) !== undefined
+
 /** Whether two timers were set alike. Repeated ones may be at different ticks. */
 export const isSameSetting = (a: Timer, b: Timer): boolean =>
-  ownId(a) === ownId(b) && a.everyMs === b.everyMs && scheduleOf(a) === scheduleOf(b) &&
-  ((a.everyMs ?? scheduleOf(a)) !== undefined || a.atMs === b.atMs) && isSameMessage(a, b)
+  a.everyMs === b.everyMs && scheduleOf(a) === scheduleOf(b) &&
+  (isRepeated(a) || a.atMs === b.atMs) && isSameMessage(a, b)
 
 /**
  * Sets a timer for `init`, which runs at each start and can't see the timers that there are. So it replaces no overdue one,
