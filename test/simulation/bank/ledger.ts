@@ -76,7 +76,7 @@ export class Ledger {
   readonly writtenMs = new Map<string, number>()
   /** Entries whose handler has died. */
   readonly died = new Set<string>()
-  /** By their numbers. */
+  /** By their numbers, in the order of their sends. */
   readonly transfers = new Map<number, Transfer>()
   /** The reason that `returned` got, by the entry that it wrote. */
   readonly reasons = new Map<string, string>()

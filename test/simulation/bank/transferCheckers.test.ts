@@ -62,6 +62,13 @@ const toTill = (ending: Transfer["ending"]): Case => ({
   }
 })
 
+/** The first transfer is sent after the second, though it was debited before. */
+const sentLate = ({ transfers }: Ledger): void => {
+  const first = transfers.get(1)!
+  transfers.delete(1)
+  transfers.set(1, first)
+}
+
 describe("the checkers of transfers", () => {
   it.each<readonly [string, ReadonlyArray<string>, Case]>([
     ["handled transfers", [], {}],
@@ -84,6 +91,8 @@ describe("the checkers of transfers", () => {
     ["a delivery before the write", ["premature"], { second: { deliveredMs: 149 } }],
     ["a credit without its debit", ["made up", "sum"], { ada: [sent(1)] }],
     ["credits in another order", ["reordered"], { bob: [credited(2), credited(1)] }],
+    ["credits in the order of sends, not of debits", [], { bob: [credited(2), credited(1)], change: sentLate }],
+    ["credits in the order of debits, not of sends", ["reordered"], { change: sentLate }],
     ["a till that has stopped and started again", [], toTill("stops")],
     ["one that was replaced while it ran", ["undelivered", "sum"], toTill("succeeds")],
     ["a mark that stays", ["unsettled"], { change: (ledger) => ledger.remains = [{ name: "ada", what: "hasSends" }] }]

@@ -130,7 +130,10 @@ const outbox: TransferChecker = {
     })
 }
 
-/** A receiver handles the transfers of one sender in the order of that sender's books. */
+/**
+ * A receiver handles the transfers of one sender in the order of their sends. The debits may have another order: a stream can
+ * pay while a handler waits between its debit and its send.
+ */
 const order: TransferChecker = {
   name: "order",
   check: (ledger, judge) => {
@@ -138,13 +141,9 @@ const order: TransferChecker = {
     const pairOf = ({ transfer: { from, to } }: Outcome): string => `from ${from} to ${to}`
     return [...new Set(credited.map(pairOf))].flatMap((pair) => {
       const ofPair = credited.filter((outcome) => pairOf(outcome) === pair)
-      const { from, to } = ofPair[0]!.transfer
-      const sorted = (name: string, entryOf: (outcome: Outcome) => string): string => {
-        const books = booksOf(ledger, name)
-        return ofPair.toSorted((a, b) => books.indexOf(entryOf(a)) - books.indexOf(entryOf(b)))
-          .map(({ number }) => number).join()
-      }
-      const [sent, handled] = [sorted(from, ({ transfer }) => transfer.entry), sorted(to, ({ credits }) => credits[0]!)]
+      const books = booksOf(ledger, ofPair[0]!.transfer.to)
+      const byCredit = ofPair.toSorted((a, b) => books.indexOf(a.credits[0]!) - books.indexOf(b.credits[0]!))
+      const [sent, handled] = [ofPair, byCredit].map((outcomes) => outcomes.map(({ number }) => number).join())
       const violations = sent === handled ? [] : [`reordered: the transfers ${sent} ${pair} were handled as ${handled}`]
       return judge({ unit: "pairs", id: pair, violations })
     })
