@@ -47,6 +47,8 @@ export interface BranchesParts {
 
 export class Branches {
   readonly owed: OwedResults = new OwedResults(() => this.#advanceSoon())
+  /** Number of sleeps outside steps that have ended. Each may be a timeout. */
+  endedSleeps = 0
   readonly #parts: BranchesParts
   readonly #waiting = new Map<string, Set<WaitingBranch>>()
   /** Branches whose results are stored; the earliest is the last, once it is sorted. */
@@ -113,7 +115,9 @@ export class Branches {
 
   /** Ends a sleep of the body after the results that are owed, so that a timeout loses against an activity that has ended. */
   readonly #behindOwed: Effect.Effect<void> = Effect.withFiber((fiber) => {
-    const waits = fiber.getRef(CurrentStep) === undefined ? this.owed.waitsOf(fiber) : []
+    if (fiber.getRef(CurrentStep) !== undefined) return Effect.void
+    this.endedSleeps++
+    const waits = this.owed.waitsOf(fiber)
     if (waits.length === 0) return Effect.void
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#overdue++),

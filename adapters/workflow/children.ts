@@ -6,6 +6,7 @@ import { hasEnded, type Parent } from "./execution.ts"
 import type { ExecuteOptions, Messenger } from "./messenger.ts"
 import type { Pass } from "./pass.ts"
 import { orStuck } from "./steps.ts"
+import { beforeNewStep } from "./undoing.ts"
 import { type AnyResult, codecsOf } from "./values.ts"
 
 const INTERRUPTS = { concurrency: 64 }
@@ -53,6 +54,8 @@ export const executeChild = Effect.fnUntraced(function* (
   const step = { startMs: yield* Clock.currentTimeMillis, isCompensation: pass.isUndoing }
   const mark = journal.record(markKey, JSON.stringify(isLinked ? at : null), step)
   const isBegun = journal.get(markKey) !== undefined || (!options.discard && journal.get(key) !== undefined)
+  const start = (parent: Parent | null) =>
+    Effect.andThen(beforeNewStep(pass), messenger.start(workflow, options, parent))
   if (options.discard) {
     if (isBegun) return undefined
     if (pass.isStopping) {
@@ -61,14 +64,13 @@ export const executeChild = Effect.fnUntraced(function* (
       return yield* Workflow.suspend(options.parent ?? pass.instance)
     }
     return void (yield* branches.step(
-      Effect.onExit(messenger.start(workflow, options, null), (exit) => exit._tag === "Success" ? mark : Effect.void)
+      Effect.onExit(start(null), (exit) => exit._tag === "Success" ? mark : Effect.void)
     ))
   }
   const parent = { workflow: pass.registered.workflow._tag, id: pass.self.name }
-  const start = messenger.start(workflow, options, parent)
   const begin = Effect.gen(function* () {
     pass.self.held.running.set(key, step)
-    const started = yield* start
+    const started = yield* start(parent)
     // a quick child costs its parent no suspension, and no mark
     const settled = Effect.raceFirst(messenger.settled(at, started), Effect.as(pass.untilStopping, started))
     const { result, secrets, status } = yield* Effect.onInterrupt(settled, () => pass.isAbandoned ? Effect.void : mark)

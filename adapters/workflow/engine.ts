@@ -17,6 +17,7 @@ import { type SecretPaths, secretsOfResult } from "./secrets.ts"
 import { activityExecute, currentPass, deferredResult, scheduleClock, settling } from "./steps.ts"
 import { type Clients, swormOf } from "./sworms.ts"
 import { ResidentExecution } from "./turns.ts"
+import { beforeNewStep } from "./undoing.ts"
 import { type AnyResult, codecsOf, deferredExits } from "./values.ts"
 
 /** The options of a node that runs workflows. */
@@ -60,10 +61,13 @@ const slotsOf = ({ _tag, annotations }: Workflow.Any): Effect.Effect<Semaphore.S
 }
 
 /** Sends a signal to another execution, unless an earlier pass has. */
-const once = ({ branches, journal }: Pass, target: string, signal: Effect.Effect<boolean>): Effect.Effect<boolean> =>
-  journal.get(signalledKey(target)) !== undefined ? Effect.succeed(true) : branches.step(
-    Effect.tap(signal, (isStored) => isStored ? journal.record(signalledKey(target), "null") : Effect.void)
-  )
+const once = (pass: Pass, target: string, signal: Effect.Effect<boolean>): Effect.Effect<boolean> => {
+  const { branches, journal } = pass
+  const marked = Effect.tap(signal, (isStored) => isStored ? journal.record(signalledKey(target), "null") : Effect.void)
+  return journal.get(signalledKey(target)) !== undefined
+    ? Effect.succeed(true)
+    : branches.step(Effect.andThen(beforeNewStep(pass), marked))
+}
 
 /** The secrets of the deferred that is being completed: effect passes its exit on without the schema. */
 const DeferredSecrets = Context.Reference<SecretPaths>("sworm/workflow/DeferredSecrets", {

@@ -50,6 +50,9 @@ export const markedChildren = (
 /** The mark of a signal to another execution. */
 export const signalledKey = (target: string): string => `m/${target}`
 
+/** The mark of an activity that a timeout has cut off (`timeouts.ts`). */
+export const cutOffKey = (key: string, count: number): string => `m//${count}/${key}`
+
 /** Whether an entry is no step. */
 export const isMark = (key: string): boolean => key.startsWith("b/") || key.startsWith("m/")
 

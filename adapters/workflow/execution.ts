@@ -62,6 +62,8 @@ const ExecutionState = Schema.Struct({
   interrupt: Interrupt,
   /** Whether it was running when it was interrupted, so that an activity may have been under way. */
   wasRunning: Schema.Boolean,
+  /** How long the body had run when it failed. Set before the first step of a compensation. */
+  failedAfterMs: Schema.optionalKey(Schema.Number),
   /** Number of resumes and interrupts, so that one during a pass is not lost. */
   pokes: Schema.Int,
   /** Set by a poke: if a child or a job is lost, the execution gets stuck (`check`), or begins it again (`retry`). */

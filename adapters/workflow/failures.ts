@@ -3,6 +3,9 @@ import { Cause, Exit, Predicate } from "effect"
 import { type JournalEntry, type StepName, stepOf } from "./entries.ts"
 import type { AnyExit } from "./values.ts"
 
+/** The defect of a replay that gets past the failure of an earlier pass (`undoing.ts`). */
+export const ALREADY_UNDONE = "it had failed, and can't go on, since its compensations have begun"
+
 /** Names an error without its fields, which may be private. */
 export const nameError = (error: unknown): string => {
   if (!Predicate.isObjectKeyword(error)) return String(error)

@@ -4,11 +4,11 @@
  *
  * A pass is abandoned when its process moves or ends, or when it is stuck. That starts no compensation, and leaves no result.
  */
-import { Cause, Context, Deferred, Effect, Fiber, Latch, Ref, type Semaphore, Tracer } from "effect"
+import { Cause, Clock, Context, Deferred, Effect, Exit, Fiber, Latch, Ref, type Semaphore, Tracer } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
 import { deferredOf, encodeEntry, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import type { ExecutionOutcome, Parent } from "./execution.ts"
-import { nameError, PassFailures } from "./failures.ts"
+import { ALREADY_UNDONE, nameError, PassFailures } from "./failures.ts"
 import { secretsOfResult } from "./secrets.ts"
 import { type CallingPass, CurrentPass } from "./retry.ts"
 import type { Journal } from "./journal.ts"
@@ -88,6 +88,9 @@ export class Pass implements CallingPass {
   readonly sources: Map<string, ResultSource> = new Map()
   /** The children that it has asked for and that an interrupt reaches, by the keys of their results. */
   readonly children: Map<string, Parent> = new Map()
+  /** How often a timeout has cut off each activity. */
+  readonly cutOffs: Map<string, number> = new Map()
+  startMs = 0
   readonly #interrupted = Latch.makeUnsafe(false)
   /** The instance of a suspended branch whose result has come, while others go on. */
   #overtaken: Instance | undefined
@@ -131,6 +134,10 @@ export class Pass implements CallingPass {
       }
     })
     self.held.awaited = () => this.branches.awaitedKeys
+  }
+
+  get awaitsReplay(): boolean {
+    return this.#awaitsReplay
   }
 
   get isAbandoned(): boolean {
@@ -323,6 +330,7 @@ export class Pass implements CallingPass {
 
   readonly run: Effect.Effect<PassOutcome> = Effect.gen({ self: this }, function* () {
     const { span } = this.journal.state
+    this.startMs = yield* Clock.currentTimeMillis
     this.#context = yield* Effect.context<never>()
     const provided = this.branches.watch(this.#outcomeOfBody()).pipe(
       Effect.flatMap((outcome) => this.#isAbandoned ? Effect.void : Deferred.succeed(this.#outcome, outcome)),
@@ -367,6 +375,15 @@ export class Pass implements CallingPass {
     })
   }
 
+  /** Fails a body that succeeds or suspends although an earlier pass has begun its compensations. */
+  #failIfUndone(exit: AnyExit): Effect.Effect<void> {
+    const goesOn = exit._tag === "Success" || (this.instance.suspended && Cause.hasInterruptsOnly(exit.cause))
+    if (!goesOn || this.journal.state.failedAfterMs === undefined) return Effect.void
+    this.instance.suspended = false
+    this.failures.body = Exit.die(ALREADY_UNDONE)
+    return Effect.die(ALREADY_UNDONE)
+  }
+
   /** A safe interrupt takes effect where the body would suspend, an unsafe one wherever it ends. */
   #honourInterrupt(exit: AnyExit): Effect.Effect<void> {
     const { instance, journal, self } = this
@@ -377,7 +394,7 @@ export class Pass implements CallingPass {
       (exit._tag === "Failure" && Context.get(instance.workflow.annotations, Workflow.SuspendOnFailure))
     const { interrupt } = journal.state
     if (this.#isAbandoned || this.#awaitsReplay) return Effect.void
-    if (interrupt === "no" || (interrupt === "safe" && !halts)) return Effect.void
+    if (interrupt === "no" || (interrupt === "safe" && !halts)) return this.#failIfUndone(exit)
     // stored before the first compensation: after a crash, a replay may get further, and must not succeed then
     const makeFinal = Effect.suspend(() =>
       Ref.getUnsafe(self.state).interrupt === "unsafe" ? Effect.void : change(self, { interrupt: "unsafe" })

@@ -12,6 +12,7 @@ import { messageOf, stringify } from "./values.ts"
 import { begunKey, deferredKey } from "./entries.ts"
 import { DURABLE_QUEUE } from "./runningJobs.ts"
 import { currentPass } from "./steps.ts"
+import { beforeNewStep } from "./undoing.ts"
 import { warn } from "./warn.ts"
 
 /** How often a watch begins anew, which brings back items that a worker has asked in vain. */
@@ -154,7 +155,10 @@ const makeOffer = (queues: QueuesClient, insisting: Insisting): QueueStoreServic
     const { branches, journal, sources } = pass
     const insist = <A>(call: Effect.Effect<A, Trouble>) => insisting.call(() => `job ${item}`, call)
     // effect would pause between its attempts, and the workflow could suspend then, without the job
-    const begin = insist(Effect.suspend(() => pass.isStopping ? Effect.void : offer))
+    const begin = Effect.andThen(
+      beforeNewStep(pass),
+      insist(Effect.suspend(() => pass.isStopping ? Effect.void : offer))
+    )
     const isBegun = journal.get(begunKey(key)) !== undefined
     sources.set(key, { begin, whyLost: insist(whyLost(queues, item)), pokes: isBegun ? -1 : journal.state.pokes })
     if (!isBegun) yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(begunKey(key), "null"))))

@@ -9,7 +9,9 @@ import type { BranchFiber } from "./owedResults.ts"
 import { CurrentPass } from "./retry.ts"
 import { type Instance, Pass, whySuspended } from "./pass.ts"
 import { secretsOfResult, withoutSecrets } from "./secrets.ts"
+import { repeatingTimeouts } from "./timeouts.ts"
 import { append, hasRoom } from "./turns.ts"
+import { beforeNewStep } from "./undoing.ts"
 import {
   activityExits,
   type AnyExit,
@@ -182,7 +184,8 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
     if (pass.isAbandoned) return yield* Effect.interrupt
     const isFree = slots === undefined || (yield* IsInActivity) ||
       [CLOCK, RETRY].some((own) => activity.name.startsWith(own))
-    const result = yield* branches.step(isFree ? begin : inSlot(pass, slots, begin), key)
+    const work = Effect.andThen(beforeNewStep(pass), isFree ? begin : inSlot(pass, slots, begin))
+    const result = yield* branches.step(isAlone ? work : repeatingTimeouts(pass, key, work), key)
     if (result._tag === "Complete" ? !isAlone || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
     if (result._tag === "Complete") pass.failures.seeStep(key, result.exit, isCompensation)
     return result

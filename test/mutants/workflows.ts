@@ -105,6 +105,27 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     test: [cluster, "stay interrupted after a crash"]
   },
   {
+    id: "undone-goes-on",
+    what: "a replay begins a step after the compensations of a failure have begun",
+    rule: "workflows",
+    edits: edit("adapters/workflow/undoing.ts", "if (pass.isFinalizing)", "if (true)"),
+    test: ["test/workflow/undoing.test.ts", "gets to an activity"]
+  },
+  {
+    id: "timeout-forgotten",
+    what: "a replay runs an activity that a timeout has cut off",
+    rule: "workflows",
+    edits: edit("adapters/workflow/timeouts.ts", "!isTimeout ||", "true ||"),
+    test: ["test/workflow/undoing.test.ts", "has timed out"]
+  },
+  {
+    id: "undone-succeeds",
+    what: "a replay succeeds after the compensations of a failure have begun",
+    rule: "workflows",
+    edits: edit("adapters/workflow/pass.ts", "!goesOn ||", "true ||"),
+    test: ["test/workflow/undoing.test.ts", "its end"]
+  },
+  {
     id: "ended-activity-uncompensated",
     what: "a branch is interrupted while the result of its activity is stored",
     rule: "workflows",
