@@ -78,6 +78,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
     advice: {
       "crashed timer": "correct the cause, which sworm explain shows; then sworm restart fires the timer again",
       "unreadable timer": "run a program that has its message, with a payload that fits",
+      "hanging timer": "give the handler a timeout, or move its work into run",
       "spent timer": "let its handler retry or handle the failure, since no caller gets it",
       "overdue name": "remove the cause; the name then wakes by itself, and its timers fire"
     }

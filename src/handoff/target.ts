@@ -123,7 +123,7 @@ export class MoveTarget {
       return { ok: true, version, epoch }
     }
     const late = type?.implementation?.acquire === undefined ? undefined : { from: source, state: handoff, tried }
-    const started = core.launcher.startNow(sworm, name, spec, epoch, handoff, late)
+    const started = core.launcher.startNow(sworm, name, spec, epoch, handoff, claim.extras?.timers, late)
     if (isDone(started)) return Exit.succeed(prepared(started.value))
     return Effect.matchEffect(started, {
       onFailure: (error) => {

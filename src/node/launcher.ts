@@ -1,6 +1,7 @@
 /** Starts and stops processes on this node. */
 import { Effect, Exit, type Latch } from "effect"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
+import type { TimerList } from "../protocol/rules/timers.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { isDone } from "../util/done.ts"
 import { countProcess, onExitOfBegun } from "../util/effectInternals.ts"
@@ -78,16 +79,17 @@ export class Launcher {
     spec: Spec,
     epoch: number,
     handoff: GivenState | undefined,
+    timers?: TimerList,
     isAnew = false
   ): Effect.Effect<LocalProcess, StartFailure> {
     const { authority } = this.#core.parts
-    if (authority === undefined) return this.startNow(sworm, name, spec, epoch, handoff)
+    if (authority === undefined) return this.startNow(sworm, name, spec, epoch, handoff, timers)
     return Effect.flatMap(authority.acquire(sworm, name, epoch), (acquired) =>
       Effect.onError(
         Effect.suspend((): Effect.Effect<LocalProcess, StartFailure> => {
           const given = handoff ?? (isAnew ? undefined : this.#storedState(sworm, spec, acquired))
           if (given === undefined || "state" in given) {
-            return this.startNow(sworm, name, spec, acquired.epoch, given)
+            return this.startNow(sworm, name, spec, acquired.epoch, given, timers)
           }
           // stored one epoch above the acquired one, so that the next node restores this same state
           const { answers, encoded } = acquired.state!
@@ -117,6 +119,7 @@ export class Launcher {
     spec: Spec,
     epoch: number,
     handoff: GivenState | undefined,
+    timers?: TimerList,
     late?: Late
   ): Effect.Effect<LocalProcess, StartFailed | TooManyProcesses> {
     const { node, owner, processes } = this.#core.parts
@@ -132,13 +135,14 @@ export class Launcher {
     if (ended !== undefined) {
       // the registration has ended, and the reconciler has not closed the process yet
       this.#remove(ended)
-      const start = () => this.startNow(sworm, name, spec, epoch, handoff, late)
+      const start = () => this.startNow(sworm, name, spec, epoch, handoff, timers, late)
       return Effect.flatMap(ended.close("Unregistered"), start)
     }
     const full = this.fullFor(hosted, name)
     if (full !== undefined) return Exit.fail(full)
     countProcess()
     const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
+    if (timers !== undefined) process.timetable.inherit(timers)
     processes.add(process)
     this.#core.parts.listener.part.made(process)
     const { isBusy } = this.#core.parts.workload.pacer

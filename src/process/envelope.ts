@@ -47,6 +47,7 @@ export interface Envelope {
   readonly isAnswered?: boolean | undefined
   /** Id of the process's own timer that sent the message. */
   readonly timer?: string | undefined
+  readonly firedMs?: number | undefined
   /** The timer that this message consumes. */
   readonly firing?: Timer | undefined
   /** Set while its handler runs, if that can be undone. */

@@ -333,7 +333,8 @@ export class Takeovers {
         return Effect.undefined
       }
       const { changes } = slot
-      const begun = core.launcher.start(sworm, name, spec, epoch, recalled, isAnew)
+      const timers = (recalled === undefined ? withTimersOf(stored?.row, decided.from) : decided.from).extras?.timers
+      const begun = core.launcher.start(sworm, name, spec, epoch, recalled, timers, isAnew)
       // `init` was synchronous, so nothing can have changed
       if (isDone(begun) && slot.changes === changes) return taken(begun.value, decided)
       return Effect.matchEffect(begun, {

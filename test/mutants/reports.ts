@@ -162,6 +162,13 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     test: ["test/workflow/reasons.test.ts", "a failure that suspends an execution"]
   },
   {
+    id: "hanging-timer-unseen",
+    what: "a timer whose handler never ends is not reported",
+    rule: "reports",
+    edits: edit("src/process/timers/timetable.ts", "firedMs: process.nowMs(),", ""),
+    test: ["test/observe/unattended.test.ts", "whose handler hangs"]
+  },
+  {
     id: "store-wait-unexplained",
     what: "`explain` is silent about a turn that waits for the store",
     rule: "reports",

@@ -39,6 +39,13 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/turns/replacedTimers.test.ts", "for the same time"]
   },
   {
+    id: "init-misses-timers",
+    what: "`dueAt` in `init` misses the timers of the earlier claim",
+    rule: "rule 4",
+    edits: edit(timed, "claimed.length > 0", "false"),
+    test: ["test/engine/process/turns/cron.test.ts", "is known to init"]
+  },
+  {
     id: "cron-waits-past-run",
     what: "the pause after a refused message delays the next run",
     rule: "rule 4",

@@ -1,6 +1,6 @@
 // Failures that no caller sees are conditions, and end with their causes.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Latch } from "effect"
 import type { ConditionName } from "../../adapters/observe/conditions.ts"
 import { TIMEOUT_MS } from "../engine/support.ts"
 import { add, Cart, cart, Carts, WatchedCluster } from "./watchedCluster.ts"
@@ -63,6 +63,16 @@ describe("a condition is caused by", { timeout: TIMEOUT_MS }, () => {
       /Timer "Add" of "one".*declined/,
       () => cluster.onAdd = () => Effect.void
     )
+  })
+
+  it("a timer whose handler hangs", async () => {
+    const cluster = await WatchedCluster.open()
+    const answer = Latch.makeUnsafe(false)
+    cluster.onAdd = () => answer.await
+    await cluster.get(Effect.flatMap(cart("one"), (one) => one.Repeat()))
+    await cluster.pass(14.9 * 60_000)
+    assert.deepStrictEqual(cluster.logged, [])
+    await comesAndGoes(cluster, "TimersFail", /"one".*the handler "Add" still runs/, () => answer.openUnsafe())
   })
 
   it("a strict store that renews leases, but assigns no name", async () => {

@@ -50,6 +50,9 @@ interface TimedProcess<P> extends ProcessBasics {
   wallMs(): number
 }
 
+/** The timers in the earlier claim of a process that starts, for `dueAt` in its `init`. */
+const inherited = new WeakMap<object, List.TimerList>()
+
 export class Timetable<P extends TimedProcess<P>> {
   readonly #process: P
 
@@ -74,9 +77,14 @@ export class Timetable<P extends TimedProcess<P>> {
     if (this.#process.isServing) this.#process.owner.armTimers(this.#process)
   }
 
+  inherit(claimed: List.TimerList): void {
+    if (claimed.length > 0) inherited.set(this.#process, claimed)
+  }
+
   /** Returns the timers for a new claim: those of the image or else of the earlier claim, with the changes of `init`. */
   firstTimers(claimed: List.TimerList, early: ReadonlyArray<Change>): List.TimerList {
     const process = this.#process
+    inherited.delete(process)
     const agenda = agendaOf(process)
     if (agenda === undefined) return this.#afterInit(List.withoutWake(claimed), early, false)
     const timers = this.#afterInit(agenda.timers, early, true)
@@ -112,6 +120,13 @@ export class Timetable<P extends TimedProcess<P>> {
     return process.isAtomic ? agendaOf(process)?.timers ?? List.madeExact(listed, process.wallMs()) : listed
   }
 
+  /** The timers with which it would start if `init` ended now. */
+  get #starting(): List.TimerList {
+    const process = this.#process
+    const earlier = agendaOf(process)?.timers ?? List.madeExact(inherited.get(process) ?? [], process.wallMs())
+    return this.#afterInit(earlier, process.existing.early ?? [], true)
+  }
+
   /** All timers of the process except the one with this id. */
   timersBeside(id: string): List.TimerList {
     return List.withoutBusy(this.#present).filter((timer) => List.ownId(timer) !== id)
@@ -120,7 +135,9 @@ export class Timetable<P extends TimedProcess<P>> {
   /** When the timer with this id is due next, after the message that is being handled; `Infinity` if there is none. */
   dueMs(id: string): number {
     const [{ atHand, isAtomic }, wallMs] = [this.#process, this.#process.wallMs()]
-    const timers = this.#present.filter((timer) => List.ownId(timer) === id)
+    const timers = (this.listedTimers === undefined ? this.#starting : this.#present).filter((timer) =>
+      List.ownId(timer) === id
+    )
     if (isAtomic) return List.earliestMs(timers)
     const left = atHand?.firing && List.consumed(timers, atHand.firing, wallMs, nextRunMs)
     return List.earliestMs(List.madeExact(left ?? timers, wallMs))
@@ -290,6 +307,7 @@ export class Timetable<P extends TimedProcess<P>> {
         deadlineMs: 0
       }),
       timer: id,
+      firedMs: process.nowMs(),
       firing
     })
   }

@@ -1,4 +1,5 @@
 /** What is wrong on one node and needs an operator, for `sworm doctor` and `sworm status` on any node. */
+import type { Envelope } from "../../process/envelope.ts"
 import { keptTimersOf } from "../../process/timers/retries.ts"
 import { storeTrouble } from "../../supervisor/unreadable.ts"
 import { lastWarnings, type Warning } from "../../util/log.ts"
@@ -13,6 +14,8 @@ import { awaitedMembers } from "./forgetting.ts"
 const WARNINGS_MS = 10 * 60_000
 /** How long a failure or an overload is shown: as long as the calls that it has delayed count in the call times. */
 const FAILURES_MS = 60_000
+/** How long the message of a timer may wait or be handled before that is reported. It has no caller who would time out. */
+const HANGING_MINUTES = 15
 
 export type ObstacleKind =
   | "snapshots"
@@ -23,6 +26,7 @@ export type ObstacleKind =
   | "crashed timer"
   | "unreadable timer"
   | "spent timer"
+  | "hanging timer"
   | "overdue name"
   | "waiting name"
   | "pause"
@@ -91,12 +95,18 @@ export const obstaclesOf = (
     add("waiting name", reconciler.longWaits.describe(sworm.id))
     add("overdue name", names.due.overdue(sworm.id))
   }
+  const hangingMs = nowMs() - HANGING_MINUTES * 60_000
+  const hangs = (envelope: Envelope): boolean => (envelope.firedMs ?? Infinity) < hangingMs
   for (const process of processes.all()) {
-    const { name, sworm } = process
+    const { atHand, name, sworm } = process
     if (process.probation?.quarantine !== undefined) {
       add("quarantine", `"${name}" of "${sworm}" is in quarantine: ${process.probation?.quarantine}`)
     }
     if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
+    if (atHand !== undefined && (hangs(atHand) || process.queued.some(hangs))) {
+      const timer = `A timer of "${name}" of "${sworm}" has fired over ${HANGING_MINUTES} minutes ago`
+      add("hanging timer", `${timer}, and the handler "${atHand.message.tag}" still runs`)
+    }
     for (const { hasFailed, id } of keptTimersOf(process)) {
       const timer = `Timer "${id}" of "${name}" of "${sworm}" is kept`
       if (hasFailed) add("crashed timer", `${timer}: it has failed or crashed its process too often`)

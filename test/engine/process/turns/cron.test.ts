@@ -22,7 +22,7 @@ const Job = Process.make("Job", {
   ]
 })
 
-const dueMs = (self: Sworm.SelfOf<typeof Job>, id = "Run") =>
+const dueMs = (self: Pick<Sworm.SelfOf<typeof Job>, "timers">, id = "Run") =>
   Effect.map(Process.timers(self).dueAt(id), (due) => Option.getOrNull(Option.map(due, DateTime.toEpochMillis)))
 
 const ask = Effect.fnUntraced(function* (_: void, self: Sworm.SelfOf<typeof Job>) {
@@ -38,9 +38,18 @@ const ask = Effect.fnUntraced(function* (_: void, self: Sworm.SelfOf<typeof Job>
 const open = async (durable: boolean, setBy: "init" | "a handler") => {
   class Jobs
     extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable, placement: steer, idleTimeout: 1000 }) {}
-  const job = { dies: false, runsMs: [] as Array<number>, nextMs: null as number | null }
+  const job = {
+    dies: false,
+    runsMs: [] as Array<number>,
+    nextMs: null as number | null,
+    foundByInit: [] as Array<boolean>
+  }
   const layer = Jobs.toLayer(Job, {
-    init: (context) => Effect.as(setBy === "init" ? Process.timers(context).cron("Run", EACH_MINUTE) : Effect.void, 0),
+    init: Effect.fnUntraced(function* (context) {
+      job.foundByInit.push((yield* dueMs(context)) !== null)
+      if (setBy === "init") yield* Process.timers(context).cron("Run", EACH_MINUTE)
+      return 0
+    }),
     handlers: {
       Set: ({ afterMs = 0, cron }, self) =>
         Effect.delay(Process.timers(self).cron("Run", Cron.parseUnsafe(cron)), afterMs),
@@ -79,6 +88,15 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
     await ran(3)
     // the next node finds a sleeping name by a periodic search of the store
     same(seconds().map((second) => second - second % 5), [0, 60, 120])
+  })
+
+  it("is known to init after a sleep, a move and a failover", async () => {
+    const { cluster, job, ran } = await open(durable, "init")
+    await cluster.form("b")
+    await ran(2)
+    cluster.world.crash("b")
+    await ran(3)
+    assert.match(job.foundByInit.join(), /^false(,true){3,}$/)
   })
 
   it("skips no run after one that has failed", async () => {
