@@ -109,7 +109,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a replay begins a step after the compensations of a failure have begun",
     rule: "workflows",
     edits: edit("adapters/workflow/undoing.ts", "if (pass.isFinalizing)", "if (true)"),
-    test: ["test/workflow/undoing.test.ts", "gets to an activity"]
+    test: ["test/workflow/undoing.test.ts", "a corrected program"]
   },
   {
     id: "timeout-forgotten",
