@@ -147,7 +147,12 @@ export class Page {
 
   /** Waits until an expression is true in the page. */
   async until(expression: string): Promise<void> {
-    for (const since = Date.now(); !(await this.evaluate<boolean>(`Boolean(${expression})`));) {
+    // a redirect ends the evaluation that is under way
+    const holds = (): Promise<boolean> =>
+      this.evaluate<boolean>(`Boolean(${expression})`).catch((error: Error) =>
+        error.message.includes("navigated") ? false : Promise.reject(error)
+      )
+    for (const since = Date.now(); !(await holds());) {
       if (Date.now() - since > LIMIT_MS) {
         const text = await this.evaluate<string>("document.body.innerText")
         throw new Error(`never: ${expression}. The page shows:\n${text}\n${this.errors.join("\n")}`)

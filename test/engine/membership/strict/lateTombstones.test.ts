@@ -76,6 +76,7 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
     const authority = new StoreAuthority({
       store: "store",
       raiseLimit: "",
+      onRefused: () => {},
       lookups: new KeyLookups(store, nothing),
       layout,
       mirror,

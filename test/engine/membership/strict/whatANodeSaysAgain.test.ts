@@ -79,6 +79,7 @@ const make = ({ ttlSeconds = 1 } = {}) => {
   const names = new StoreAuthority({
     store: "store",
     raiseLimit: "",
+    onRefused: () => {},
     lookups: new KeyLookups({} as SharedStore, nothing),
     layout,
     mirror,
