@@ -384,17 +384,11 @@ export const asHandoffFailure = (reason: unknown): HandoffFailure =>
 /** Errors of `register`. */
 export type RegisterError = NameTaken | StartFailed | TooManyProcesses | InvalidInput | Unregistered | Unavailable
 
-const RegisterErrorSchema: Schema.Codec<RegisterError, unknown> = Schema.Union([
-  NameTaken,
-  StartFailed,
-  TooManyProcesses,
-  InvalidInput,
-  Unregistered,
-  Unavailable
-])
+let union: Schema.Codec<RegisterError, unknown> | undefined
 
-const encodeError = Schema.encodeUnknownExit(RegisterErrorSchema)
-const decodeError = Schema.decodeUnknownExit(RegisterErrorSchema)
+/** Built at its first use, so that bundlers leave these errors out of a browser's client. */
+const registerErrorSchema = (): Schema.Codec<RegisterError, unknown> =>
+  union ??= Schema.Union([NameTaken, StartFailed, TooManyProcesses, InvalidInput, Unregistered, Unavailable])
 
 /**
  * Plain data for an error that crosses nodes.
@@ -402,7 +396,7 @@ const decodeError = Schema.decodeUnknownExit(RegisterErrorSchema)
  * @internal
  */
 export const encodeRegisterError = (error: RegisterError): unknown => {
-  const exit = encodeError(error)
+  const exit = Schema.encodeUnknownExit(registerErrorSchema())(error)
   return exit._tag === "Success" ? exit.value : { _tag: "Unavailable", operation: "register", detail: String(error) }
 }
 
@@ -412,7 +406,7 @@ export const encodeRegisterError = (error: RegisterError): unknown => {
  * @internal
  */
 export const decodeRegisterError = (data: unknown): RegisterError => {
-  const exit = decodeError(data)
+  const exit = Schema.decodeUnknownExit(registerErrorSchema())(data)
   return exit._tag === "Success"
     ? exit.value
     : new Unavailable({ operation: "register", detail: "the other node sent an answer that this node cannot read" })
