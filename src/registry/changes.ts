@@ -6,6 +6,7 @@ import { Effect, Exit, type Fiber } from "effect"
 import type { Location } from "../messaging/calls/locator.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
+import { lifeIn } from "../protocol/rules/lives.ts"
 import { type InvalidInput, NotOwner, NotRegistered, Unavailable } from "../SwormError.ts"
 import {
   AGAIN,
@@ -57,8 +58,8 @@ export class Changes {
     this.#leases = leases
     core.parts.requests.answer(
       Method.change,
-      ({ change, name, sworm }) =>
-        Effect.map(this.#change(sworm, name, change), (version) => version === AGAIN ? undefined : version)
+      ({ change, maxLife, name, sworm }) =>
+        Effect.map(this.#change(sworm, name, change, maxLife), (version) => version === AGAIN ? undefined : version)
     )
   }
 
@@ -71,20 +72,27 @@ export class Changes {
     })
   }
 
-  /** Like `change`, and returns the position of the changed claim: its section, and the version there. */
-  changed(sworm: string, name: string, change: Change): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
+  /** Like `change`, and returns the position of the changed claim. A life above `limit` counts as not registered. */
+  changed(
+    sworm: string,
+    name: string,
+    change: Change,
+    limit = Infinity
+  ): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
     const { node } = this.#core.parts
     const operation = `change "${name}" (${change._tag})`
     const attempt = Effect.gen({ self: this }, function* () {
       const at = yield* this.#holderOf(sworm, name)
       if (at === AGAIN) return AGAIN
+      if (this.#lifeOf(sworm, at.name) > limit) return yield* new NotRegistered({ sworm, name })
       if (at.section === node.section) {
         const version = yield* this.#change(sworm, at.name, change)
         return version === AGAIN ? AGAIN : { section: node.section, version }
       }
       // the request has no alias, so the holder can't tell that it was one of an earlier life
       if (at.name !== name && (yield* this.#lookups.epochAt(sworm, at)) !== at.epoch) return AGAIN
-      const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, { sworm, name: at.name, change })
+      const body = { sworm, name: at.name, change, maxLife: Math.min(limit, at.epoch) }
+      const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, body)
       return version === undefined ? AGAIN : { section: at.section, version }
     })
     return Effect.andThen(
@@ -145,11 +153,16 @@ export class Changes {
     return operations.isUnderWay(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
   }
 
-  #change(sworm: string, name: string, change: Change): Effect.Effect<number | typeof AGAIN> {
+  #lifeOf(sworm: string, name: string): number {
+    return lifeIn(this.#core.parts.directory.view(sworm, name).claims[0]?.claim.registrations ?? [])
+  }
+
+  /** `maxLife` keeps a late request, whose caller may have returned, from changing the name's next life. */
+  #change(sworm: string, name: string, change: Change, maxLife = Infinity): Effect.Effect<number | typeof AGAIN> {
     return Effect.suspend((): Effect.Effect<number | typeof AGAIN> => {
       // a renewal that has to wait is in time: the move or the end that it waits for may fail
       if (change._tag === "Renew") this.#leases.prolong(sworm, name)
-      if (this.#isBusy(sworm, name)) return again
+      if (this.#isBusy(sworm, name) || this.#lifeOf(sworm, name) > maxLife) return again
       // an expiry that is on its way to the store would end a lease that was renewed
       if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayHaveEnded === true) return again
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })

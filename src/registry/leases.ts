@@ -5,6 +5,7 @@
  */
 import { Effect, type Scope } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
+import { areApart } from "../protocol/rules/lives.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Ticker } from "../util/ticking.ts"
@@ -34,6 +35,9 @@ export interface ExpiredLease {
   readonly startOver: () => void
 }
 
+const leaseMsOf = (claim: Claim | undefined): number | undefined =>
+  claim?.mode === "live" || claim?.mode === "adopted" ? claim.extras?.leaseMs : undefined
+
 export class Leases {
   readonly #nowMs: () => number
   readonly #leases = new Map<string, RegistrationLease>()
@@ -47,14 +51,15 @@ export class Leases {
     this.#lookedAtMs = nowMs()
   }
 
-  /** Called before each change of a claim of this node. */
-  note(sworm: string, name: string, claim: Claim | undefined): void {
-    const leaseMs = claim?.mode === "live" || claim?.mode === "adopted" ? claim.extras?.leaseMs : undefined
+  /** Called before each change of a claim of this node, but not when its backend or a rejoin takes the claim away. */
+  note(sworm: string, name: string, claim: Claim | undefined, former?: Claim): void {
+    const leaseMs = leaseMsOf(claim)
     if (leaseMs === undefined && this.#leases.size === 0) return
     const key = keyOf(sworm, name)
     if (leaseMs === undefined) return void this.#leases.delete(key)
     const before = this.#leases.get(key)
-    const merged = claim!.merged
+    const { merged, registrations } = claim!
+    if (leaseMsOf(former) === undefined || areApart(former!.registrations, registrations)) this.prolong(sworm, name)
     // by value: a claim that is decoded again has a new array
     if (before?.leaseMs === leaseMs && areSameItems(before.merged, merged)) return
     this.#leases.set(key, { sworm, name, leaseMs, merged, endsAtMs: this.#nowMs() + leaseMs })
@@ -120,20 +125,23 @@ export class Leases {
 
   /** Ends expired leases periodically. */
   drive(
-    { parts }: Core,
+    { names, parts }: Core,
     expire: (sworm: string, name: string, lease: ExpiredLease) => Effect.Effect<void>
   ): Effect.Effect<void, never, Scope.Scope> {
     return this.#ticker.drive({
       everyMs: LOOK_EVERY_MS,
       tick: () => {
         for (const lease of [...this.expired()]) {
-          const { asked, name, sworm } = lease
+          const { asked, leaseMs, name, sworm } = lease
           if (asked !== "in vain" && this.#shared?.mayRunTwice(lease) === true) {
             if (asked === undefined) parts.fork(this.#askStore(lease, this.#shared))
             continue
           }
-          const isExpired = () => (this.#leases.get(keyOf(sworm, name))?.endsAtMs ?? Infinity) <= this.#nowMs()
-          parts.fork(expire(sworm, name, { leaseMs: lease.leaseMs, isExpired, startOver: () => this.#extend(lease) }))
+          const key = keyOf(sworm, name)
+          const isHeld = () => leaseMsOf(names.entry(sworm, name)?.claim) !== undefined
+          const isExpired = () => isHeld() && (this.#leases.get(key)?.endsAtMs ?? Infinity) <= this.#nowMs()
+          if (isHeld()) parts.fork(expire(sworm, name, { leaseMs, isExpired, startOver: () => this.#extend(lease) }))
+          else this.#leases.delete(key)
         }
       },
       isIdle: () => this.size === 0 && parts.members.everyone().length <= 1,

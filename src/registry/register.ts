@@ -335,12 +335,13 @@ export class Registering {
 
   #request(registrar: string, view: number, wanted: Wanted, passedMs = 0): Single<RegisterRequest> {
     const { reg, registration } = wanted
-    const { name, spec, sworm } = registration
+    const { aliasOf, name, spec, sworm } = registration
     this.#lostAnswers(wanted)
-    const { section: caller } = this.#core.parts.node
+    const { directory, node: { section: caller } } = this.#core.parts
+    const maxLife = aliasOf === undefined ? undefined : directory.view(sworm, aliasOf).highestEpoch
     return {
       node: registrar,
-      body: { view, reg, registration, caller, seen: this.#seen(sworm, name) },
+      body: { view, reg, registration, caller, seen: this.#seen(sworm, name), maxLife },
       timeoutMs: Math.max(1, registerMillis(spec) - passedMs)
     }
   }

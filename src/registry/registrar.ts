@@ -181,7 +181,7 @@ export class Registrar {
   /** Selects a host and has it start the process; if it is full after all, tries the next. */
   #start(asked: Asked, full: ReadonlyArray<TooManyProcesses> = NOT_FULL): StartAttempt {
     const { caller, registration: { aliasOf, name, spec, sworm } } = asked
-    if (aliasOf !== undefined) return this.#alias(sworm, name, aliasOf)
+    if (aliasOf !== undefined) return this.#alias(sworm, name, aliasOf, asked.maxLife)
     const before = this.#unanswered.of(sworm, name)
     const refused = full.length === 0 ? NOBODY : full.map(({ node }) => node)
     const target = before !== undefined
@@ -244,10 +244,14 @@ export class Registrar {
   }
 
   /** Adds an alias. The holder writes it into the claim, so that it moves with the process. */
-  #alias(sworm: string, alias: string, name: string): Effect.Effect<Registered, RegisterError> {
-    return this.#changes.changed(sworm, name, { _tag: "Alias", alias }).pipe(
-      Effect.map((change) => ({ ...change, epoch: this.#core.parts.directory.ref(sworm, alias)?.epoch ?? 0 })),
-      Effect.catchTag("NotRegistered", () => Effect.fail(new Unregistered({ sworm, name })))
+  #alias(sworm: string, alias: string, name: string, maxLife: number | undefined): StartAttempt {
+    const { directory } = this.#core.parts
+    // a caller that still waits asks again, for the later life
+    const refused = (): StartAttempt =>
+      directory.isClaimed(sworm, name) ? again : Effect.fail(new Unregistered({ sworm, name }))
+    return this.#changes.changed(sworm, name, { _tag: "Alias", alias }, maxLife).pipe(
+      Effect.map((change) => ({ ...change, epoch: directory.ref(sworm, alias)?.epoch ?? 0 })),
+      Effect.catchTag("NotRegistered", refused)
     )
   }
 

@@ -169,7 +169,7 @@ const nameListener = ({ budget, core, durable, erasure, leases, reconciler }: Ro
   },
   free: (sworm, name) => reconciler.free(sworm, name),
   claimed: (sworm, name, claim, before) => {
-    leases.note(sworm, name, claim)
+    leases.note(sworm, name, claim, before)
     if (!isRelisted(before, claim)) durable.claimed(sworm, name, claim)
     durable.watchMetadata(sworm, name, before, claim)
   },

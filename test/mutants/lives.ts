@@ -21,6 +21,20 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/leases.test.ts", "a move that fails"]
   },
   {
+    id: "lease-outlives-claim",
+    what: "a new claim inherits the deadline of one that was taken away",
+    rule: "H28",
+    edits: edit("src/registry/leases.ts", "leaseMsOf(former) === undefined || ", "former && "),
+    test: ["test/engine/registry/leases.test.ts", "had released the claim"]
+  },
+  {
+    id: "late-alias-for-next-life",
+    what: "a registrar that was frozen gives an alias to the name's next life",
+    rule: "H28",
+    edits: edit("src/registry/registrar.ts", "asked.maxLife", "undefined"),
+    test: ["test/engine/storage/lives/lateChanges.test.ts", "no alias"]
+  },
+  {
     id: "start-outlives-lease",
     what: "a process that waits to serve stays open after the end of its node's lease",
     rule: "R1",

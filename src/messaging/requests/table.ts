@@ -114,7 +114,7 @@ export const Method = {
   /** any node → holder: do you still have it, and at which epoch? */
   confirm: request(7, name, maybe(count), allowed),
   /** any node → holder: change metadata, groups, aliases or the lease */
-  change: request(6, fields({ ...named, change: changeFormat }), maybe(count)),
+  change: request(6, fields({ ...named, change: changeFormat, maxLife: omissible(count) }), maybe(count)),
   /** any node → holder: end this registration */
   unregister: request(5, Names.toEnd, Names.holderAnswer),
   /** any node → holder of many names: `unregister`, for each */

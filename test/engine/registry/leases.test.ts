@@ -28,20 +28,22 @@ const state = (cluster: TestCluster<Things>, id: string): Promise<number> =>
 
 describe("the end of a lease", () => {
   const held = claim(1, ["1/1/a"], { merged: ["1@1/b"], extras: { ...NO_EXTRAS, leaseMs: 100 } })
-  const changes: ReadonlyArray<readonly [what: string, after: Claim, endsAtMs: number]> = [
+  const changes: ReadonlyArray<readonly [what: string, after: Claim, endsAtMs: number, former?: Claim]> = [
+    ["is later if the backend had released the claim", held, 160, { ...held, mode: "released" }],
+    ["is later for the next life", { ...held, registrations: ["2/1/a", "#2"] }, 160],
     ["stays the same if a claim is read again", structuredClone(held), 100],
     ["stays the same if other fields of the claim change", { ...structuredClone(held), epoch: 2, groups: ["g"] }, 100],
     ["is later if the lease's length changes", { ...held, extras: { ...NO_EXTRAS, leaseMs: 120 } }, 180],
     ["is later if another copy was merged", { ...held, merged: ["1@1/b", "1@1/c"] }, 160],
     ["is later if a different copy was merged", { ...held, merged: ["1@1/c"] }, 160]
   ]
-  for (const [what, after, endsAtMs] of changes) {
+  for (const [what, after, endsAtMs, former = held] of changes) {
     it(what, () => {
       let nowMs = 0
       const leases = new Leases(() => nowMs)
       leases.note("s", "one", held)
       nowMs = 60
-      leases.note("s", "one", after)
+      leases.note("s", "one", after, former)
       nowMs = endsAtMs - 1
       assert.isTrue(leases.isRenewed("s", "one"))
       nowMs = endsAtMs

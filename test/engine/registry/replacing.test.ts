@@ -1,6 +1,6 @@
 // The newest connection gets an adopted name, and the earlier holder learns of it.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Exit, Option } from "effect"
 import { Device, socketOf, startGateways, who } from "./devices.ts"
 
 describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s backend", (backend) => {
@@ -107,4 +107,21 @@ it("without replace, the highest epoch keeps the name after a split", async () =
   await cluster.heal()
   await cluster.pass(5000)
   assert.strictEqual(await cluster.get("b", who("d")), "first")
+})
+
+it("a refused replacement names the later holder, and not the one that it has waited for", async () => {
+  const cluster = await startGateways({ backend: "strict" })
+  const names = [..."defghi"]
+  const open = (id: string) => names.map((name) => cluster.begin(id, socketOf(name, id, { replace: true }).open))
+  for (const first of open("b")) await cluster.ended(first)
+  cluster.world.network.partition(["a"], ["b"])
+  const waiting = open("a")
+  await cluster.pass(500)
+  open("c")
+  const holders = new Set<string>()
+  for (const one of waiting) {
+    const error = Option.getOrUndefined(Exit.findErrorOption(await cluster.ended(one)))
+    if (error?._tag === "NameTaken") holders.add(error.ref.node)
+  }
+  assert.deepStrictEqual([...holders], ["c"])
 })

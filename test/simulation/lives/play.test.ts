@@ -39,9 +39,12 @@ describe("a script of lives", () => {
 })
 
 describe("a seed of lives", () => {
-  it.each([70, 207, 216, 10506, 13461, 14071, 21306, 24451, 24647, 26495])("keeps all promises: %i", async (seed) => {
-    assert.deepStrictEqual((await play(planOf(seed))).violations, [])
-  })
+  it.each([70, 207, 216, 10506, 13461, 14071, 21306, 24451, 24647, 26495, 35166])(
+    "keeps all promises: %i",
+    async (seed) => {
+      assert.deepStrictEqual((await play(planOf(seed))).violations, [])
+    }
+  )
 
   it("has the same history each time", async () => {
     const plan = planOf(3, { steps: 40 })

@@ -13,6 +13,7 @@ import {
   maybe,
   millis,
   nullable,
+  omissible,
   or,
   pair,
   plain,
@@ -47,9 +48,19 @@ export type Registration = ValueOf<typeof registration>
 /** Sections that mention the name, with the versions that the caller has. */
 const seen = list(pair(text, count))
 
-export const toRegister = fields({ view: count, reg: text, registration, caller: text, seen })
+export const toRegister = fields({
+  view: count,
+  reg: text,
+  registration,
+  caller: text,
+  seen,
+  maxLife: omissible(count)
+})
 
-/** A request to a registrar. `view` is the hash of the view with which the caller has selected it. */
+/**
+ * A request to a registrar. `view` is the hash of the view with which the caller has selected it. `maxLife` is the latest life
+ * that may get an alias.
+ */
 export type RegisterRequest = ValueOf<typeof toRegister>
 
 /** Requests with the same view and caller, which are sent once. */
