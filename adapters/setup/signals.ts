@@ -4,8 +4,11 @@ import process from "node:process"
 const SIGNALS = ["SIGTERM", "SIGINT"] as const
 type EndSignal = typeof SIGNALS[number]
 
+/** One request to stop can arrive twice: Ctrl-C and systemd also signal the parent, and `sworm run` and npm forward that. */
+const DUPLICATE_MS = 1000
+
 const closers = new Set<() => Promise<void>>()
-let isSignalled = false
+let signalledMs: number | undefined
 
 /**
  * Counts the listeners of the package signal-exit, versions 3 and 4, which many dependencies load. They leave the end of the
@@ -16,7 +19,7 @@ const passiveListeners = (): number =>
   (Reflect.get(globalThis, Symbol.for("signal-exit emitter"))?.count ?? 0)
 
 const closeAll = async (signal: EndSignal): Promise<void> => {
-  isSignalled = true
+  signalledMs = performance.now()
   const hasOwnListener = process.listenerCount(signal) > 1 + passiveListeners()
   const outcomes = await Promise.allSettled([...closers].map((close) => close()))
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason
@@ -29,10 +32,15 @@ const passOn = (signal: EndSignal): void => {
   if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
 }
 
-const listeners = SIGNALS.map((signal) => [signal, () => isSignalled ? passOn(signal) : closeAll(signal)] as const)
+const onSignal = (signal: EndSignal): void => {
+  if (signalledMs === undefined) void closeAll(signal)
+  else if (performance.now() - signalledMs >= DUPLICATE_MS) passOn(signal)
+}
+
+const listeners = SIGNALS.map((signal) => [signal, () => onSignal(signal)] as const)
 
 const startListening = (): void => {
-  isSignalled = false
+  signalledMs = undefined
   // Sworm's listener comes first, so that it still counts those that remove themselves
   for (const [signal, listener] of listeners) process.prependListener(signal, listener)
 }

@@ -37,5 +37,8 @@ const App = HttpRouter.serve(Routes, { disableLogger: true }).pipe(
 )
 
 const runtime = ManagedRuntime.make(App)
-for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => runtime.dispose().then(() => process.exit()))
+// A signal can arrive twice, since npm and `sworm run` forward theirs.
+let closing: Promise<void> | undefined
+const close = () => closing ??= runtime.dispose().then(() => process.exit())
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, close)
 await runtime.context()

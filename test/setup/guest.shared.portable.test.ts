@@ -5,6 +5,7 @@ import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { symlinkSync } from "node:fs"
 import process from "node:process"
+import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import { onTestFinished, vi } from "vitest"
 import * as Remote from "../../adapters/remote/mod.ts"
@@ -77,7 +78,7 @@ describe("SIGTERM during a call", () => {
     const seen = (text: string) => until(text, () => output.includes(text), () => output)
     await seen("waits")
     // after `child.kill`, Deno reports that signal however the child has ended
-    const signal = () => process.kill(child.pid!, "SIGTERM")
+    const signal = (name = "SIGTERM") => process.kill(child.pid!, name)
     signal()
     return { ended, seen, signal }
   }
@@ -98,9 +99,18 @@ describe("SIGTERM during a call", () => {
     })
   }
 
+  needing(onLinux).it("closes all nodes although a parent forwards a signal, too", async () => {
+    const { ended, signal } = await signalled("none", 500)
+    signal("SIGINT")
+    const { by, output } = await ended
+    expect([by, output.includes("answered")], output).toEqual([0, true])
+  })
+
   needing(onLinux).it("ends the program at once when it comes again", async () => {
     const { ended, seen, signal } = await signalled("none", 1e6)
     await seen("closed")
+    // within a second, it would count as a duplicate
+    await setTimeout(1100)
     signal()
     expect((await ended).by).toBe("SIGTERM")
   })
